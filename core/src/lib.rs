@@ -85,11 +85,11 @@ pub use host::cursor::MAX_CURSOR_BYTES;
 pub use host::refused::RefusedMessages;
 pub use log::subject::Update;
 #[doc(hidden)]
-pub use push::pusher::Pusher;
-#[doc(hidden)]
-pub use push::receipt::{Objection, Question, Receipt, Slip};
+pub use push::receipt::{Objection, Question, Receipt};
 #[doc(hidden)]
 pub use push::{broadcast::Broadcast, notice::Invitation, notice::Notice, outbox::Source};
+#[doc(hidden)]
+pub use push::{control::Control, pusher::Pusher};
 pub use replica::copies::member_state::MemberState;
 pub use replica::copies::participant::Participant;
 pub use replica::copies::status::Status;

@@ -25,8 +25,9 @@ use crate::exchange::sample::Sample;
 use crate::exchange::terms::{StreamTerms, Terms};
 use crate::exchange::vouch::Vouching;
 use crate::host::Host;
+use crate::push::control::Controls;
 use crate::push::outbox::{Item, Source};
-use crate::push::receipt::{Slip, body};
+use crate::push::receipt::body;
 use crate::replica::copies::catch_up::Sendable;
 use crate::replica::copies::member_state::MemberState;
 use crate::replica::view::View;
@@ -176,7 +177,7 @@ impl Host {
 }
 
 fn needs_sketch(message: &Message<'_>) -> bool {
-    message.sketch.is_some() || Slip::is_asked_by(message)
+    message.sketch.is_some() || body(message, tag::QUESTION).is_some()
 }
 
 impl View {
@@ -193,7 +194,7 @@ impl View {
         if let Ok(Some(mut push)) = terms.push_in(message) {
             // A push is not answered. If it could not be applied, a round must repair that.
             push.asks_for_round |= applied.has_skipped;
-            push.slip = Slip::of(message, self).boxed();
+            push.controls = Controls::read(message, self);
             return Answer { push: Some(push), ..Answer::default() };
         }
         if *message.sender.id == *self.id() {

@@ -5,12 +5,12 @@
 //! 1. [`outbox`] records which shared keys and copies have changed.
 //! 2. [`pusher`] tracks how far one stream has got, and builds its next push.
 //! 3. [`section`] encodes the sections that announce the feature and mark a push.
-//! 4. [`receipt`] encodes those with which a node has its state confirmed without a round.
-//! 5. [`doubts`] encodes the one that tells a new node which members have failed.
-//! 6. [`notice`] encodes the one with which nodes agree on their layout.
-//! 7. [`broadcast`] builds and applies the pushes that many hosts read.
+//! 4. [`control`] lists what else nodes tell each other in a push. [`receipt`], [`doubts`] and
+//!    [`notice`] encode those sections.
+//! 5. [`broadcast`] builds and applies the pushes that many hosts read.
 
 pub(crate) mod broadcast;
+pub(crate) mod control;
 pub(crate) mod doubts;
 pub(crate) mod notice;
 pub(crate) mod outbox;

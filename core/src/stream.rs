@@ -171,6 +171,12 @@ impl Stream {
         self.end.pusher.as_mut()
     }
 
+    /// Like `pusher`, for reading.
+    #[doc(hidden)]
+    pub const fn pusher_ref(&self) -> Option<&Pusher> {
+        self.end.pusher.as_ref()
+    }
+
     /// Processes bytes read from the connection. They need not end at a message boundary.
     ///
     /// # Errors
@@ -275,6 +281,12 @@ impl Exchange {
     #[doc(hidden)]
     pub fn pusher(&mut self) -> Option<&mut Pusher> {
         self.end.pusher.as_mut()
+    }
+
+    /// Like `pusher`, for reading.
+    #[doc(hidden)]
+    pub const fn pusher_ref(&self) -> Option<&Pusher> {
+        self.end.pusher.as_ref()
     }
 
     /// Processes bytes read from the connection. They need not end at a message boundary.

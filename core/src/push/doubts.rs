@@ -30,13 +30,11 @@ pub(crate) fn put(out: &mut Writer, lines: &[Line]) {
 }
 
 /// Reads the lines of a push. Ignores an invalid one and all later ones.
-pub(crate) fn read(message: &Message<'_>) -> Vec<Line> {
-    let Some((_, body)) = message.skipped.iter().find(|(tag, _)| *tag == tag::DOUBTS) else {
-        return Vec::new();
-    };
+pub(crate) fn read(message: &Message<'_>) -> Option<Vec<Line>> {
+    let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::DOUBTS)?;
     let mut reader = Reader::new(body);
     let lines = core::iter::from_fn(|| reader.varint().ok().zip(reader.varint().ok()));
-    lines.take(MAX_LINES).collect()
+    Some(Vec::from_iter(lines.take(MAX_LINES))).filter(|lines| !lines.is_empty())
 }
 
 #[cfg(test)]
@@ -54,7 +52,7 @@ mod tests {
         write(&mut out);
         let bytes = out.finish();
         assert!(bytes.len() < MAX_STREAM_MESSAGE - 1000);
-        read(&Message::decode(&bytes).expect("a message"))
+        read(&Message::decode(&bytes).expect("a message")).expect("lines")
     }
 
     #[test]

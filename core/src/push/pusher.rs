@@ -15,10 +15,10 @@ use crate::exchange::terms::StreamTerms;
 use crate::frame::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
 use crate::host::Host;
 use crate::log::scan::Quota;
+use crate::push::control::{Control, Controls};
 use crate::push::doubts;
 use crate::push::notice::Notice;
 use crate::push::outbox::{Item, Outbox, Source};
-use crate::push::receipt::{Question, Receipt, Slip};
 use crate::push::section::{Features, MAX_DIRECT, Push, Relay};
 use crate::replica::held::Held;
 use crate::replica::shared::key::SharedKey;
@@ -75,14 +75,13 @@ pub struct Pusher {
     must_answer: bool,
     /// Whether the answer to a ping has arrived.
     has_answer: bool,
-    /// This end's request to relay changes, and whether it has yet to be sent.
-    relay: (Relay, bool),
-    /// The peer's request to relay changes.
-    peer_relay: Relay,
-    /// What this end has yet to send, and what it has received.
-    slips: (Slip, Slip),
-    /// This end's latest notice.
+    /// The control messages that this end has yet to send, and those that it has received.
+    outgoing: Controls,
+    incoming: Controls,
+    /// This end's latest notice, and the latest requests to relay. They hold until the next one.
     notice: Option<Notice>,
+    relay: Relay,
+    peer_relay: Relay,
     message_bytes: usize,
 }
 
@@ -100,10 +99,11 @@ impl Pusher {
             must_ping: false,
             must_answer: false,
             has_answer: false,
-            relay: (None, false),
-            peer_relay: None,
-            slips: Default::default(),
+            outgoing: Controls::default(),
+            incoming: Controls::default(),
             notice: None,
+            relay: None,
+            peer_relay: None,
             message_bytes: MAX_STREAM_MESSAGE,
         }
     }
@@ -124,31 +124,45 @@ impl Pusher {
         self.agreed.gives_receipts
     }
 
-    /// Sends a question after all changes so far. It replaces one that has not been sent yet.
-    pub fn ask(&mut self, question: Question) {
-        self.slips.0.question = Some(question);
-    }
-
-    /// Sends a receipt with the next push. It replaces one that has not been sent yet.
-    pub fn give(&mut self, receipt: Receipt) {
-        self.slips.0.receipt = Some(receipt);
-    }
-
-    /// Sends these [doubts](Slip::doubts) as the next push, which has nothing else.
-    pub fn hand_over(&mut self, doubts: Vec<(u64, u64)>) {
-        self.slips.0.doubts = doubts;
-    }
-
-    /// Sends a notice with the next push, unless the peer has it, or gives no receipts.
-    pub fn notify(&mut self, notice: Notice) {
-        if self.has_receipts() && self.notice.as_ref() != Some(&notice) {
-            (self.notice, self.slips.0.notice) = (Some(notice.clone()), Some(notice));
+    /// Sends a control message with the next push. Returns `false` if the peer has it already, or
+    /// would not understand it.
+    ///
+    /// A question waits for all changes so far. Suspicions get a push of their own.
+    pub fn send(&mut self, mut control: Control) -> bool {
+        let is_new = match &mut control {
+            Control::Relay(direct) => {
+                if let Some(direct) = direct {
+                    direct.sort_unstable();
+                    direct.dedup();
+                    direct.truncate(MAX_DIRECT);
+                }
+                mem::replace(&mut self.relay, direct.clone()) != *direct
+            }
+            _ if !self.has_receipts() => false,
+            Control::Notice(notice) => self.notice.replace(notice.clone()).as_ref() != Some(notice),
+            Control::Suspicions(lines) => !lines.is_empty(),
+            Control::Question(_) | Control::Receipt(_) => true,
+        };
+        if is_new {
+            self.outgoing.add(control);
         }
+        is_new
     }
 
-    /// Takes the latest notice that has arrived.
-    pub const fn take_notice(&mut self) -> Option<Notice> {
-        self.slips.1.notice.take()
+    /// Takes the next control message that has arrived.
+    pub fn receive(&mut self) -> Option<Control> {
+        self.incoming.take(|_| true)
+    }
+
+    /// Sends a [`Control::Notice`].
+    pub fn notify(&mut self, notice: Notice) {
+        self.send(Control::Notice(notice));
+    }
+
+    /// Takes the [`Control::Notice`] that has arrived.
+    pub fn take_notice(&mut self) -> Option<Notice> {
+        let control = self.incoming.take(|it| matches!(it, Control::Notice(_)));
+        if let Some(Control::Notice(notice)) = control { Some(notice) } else { None }
     }
 
     /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
@@ -160,11 +174,6 @@ impl Pusher {
     pub(crate) fn message_bytes(&self) -> (usize, usize) {
         let limit = if self.has_receipts() { MAX_LONG_MESSAGE } else { MAX_STREAM_MESSAGE };
         (self.message_bytes.clamp(MAX_STREAM_MESSAGE, limit), limit)
-    }
-
-    /// Takes the latest question and the latest receipt that have arrived.
-    pub fn take_slip(&mut self) -> Slip {
-        mem::take(&mut self.slips.1)
     }
 
     /// Records what the peer has announced in a message of a round.
@@ -210,11 +219,6 @@ impl Pusher {
         self.sent.iter_mut().for_each(|sent| sent.outbox = host.outbox.end());
     }
 
-    /// Whether a notice or a request to relay has yet to be sent.
-    pub const fn has_news(&self) -> bool {
-        self.relay.1 || self.slips.0.notice.is_some()
-    }
-
     /// Whether a round is needed to repair a push.
     pub const fn needs_round(&self) -> bool {
         self.needs_round
@@ -225,17 +229,9 @@ impl Pusher {
         mem::take(&mut self.needs_round)
     }
 
-    /// Asks the peer to relay changes between this host and all hosts other than `direct`. `None`
-    /// withdraws the request.
-    pub fn set_relay(&mut self, mut direct: Option<Vec<ShortId>>) {
-        if let Some(direct) = &mut direct {
-            direct.sort_unstable();
-            direct.dedup();
-            direct.truncate(MAX_DIRECT);
-        }
-        if self.relay.0 != direct {
-            self.relay = (direct, true);
-        }
+    /// Sends a [`Control::Relay`].
+    pub fn set_relay(&mut self, direct: Option<Vec<ShortId>>) {
+        self.send(Control::Relay(direct));
     }
 
     /// The ascending short ids of the peer's direct peers, if it has asked this host to relay.
@@ -260,15 +256,16 @@ impl Pusher {
     }
 
     /// Handles the section of a received push.
-    pub(crate) fn on_push(&mut self, push: Push) {
+    pub(crate) fn on_push(&mut self, mut push: Push) {
         self.needs_round |= push.asks_for_round;
         self.must_answer |= push.is_ping;
         self.has_answer |= push.is_answer;
         if let Some(relay) = push.relay {
-            self.peer_relay = relay;
+            self.peer_relay.clone_from(&relay);
+            self.incoming.add(Control::Relay(relay));
         }
-        if let Some(slip) = push.slip.filter(|_| self.has_receipts()) {
-            self.slips.1.update(*slip);
+        while let Some(control) = push.controls.take(|_| self.has_receipts()) {
+            self.incoming.add(control);
         }
     }
 
@@ -282,13 +279,13 @@ impl Pusher {
         wants: impl Fn(Source) -> bool,
     ) -> Option<Vec<u8>> {
         let has_changes = self.has_changes(host) && !stream.is_pull;
-        let has_requests = self.relay.1 || self.must_ping || self.needs_round && is_responder;
-        let has_requests = has_requests || !self.slips.0.is_empty();
+        let has_requests = self.must_ping || self.needs_round && is_responder;
+        let has_requests = has_requests || self.outgoing.iter().next().is_some();
         if !self.is_agreed() || !has_changes && !has_requests && !self.must_answer {
             self.must_answer = false;
             return None;
         }
-        if self.slips.0.question.is_some() {
+        if self.outgoing.iter().any(|it| matches!(it, Control::Question(_))) {
             host.state.track_full_sketch();
         }
         let (view, outbox) = (host.view(), &host.outbox);
@@ -296,9 +293,10 @@ impl Pusher {
         // A peer that does not seal may have no secret. Its answers are not sealed either.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
         let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
-        if !self.slips.0.doubts.is_empty() {
+        let suspicions = self.outgoing.take(|it| matches!(it, Control::Suspicions(_)));
+        if let Some(Control::Suspicions(lines)) = suspicions {
             Push::default().put(&mut out);
-            doubts::put(&mut out, &mem::take(&mut self.slips.0.doubts));
+            doubts::put(&mut out, &lines);
             return Some(terms.pack(out.finish(), false, host.rng.u64(..)));
         }
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
@@ -315,28 +313,39 @@ impl Pusher {
         }
         let has_updates = out.len() > start;
         let is_complete = !self.has_changes(host);
-        let question = self.slips.0.question.take_if(|_| is_complete);
-        let (receipt, notice) = (self.slips.0.receipt.take(), self.slips.0.notice.take());
-        let slip = Slip { question, receipt, notice, doubts: Vec::new() };
+        let (mut relay, mut notice, mut question, mut receipt) = (None, None, None, None);
+        let is_due = |it: &Control| is_complete || !matches!(it, Control::Question(_));
+        while let Some(control) = self.outgoing.take(is_due) {
+            match control {
+                Control::Relay(it) => relay = Some(it),
+                Control::Notice(it) => notice = Some(it),
+                Control::Question(it) => question = Some(it),
+                Control::Receipt(it) => receipt = Some(it),
+                Control::Suspicions(_) => {}
+            }
+        }
         let push = Push {
-            slip: slip.boxed(),
             asks_for_round: is_responder && self.take_need_for_round(),
             is_ping: mem::take(&mut self.must_ping),
             is_answer: must_answer && self.has_receipts(),
-            relay: mem::take(&mut self.relay.1).then(|| self.relay.0.clone()),
+            relay,
+            controls: Controls::default(),
         };
-        if !has_updates && !must_answer && push == Push::default() {
+        let has_sections = notice.is_some() || question.is_some() || receipt.is_some();
+        if !has_updates && !must_answer && !has_sections && push == Push::default() {
             return None;
         }
-        if push.slip.as_ref().is_some_and(|slip| slip.receipt.is_some()) {
+        // The sections go in the order of their tags.
+        if receipt.is_some() {
             put_acked(&mut out, stream.peer.and_then(|peer| view.at(peer)));
         }
         push.put(&mut out);
-        push.slip.iter().for_each(|slip| slip.put(&mut out, view));
-        if push.slip.as_ref().is_some_and(|slip| slip.question.is_some()) {
+        question.iter().for_each(|question| question.put(&mut out, view));
+        receipt.iter().for_each(|receipt| receipt.put(&mut out));
+        if question.is_some() {
             host.state.put_own_span(&mut out);
         }
-        push.slip.iter().flat_map(|slip| &slip.notice).for_each(|notice| notice.put(&mut out));
+        notice.iter().for_each(|notice| notice.put(&mut out));
         view.own_scope.iter().for_each(|scope| scope.put(&mut out));
         if has_updates {
             let own = host.state.own();

@@ -7,12 +7,9 @@
 //!
 //! The core only carries them. A node decides when to ask and what to answer.
 
-use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::push::doubts;
-use crate::push::notice::Notice;
 use crate::replica::view::View;
 use crate::wire::message::{Message, Writer, tag};
 use crate::wire::reader::Reader;
@@ -71,77 +68,35 @@ pub enum Objection {
     CannotStore,
 }
 
-/// The latest question, receipt, doubts and notice in one direction of a stream.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Slip {
-    /// The question, if there is one.
-    pub question: Option<Question>,
-    /// The receipt, if there is one.
-    pub receipt: Option<Receipt>,
-    /// The lives of members that have failed or are in doubt, with their remaining milliseconds.
-    pub doubts: Vec<(u64, u64)>,
-    /// The notice, if there is one.
-    pub notice: Option<Notice>,
+impl Question {
+    /// Reads the section of a push whose updates `view` has applied.
+    pub(crate) fn read(message: &Message<'_>, view: &View) -> Option<Self> {
+        read_question(Reader::new(body(message, tag::QUESTION)?), view).ok()
+    }
+
+    /// Appends the section to a push. `view` must have its full sketch.
+    pub(crate) fn put(&self, out: &mut Writer, view: &View) {
+        let Some(cell) = cell_of(view) else { return };
+        out.section(tag::QUESTION, usize::MAX, 32, |out, _| {
+            varint::put(out, self.number);
+            out.push(flag(self.wants_round, WANTS_ROUND) | flag(self.wants_store, WANTS_STORE));
+            cell.put(out);
+            out.extend(self.members.iter().take(MAX_MEMBERS).flat_map(|one| one.to_be_bytes()));
+        });
+    }
 }
 
-impl Slip {
-    /// Whether `message` has a question, which [`of`](Slip::of) compares with the full sketch.
-    pub(crate) fn is_asked_by(message: &Message<'_>) -> bool {
-        body(message, tag::QUESTION).is_some()
+impl Receipt {
+    pub(crate) fn read(message: &Message<'_>) -> Option<Self> {
+        read_receipt(Reader::new(body(message, tag::RECEIPT)?)).ok()
     }
 
-    /// Reads the sections of a push whose updates `view` has applied. Skips an invalid section.
-    pub(crate) fn of(message: &Message<'_>, view: &View) -> Self {
-        let reader = |tag| body(message, tag).map(Reader::new);
-        Slip {
-            question: reader(tag::QUESTION).and_then(|body| read_question(body, view).ok()),
-            receipt: reader(tag::RECEIPT).and_then(|body| read_receipt(body).ok()),
-            doubts: doubts::read(message),
-            notice: Notice::read(message),
-        }
-    }
-
-    pub(crate) const fn is_empty(&self) -> bool {
-        self.question.is_none()
-            && self.receipt.is_none()
-            && self.doubts.is_empty()
-            && self.notice.is_none()
-    }
-
-    /// Most pushes have neither section, and should stay small.
-    pub(crate) fn boxed(self) -> Option<Box<Self>> {
-        (!self.is_empty()).then(|| Box::new(self))
-    }
-
-    /// Keeps the question and the receipt that `later` lacks, and takes the others from it.
-    pub(crate) fn update(&mut self, later: Slip) {
-        self.question = later.question.or(self.question.take());
-        self.receipt = later.receipt.or(self.receipt.take());
-        self.notice = later.notice.or(self.notice.take());
-        if !later.doubts.is_empty() {
-            self.doubts = later.doubts;
-        }
-    }
-
-    /// Appends the sections to a push. `view` must have its full sketch.
-    pub(crate) fn put(&self, out: &mut Writer, view: &View) {
-        if let Some((question, cell)) = self.question.as_ref().zip(cell_of(view)) {
-            let Question { number, wants_round, wants_store, members, .. } = question;
-            out.section(tag::QUESTION, usize::MAX, 32, |out, _| {
-                varint::put(out, *number);
-                out.push(flag(*wants_round, WANTS_ROUND) | flag(*wants_store, WANTS_STORE));
-                cell.put(out);
-                out.extend(members.iter().take(MAX_MEMBERS).flat_map(|one| one.to_be_bytes()));
-            });
-        }
-        if let Some(Receipt { number, is_same, cannot_store, members }) = &self.receipt {
-            out.section(tag::RECEIPT, usize::MAX, 4, |out, _| {
-                varint::put(out, *number);
-                out.push(flag(*is_same, IS_SAME) | flag(*cannot_store, CANNOT_STORE));
-                members.iter().take(MAX_MEMBERS).for_each(|line| put_witnessed(out, *line));
-            });
-        }
+    pub(crate) fn put(&self, out: &mut Writer) {
+        out.section(tag::RECEIPT, usize::MAX, 4, |out, _| {
+            varint::put(out, self.number);
+            out.push(flag(self.is_same, IS_SAME) | flag(self.cannot_store, CANNOT_STORE));
+            self.members.iter().take(MAX_MEMBERS).for_each(|line| put_witnessed(out, *line));
+        });
     }
 }
 
@@ -210,18 +165,19 @@ mod tests {
         host
     }
 
-    fn encode(slip: &Slip, view: &View) -> Vec<u8> {
-        let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), 1 << 16);
-        slip.put(&mut out, view);
-        out.finish()
+    /// Returns what `to` reads from a push of `from`.
+    fn carry(from: &Host, to: &Host, write: impl FnOnce(&mut Writer)) -> Sections {
+        let mut out = Writer::new(Kind::Ack, from.view().cluster, from.view().sender(), 1 << 16);
+        write(&mut out);
+        let bytes = out.finish();
+        let message = Message::decode(&bytes).expect("a message");
+        (Question::read(&message, to.view()), Receipt::read(&message))
     }
 
-    fn carry(slip: &Slip, from: &Host, to: &Host) -> Slip {
-        Slip::of(&Message::decode(&encode(slip, from.view())).expect("a message"), to.view())
-    }
+    type Sections = (Option<Question>, Option<Receipt>);
 
     #[test]
-    fn a_slip_arrives_with_the_result_of_the_comparison() {
+    fn a_question_arrives_with_the_result_of_the_comparison() {
         let (mut a, b) = (host(b"a"), host(b"b"));
         let objections = [None, Some(Objection::Refuses(48)), Some(Objection::CannotStore)];
         let members = [16, 32, 64].into_iter().zip(objections).collect();
@@ -229,21 +185,27 @@ mod tests {
         let members = Vec::from([16, 32]);
         let question =
             Question { number: 7, wants_round: false, wants_store: true, members, is_same: true };
-        let slip = Slip { question: Some(question), receipt: Some(receipt), ..Slip::default() };
-        assert_eq!(carry(&slip, &a, &b), slip);
+        let send = |a: &Host| {
+            carry(a, &b, |out| {
+                question.put(out, a.view());
+                receipt.put(out);
+            })
+        };
+        assert_eq!(send(&a), (Some(question.clone()), Some(receipt.clone())));
         a.set_shared(b"flag", b"on", None).expect("a small write");
-        assert_eq!(carry(&slip, &a, &b).question.map(|question| question.is_same), Some(false));
+        assert_eq!(send(&a).0.map(|question| question.is_same), Some(false));
     }
 
     #[test]
     fn a_truncated_section_is_skipped() {
         let a = host(b"a");
         for body in [&[7][..], &[7, 0, 1, 2, 3]] {
-            let mut out = Writer::new(Kind::Ack, a.view().cluster, a.view().sender(), 1 << 16);
-            for tag in [tag::QUESTION, tag::RECEIPT] {
-                out.section(tag, usize::MAX, 1, |out, _| out.extend(body));
-            }
-            assert!(Slip::of(&Message::decode(&out.finish()).expect("valid"), a.view()).is_empty());
+            let read = carry(&a, &a, |out| {
+                for tag in [tag::QUESTION, tag::RECEIPT] {
+                    out.section(tag, usize::MAX, 1, |out, _| out.extend(body));
+                }
+            });
+            assert_eq!(read, (None, None));
         }
     }
 }

@@ -5,11 +5,11 @@
 //! push     := <flags (Byte)> <ShortId>*
 //! ```
 
-use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::push::receipt::{Slip, body, flag};
+use crate::push::control::{Control, Controls};
+use crate::push::receipt::{body, flag};
 use crate::wire::message::{Kind, Message, Writer, tag};
 use crate::wire::reader::Reader;
 use crate::wire::short::ShortId;
@@ -52,8 +52,8 @@ pub(crate) struct Push {
     pub(crate) is_answer: bool,
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
-    /// The sections `question` and `receipt`, which follow this one.
-    pub(crate) slip: Option<Box<Slip>>,
+    /// In a received push: the sections that follow this one.
+    pub(crate) controls: Controls,
 }
 
 /// The section `features`: what one end of a stream announces about itself.
@@ -102,7 +102,7 @@ impl Features {
 impl Push {
     /// Whether this received push has a question, and the two hosts had the same state.
     pub(crate) fn has_found_same_state(&self) -> bool {
-        self.slip.as_ref().and_then(|slip| slip.question.as_ref()).is_some_and(|it| it.is_same)
+        self.controls.iter().any(|it| matches!(it, Control::Question(it) if it.is_same))
     }
 
     /// Reads the section of a message. Returns `None` if the message is not a push.
@@ -131,7 +131,7 @@ impl Push {
         };
         let has = |flag| flags & flag > 0;
         let (asks_for_round, is_ping, is_answer) = (has(ASKS_FOR_ROUND), has(PING), has(ANSWER));
-        Ok(Some(Push { asks_for_round, is_ping, is_answer, relay, slip: None }))
+        Ok(Some(Push { asks_for_round, is_ping, is_answer, relay, controls: Controls::default() }))
     }
 
     /// Appends the section to a message.

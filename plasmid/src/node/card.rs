@@ -9,6 +9,7 @@
 //! push                           the node accepts pushes, and serves as a relay
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
+//! impaired                       it has lately stalled or refused an update, and relays last
 //! limit value_bytes 100          this limit of the node differs from the default
 //! stopped                        the node was closed, and keeps its state in a file
 //! ```
@@ -77,6 +78,7 @@ pub(crate) struct Card {
     pub(crate) liveness: Lines,
     pub(crate) phase: Phase,
     pub(crate) is_fetching: bool,
+    pub(crate) is_impaired: bool,
     /// The names and values of the node's limits that differ from the defaults.
     pub(crate) limits: Vec<(String, u64)>,
 }
@@ -99,6 +101,7 @@ impl Card {
                 }
                 ["starting"] => card.phase = Phase::Starting,
                 ["fetching"] => card.is_fetching = true,
+                ["impaired"] => card.is_impaired = true,
                 ["searched"] => card.phase = Phase::Searched,
                 ["unseeded"] => card.phase = Phase::Unseeded,
                 _ => {
@@ -127,6 +130,7 @@ impl Card {
         }
         text.push_str(self.phase.line());
         text.extend(self.is_fetching.then_some("fetching\n"));
+        text.extend(self.is_impaired.then_some("impaired\n"));
         for (name, value) in &self.limits {
             let _ = writeln!(text, "limit {name} {value}");
         }
@@ -150,9 +154,10 @@ mod tests {
         let asked = vec![LostMember { id: b"web-2".to_vec(), last: (1, 2) }];
         let hears = vec![Tag(0), Tag::of(b"web-3", 1), Tag((1 << 42) - 1)];
         let reports = [Cause::Refused, Cause::Closed, Cause::Silent].map(|cause| (cause, Tag(7)));
-        let (life, timeout, reports) = (Some(9), Some(Duration::from_secs(30)), reports.into());
+        let (incarnation, timeout, reports) =
+            (Some(9), Some(Duration::from_secs(30)), reports.into());
         let liveness = Lines {
-            life,
+            incarnation,
             timeout,
             hears,
             reports,
@@ -167,7 +172,7 @@ mod tests {
         let (zone, is_preferred, is_open) = (Some("eu-1a".into()), true, true);
         card.place = Place { zone, is_preferred, is_open, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
-            card.phase = phase;
+            (card.phase, card.is_impaired) = (phase, phase.is_settled());
             assert_eq!(Card::parse(&card.encode()), card);
         }
         assert_eq!(Card::parse(b""), Card::default());

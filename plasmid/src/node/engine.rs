@@ -1,4 +1,4 @@
-//! The engine of a node, which decides what to connect and send, and owns the deadlines for that.
+//! The engine of a node: a parent of parts, which passes their events and commands on.
 //!
 //! The engine touches no socket, disk or logger, and reads no clock. Its driver passes it each
 //! [`Event`], and then performs each [`Action`] that it returns. The driver is either the
@@ -11,82 +11,81 @@
 //!     engine.handle(event, now)
 //! }
 //! ```
+//!
+//! Each part owns its state. It reads what other parts publish, and never calls them. It asks for
+//! something with a [`Command`], and tells its next deadline. The wiring starts in four places:
+//!
+//! | Function | It passes on |
+//! |---|---|
+//! | [`handle`](Engine::handle) | the events of the driver |
+//! | [`on_link_event`](Engine::on_link_event) | what the links tell |
+//! | [`execute`](Engine::execute) | the commands of the parts |
+//! | [`turn`](Engine::turn) | the time: each part looks at the others, and does what is due |
+//!
+//! A turn follows each deadline, and each event other than plain traffic.
 
-mod address_book;
-mod addresses;
-mod admission;
-mod answers;
-mod asking;
-mod attempts;
-mod borrowing;
-mod checks;
-mod closing;
-mod confirmations;
-mod deadlines;
-mod diagnose;
-mod download;
-mod hand_over;
-mod identity;
+pub(crate) mod addresses;
+mod command;
+mod context;
+mod discovery;
+mod health;
 pub(crate) mod io;
 mod layout;
 mod lifecycle;
-mod link;
 mod links;
 mod liveness;
-mod lookups;
-mod members;
-pub(crate) mod own_addresses;
-mod own_card;
-mod pace;
-mod pacer;
-mod peers;
-mod position;
-mod push_queue;
+mod membership;
+mod problems;
 mod pushes;
-mod readiness;
-mod ring_link;
-mod roster;
-mod search;
-mod seed_ports;
-mod sharing;
+mod receipts;
+mod rounds;
 pub(crate) mod storage;
-mod twins;
-mod upkeep;
+#[cfg(test)]
+mod tests;
+mod times;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::MemberState;
+use plasmid_core::Control;
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
-use crate::node::engine::asking::OpenQuestion;
-use crate::node::engine::borrowing::Borrowing;
-use crate::node::engine::identity::Identity;
-use crate::node::engine::io::{Action, Event, LinkId, Note, Now, Request};
+use crate::node::engine::addresses::Addresses;
+use crate::node::engine::addresses::own::OwnAddresses;
+use crate::node::engine::command::{CloseReason, Command, Commands, Hold, Urgency};
+use crate::node::engine::context::Context;
+use crate::node::engine::discovery::Discovery;
+use crate::node::engine::health::Health;
+use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep};
 use crate::node::engine::layout::Layout;
-use crate::node::engine::lifecycle::Lifecycle;
-use crate::node::engine::link::{CONNECT_TIMEOUT, Call, Link};
+use crate::node::engine::layout::routes::RING;
+use crate::node::engine::lifecycle::closing::{self, Closing};
+use crate::node::engine::lifecycle::search::Search;
+use crate::node::engine::links::link::{Link, Sign};
+use crate::node::engine::links::{Arrival, LinkEvent, Links};
 use crate::node::engine::liveness::Liveness;
-use crate::node::engine::lookups::Lookups;
-use crate::node::engine::own_addresses::OwnAddresses;
-use crate::node::engine::own_card::OwnCard;
-use crate::node::engine::pace::Strain;
-use crate::node::engine::peers::focus::Focus;
-use crate::node::engine::peers::scan::Scan;
-use crate::node::engine::peers::{Peers, Step};
-use crate::node::engine::push_queue::PushQueue;
-use crate::node::engine::ring_link::RingLink;
-use crate::node::engine::roster::Roster;
+use crate::node::engine::membership::Membership;
+use crate::node::engine::membership::identity::Identity;
+use crate::node::engine::problems::Problems;
+use crate::node::engine::pushes::Pushes;
+use crate::node::engine::receipts::Receipts;
+use crate::node::engine::rounds::Rounds;
 use crate::node::engine::storage::Storage;
+use crate::node::engine::times::{CALL, PROBE, TICK};
+use crate::node::refusals;
 use crate::node::seeds::Seed;
-use crate::node::stats::{Counts, Stats};
+use crate::node::stats::Counts;
 use crate::node::status::Status;
+
+/// The number of a ring's readers that one thread wakes in some tens of microseconds.
+const FEW_READERS: usize = 20;
 
 /// Why a node joins its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -128,149 +127,100 @@ pub(crate) struct Setup {
 
 /// A node without its sockets and threads. Durations are the [uptime](Now::uptime) of the node.
 pub(crate) struct Engine {
-    host: Host,
-    purpose: Purpose,
-    lifecycle: Lifecycle,
+    links: Links,
+    health: Health,
+    discovery: Discovery,
+    addresses: Addresses,
+    membership: Membership,
     identity: Identity,
-    storage: Storage,
-    own_card: OwnCard,
-    roster: Roster,
     liveness: Liveness,
-    peers: Peers,
     layout: Layout,
-    strain: Strain,
-    pushes: PushQueue,
-    place: Place,
-    lookups: Lookups,
-    /// The status, what the program was last told of it, and the notes that it has yet to get.
-    status: Status,
-    reported: Status,
-    notes: Vec<Note>,
-    own_addresses: OwnAddresses,
-    borrowing: Borrowing,
-    links: BTreeMap<LinkId, Link>,
-    ring: Option<RingLink>,
-    /// The connection that carries the pushes to each peer. Two nodes can have several.
-    carriers: BTreeMap<ShortId, LinkId>,
-    max_inbound: usize,
-    /// The value of [`Counts::dismissed`].
-    dismissed: u64,
-    attempts: BTreeMap<LinkId, Call>,
-    /// The peers' questions that are not fully answered.
-    questions: BTreeMap<LinkId, OpenQuestion>,
-    /// For the ticket of each pending wait, the time at which the engine has first seen it.
-    waits: BTreeMap<u64, Duration>,
-    last_id: LinkId,
-    /// The actions that the driver has not taken yet.
+    pushes: Pushes,
+    rounds: Rounds,
+    receipts: Receipts,
+    search: Search,
+    closing: Closing,
+    storage: Storage,
+    problems: Problems,
+
+    host: Host,
+    commands: Commands,
     actions: VecDeque<Action>,
-    stats: Stats,
-    /// The value of [`Counts::behind`] at the last tick.
-    behind: Duration,
-    /// The host's count of local writes when it was last checked.
-    written: u64,
-    /// Likewise, its counts of shared changes and of shared writes.
-    shared_counts: (u64, u64),
-    /// The time at which [`plan`](Engine::plan) is next due.
-    plan_at: Duration,
-    /// Whether an event has made it due earlier.
-    must_plan: bool,
-    /// The time of the next tick.
+    /// The time of the current call.
+    now: Duration,
+    /// The time for which the next turn is planned. A part can have an earlier deadline since.
+    turn_at: Duration,
     tick_at: Duration,
-    /// The wall-clock time minus the uptime. It changes when the system clock jumps.
-    clock_offset: Duration,
-    rng: Rng,
+}
+
+/// Builds the [`Context`]. A method would borrow the whole engine, and leave no part free to
+/// change.
+macro_rules! context {
+    ($engine:ident) => {
+        &mut Context {
+            now: $engine.now,
+            host: &$engine.host,
+            links: &$engine.links,
+            roster: $engine.membership.roster(),
+            phase: $engine.search.phase(),
+            has_met_peer: $engine.search.has_met_peer(),
+            is_brief: $engine.membership.card().is_none()
+                && $engine.now < TICK
+                && !$engine.discovery.is_wanting(),
+            out: &mut $engine.commands,
+        }
+    };
+}
+
+/// Likewise for the parts whose needs discovery serves.
+macro_rules! needs {
+    ($it:ident) => {
+        discovery::View { health: &$it.health, layout: &$it.layout, liveness: &$it.liveness }
+    };
 }
 
 impl Engine {
     /// Creates the engine, and publishes the first card of its node. This can wait for the disk.
     pub(crate) fn new(host: Host, setup: Setup, now: Now) -> Result<Self, Error> {
-        let Setup { purpose, own_addresses, storage, generated_id, mut rng, .. } = setup;
+        let Setup { purpose, port, mut rng, .. } = setup;
+        let (is_member, is_courier) = (purpose == Purpose::Member, purpose == Purpose::Delivery);
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
-        let is_new =
-            host.read(|host| host.participant(host.id()).is_none_or(|own| own.max_version() == 0))?;
-        // Rejoin if the file is from a node that left the cluster.
-        let status =
-            host.read(|host| host.view().participant(host.id()).map(|own| own.status()))?;
-        if status != Some(plasmid_core::Status::Present) {
-            host.renew()?;
-        }
-        let (addresses, phase) = (own_addresses.addresses(), Phase::Starting);
-        let (roster, liveness) =
-            (Roster::default(), Liveness::new(setup.failure_timeout, rng.fork()));
-        let lines = liveness.lines(&roster);
-        let card =
-            Card { addresses, accepts_pushes: true, phase, liveness: lines, ..Card::default() };
-        let mut own_card = OwnCard::default();
-        if purpose == Purpose::Member {
-            own_card.update(&host, Card { place: setup.place.clone(), ..card })?;
-        }
+        let identity = Identity::new(&host, setup.generated_id, rng.fork())?;
+        let addresses = Addresses::new(setup.own_addresses, port.filter(|_| setup.can_borrow));
+        let liveness = Liveness::new(setup.failure_timeout, rng.fork());
+        let lines = liveness.lines(&Default::default());
+        let card = Card { addresses: addresses.list(), liveness: lines, ..Card::default() };
+        let card = Card { accepts_pushes: true, phase: Phase::Starting, ..card };
+        let membership = Membership::new(host.clone(), setup.place, is_member.then_some(card))?;
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
-        // The members in a file may have ended long ago.
-        host.lock().write(|host| {
-            let ids = Vec::from_iter(host.view().participants().iter().map(|it| it.id().to_vec()));
-            ids.iter().for_each(|id| host.mark(id, MemberState::Suspect));
-        })?;
-        let mut receipts = host.receipts();
-        (receipts.machine, receipts.is_searching) = (setup.place.machine(), true);
-        drop(receipts);
-        let has_state = host.read(|host| host.view().shared_len() > 0)?;
-        let mut peers = Peers::new(rng.fork());
-        if purpose == Purpose::Member {
-            (peers.focus, peers.scan) = (Focus::of_member(), Scan::new(setup.port));
-        } else {
-            peers.focus = Focus::of_visitor();
-        }
-        peers.book.local_ports = setup.local_ports.into();
-        peers.book.add_former(setup.former);
-        let mut lookups = Lookups::default();
-        lookups.add(setup.seeds);
-        peers.book.set_seeds(lookups.addresses());
-        let lifecycle = Lifecycle::new(has_state);
-        let (progress, addresses) =
-            (lifecycle.progress().clone(), own_card.card().addresses.clone());
-        let mut status = Status { progress, addresses, ..Status::default() };
-        status.problems.data_dir = setup.data_problems;
+        let search = Search::new(&host)?;
+        let mut status = Status { progress: search.progress(), ..Status::default() };
+        (status.addresses, status.problems.data_dir) = (addresses.list(), setup.data_problems);
+        let scan = (setup.local_ports, if is_member { port.unwrap_or(u16::MAX) } else { 0 });
         Ok(Engine {
-            identity: Identity::new(host.read(|host| host.id().to_vec())?, generated_id, is_new),
-            host,
-            purpose,
-            lifecycle,
-            storage,
-            own_card,
-            roster,
+            links: Links::new(host.clone(), setup.max_inbound, is_courier),
+            health: Health::new(rng.fork()),
+            discovery: Discovery::new(setup.seeds, scan, setup.former, rng.fork()),
+            addresses,
+            membership,
+            identity,
             liveness,
-            peers,
             layout: Layout::default(),
-            strain: Strain::default(),
-            pushes: PushQueue::default(),
-            place: setup.place,
-            lookups,
-            reported: status.clone(),
-            status,
-            notes: Vec::new(),
-            own_addresses,
-            borrowing: Borrowing::new(setup.port.filter(|_| setup.can_borrow)),
-            links: BTreeMap::new(),
-            ring: None,
-            carriers: BTreeMap::new(),
-            max_inbound: setup.max_inbound,
-            dismissed: 0,
-            attempts: BTreeMap::new(),
-            questions: BTreeMap::new(),
-            waits: BTreeMap::new(),
-            last_id: 0,
+            pushes: Pushes::default(),
+            rounds: Rounds::new(rng),
+            receipts: Receipts::new(is_courier),
+            search,
+            closing: Closing::default(),
+            storage: setup.storage,
+            problems: Problems::new(status),
+            host,
+            commands: Commands::new(),
             actions: VecDeque::new(),
-            stats: Stats::default(),
-            behind: Duration::ZERO,
-            written: 0,
-            shared_counts: (0, 0),
-            plan_at: now.uptime,
-            must_plan: false,
+            now: now.uptime,
+            turn_at: now.uptime,
             tick_at: now.uptime,
-            clock_offset: Duration::MAX,
-            rng,
         })
     }
 
@@ -280,41 +230,73 @@ impl Engine {
     ///
     /// Fails if the host is closed or has panicked. The node then stops.
     pub(crate) fn handle(&mut self, event: Event<'_>, now: Now) -> Result<(), Error> {
-        self.compensate_for_pause(now);
+        self.wake(now);
+        let now = now.uptime;
         match event {
-            _ if self.lifecycle.is_closed() => {}
-            // A local write is pushed at once, and a wait asks some for receipts.
-            Event::Woken => self.notice_writes(now).and_then(|()| self.seek_receipts(now))?,
-            // Bytes go through the host. Its answer is sent back, and a relay pushes news on.
-            Event::Received(id, bytes) => self.on_received(id, bytes, now)?,
-            Event::Drained => self.pushes.on_drained(self.layout.routes().peers()),
-            // The nodes of a machine push through one ring in shared memory.
-            Event::Rung => self.read_ring(now)?,
-            Event::RingMapped(memory, invitation) => {
-                self.on_ring_mapped(memory, invitation, now)?
+            _ if self.closing.is_over() => {}
+            // A local write is pushed at once, and a wait asks some peers for receipts.
+            Event::Woken => {
+                self.receipts.on_woken(&self.host);
+                self.on_writes()?;
             }
-            Event::RingFailed(error) => self.on_ring_failed(&error),
+            // Bytes go through the host. A sibling's message can refer to its pushes in the ring.
+            Event::Received(id, bytes) => {
+                if self.pushes.is_ring_short() {
+                    self.read_ring(false)?;
+                }
+                self.links.on_received(id, bytes, now)?;
+            }
+            Event::Rung => self.read_ring(false)?,
+            Event::Drained => self.pushes.on_drained(self.layout.routes()),
             // While a socket is full, the changes for it wait in the host's state.
-            Event::Blocked(id) => self.on_blocked(id),
-            Event::Unblocked(id) => self.on_unblocked(id, now),
-            // Connections open and close. Those that fail are a reason to check their members.
-            Event::Connected(id, ends) => self.on_connected(id, ends, now)?,
-            Event::Accepted(id, ends) => self.on_accepted(id, ends, now)?,
-            Event::ConnectFailed(id, error) => self.on_connect_failed(id, &error, now),
-            Event::Closed(id) => self.on_closed(id, now)?,
-            Event::AddressGone(ip) => self.on_address_gone(ip, now),
-            Event::Borrowed(port) => {
-                self.borrowing.on_borrowed(port);
-                self.must_plan |= self.roster.schedule_scan(now.uptime);
+            Event::Blocked(id) => self.links.hold(id, Hold::Socket),
+            Event::Unblocked(id) => self.links.release(id, Hold::Socket, now),
+            Event::Connected(id, ends) => self.links.on_connected(id, ends, now)?,
+            Event::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
+            Event::Accepted(id, ends) => {
+                self.links.on_accepted(id, ends, worth(&self.layout, &self.liveness), now)?
             }
-            // Seeds lead to the first connections.
-            Event::Requested(Request::Join(join)) => self.on_join(join, now),
-            Event::LookedUp(seed, found) => self.on_looked_up(&seed, found),
+            Event::Closed(id) => self.links.on_closed(id, now),
+            Event::AddressGone(ip) => self.addresses.on_gone(ip, context!(self)),
+            Event::Borrowed(port) => self.addresses.on_borrowed(port, context!(self)),
+            Event::RingMapped(memory, invitation) => {
+                self.pushes.set_ring(&self.host, Some((memory, invitation)))?;
+                self.layout.on_ring(Some(invitation));
+            }
+            Event::RingFailed(error) => {
+                self.problems.on_ring_failed(&error);
+                self.membership.on_ring_failed();
+                self.execute(Command::Ring(RingStep::Leave))?;
+            }
+            Event::Requested(Request::Join(join)) => {
+                let cx = context!(self);
+                self.search.on_join(&join, cx);
+                self.discovery.on_join(join.seeds, cx.roster);
+            }
+            Event::LookedUp(seed, found) => {
+                let has_seeds =
+                    self.discovery.on_looked_up(&seed, &found, self.membership.roster());
+                self.problems.on_looked_up(&seed, found.problems, has_seeds, &self.discovery);
+            }
             // Answers and closing can wait for the disk. The engine itself never does.
-            Event::Stored(job, result) => self.on_stored(&job, result, now)?,
-            Event::Requested(Request::Close(timeout)) => self.on_close(timeout, now)?,
+            Event::Stored(job, result) => {
+                self.commands.extend(self.storage.on_stored(&job, &result, now).map(Command::Log));
+                self.problems.on_stored(result);
+                self.turn_at = now;
+            }
+            Event::Requested(Request::Close(timeout)) => {
+                if !self.closing.has_begun() {
+                    // A visitor has no departure to announce, and waits for its writes by itself.
+                    if self.membership.card().is_none() || self.host.check_open().is_err() {
+                        return self.finish(Ending::default());
+                    }
+                    self.membership.depart(self.storage.has_file())?;
+                }
+                self.discovery.on_closing();
+                self.closing.begin(timeout, &self.storage, context!(self));
+            }
         }
-        Ok(())
+        self.dispatch()
     }
 
     /// Returns the next action. After `None`, no action is due before
@@ -324,108 +306,479 @@ impl Engine {
     ///
     /// Same as [`handle`](Engine::handle).
     pub(crate) fn next_action(&mut self, now: Now) -> Result<Option<Action>, Error> {
-        if !self.lifecycle.is_closed() {
-            self.push_next(now);
-            if self.actions.is_empty()
-                && (self.must_plan || self.plan_at().min(self.layout.next_at()) <= now.uptime)
-            {
-                self.plan(now)?;
-            }
-            self.store(now);
+        let action = self.next_push(now)?;
+        if action.is_some() || self.closing.is_over() {
+            return Ok(action);
         }
-        Ok(self.actions.pop_front())
+        self.wake(now);
+        if self.next_turn_at() <= now.uptime {
+            self.turn(now.wall)?;
+        }
+        self.dispatch()?;
+        let addresses = || self.discovery.addresses_to_store(self.membership.roster());
+        while !self.closing.is_over()
+            && let Some(job) = self.storage.next_job(addresses, now.uptime)
+        {
+            self.actions.push_back(Action::Store(job));
+        }
+        self.next_push(now)
+    }
+
+    /// Like [`next_action`](Engine::next_action), but takes no turn. Each
+    /// message is built just before it is sent, so the first peer does not wait for the others.
+    pub(crate) fn next_push(&mut self, now: Now) -> Result<Option<Action>, Error> {
+        self.now = now.uptime;
+        loop {
+            let action = self.links.next_action().or_else(|| self.actions.pop_front());
+            if action.is_some() || self.closing.is_over() {
+                return Ok(action);
+            } else if let Some(id) = self.links.next_due() {
+                self.transmit(id)?;
+            } else if let Some(peer) = self.pushes.next_peer(self.now) {
+                self.push(peer)?;
+            } else {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Schedules the pushes of local writes.
+    pub(crate) fn notice_writes(&mut self, now: Now) -> Result<(), Error> {
+        self.now = now.uptime;
+        self.on_writes()
     }
 
     /// The uptime at which the next action is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
-        let plan_at = if self.must_plan { Duration::ZERO } else { self.plan_at() };
-        plan_at.min(self.layout.next_at()).min(self.pushes.next_at()).min(self.storage.next_at())
+        let own = [self.pushes.next_at(), self.receipts.next_at(), self.storage.next_at()];
+        own.into_iter().fold(self.next_turn_at(), Duration::min).min(self.health.local().next_at())
     }
 
-    fn plan_at(&self) -> Duration {
-        self.plan_at.min(self.liveness.next_at())
+    fn next_turn_at(&self) -> Duration {
+        let network = [self.links.next_at(), self.discovery.next_at(), self.rounds.next_at()];
+        let peers = [self.health.next_at(), self.liveness.next_at(), self.layout.next_at()];
+        let own = [self.membership.next_at(), self.closing.next_at(), self.problems.next_at()];
+        [network, peers, own].as_flattened().iter().copied().fold(self.turn_at, Duration::min)
+    }
+
+    /// Whether a write needs only one push, and no wait depends on it.
+    pub(crate) fn is_push_quick(&self) -> bool {
+        self.layout.routes().peers().len() == 1
+            && !self.closing.has_begun()
+            && !self.host.waiters().is_any()
+    }
+
+    pub(crate) const fn has_few_readers(&self) -> bool {
+        self.layout.siblings() <= FEW_READERS
     }
 
     /// The status as of the last [`Action::Report`].
     pub(crate) const fn reported(&self) -> &Status {
-        &self.reported
+        self.problems.reported()
     }
 
-    pub(crate) const fn stats(&self) -> Counts {
-        Counts {
-            network: self.stats,
-            judgements: self.liveness.counts(),
-            behind: self.behind,
-            dismissed: self.dismissed,
-        }
+    pub(crate) fn stats(&self) -> Counts {
+        let (mut network, (read, written)) = (self.links.stats(), self.pushes.ring_bytes());
+        network.bytes_in += read;
+        network.bytes_out += written;
+        let is_alone = self.membership.roster().members().is_empty();
+        let behind = if is_alone {
+            Duration::ZERO
+        } else {
+            self.now.saturating_sub(self.rounds.synced_at())
+        };
+        let dismissed = self.links.dismissed();
+        Counts { network, judgements: self.liveness.counts(), behind, dismissed }
     }
 
     /// Returns an id for a connection that the driver has accepted.
     pub(crate) const fn new_id(&mut self) -> LinkId {
-        self.last_id += 1;
-        self.last_id
+        self.links.new_id()
     }
 
-    /// Does everything that depends on the time, and computes the next deadline.
-    fn plan(&mut self, now: Now) -> Result<(), Error> {
-        self.compensate_for_pause(now);
-        self.look_up_seeds(now);
-        self.close_timed_out(now);
-        self.review_download(now);
-        self.follow_members(now)?;
-        self.tick(now)?;
-        // A node whose new id is not stored yet gets neither ready nor any connection.
-        let is_named = !self.identity.is_renaming();
-        if is_named {
-            self.update_readiness(now)?;
+    /// Finds out how late the engine runs. After a pause, no peer may count as silent for that
+    /// time.
+    fn wake(&mut self, now: Now) {
+        self.now = now.uptime;
+        if let Some(pause) = self.health.on_wake(self.turn_at, now.wall, context!(self)) {
+            self.links.on_paused(pause, self.now);
+            self.liveness.on_paused(pause, context!(self));
         }
-        self.release_answers(now);
-        self.begin_hand_over(now)?;
-        self.plan_at = Duration::MAX;
-        self.answer_questions(now)?;
-        self.seek_receipts(now)?;
-        self.notice_silence(now);
-        self.update_routes(now)?;
-        self.must_plan = false;
-        if is_named {
-            self.carry_out_checks(now);
-            self.take_steps(now)?;
-        }
-        self.update_routes(now)?;
-        self.stats.peers = self.peers.linked.len() as u64;
-        self.report();
-        let next = self.continue_hand_over(now)?.min(self.roster.scan_at()).min(self.tick_at);
-        let next = next.min(self.guard_relays(now)).min(self.next_timeout());
-        self.plan_at = self.plan_at.min(next).max(now.uptime);
-        Ok(())
+        self.turn_at = self.turn_at.max(self.now);
     }
 
-    /// Opens and closes connections, and starts rounds.
-    fn take_steps(&mut self, now: Now) -> Result<(), Error> {
-        let counts = self.host.read(|host| (host.change_count(), host.view().total()))?;
-        while let Some(step) = self.peers.next_step(now.uptime, counts) {
-            match step {
-                Step::Connect(address) => self.connect(address, CONNECT_TIMEOUT, now),
-                Step::StartRound(id) => self.start_round(id, now),
-                Step::Ping(id) => self.ping(id, now),
-                Step::Close(id) => self.close_spare(id, now),
+    /// Passes on all commands and events, and those that follow from them.
+    fn dispatch(&mut self) -> Result<(), Error> {
+        while !self.closing.is_over() {
+            if let Some(command) = self.commands.pop_front() {
+                self.execute(command)?;
+            } else if let Some(event) = self.links.next_event() {
+                self.on_link_event(event)?;
+            } else if self.receipts.next_at() <= self.now {
+                self.receipts.poll(&self.layout, &self.storage, context!(self))?;
+            } else {
+                break;
             }
         }
-        if self.lookups.pending().next().is_none() && self.peers.is_discovery_done() {
-            self.lifecycle.on_tried_all();
-        }
-        self.plan_at = self.plan_at.min(self.peers.next_at());
         Ok(())
     }
 
-    /// Pushes local writes, and schedules rounds for the peers that accept no pushes.
-    pub(crate) fn notice_writes(&mut self, now: Now) -> Result<(), Error> {
-        let written = self.host.read(|host| host.written_count())?;
-        if std::mem::replace(&mut self.written, written) != written {
-            self.pushes.on_write(self.layout.routes().peers(), now.uptime);
-            self.must_plan |= self.peers.on_change();
-            self.check_members(now)?;
+    fn on_link_event(&mut self, event: LinkEvent) -> Result<(), Error> {
+        // Any answer can end a hand-over.
+        if !event.is_traffic() || self.closing.has_begun() {
+            self.turn_at = self.now;
+        }
+        let cx = context!(self);
+        match event {
+            LinkEvent::Changed(arrival) => self.on_arrival(arrival)?,
+            LinkEvent::Sign(id, sign) => self.on_sign(id, sign)?,
+            LinkEvent::NeedsRound(id) => self.rounds.request(id, Urgency::Paced),
+            LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
+            LinkEvent::CallFailed(address, error, time) => {
+                if error.kind() == ErrorKind::ConnectionRefused {
+                    self.health.on_refused(address, time, None, cx);
+                }
+                self.discovery.on_call_failed(address, error.kind());
+                self.problems.on_call_failed(address, &error, &self.discovery);
+            }
+            LinkEvent::Closed(link, reason) => {
+                let is_expected =
+                    link.tag().is_some_and(|it| self.liveness.is_long_silent(it, cx.now));
+                self.health.on_closed(&link, reason, is_expected, cx);
+                self.liveness.on_closed(&link, reason, cx);
+                self.layout.on_closed(&link);
+                self.receipts.on_closed(link.id);
+                self.addresses.on_closed(&link, reason, cx);
+                self.discovery.on_closed(&link, reason, cx);
+                self.problems.on_closed(&link, reason, &self.discovery, cx);
+                if reason == CloseReason::Refused(plasmid_core::Error::Conflict)
+                    && !link.is_outbound()
+                {
+                    self.identity.on_twin(link.ends, &self.storage, cx)?;
+                }
+            }
         }
         Ok(())
+    }
+
+    fn on_sign(&mut self, id: LinkId, sign: Sign) -> Result<(), Error> {
+        let cx = context!(self);
+        let Some(link) = cx.links.get(id) else { return Ok(()) };
+        self.health.on_sign(link, &sign, cx);
+        self.liveness.on_sign(link, &sign, cx);
+        self.layout.on_sign(link, &sign, cx);
+        match sign {
+            Sign::Opened => {
+                self.identity.on_opened(link, cx);
+                self.addresses.on_opened(link, cx);
+                self.discovery.on_opened(link, cx);
+                self.search.on_opened(link, cx);
+            }
+            Sign::RoundMessage => {
+                self.identity.on_round_message(link, &self.storage, cx)?;
+                self.receipts.on_round_message(link, &self.storage, cx);
+            }
+            Sign::Download if !cx.phase.is_settled() || self.health.is_alone(cx.now) => {
+                self.search.on_download(link, cx)
+            }
+            Sign::RoundDone => {
+                if link.is_outbound() && link.rounds() == 1 {
+                    self.discovery.on_answered(link, cx);
+                    self.problems.on_answered(link);
+                }
+                self.addresses.on_round_done(link, cx);
+                self.search.on_round_done(link, cx);
+                self.rounds.on_round_done(link, cx.now);
+                self.receipts.on_round_done(link, cx);
+                self.read_ring(true)?;
+            }
+            Sign::Control(control, before) => match control {
+                Control::Relay(direct) => self.layout.on_request(link, direct.as_deref(), cx.now),
+                Control::Notice(notice) => {
+                    self.layout.on_notice(&notice, cx);
+                    self.links.on_notice(id, notice);
+                }
+                Control::Question(it) => {
+                    self.receipts.on_question(link, it, before, &self.storage, cx)
+                }
+                Control::Receipt(receipt) => self.receipts.on_receipt(link, &receipt, cx)?,
+                Control::Suspicions(lines) => self.liveness.on_suspicions(lines, cx),
+            },
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Passes on the changes that a peer or the ring has brought.
+    fn on_arrival(&mut self, arrival: Arrival) -> Result<(), Error> {
+        self.pushes.on_arrival(arrival.source, self.layout.routes());
+        self.layout.on_arrival(arrival, context!(self));
+        if arrival.has_shared_key {
+            self.storage.on_shared_change();
+            self.commands.extend(self.search.on_shared_key().then_some(Command::ReadCards));
+        }
+        self.rounds.on_change();
+        self.membership.on_change(self.now)
+    }
+
+    fn on_writes(&mut self) -> Result<(), Error> {
+        let count = self.host.read(|host| host.written_count())?;
+        if !self.pushes.on_written(count, self.layout.routes(), self.now) {
+            return Ok(());
+        }
+        self.rounds.on_change();
+        self.membership.on_change(self.now)
+    }
+
+    fn execute(&mut self, command: Command) -> Result<(), Error> {
+        let (now, cx) = (self.now, context!(self));
+        match command {
+            Command::Act(action) => self.actions.push_back(action),
+            Command::Ping(id) => self.links.ping(id, now),
+            Command::Send(id, control) => self.links.send(id, control),
+            // Another route, or the round, brings the peer all earlier changes.
+            Command::Route(id) => self.links.route(id, !self.receipts.is_asking(id))?,
+            Command::Confirm(id, position) => self.links.confirm(id, position)?,
+            Command::Hold(id, hold) => self.links.hold(id, hold),
+            Command::Release(id, hold) => self.links.release(id, hold, now),
+            Command::Close(id, reason) => self.links.close(id, reason, now),
+            Command::Ask(member) => self.health.ask(member, now),
+            Command::Probe(member) => self.health.probe(member, cx),
+            Command::Sweep => {
+                Health::sweep(cx);
+                self.discovery.retry(cx.roster);
+            }
+            Command::Test(id, quiet) => Health::test(id, quiet, cx),
+            Command::Lose(member) => self.health.lose(member, cx),
+            Command::Judge => self.liveness.judge_soon(now),
+            Command::Reroute { is_late } => self.layout.reroute(is_late, &self.health, cx),
+            Command::Round(id, urgency) => match cx.links.get(id).is_some_and(Link::is_outbound) {
+                true => self.rounds.request(id, urgency),
+                false => self.links.ask_for_round(id),
+            },
+            Command::Redial(address) => {
+                if !self.identity.is_renaming() && self.discovery.redial(address, cx) {
+                    self.links.call(address, PROBE, now);
+                }
+            }
+            Command::Want(members) => self.discovery.want(members),
+            Command::Prefer(peer) => self.pushes.prefer(peer),
+            Command::Ring(step) => {
+                if step == RingStep::Leave {
+                    self.pushes.set_ring(&self.host, None)?;
+                    self.layout.on_ring(None);
+                }
+                self.actions.push_back(Action::Ring(step));
+            }
+            Command::ReadCards => self.membership.scan_now(),
+            Command::Store => self.storage.request(),
+            Command::Log(text) => self.problems.log(text),
+            Command::Complain(note) => self.problems.complain(note, now),
+        }
+        Ok(())
+    }
+
+    /// Lets each part do what is due. A part sees the results of those before it.
+    fn turn(&mut self, wall: Duration) -> Result<(), Error> {
+        self.links.poll(self.now);
+        self.identity.poll(&self.storage, context!(self))?;
+        self.dispatch()?;
+        self.follow_members()?;
+        if self.tick_at <= self.now {
+            self.tick(wall)?;
+        }
+        if self.layout.next_at() <= self.now {
+            self.choose_routes()?;
+        }
+        let cx = context!(self);
+        let interests = self.layout.interests(cx.links).chain(self.liveness.interests(cx.roster));
+        self.health.poll(interests, self.rounds.can_lend(), cx);
+        self.liveness.poll(&self.health, cx);
+        self.connect()?;
+        // The program can rely on the id of a node that is ready.
+        if !self.identity.is_renaming() {
+            self.search.poll(&self.discovery, self.membership.is_current()?, context!(self))?;
+        }
+        self.on_writes()?;
+        self.receipts.poll(&self.layout, &self.storage, context!(self))?;
+        self.dispatch()?;
+        self.report();
+        let (search, health, discovery) = (&self.search, &self.health, &self.discovery);
+        let (receipts, storage, status) = (&self.receipts, &self.storage, self.problems.reported());
+        let view = closing::View { search, health, discovery, receipts, storage, status };
+        if let Some(ending) = self.closing.poll(view, context!(self))? {
+            return self.finish(ending);
+        }
+        self.dispatch()?;
+        self.turn_at = self.tick_at;
+        self.turn_at = self.next_turn_at().max(self.now);
+        Ok(())
+    }
+
+    /// Reads the cards, lets liveness judge the members, and publishes this node's card.
+    fn follow_members(&mut self) -> Result<(), Error> {
+        // A judgement needs the latest cards, because its member may have left.
+        let (now, is_judging) = (self.now, self.liveness.judge_at() <= self.now);
+        let mut is_news =
+            self.membership.next_at() <= now || is_judging && !self.membership.is_current()?;
+        if is_news {
+            self.membership.scan(now)?;
+        } else if !is_judging {
+            return Ok(());
+        }
+        loop {
+            self.health.follow(self.membership.roster(), now);
+            let states =
+                self.liveness.judge(&self.health, self.search.is_downloading(), context!(self));
+            if states.is_empty() {
+                break;
+            }
+            self.membership.mark(&states, now)?;
+            is_news = true;
+        }
+        let cx = context!(self);
+        if is_news {
+            self.discovery.follow(self.search.has_synced(), cx);
+            self.layout.follow(cx.roster);
+            self.search.on_scanned(cx);
+            self.host.wake_waiters();
+        }
+        let card = Card {
+            addresses: self.addresses.list(),
+            borrowed_port: self.addresses.borrowed_port(),
+            accepts_pushes: true,
+            liveness: self.liveness.lines(cx.roster),
+            phase: cx.phase,
+            is_fetching: self.search.is_fetching(cx.links),
+            is_impaired: self.health.local().is_impaired(now),
+            ..Card::default()
+        };
+        if self.membership.publish(card, &self.links)? {
+            self.storage.on_own_change();
+        }
+        self.dispatch()
+    }
+
+    /// Does the periodic work of all parts, which so needs only one wakeup.
+    fn tick(&mut self, wall: Duration) -> Result<(), Error> {
+        self.tick_at = self.now + TICK;
+        // A host with a file ticks in each sync, because that can block.
+        if !self.storage.has_file() {
+            self.host.tick_at(wall)?;
+        }
+        self.links.dismiss_surplus(worth(&self.layout, &self.liveness), self.now);
+        let (routes, cx) = (self.layout.routes(), context!(self));
+        self.health.on_tick(routes.is_relaying(), cx.now);
+        self.discovery.on_tick(needs!(self), cx);
+        self.layout.on_tick(cx);
+        self.addresses.on_tick(!self.closing.has_begun(), cx);
+        // The program can bring changes in by a transport of its own.
+        self.pushes.on_arrival(None, routes);
+        self.pushes.on_drained(routes);
+        if self.problems.notice_excess(cx)? {
+            self.health.on_excess(cx);
+        }
+        self.problems.on_tick(&self.health, &self.discovery, cx);
+        self.identity.on_tick(&self.storage, cx)?;
+        self.dispatch()
+    }
+
+    fn choose_routes(&mut self) -> Result<(), Error> {
+        // The peers rely on the old routes for all changes so far.
+        self.on_writes()?;
+        if self.pushes.is_pending() {
+            self.layout
+                .routes()
+                .peers()
+                .to_vec()
+                .into_iter()
+                .try_for_each(|peer| self.push(peer))?;
+        }
+        self.layout.poll(&self.health, context!(self));
+        self.host.lock().write(|host| match self.layout.routes().last_stops() {
+            Some(sources) => host.relay_all_but(sources),
+            None => host.relay_nothing(),
+        })?;
+        self.dispatch()
+    }
+
+    /// Starts the rounds and the calls that are due.
+    fn connect(&mut self) -> Result<(), Error> {
+        self.discovery.poll(needs!(self), context!(self));
+        self.dispatch()?;
+        while let Some(id) = self.rounds.next_round(&*context!(self))? {
+            self.links.start_round(id, self.now);
+        }
+        // Any other connection would bring the same state again, or carry an id that is not stored.
+        let is_focused = rounds::focus(&*context!(self)).is_some();
+        let must_wait = is_focused || self.search.is_downloading() || self.identity.is_renaming();
+        while let Some(address) =
+            self.discovery.next_call(needs!(self), must_wait, &*context!(self))
+        {
+            self.links.call(address, CALL, self.now);
+        }
+        self.dispatch()
+    }
+
+    fn report(&mut self) {
+        let (progress, has_ring) = (self.search.progress(), self.pushes.invitation().is_some());
+        let addresses = self.membership.card().map_or(&[][..], |card| &card.addresses);
+        self.actions.extend(self.problems.report(progress, has_ring, &self.discovery, addresses));
+    }
+
+    /// Sends the latest changes to a peer, or to the ring.
+    fn push(&mut self, peer: ShortId) -> Result<(), Error> {
+        if peer == RING {
+            self.pushes.write_ring(&self.layout, context!(self))?;
+        }
+        match self.layout.carrier(peer) {
+            Some(id) => self.transmit(id),
+            None => self.dispatch(),
+        }
+    }
+
+    /// Sends what waits on a connection. Only the carrier of a peer gets changes.
+    fn transmit(&mut self, id: LinkId) -> Result<(), Error> {
+        // A peer must know of a write before it confirms it, and of a departure before it sees the
+        // connection close.
+        let needs_own = self.receipts.is_asking(id) || self.closing.has_begun();
+        let (routes, is_carrier) = (self.layout.routes(), |it| self.layout.carrier(it) == Some(id));
+        let wants = |peer, source| {
+            is_carrier(peer) && (routes.carries(source, peer) || needs_own && routes.is_own(source))
+        };
+        if let Some(peer) = self.links.transmit(id, wants, self.now)?
+            && is_carrier(peer)
+            && (needs_own || routes.peers().contains(&peer))
+        {
+            self.pushes.defer(peer, self.now);
+        }
+        self.dispatch()
+    }
+
+    fn read_ring(&mut self, is_retry: bool) -> Result<(), Error> {
+        let arrival =
+            self.pushes.read_ring(is_retry, &self.layout, &self.health, context!(self))?;
+        arrival.map_or(Ok(()), |arrival| self.on_arrival(arrival))
+    }
+
+    /// Gives all peers the last writes, and ends.
+    fn finish(&mut self, mut ending: Ending) -> Result<(), Error> {
+        self.push(RING)?;
+        Vec::from_iter(self.links.iter().map(|link| link.id))
+            .into_iter()
+            .try_for_each(|id| self.transmit(id))?;
+        ending.warnings.splice(..0, self.host.take_warnings());
+        self.closing.end();
+        self.report();
+        self.actions.push_back(Action::Finish(ending));
+        Ok(())
+    }
+}
+
+/// Says whether a connection is on a route, and whether it is watched.
+fn worth(layout: &Layout, liveness: &Liveness) -> impl Fn(&Link) -> (bool, bool) {
+    |link| {
+        let is_routed = link.short.is_some_and(|peer| layout.routes().is_target(peer));
+        (is_routed, link.tag().is_some_and(|tag| liveness.watches(tag)))
     }
 }

@@ -147,7 +147,7 @@ impl Driver {
     fn push_writes(&mut self) -> Result<Instant, Error> {
         let now = self.now();
         self.engine.notice_writes(now)?;
-        while let Some(action) = self.engine.next_push(now) {
+        while let Some(action) = self.engine.next_push(now)? {
             if let Some(event) = self.perform(action) {
                 self.engine.handle(event, now)?;
             }

@@ -8,7 +8,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use plasmid_core::{Config, Secret};
 
 use crate::error::Error;
-use crate::node::engine::own_addresses::OwnAddresses;
+use crate::node::engine::addresses::own::OwnAddresses;
 use crate::node::net::listen;
 use crate::node::seeds::address::{Address, Machine};
 use crate::node::seeds::text::{is_invisible, show, trim};

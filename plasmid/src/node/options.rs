@@ -8,7 +8,7 @@ use plasmid_core::Config;
 use crate::error::InvalidOption;
 use crate::node::card::place::{MAX_ZONE_BYTES, Place, is_zone};
 use crate::store::durable_state::DurableState;
-use crate::sys::net::machine;
+use crate::sys::net::{host_name, machine};
 
 /// The default time after which a silent member is evicted. A member that was only partitioned
 /// rejoins automatically.
@@ -86,7 +86,11 @@ pub(super) fn own_place(zone: Option<String>, is_preferred: bool) -> Result<Plac
              A-Z, 0-9 and -_.:/",
             name.escape_default().to_string()
         ))),
-        zone => Ok(Place { zone, is_preferred, ..Place::on(machine().as_bytes()) }),
+        zone => {
+            let (name, is_guessed) =
+                machine().map_or_else(|| (host_name(), true), |it| (it, false));
+            Ok(Place { zone, is_preferred, is_guessed, ..Place::on(name.as_bytes()) })
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use plasmid_core::{Config, Error, Host, Process, Rounds};
 
+use crate::node::engine::io::Note;
 use crate::node::seeds::ports;
 
 /// Whether a connection from `remote` to `local` may belong to a scan of the local ports. The
@@ -43,9 +44,9 @@ pub(crate) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
 
 /// Describes why a connection from `remote` was refused, and how to fix it. Returns `None` if the
 /// client is not a node.
-pub(crate) fn explain(reason: Error, remote: IpAddr) -> Option<String> {
+pub(crate) fn explain(reason: Error, remote: IpAddr) -> Option<Note> {
     let location = location(remote);
-    Some(match reason {
+    let text = match reason {
         Error::Foreign => format!(
             "a node {location} connected, but it belongs to another cluster: if it should join, \
              give it the cluster name of this node"
@@ -59,15 +60,46 @@ pub(crate) fn explain(reason: Error, remote: IpAddr) -> Option<String> {
              should join, give both the same secret"
         ),
         _ => return None,
-    })
+    };
+    Some(Note { subject: format!("{reason:?}"), text })
 }
 
 /// Returns the message for another process that uses this node's id. `other` is its address, if
 /// known.
-pub(crate) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> String {
+pub(crate) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> Note {
     let location = other.map(|other| format!(" {}", location(other))).unwrap_or_default();
     let id = id.escape_ascii();
-    format!("another process{location} has the id {id}, too: give each node an id of its own")
+    let text =
+        format!("another process{location} has the id {id}, too: give each node an id of its own");
+    Note { subject: "duplicate id".into(), text }
+}
+
+/// Returns the message of a node that has had to send a peer away.
+pub(crate) fn explain_full(max_inbound: usize) -> Note {
+    let text = format!(
+        "too many connections: this node accepts {max_inbound}, so raise its limit of open files, \
+         or add a node that listens"
+    );
+    Note { subject: "full".into(), text }
+}
+
+/// Returns the message of a node whose last peer has sent it away.
+pub(crate) fn explain_dismissed(address: SocketAddr) -> Note {
+    let text = format!(
+        "{address} has too many connections: raise its limit of open files, or add a node that \
+         listens"
+    );
+    Note { subject: "dismissed".into(), text }
+}
+
+/// Explains a disagreement about the zone of this machine. Each zone comes with one of its nodes.
+pub(crate) fn explain_zones(zones: &[(&str, &[u8])]) -> Option<String> {
+    let names =
+        zones.iter().take(3).map(|(zone, id)| format!("'{}' has {zone}", id.escape_ascii()));
+    let names = Vec::from_iter(names).join(", ");
+    (zones.len() > 1).then(|| {
+        format!("the nodes of this machine name different zones ({names}): give all the same one")
+    })
 }
 
 fn location(ip: IpAddr) -> String {

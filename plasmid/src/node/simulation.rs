@@ -18,6 +18,7 @@ mod driver;
 mod fault_tests;
 mod faults;
 mod fleet;
+mod gateway_tests;
 mod layout_tests;
 mod liveness_tests;
 mod member_tests;

@@ -38,7 +38,9 @@ impl Door {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    pub(crate) fn send(&self, _: u64, _: [u64; 2], _: Option<&Segment>) {}
+    pub(crate) fn send(&self, _: u64, _: [u64; 2], _: Option<&Segment>) -> io::Result<()> {
+        match *self {}
+    }
 
     pub(crate) fn receive(&self) -> Option<([u64; 2], Option<Segment>)> {
         match *self {}

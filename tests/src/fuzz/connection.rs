@@ -1,7 +1,7 @@
 //! A hostile peer's stream to a host. Every call checks what the host does.
 
 use plasmid_core::wire::{Cell, Kind, cluster_hash};
-use plasmid_core::{Error, Exchange, Host, Mode, Pusher, Rounds, Slip, Stream};
+use plasmid_core::{Control, Error, Exchange, Host, Mode, Pusher, Rounds, Stream};
 
 use crate::craft::{Craft, frames, more, number, prefixed, sketch, tag};
 use crate::fuzz::checks::{self, Observed};
@@ -73,8 +73,8 @@ impl Connection {
     }
 
     /// Takes what the host has read from the sections of pushes, as a node does.
-    pub fn take_slip(&mut self) -> Slip {
-        self.pusher().map(Pusher::take_slip).unwrap_or_default()
+    pub fn take_controls(&mut self) -> Vec<Control> {
+        std::iter::from_fn(|| self.pusher()?.receive()).collect()
     }
 
     /// The kind of message that the host must accept now, if the peer knows of one.

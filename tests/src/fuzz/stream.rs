@@ -1,7 +1,7 @@
 //! Connects one host to a series of hostile stream peers and followers.
 
 use plasmid_core::wire::{Kind, Message};
-use plasmid_core::{Host, Mode, Rounds, Secret};
+use plasmid_core::{Control, Host, Mode, Rounds, Secret};
 
 use crate::checksum;
 use crate::craft::{prefixed, tag, varint};
@@ -94,14 +94,15 @@ fn step(
         (true, false) => "accepted Syns and SynAcks",
         (false, false) => "refused messages",
     });
-    let slip = connection.take_slip();
-    let situations = [
-        ("questions with the same state", slip.question.is_some_and(|it| it.is_same)),
-        ("receipts", slip.receipt.is_some()),
-        ("doubts", !slip.doubts.is_empty()),
-        ("invitations", slip.notice.is_some_and(|it| it.invitation.is_some())),
-    ];
-    situations.into_iter().filter(|it| it.1).for_each(|it| count(it.0));
+    for control in connection.take_controls() {
+        match control {
+            Control::Question(it) if it.is_same => count("questions with the same state"),
+            Control::Receipt(_) => count("receipts"),
+            Control::Suspicions(_) => count("doubts"),
+            Control::Notice(it) if it.invitation.is_some() => count("invitations"),
+            _ => {}
+        }
+    }
     // The peer cannot follow the turns after a message that it has sent blindly.
     is_accepted && (is_push || due.is_some())
 }

@@ -82,6 +82,22 @@ fn modules_of_the_core_import_from_the_module_that_defines_a_name() {
 }
 
 #[test]
+fn the_parts_of_the_engine_know_nothing_of_it_and_have_their_times_in_one_place() {
+    let mut files = sources();
+    files.retain(|file| file.name.starts_with("plasmid/src/") && file.name.ends_with(".rs"));
+    check(&files, "only engine.rs implements the engine, and no part uses it", |file, line| {
+        let has_name = line.split(|c: char| !c.is_alphanumeric()).any(|word| word == "Engine");
+        let is_use = file.name.contains("/engine/") && !line.trim_start().starts_with("//");
+        has_name && (is_use || line.starts_with("impl") && !file.name.ends_with("/engine.rs"))
+    });
+    files.retain(|file| file.name.contains("/engine/") && !file.name.ends_with("/times.rs"));
+    check(&files, "name this time in times.rs", |file, line| {
+        let is_constant = line.contains("const ") && line.contains(": Duration =");
+        is_constant && !file.name.ends_with("/io.rs")
+    });
+}
+
+#[test]
 fn lines_have_at_most_a_hundred_columns() {
     // A transcript contains the texts of errors, which can be longer.
     let is_output = |file: &File, line: &str| {

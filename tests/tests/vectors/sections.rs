@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use plasmid_core::wire::{Message, cluster_hash, shared_short_id, short_id};
 use plasmid_core::{
-    Config, Host, Invitation, Mode, Notice, Objection, Pusher, Question, Receipt, Rounds, Scope,
-    Slip,
+    Config, Control, Host, Invitation, Mode, Notice, Objection, Pusher, Question, Receipt, Rounds,
+    Scope,
 };
 use plasmid_tests::craft::{
     self, Craft, digest, frames, objection, outline, page, push, question, receipt, span, tag,
@@ -200,7 +200,7 @@ fn questions() -> Vec<Case> {
         let mut it = Question::default();
         (it.number, it.wants_round, it.wants_store) = (300, flags & 1 > 0, flags & 2 > 0);
         it.members = members;
-        pushed(|pusher| pusher.ask(it))
+        pushed(|pusher| _ = pusher.send(Control::Question(it)))
     };
     let body = |body: &[u8]| crafted_push(tag::QUESTION, body);
     let long = [question(300, 0, &other, &many(256)), vec![9]].concat();
@@ -253,7 +253,7 @@ fn receipts() -> Vec<Case> {
     let given = |flags: [bool; 2], members: &[(u64, Option<Objection>)]| {
         let mut it = Receipt::default();
         (it.number, [it.is_same, it.cannot_store], it.members) = (300, flags, members.to_vec());
-        pushed(|pusher| pusher.give(it))
+        pushed(|pusher| _ = pusher.send(Control::Receipt(it)))
     };
     let objections = [None, Some(Objection::Refuses(64)), Some(Objection::CannotStore)];
     let witnessed = Vec::from_iter(many(3).into_iter().zip(objections));
@@ -414,7 +414,7 @@ fn doubt_fields(lines: &[(u64, u64)]) -> Value {
 
 fn doubts() -> Vec<Case> {
     let lines = [((1 << 42) - 1, 0), (5, 7500)];
-    let message = pushed(|pusher| pusher.hand_over(lines.to_vec()));
+    let message = pushed(|pusher| _ = pusher.send(Control::Suspicions(lines.to_vec())));
     let body = |body: &[u8]| crafted_push(tag::DOUBTS, body);
     let first = doubt_fields(&[(7, 0)]);
     vec![
@@ -522,7 +522,16 @@ pub(crate) fn check(vector: &Value) {
     }
     let role = if message[1] == 2 { Role::Initiator(Mode::PushPull) } else { Role::Responder };
     let (mut connection, sent) = Connection::deliver(&mut host, role, &message).expect(name);
-    let Slip { question, receipt, doubts, notice, .. } = connection.take_slip();
+    let (mut question, mut receipt, mut doubts, mut notice) = (None, None, Vec::new(), None);
+    for control in connection.take_controls() {
+        match control {
+            Control::Question(it) => question = Some(it),
+            Control::Receipt(it) => receipt = Some(it),
+            Control::Suspicions(it) => doubts = it,
+            Control::Notice(it) => notice = Some(it),
+            Control::Relay(_) => {}
+        }
+    }
     let (read, expected) = match vector["tag"].as_u64().expect("a tag") {
         tag::TIME => {
             let read = |time| json!({ "time": time, "keys": host.reported_keys() });

@@ -1,14 +1,14 @@
 //! The lines of a card from which all nodes find out who is alive.
 //!
 //! ```text
-//! life 17                        the node begins a new life to answer a report
+//! life 17                        the node begins a new incarnation to answer a report
 //! timeout 30000                  its `failure_timeout` in milliseconds, if that is not the default
 //! hears <Tag>*                   the members that answer its pings
 //! crowd <filter> <Tag>*          likewise, if they are many
-//! refused <Tag>*                 its reports, by cause. Each names one life of a member
+//! refused <Tag>*                 its reports, by cause. Each names an incarnation
 //! closed <Tag>*
 //! silent <Tag>*
-//! vouches <Tag>*                 reported lives that have answered its pings since the report
+//! vouches <Tag>*                 reported incarnations that have since answered its pings
 //! lost 7765622d31 1766558400 17  for earlier releases: the member `web-1` has failed, and its last
 //!                                known update has this generation and version
 //! ask 7765622d31 1766558400 17   for earlier releases: `web-1` should write a newer update
@@ -50,7 +50,7 @@ pub(crate) struct LostMember {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Lines {
     /// `None` on the card of an earlier release.
-    pub(crate) life: Option<u64>,
+    pub(crate) incarnation: Option<u64>,
     pub(crate) timeout: Option<Duration>,
     /// The roster fills this from the `crowd`, if there is one.
     pub(crate) hears: Vec<Tag>,
@@ -73,7 +73,7 @@ impl Lines {
     /// Takes in one line, unless it is unknown or malformed.
     pub(super) fn parse(&mut self, words: &[&str]) {
         match *words {
-            ["life", number] => self.life = number.parse().ok(),
+            ["life", number] => self.incarnation = number.parse().ok(),
             ["timeout", ms] => self.timeout = ms.parse().ok().map(Duration::from_millis),
             ["hears", tags] => self.hears.extend(Tag::parse_all(tags)),
             ["crowd", filter, except] => self.crowd = Crowd::parse(filter, except),
@@ -85,7 +85,7 @@ impl Lines {
             }
             [word, tags] => {
                 for (_, cause) in CAUSES.into_iter().filter(|(name, _)| *name == word) {
-                    self.reports.extend(Tag::parse_all(tags).map(|life| (cause, life)));
+                    self.reports.extend(Tag::parse_all(tags).map(|tag| (cause, tag)));
                 }
             }
             _ => {}
@@ -95,8 +95,8 @@ impl Lines {
     /// Appends the lines to `text`. Reports beyond `max_bytes` are left to other nodes.
     pub(super) fn encode(&self, text: &mut String, max_bytes: usize) {
         // Writing to a string cannot fail.
-        if let Some(life) = self.life {
-            let _ = writeln!(text, "life {life}");
+        if let Some(number) = self.incarnation {
+            let _ = writeln!(text, "life {number}");
         }
         if let Some(timeout) = self.timeout {
             let _ = writeln!(text, "timeout {}", timeout.as_millis());
@@ -109,8 +109,8 @@ impl Lines {
         }
         put_tags(text, "vouches", self.vouches.iter().copied(), max_bytes);
         for (name, cause) in CAUSES {
-            let lives = self.reports.iter().filter(|(it, _)| *it == cause).map(|(_, life)| *life);
-            put_tags(text, name, lives, max_bytes);
+            let tags = self.reports.iter().filter(|(it, _)| *it == cause).map(|(_, tag)| *tag);
+            put_tags(text, name, tags, max_bytes);
         }
         let lost = self.lost.iter().map(|member| ("lost", member));
         let all = lost.chain(self.asked.iter().map(|member| ("ask", member)));

@@ -22,6 +22,8 @@ pub(crate) const MAX_ZONE_BYTES: usize = 63;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Place {
     pub(crate) machine: Option<u64>,
+    /// Whether this node could not find that number out. It then takes that of a local peer.
+    pub(crate) is_guessed: bool,
     pub(crate) zone: Option<String>,
     pub(crate) is_preferred: bool,
     pub(crate) is_open: bool,

@@ -6,7 +6,7 @@ use plasmid_core::wire::short_id;
 pub(super) const TAG_LEN: usize = 7;
 pub(crate) const TAG_BITS: u32 = 6 * TAG_LEN as u32;
 
-/// A hash of 42 bits, which stands for one generation of a member, or for one life of it.
+/// A hash of 42 bits, which stands for one generation of a member, or for one incarnation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Tag(pub(crate) u64);
 
@@ -15,9 +15,9 @@ impl Tag {
         Tag(short_id(generation, id) >> (64 - 6 * TAG_LEN))
     }
 
-    /// The tag of this member's life with the given number.
-    pub(crate) fn in_life(self, life: u64) -> Self {
-        Tag::of(&life.to_be_bytes(), self.0)
+    /// The tag of this member's incarnation with the given number.
+    pub(crate) fn in_incarnation(self, number: u64) -> Self {
+        Tag::of(&number.to_be_bytes(), self.0)
     }
 
     pub(super) fn encode(self) -> impl Iterator<Item = char> {

@@ -1,34 +1,108 @@
-//! Keeps the [addresses on this node's card](super::own_addresses) true.
+//! Keeps the addresses and ports on this node's card true.
+//!
+//! Seeds without a port lead to the lowest free default port of a machine. A reload starts the new
+//! workers before it ends the old ones, and so leaves the low ports free. The worker with the
+//! lowest port then *borrows* one, and listens there too. It gives the port back when a starting
+//! node *knocks*: that node connects, and closes without sending anything.
 
-use std::net::IpAddr;
+pub(crate) mod own;
 
-use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Now};
-use crate::node::engine::link::CloseReason;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
 
-impl Engine {
-    /// Records the local IP address of a connection as an address of this node.
-    pub(super) fn learn_address(&mut self, ip: IpAddr) {
-        if self.own_addresses.learn(ip) {
-            // The first round then has a card with the address, at which peers can check the node.
-            self.roster.scan_now();
-            self.verify_addresses();
+use crate::node::engine::addresses::own::OwnAddresses;
+use crate::node::engine::command::{CloseReason, Command};
+use crate::node::engine::context::Context;
+use crate::node::engine::io::Action;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::times::TICK;
+use crate::node::seeds::FIRST_PORT;
+
+/// A node makes sure that it still has its addresses at every so many ticks.
+const VERIFY_TICKS: u64 = 4;
+
+#[derive(Debug)]
+pub(super) struct Addresses {
+    own: OwnAddresses,
+    /// The node's own port, unless the program has chosen it or other machines cannot reach it.
+    port: Option<u16>,
+    borrowed: Option<u16>,
+    /// The time until which a node that has knocked can take the port.
+    paused_until: Duration,
+}
+
+impl Addresses {
+    pub(super) const fn new(own: OwnAddresses, port: Option<u16>) -> Self {
+        Addresses { own, port, borrowed: None, paused_until: Duration::ZERO }
+    }
+
+    /// The addresses, in order of preference.
+    pub(super) fn list(&self) -> Vec<SocketAddr> {
+        self.own.addresses()
+    }
+
+    pub(super) const fn borrowed_port(&self) -> Option<u16> {
+        self.borrowed
+    }
+
+    pub(super) fn on_opened(&mut self, link: &Link, cx: &mut Context) {
+        if link.is_outbound() {
+            self.learn(link.ends.local.ip(), cx);
+        }
+    }
+
+    /// Only a complete round proves that members can reach the address of an inbound connection.
+    pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
+        if link.member().is_some() && self.own.learned().is_empty() {
+            self.learn(link.ends.local.ip(), cx);
+        }
+    }
+
+    fn learn(&mut self, ip: IpAddr, cx: &mut Context) {
+        if self.own.learn(ip) {
+            // The first round then has a card with the address, at which peers can probe the node.
+            cx.ask(Command::ReadCards);
+            self.verify(cx);
         }
     }
 
     /// Asks whether the machine still has the addresses that this node has learned.
-    pub(super) fn verify_addresses(&mut self) {
-        self.actions.extend(self.own_addresses.learned().iter().copied().map(Action::Verify));
+    fn verify(&self, cx: &mut Context) {
+        cx.out.extend(self.own.learned().iter().map(|ip| Command::Act(Action::Verify(*ip))));
     }
 
     /// Stops publishing an address, and replaces the connections that have used it.
-    pub(super) fn on_address_gone(&mut self, ip: IpAddr, now: Now) {
-        self.own_addresses.forget(ip);
-        self.roster.schedule_scan(now.uptime);
-        let dead = self.links.iter().filter(|(_, link)| link.ends.local.ip() == ip);
-        for id in Vec::from_iter(dead.map(|(id, _)| *id)) {
-            self.close(id, CloseReason::Abandoned, now);
+    pub(super) fn on_gone(&mut self, ip: IpAddr, cx: &mut Context) {
+        self.own.forget(ip);
+        let dead = cx.links.iter().filter(|link| link.ends.local.ip() == ip);
+        cx.out.extend(dead.map(|link| Command::Close(link.id, CloseReason::Abandoned)));
+        cx.ask(Command::ReadCards);
+    }
+
+    pub(super) fn on_borrowed(&mut self, port: u16, cx: &mut Context) {
+        self.borrowed = Some(port);
+        cx.ask(Command::ReadCards);
+    }
+
+    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &mut Context) {
+        let is_wordless = reason == CloseReason::Disconnected && link.received.is_none();
+        let is_knock = is_wordless && !link.is_outbound() && link.ends.is_local();
+        if self.borrowed.take_if(|port| is_knock && link.ends.local.port() == *port).is_some() {
+            self.paused_until = cx.now + TICK;
+            cx.out.extend([Command::Act(Action::GiveBack), Command::ReadCards]);
         }
-        self.must_plan = true;
+    }
+
+    pub(super) fn on_tick(&self, is_running: bool, cx: &mut Context) {
+        let may_borrow = is_running && cx.phase.is_settled() && self.paused_until <= cx.now;
+        let lower = FIRST_PORT..self.borrowed.or(self.port).filter(|_| may_borrow).unwrap_or(0);
+        let siblings = cx.roster.up().filter(|it| it.position.is_beside(cx.roster.position()));
+        let mut ports = siblings.flat_map(|member| &member.addresses).map(|at| at.port());
+        if !lower.is_empty() && !ports.any(|port| lower.contains(&port)) {
+            cx.ask(Command::Act(Action::Borrow(lower)));
+        }
+        if cx.now.as_secs().is_multiple_of(VERIFY_TICKS) {
+            self.verify(cx);
+        }
     }
 }

@@ -13,6 +13,15 @@ use crate::node::seeds::Seed;
 use crate::node::status::Status;
 use crate::sys::memory::Mapping;
 
+/// Ignores the errors after which the host can still gossip: it has left, or its file has failed.
+/// The node must keep running, so that peers receive the host's last changes.
+pub(super) fn ignore_nonfatal<T: Default>(result: Result<T, Error>) -> Result<T, Error> {
+    match result {
+        Err(Error::Host(_) | Error::File { .. }) => Ok(T::default()),
+        result => result,
+    }
+}
+
 /// Identifies a connection, or an attempt to open one. An id is never 0, and is never reused.
 pub(crate) type LinkId = usize;
 

@@ -1,13 +1,14 @@
-//! Decides who pushes to whom. It reads the places and states of the members, and which peers
-//! answer.
+//! Decides who pushes to whom. It reads the cards and states of the members, and which
+//! connections are [late](super::health).
 //!
 //! 1. A node's *relay* is the nearest peer with a better [rank](plan). That is the gateway of its
-//!    group, or else the next in line. The relays form a tree, on which [changes travel](routes).
+//!    group, or else the next in line. An impaired member ranks last. The relays form a tree, on
+//!    which [changes travel](routes).
 //! 2. The members of a group that have the same relay push to each other *directly*.
 //! 3. A node that reaches no better member takes any peer whose *path* of relays leads to one.
 //! 4. If two peers stay in different trees, their connection becomes a *bridge*.
-//! 5. One *guard* keeps pinging each relay. If that falls silent, the guard warns its clients,
-//!    which ping it too. A silent peer counts for none of the rules.
+//! 5. One *guard* keeps pinging each relay. If that is late, the guard warns its clients, which
+//!    ping it too. A late peer counts for none of the rules.
 //! 6. Siblings that can share memory use the *ring* of their relay, in place of pushes to each
 //!    other. It outlives that relay.
 //!
@@ -20,13 +21,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Invitation, Notice};
+use plasmid_core::{Control, Invitation, Notice};
 
-use crate::node::engine::io::RingStep;
+use crate::node::engine::command::{Command, Urgency};
+use crate::node::engine::context::Context;
+use crate::node::engine::health::{Health, Interest};
+use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::Plan;
 use crate::node::engine::layout::routes::{RING, Routes};
-use crate::node::engine::position::MACHINE;
-use crate::node::engine::roster::Roster;
+use crate::node::engine::links::link::{Link, Sign};
+use crate::node::engine::links::{Arrival, Links};
+use crate::node::engine::membership::position::MACHINE;
+use crate::node::engine::membership::roster::Roster;
+use crate::node::engine::times::{BURST, GUARD, PROPAGATION, QUIET};
 
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
@@ -34,30 +41,36 @@ const MAX_CANDIDATES: usize = 8;
 /// When many nodes start together, each is a tree. Bridges between all would flood the machine.
 const MAX_BRIDGES: usize = 3;
 
-/// The time in which a change of the tree reaches all paths. Until then, it looks like two trees.
-const SETTLING: Duration = Duration::from_millis(100);
-
-/// The delay after news that is not urgent, so that one choice covers a burst of it.
-const DELAY: Duration = Duration::from_millis(5);
-
 /// What the connection with one peer shows.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Peer<'a> {
-    pub(super) notice: Option<&'a Notice>,
+struct Peer<'a> {
+    notice: Option<&'a Notice>,
     /// Its direct peers, if it has asked this node to relay.
-    pub(super) request: Option<&'a [ShortId]>,
-    pub(super) is_silent: bool,
+    request: Option<&'a [ShortId]>,
+    is_late: bool,
     /// Whether it is an earlier release, or a host without a node. These send no notice.
-    pub(super) is_earlier: bool,
-    pub(super) is_visitor: bool,
+    is_earlier: bool,
+    is_visitor: bool,
 }
 
 type Peers<'a> = BTreeMap<ShortId, Peer<'a>>;
 
-impl Peer<'_> {
+impl<'a> Peer<'a> {
+    fn new(link: &'a Link, health: &Health) -> Self {
+        let (notice, request, is_late) =
+            (link.notice.as_ref(), link.request(), health.is_late(link.id));
+        Peer {
+            notice,
+            request,
+            is_late,
+            is_earlier: !link.has_controls(),
+            is_visitor: link.is_visitor,
+        }
+    }
+
     /// The peer's path, unless the rules must pass it over.
     fn path(&self) -> Option<&[ShortId]> {
-        Some(&self.notice.filter(|_| !self.is_silent && !self.is_visitor)?.path)
+        Some(&self.notice.filter(|_| !self.is_late && !self.is_visitor)?.path)
     }
 
     fn relay(&self) -> Option<ShortId> {
@@ -78,7 +91,7 @@ pub(super) struct Wishes {
     pub(super) group: Vec<ShortId>,
     /// The peers to call back once, which shows that their machines take calls.
     pub(super) unproven: Vec<ShortId>,
-    /// Whether the node has no relay, although several members rank above it or are silent.
+    /// Whether the node has no relay, although several members rank above it or are late.
     pub(super) is_adrift: bool,
 }
 
@@ -86,6 +99,9 @@ pub(super) struct Wishes {
 pub(super) struct Layout {
     plan: Plan,
     routes: Routes,
+    /// The connection that carries the pushes to each peer. Two nodes can have several.
+    carriers: BTreeMap<ShortId, LinkId>,
+    wishes: Wishes,
     /// This node's relay, the relay of that one, and so on.
     path: Vec<ShortId>,
     bridges: BTreeSet<ShortId>,
@@ -95,7 +111,7 @@ pub(super) struct Layout {
     guard: Option<ShortId>,
     /// The relays that this node guards.
     guarded: BTreeSet<ShortId>,
-    /// The peers whose relays are silent.
+    /// The peers whose relays are late.
     warned: BTreeSet<ShortId>,
     /// This node's invitation to its ring, and the step towards the right ring.
     invitation: Option<Invitation>,
@@ -106,41 +122,174 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    pub(super) fn set_members(&mut self, roster: &Roster, own: ShortId) {
-        if self.plan.update(roster, own) {
-            self.choose_now();
-        }
+    pub(super) const fn routes(&self) -> &Routes {
+        &self.routes
     }
 
-    pub(super) const fn set_ring(&mut self, invitation: Option<Invitation>) {
-        self.invitation = invitation;
-        self.choose_now();
+    pub(super) const fn wishes(&self) -> &Wishes {
+        &self.wishes
     }
 
+    pub(super) fn carrier(&self, peer: ShortId) -> Option<LinkId> {
+        self.carriers.get(&peer).copied()
+    }
+
+    /// The connections on the routes.
+    fn routed(&self) -> impl Iterator<Item = LinkId> {
+        self.routes.peers.iter().filter_map(|peer| self.carrier(*peer))
+    }
+
+    /// The connections with the targets that read the ring, with the relay first.
+    pub(super) fn ring_readers(&self) -> impl Iterator<Item = LinkId> {
+        self.routes.readers().filter_map(|peer| self.carrier(peer))
+    }
+
+    /// Whether the peer gets pushes.
+    pub(super) fn uses(&self, peer: ShortId) -> bool {
+        self.routes.is_target(peer) || self.routes.earlier.contains(&peer)
+    }
+
+    /// The number of members with which this node can share memory.
     pub(super) const fn siblings(&self) -> usize {
         self.plan.siblings
     }
 
-    pub(super) const fn ring_step(&self) -> Option<RingStep> {
-        self.ring_step
+    /// The relays that this node guards.
+    pub(super) fn interests<'a>(&'a self, links: &'a Links) -> impl Iterator<Item = Interest> + 'a {
+        let peers = self.guarded.iter().filter_map(|peer| links.get(self.carrier(*peer)?)?.tag());
+        peers.map(|peer| Interest { peer, interval: GUARD, takes_pings: false })
     }
 
-    pub(super) const fn choose_now(&mut self) {
-        self.choose_at = Some(Duration::ZERO);
-    }
-
-    /// Records news without which the routes still reach everybody, if there are any.
-    pub(super) fn choose_soon(&mut self, now: Duration) {
-        self.choose_at.get_or_insert(if self.routes.peers.is_empty() { now } else { now + DELAY });
-    }
-
-    /// The time at which [`choose`](Layout::choose) is due.
+    /// The time at which [`poll`](Layout::poll) is due.
     pub(super) fn next_at(&self) -> Duration {
         self.choose_at.into_iter().chain(self.bridge_at).min().unwrap_or(Duration::MAX)
     }
 
+    /// Follows the cards and the states of the members.
+    pub(super) fn follow(&mut self, roster: &Roster) {
+        if self.plan.update(roster, roster.short()) {
+            self.choose_now();
+        }
+    }
+
+    pub(super) const fn on_ring(&mut self, invitation: Option<Invitation>) {
+        self.invitation = invitation;
+        self.choose_now();
+    }
+
+    /// Repeats the step towards the right ring, because a request for the memory can get lost.
+    pub(super) fn on_tick(&self, cx: &mut Context) {
+        cx.out.extend(self.ring_step.map(Command::Ring));
+    }
+
+    pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, cx: &mut Context) {
+        match (sign, link.short) {
+            (Sign::Pushable, Some(peer)) => {
+                self.carriers.entry(peer).or_insert(link.id);
+                self.tell(link.id, peer, cx);
+                if link.has_controls() { self.choose_soon(cx.now) } else { self.choose_now() }
+            }
+            (Sign::Pinged | Sign::RoundDone, Some(peer)) => self.on_bytes((peer, link.id), cx),
+            _ => {}
+        }
+    }
+
+    pub(super) const fn on_closed(&mut self, link: &Link) {
+        if link.short.is_some() {
+            self.choose_now();
+        }
+    }
+
+    /// Handles a peer's request to relay. Only one for more than before is urgent.
+    pub(super) fn on_request(&mut self, link: &Link, direct: Option<&[ShortId]>, now: Duration) {
+        let before = link.short.and_then(|peer| self.routes.clients.get(&peer));
+        let is_less =
+            |direct: &[ShortId]| before.is_some_and(|all| all.iter().all(|it| direct.contains(it)));
+        if direct.is_none_or(is_less) { self.choose_soon(now) } else { self.choose_now() }
+    }
+
+    pub(super) fn on_notice(&mut self, notice: &Notice, cx: &mut Context) {
+        self.choose_soon(cx.now);
+        self.test(self.routes.relay.filter(|_| notice.is_warning), Duration::ZERO, cx);
+    }
+
+    /// Handles a connection that has become late, or timely again. A fault seldom hits only one.
+    pub(super) fn reroute(&mut self, is_late: bool, health: &Health, cx: &mut Context) {
+        if !is_late {
+            return self.choose_soon(cx.now);
+        }
+        self.choose_now();
+        self.test(self.routes.relay, Duration::ZERO, cx);
+        let relay = self.routes.relay.and_then(|relay| cx.links.get(self.carrier(relay)?));
+        if relay.is_some_and(|link| health.is_late(link.id) && !link.ends.is_local()) {
+            // Otherwise the node would try one late peer after the other.
+            self.test(self.carriers.keys().copied(), GUARD, cx);
+        }
+    }
+
+    /// Looks for the reason why a round has brought what no push has.
+    pub(super) fn on_arrival(&self, arrival: Arrival, cx: &mut Context) {
+        self.test(self.routes.above().take_while(|_| arrival.is_by_round), QUIET, cx);
+        arrival.source.zip(arrival.link).into_iter().for_each(|it| self.on_bytes(it, cx));
+    }
+
+    /// Tests the carrier of a peer that has used another link. It may have found the carrier dead.
+    fn on_bytes(&self, (peer, link): (ShortId, LinkId), cx: &mut Context) {
+        cx.out
+            .extend(self.carrier(peer).filter(|it| *it != link).map(|it| Command::Test(it, QUIET)));
+    }
+
+    fn test(&self, peers: impl IntoIterator<Item = ShortId>, quiet: Duration, cx: &mut Context) {
+        cx.out.extend(
+            peers.into_iter().filter_map(|it| Some(Command::Test(self.carrier(it)?, quiet))),
+        );
+    }
+
+    const fn choose_now(&mut self) {
+        self.choose_at = Some(Duration::ZERO);
+    }
+
+    /// Records news without which the routes still reach everybody, if there are any.
+    fn choose_soon(&mut self, now: Duration) {
+        self.choose_at.get_or_insert(if self.routes.peers.is_empty() {
+            now
+        } else {
+            now + 2 * BURST
+        });
+    }
+
+    /// Chooses the routes, and tells the peers what concerns them.
+    pub(super) fn poll(&mut self, health: &Health, cx: &mut Context) {
+        let (before, ring_step) = (BTreeSet::from_iter(self.routed()), self.ring_step);
+        let mut rounds = self.choose_carriers(cx.links, health);
+        let carriers =
+            self.carriers.iter().filter_map(|(peer, id)| Some((*peer, cx.links.get(*id)?)));
+        let peers = Peers::from_iter(carriers.map(|(peer, link)| (peer, Peer::new(link, health))));
+        rounds.extend(self.choose(&peers, cx.now));
+        self.wishes = self.find_wishes(&peers);
+        cx.out.extend(self.routed().filter(|id| !before.contains(id)).map(Command::Route));
+        for link in cx.links.iter() {
+            link.short.into_iter().for_each(|peer| self.tell(link.id, peer, cx));
+        }
+        let rounds = rounds.into_iter().filter_map(|peer| self.carrier(peer));
+        cx.out.extend(rounds.map(|id| Command::Round(id, Urgency::Paced)));
+        cx.out.extend(self.ring_step.filter(|step| Some(*step) != ring_step).map(Command::Ring));
+    }
+
+    /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
+    /// to lead to a process that is gone. Returns the peers whose last pushes may be lost.
+    fn choose_carriers(&mut self, links: &Links, health: &Health) -> Vec<ShortId> {
+        let before = std::mem::take(&mut self.carriers);
+        let mut all = Vec::from_iter(links.iter());
+        all.sort_by_key(|link| (!health.is_late(link.id), link.notice.is_some()));
+        self.carriers = all.iter().filter_map(|link| Some((link.short?, link.id))).collect();
+        let is_broken = |id: LinkId| links.get(id).is_none() || health.is_late(id);
+        let replaced = before.into_iter().filter(|(peer, id)| self.carrier(*peer) != Some(*id));
+        replaced.filter(|(_, id)| is_broken(*id)).map(|(peer, _)| peer).collect()
+    }
+
     /// Applies the rules. Returns the peers with which a round is due.
-    pub(super) fn choose(&mut self, peers: &Peers<'_>, now: Duration) -> Vec<ShortId> {
+    fn choose(&mut self, peers: &Peers<'_>, now: Duration) -> Vec<ShortId> {
         self.choose_at = None;
         let (own, relays) = (self.plan.own(), self.possible_relays(peers));
         let relay = relays.first().copied();
@@ -150,9 +299,10 @@ impl Layout {
         self.path = relay.into_iter().chain(above).collect();
 
         let mut bridges = self.find_bridges(peers);
+        // Until a change of the tree has reached all paths, it looks like two trees.
         let must_wait = relay.is_some() && !bridges.is_subset(&self.bridges);
         self.bridge_at =
-            self.bridge_at.or(Some(now + SETTLING)).filter(|at| must_wait && now < *at);
+            self.bridge_at.or(Some(now + PROPAGATION)).filter(|at| must_wait && now < *at);
         bridges.retain(|peer| self.bridge_at.is_none() || self.bridges.contains(peer));
         let mut rounds = Vec::from_iter(bridges.difference(&self.bridges).copied());
         self.bridges = bridges;
@@ -168,8 +318,8 @@ impl Layout {
 
         self.guard = relays.get(1).copied().filter(|_| self.plan.group.is_empty());
         self.guarded = self.find_guarded(peers);
-        let is_silent = |relay| peers.get(&relay).is_some_and(|relay| relay.is_silent);
-        let warned = peers.iter().filter(|(_, peer)| peer.relay().is_some_and(is_silent));
+        let is_late = |relay| peers.get(&relay).is_some_and(|relay| relay.is_late);
+        let warned = peers.iter().filter(|(_, peer)| peer.relay().is_some_and(is_late));
         self.warned = warned.map(|(short, _)| *short).collect();
         rounds
     }
@@ -197,7 +347,7 @@ impl Layout {
         let mut by_root = BTreeMap::new();
         for (short, peer) in peers {
             let root = match peer.path() {
-                None if is_root && peer.is_earlier && !peer.is_silent && !peer.is_visitor => None,
+                None if is_root && peer.is_earlier && !peer.is_late && !peer.is_visitor => None,
                 None => continue,
                 Some(path) if is_shared(short) || path.iter().any(is_shared) => continue,
                 // A root builds one bridge itself. Its peers would each build one.
@@ -222,7 +372,7 @@ impl Layout {
     fn find_routes(&self, peers: &Peers<'_>) -> Routes {
         let (own, relay) = (self.plan.own(), self.path.first().copied());
         let has_direct = relay.is_some() && self.plan.allows_direct_pushes();
-        let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_silent && peer.relay() == relay;
+        let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_late && peer.relay() == relay;
         let group = self.plan.mesh();
         let direct = group.filter(|short| peers.get(short).is_some_and(is_direct)).collect();
         let clients = peers.iter().filter_map(|(short, peer)| Some((*short, peer.request?.into())));
@@ -254,7 +404,7 @@ impl Layout {
         if let Some(own) = self.invitation {
             return offer.filter(|offer| offer.ring != own.ring).map(RingStep::Join);
         }
-        let any = || siblings().filter(|(_, it)| !it.is_silent).find_map(|(_, it)| it.invitation());
+        let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
         let is_gateway = relay.is_none() && siblings().any(|(_, peer)| peer.request.is_some());
         offer.or_else(any).map(RingStep::Join).or(is_gateway.then_some(RingStep::Create))
     }
@@ -264,7 +414,7 @@ impl Layout {
     fn find_guarded(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let Routes { relay, direct, .. } = &self.routes;
         let plan = &self.plan;
-        let stands_by = |peer: &Peer<'_>| !peer.is_silent && peer.relay() == *relay;
+        let stands_by = |peer: &Peer<'_>| !peer.is_late && peer.relay() == *relay;
         let mut better = plan.group.iter().filter(|short| plan.preference(**short).is_some());
         let is_next = !better.any(|short| peers.get(short).is_some_and(stands_by));
         let is_near = |short| {
@@ -277,39 +427,24 @@ impl Layout {
         asking.filter_map(Peer::relay).chain(relay.filter(|_| is_guard)).collect()
     }
 
-    pub(super) const fn routes(&self) -> &Routes {
-        &self.routes
-    }
-
-    pub(super) const fn relay(&self) -> Option<ShortId> {
-        self.routes.relay
-    }
-
-    /// The peers to ping whenever they have been quiet for a moment.
-    pub(super) const fn guarded(&self) -> &BTreeSet<ShortId> {
-        &self.guarded
-    }
-
-    pub(super) fn notice_for(&self, peer: ShortId) -> Notice {
+    /// Gives a peer this node's notice, and its request to relay, which lists its direct peers.
+    fn tell(&self, link: LinkId, peer: ShortId, cx: &mut Context) {
         let mut notice = Notice::default();
         notice.path = [&self.path[..], &self.beyond].concat();
         notice.wants_guard = self.guard == Some(peer);
         notice.invitation = self.invitation.filter(|_| self.plan.shares_memory(peer));
         notice.is_warning = self.warned.contains(&peer);
-        notice
+        let direct =
+            (self.routes.relay == Some(peer)).then(|| self.routes.direct.iter().copied().collect());
+        let request = direct.or_else(|| self.bridges.contains(&peer).then(Vec::new));
+        cx.out.extend(
+            [Control::Notice(notice), Control::Relay(request)].map(|it| Command::Send(link, it)),
+        );
     }
 
-    /// This node's request to relay, which lists its direct peers.
-    pub(super) fn request_for(&self, peer: ShortId) -> Option<Vec<ShortId>> {
-        if self.routes.relay == Some(peer) {
-            return Some(self.routes.direct.iter().copied().collect());
-        }
-        self.bridges.contains(&peer).then(Vec::new)
-    }
-
-    pub(super) fn wishes(&self, peers: &Peers<'_>) -> Wishes {
+    fn find_wishes(&self, peers: &Peers<'_>) -> Wishes {
         let plan = &self.plan;
-        let answers = |short: &ShortId| peers.get(short).is_none_or(|peer| !peer.is_silent);
+        let answers = |short: &ShortId| peers.get(short).is_none_or(|peer| !peer.is_late);
         let candidates = plan.relays.iter().copied().filter(answers).take(MAX_CANDIDATES);
         let others = self.possible_relays(peers).into_iter().take(2);
         let others = others.chain(self.path.iter().copied().filter(answers));
@@ -317,7 +452,7 @@ impl Layout {
             relays: candidates.chain(others).collect(),
             group: plan.mesh().filter(|it| plan.preference(*it).is_some()).collect(),
             is_adrift: self.path.is_empty()
-                && (plan.relays.len() > 1 || peers.values().any(|peer| peer.is_silent)),
+                && (plan.relays.len() > 1 || peers.values().any(|peer| peer.is_late)),
             unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),
         }
     }

@@ -1,434 +1,477 @@
-//! The life of the engine's connections: opening, rounds and closing.
+//! Owns the connections. It opens, feeds and closes them, and tells what happens as [`LinkEvent`]s.
+//!
+//! A command or a message only makes its connection *due*, and the bytes
+//! are built when the driver asks for them. So other parts can still hold an answer back.
+//!
+//! A full node still answers, so that probes and the command work, and so that a newcomer learns
+//! of other listeners. Once a tick, it sends the surplus away.
 
+mod endpoint;
+pub(super) mod link;
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::{Host, Mode, Rounds};
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Control, Notice, Pusher, Source};
 
 use crate::error::Error;
-use crate::node::engine::io::{Action, Ends, LinkId, Now};
-use crate::node::engine::link::{CONNECT_TIMEOUT, Call, CloseReason, Endpoint, Holds, Link};
-use crate::node::engine::pace::MESSAGE_BYTES;
-use crate::node::engine::storage::Storage;
-use crate::node::engine::{Engine, Purpose};
-use crate::wait::delivery::Arrivals;
+use crate::host::Host;
+use crate::node::card::tag::Tag;
+use crate::node::engine::command::{CloseReason, Hold};
+use crate::node::engine::io::{Action, Ends, LinkId};
+use crate::node::engine::links::endpoint::Endpoint;
+use crate::node::engine::links::link::{Link, Sign};
+use crate::node::engine::times::{CALL, Deadline};
+use crate::node::refusals;
+use crate::node::stats::Stats;
 use crate::wait::receipts::Position;
 
-/// A round or a ping fails if no data arrives for this long.
-pub(super) const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
+/// The maximum number of inbound connections that have brought no valid message, and so may come
+/// from strangers. As many can exceed the capacity for a moment.
+const LOBBY: usize = 64;
 
-/// The speed of the slowest link that a node waits for, in bytes per second. The sender of a long
-/// message cannot see how much of it has arrived.
-const MIN_SPEED: u32 = 4_000;
+#[derive(Debug)]
+pub(super) enum LinkEvent {
+    /// A call of this address has failed after this time.
+    CallFailed(SocketAddr, io::Error, Duration),
+    /// A push has failed, and only a round can repair that.
+    NeedsRound(LinkId),
+    /// This node has sent peers away, because it accepts only so many.
+    Full(usize),
+    Changed(Arrival),
+    Sign(LinkId, Sign),
+    Closed(Box<Link>, CloseReason),
+}
 
-/// A node that is receiving a long message sends a sign of life at this interval.
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
-
-/// A first round whose bytes have been arriving for this long is a download of a large state. So is
-/// one with a message that is half full.
-const DOWNLOAD_AFTER: Duration = Duration::from_millis(200);
-
-/// An inbound connection is closed after being idle for this long. In the largest group, each
-/// connection has a round about every two minutes.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
-
-impl Engine {
-    pub(super) fn connect(&mut self, address: SocketAddr, timeout: Duration, now: Now) {
-        self.call(Call { address, deadline: now.uptime + timeout, is_unsealed: false });
-    }
-
-    fn call(&mut self, call: Call) {
-        let id = self.new_id();
-        self.actions.push_back(Action::Connect(id, call.address));
-        self.attempts.insert(id, call);
-    }
-
-    pub(super) fn on_connected(&mut self, id: LinkId, ends: Ends, now: Now) -> Result<(), Error> {
-        let Some(Call { address, is_unsealed, .. }) = self.attempts.remove(&id) else {
-            return Ok(());
-        };
-        self.learn_address(ends.local.ip());
-        let mut stream = self.host.create_stream(Rounds::Many, Mode::PushPull)?;
-        if is_unsealed {
-            stream.stream.unseal();
+impl LinkEvent {
+    /// Whether the event is plain traffic, which changes nothing about the connections.
+    pub(super) const fn is_traffic(&self) -> bool {
+        match self {
+            LinkEvent::Sign(_, sign) => {
+                !matches!(sign, Sign::Opened | Sign::Answered(_) | Sign::RoundDone)
+            }
+            other => matches!(other, LinkEvent::Changed(_)),
         }
-        stream.enable_push()?;
-        self.add(id, Endpoint::Initiator(stream), ends, now);
-        self.peers.on_connected(id, address, now.uptime);
-        self.note_accepted(address);
+    }
+}
+
+/// Changes that were new to the host.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Arrival {
+    /// The peer that has brought them, if its connection carries pushes.
+    pub(super) source: Option<ShortId>,
+    pub(super) link: Option<LinkId>,
+    pub(super) has_shared_key: bool,
+    pub(super) is_by_round: bool,
+}
+
+/// An attempt to open a connection.
+#[derive(Debug)]
+struct Call {
+    address: SocketAddr,
+    started_at: Duration,
+    deadline: Duration,
+    is_unsealed: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Links {
+    host: Host,
+    all: BTreeMap<LinkId, Link>,
+    calls: BTreeMap<LinkId, Call>,
+    /// An index of `all`: the ids of the members that this node can watch.
+    linked: BTreeSet<Vec<u8>>,
+    due: VecDeque<LinkId>,
+    events: VecDeque<LinkEvent>,
+    actions: VecDeque<Action>,
+    max_inbound: usize,
+    /// Whether to refuse pushes from an earlier release, which then shows what it has stored.
+    needs_receipts: bool,
+    last_id: LinkId,
+    next_at: Duration,
+    stats: Stats,
+    dismissed: u64,
+}
+
+impl Links {
+    pub(super) fn new(host: Host, max_inbound: usize, needs_receipts: bool) -> Self {
+        let (all, calls, linked, due, events, actions, stats) = Default::default();
+        let (last_id, next_at, dismissed) = (0, Duration::MAX, 0);
+        Links {
+            host,
+            all,
+            calls,
+            linked,
+            due,
+            events,
+            actions,
+            max_inbound,
+            needs_receipts,
+            last_id,
+            next_at,
+            stats,
+            dismissed,
+        }
+    }
+
+    pub(super) fn get(&self, id: LinkId) -> Option<&Link> {
+        self.all.get(&id)
+    }
+
+    /// All connections, with the oldest first.
+    pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = &Link> + Clone {
+        self.all.values()
+    }
+
+    pub(super) fn outbound(&self) -> impl Iterator<Item = &Link> + Clone {
+        self.iter().filter(|link| link.is_outbound())
+    }
+
+    fn inbound(&self) -> impl Iterator<Item = &Link> + Clone {
+        self.iter().filter(|link| !link.is_outbound())
+    }
+
+    /// The connections on which this node can make a member answer.
+    pub(super) fn with(&self, member: Tag) -> impl Iterator<Item = &Link> + Clone {
+        self.iter().filter(move |link| link.tag() == Some(member) && link.can_ask())
+    }
+
+    /// The ids of the members with which this node has a connection that it can watch.
+    pub(super) const fn linked(&self) -> &BTreeSet<Vec<u8>> {
+        &self.linked
+    }
+
+    /// The addresses of the calls that are under way.
+    pub(super) fn calls(&self) -> impl Iterator<Item = SocketAddr> + Clone {
+        self.calls.values().map(|call| call.address)
+    }
+
+    /// The addresses of the accepted calls that have not completed a round.
+    pub(super) fn unanswered(&self) -> impl Iterator<Item = SocketAddr> + Clone {
+        self.outbound().filter(|link| link.rounds() == 0).map(|link| link.address)
+    }
+
+    pub(super) fn stats(&self) -> Stats {
+        Stats { peers: self.linked.len() as u64, ..self.stats }
+    }
+
+    /// The number of connections that this node has closed because it was full.
+    pub(super) const fn dismissed(&self) -> u64 {
+        self.dismissed
+    }
+
+    pub(super) const fn next_at(&self) -> Duration {
+        self.next_at
+    }
+
+    pub(super) fn next_event(&mut self) -> Option<LinkEvent> {
+        self.events.pop_front()
+    }
+
+    pub(super) fn next_action(&mut self) -> Option<Action> {
+        self.actions.pop_front()
+    }
+
+    /// Returns the next connection that has something to [transmit](Links::transmit).
+    pub(super) fn next_due(&mut self) -> Option<LinkId> {
+        self.due.pop_front()
+    }
+
+    pub(super) const fn new_id(&mut self) -> LinkId {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    pub(super) fn call(&mut self, to: SocketAddr, time: Duration, now: Duration) {
+        let (id, deadline) = (self.new_id(), now + time);
+        self.calls.insert(id, Call { address: to, started_at: now, deadline, is_unsealed: false });
+        self.next_at = self.next_at.min(deadline);
+        self.actions.push_back(Action::Connect(id, to));
+    }
+
+    pub(super) fn on_connect_failed(&mut self, id: LinkId, error: io::Error, now: Duration) {
+        if let Some(Call { address, started_at, .. }) = self.calls.remove(&id) {
+            self.events.push_back(LinkEvent::CallFailed(address, error, now - started_at));
+        }
+    }
+
+    pub(super) fn on_connected(
+        &mut self,
+        id: LinkId,
+        ends: Ends,
+        now: Duration,
+    ) -> Result<(), Error> {
+        let Some(call) = self.calls.remove(&id) else { return Ok(()) };
+        let endpoint = Endpoint::initiator(&self.host, call.is_unsealed)?;
+        self.add(Link::new(id, endpoint, (call.address, ends), now));
         Ok(())
     }
 
-    pub(super) fn on_connect_failed(&mut self, id: LinkId, error: &io::Error, now: Now) {
-        let Some(Call { address, .. }) = self.attempts.remove(&id) else { return };
-        self.peers.on_connect_failed(address, error.kind());
-        if error.kind() == ErrorKind::ConnectionRefused {
-            self.note_refused(address, None, now);
+    /// `worth` is as for [`dismiss_surplus`](Links::dismiss_surplus).
+    pub(super) fn on_accepted(
+        &mut self,
+        id: LinkId,
+        ends: Ends,
+        worth: impl Fn(&Link) -> (bool, bool),
+        now: Duration,
+    ) -> Result<(), Error> {
+        let is_full = |it: &Links| it.inbound().count() >= it.max_inbound.saturating_add(LOBBY);
+        if is_full(self) {
+            self.dismiss_surplus(worth, now);
         }
-        self.report_unreachable(address, error);
-        self.must_plan = true;
+        let mut unknown = self.inbound().filter(|link| link.peer().is_none());
+        let crowding = unknown.next().filter(|_| 1 + unknown.count() >= LOBBY);
+        // A stranger can also repeat a member's first message.
+        let unverified = self.inbound().find(|link| link.rounds() == 0).filter(|_| is_full(self));
+        if let Some(oldest) = crowding.or(unverified).map(|link| link.id) {
+            self.remove(oldest, CloseReason::Abandoned);
+        }
+        self.add(Link::new(id, Endpoint::responder(&self.host)?, (ends.remote, ends), now));
+        Ok(())
     }
 
-    pub(super) fn add(&mut self, id: LinkId, endpoint: Endpoint, ends: Ends, now: Now) {
-        let mut link = Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT);
-        // An earlier release shows what it has stored only on a connection without pushes.
-        link.pusher()
+    fn add(&mut self, mut link: Link) {
+        link.endpoint
+            .pusher_mut()
             .into_iter()
-            .for_each(|it| it.offer_receipts(self.purpose == Purpose::Delivery));
-        self.links.insert(id, link);
-        self.must_plan = true;
+            .for_each(|pusher| pusher.offer_receipts(self.needs_receipts));
+        self.events.push_back(LinkEvent::Sign(link.id, Sign::Opened));
+        self.all.insert(link.id, link);
     }
 
-    pub(super) fn start_round(&mut self, id: LinkId, now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
-        if let Endpoint::Initiator(stream) = &mut link.endpoint {
-            stream.gossip();
-        }
-        link.deadline = now.uptime + ROUND_TIMEOUT;
-        link.asked_at.get_or_insert(now.uptime);
-        self.transmit_round(id, now);
-    }
-
-    pub(super) fn ping(&mut self, id: LinkId, now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
-        link.asked_at.get_or_insert(now.uptime);
-        link.ping();
-        self.plan_at =
-            self.plan_at.min(link.silent_at(&self.strain).unwrap_or(Duration::MAX).max(now.uptime));
-        self.push_on(id, now);
-    }
-
-    /// Passes received bytes to the host, sends its answer, and passes new changes on.
-    pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) -> Result<(), Error> {
-        // A sibling's message can refer to the pushes that it has written before. A backlog waits
-        // for the bell, or a flood would keep this node from its connections.
-        if self.ring.as_ref().is_some_and(|ring| !ring.has_backlog()) {
-            self.read_ring(now)?;
-        }
-        let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
-        self.stats.bytes_in += bytes.len() as u64;
-        let (rounds, ends, ticket) = (link.rounds(), link.ends, self.host.waiters().ticket());
-        let is_first = link.peer().is_none();
-        let before = self.host.read(|host| Position::of(host, ticket))?;
-        let received = link.receive(bytes, now.uptime);
-        let arrivals = link.take_arrivals();
-        let held = link.delivery().held_generation.filter(|_| !self.lifecycle.has_met_peer());
-        link.is_visitor = link.is_visitor || rounds == 0 && link.has_visitor(&self.host);
-        if arrivals.has_round_news || arrivals.has_push_news {
-            self.notice_shared_changes(Some(id))?;
-        }
-        if let Err(reason) = received {
-            if reason == CloseReason::Refused(plasmid_core::Error::Unsealed) {
-                self.report_unsealed(bytes, ends, now);
-            }
-            self.close(id, reason, now);
-        } else if !self.avoid_taken_id(held, now)? {
-            self.on_progress(id, rounds, arrivals, now);
-            self.hold_answer_if_id_is_taken(id, now)?;
-            if arrivals.has_round_message {
-                self.hold_answer_until_stored(id);
-            }
-            self.after_messages(id, rounds, arrivals, now);
-            if is_first {
-                self.hand_over_doubts(id, now);
-            }
-            self.read_requests(id, now);
-        }
-        if arrivals.has_round_news || arrivals.has_push_news {
-            self.pass_on(self.links.get(&id).and_then(|link| link.push_peer));
-            self.check_members(now)?;
-        }
-        if arrivals.has_round_news {
-            self.probe_above(now);
-        }
-        self.probe_carrier(id, now);
-        if self.links.get(&id).is_some_and(|link| link.rounds() > rounds) {
-            self.retry_ring(now)?;
-        }
-        self.update_routes(now)?;
-        self.must_plan |= !self.lifecycle.is_running();
-        self.take_slip(id, before, now)
-    }
-
-    /// Records that valid bytes have arrived after `rounds` rounds.
-    fn on_progress(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
-        // A stranger must not hold an inbound connection open by trickling bytes.
-        if link.peer().is_none() && !link.is_outbound() {
+    /// Closes the inbound connections beyond the capacity: first those of the least `worth`, and of
+    /// equal ones the newest. The worth is whether a connection is on a route, and is watched.
+    pub(super) fn dismiss_surplus(&mut self, worth: impl Fn(&Link) -> (bool, bool), now: Duration) {
+        let verified = self.inbound().filter(|link| link.rounds() > 0);
+        let surplus = verified.clone().count().saturating_sub(self.max_inbound);
+        if surplus == 0 {
             return;
         }
-        link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
-        let is_busy = !arrivals.has_message() || link.unanswered_bytes > MIN_SPEED as usize;
-        // Pushes go on where only one direction works, so they answer nothing.
-        let has_replied = link.take_answer() || is_busy;
-        let was_asked =
-            (has_replied || arrivals.has_round_message) && link.take_question(now.uptime);
-        if was_asked && std::mem::take(&mut link.is_silent) {
-            if link.ends.is_local() {
-                self.strain.on_false_alarm(now.uptime);
-            }
-            self.layout.choose_soon(now.uptime);
+        let order = BTreeSet::from_iter(verified.map(|link| (worth(link), Reverse(link.id))));
+        for ((is_used, _), Reverse(id)) in order.into_iter().take(surplus) {
+            self.close(id, CloseReason::Parted { is_full: true, is_spare: !is_used }, now);
         }
-        self.must_plan |= was_asked;
-        if link.member().is_some() && was_asked && link.rounds() > 0 {
-            self.peers.on_alive(now.uptime);
-        }
-        let first_byte_at = *link.first_byte_at.get_or_insert(now.uptime);
-        // The first messages are small, and get through where the state does not.
-        link.is_proven |= rounds > 0 || first_byte_at + PROGRESS_INTERVAL <= now.uptime;
-        // Somebody must watch a new member while it receives a large state.
-        if let Some(peer) = link.member().filter(|_| link.is_proven && link.rounds() == 0) {
-            self.peers.linked.insert(peer.to_vec());
-        }
-        // A peer that receives nothing large still pushes, pings, and asks for what it lacks.
-        let is_current =
-            arrivals.has_round_message && (rounds == 0 || !link.delivery().is_lacking());
-        let is_answer = has_replied || is_current;
-        match link.tag().filter(|_| link.is_proven) {
-            Some(tag) if is_answer => self.liveness.on_heard(tag, now.uptime),
-            Some(tag) if arrivals.has_round_message => self.liveness.on_lacking(tag),
-            Some(tag) if link.is_pinged() => self.liveness.on_pinged(tag, now.uptime),
-            _ => {}
-        }
-        let is_first_round = link.is_outbound() && link.rounds() == 0;
-        let is_long = first_byte_at + DOWNLOAD_AFTER <= now.uptime
-            || link.unanswered_bytes > MESSAGE_BYTES / 2;
-        // Any program can listen on a local port, and must not keep this node from its seeds.
-        let is_node = link.peer().is_some() || !link.ends.remote.ip().is_loopback();
-        if is_busy && link.sent_at + PROGRESS_INTERVAL <= now.uptime {
-            // The peer's pings may wait behind these bytes.
-            link.show_life();
-            if link.push_peer.is_none() && link.rounds() == 0 && !link.holds.is_any() {
-                link.push(|_| false);
-                self.transmit(id, now);
-            }
-            self.push_on(id, now);
-        }
-        if is_first_round && is_node && is_long {
-            self.download_only_on(id, now);
-        }
+        self.dismissed += surplus as u64;
+        self.events.push_back(LinkEvent::Full(self.max_inbound));
     }
 
-    /// Handles the valid messages on a connection that had completed `rounds` rounds before them.
-    fn after_messages(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
-        if arrivals.has_round_message {
-            self.transmit_round(id, now);
+    /// Passes received bytes to the host.
+    pub(super) fn on_received(
+        &mut self,
+        id: LinkId,
+        bytes: &[u8],
+        now: Duration,
+    ) -> Result<(), Error> {
+        let Links { host, all, events, .. } = self;
+        let Some(link) = all.get_mut(&id) else { return Ok(()) };
+        self.stats.bytes_in += bytes.len() as u64;
+        let (rounds, is_first, could_watch) =
+            (link.rounds(), link.peer().is_none(), link.can_watch());
+        let ticket = host.waiters().ticket();
+        let before = host.read(|core| Position::of(core, ticket))?;
+        let (arrivals, result) = link.receive(host, bytes, now);
+        if arrivals.has_round_news || arrivals.has_push_news {
+            let has_shared_key = note_source(host, link, before)?;
+            let (source, is_by_round) = (link.short, arrivals.has_round_news);
+            let arrival = Arrival { source, link: Some(id), has_shared_key, is_by_round };
+            events.push_back(LinkEvent::Changed(arrival));
         }
-        let Some(link) = self.links.get_mut(&id) else { return };
-        let (is_complete, needs_round) = (link.rounds() > rounds, link.needs_round());
-        let is_pinged = link.is_pinged();
-        if is_complete {
-            self.on_round_completed(id, now);
-            if rounds == 0 {
-                self.note_linked(id, now);
-            }
-        } else if is_pinged && link.rounds() > 0 {
-            if !link.is_outbound() {
-                link.deadline = now.uptime + IDLE_TIMEOUT;
-            }
-            link.member().into_iter().for_each(|_| self.peers.on_alive(now.uptime));
+        if let Err(reason) = result {
+            self.refuse(id, reason, bytes);
+            return Ok(());
         }
-        if is_complete || needs_round || is_pinged {
-            self.push_on(id, now);
+        // A stranger must not hold an inbound connection open by trickling bytes.
+        if link.peer().is_none() && !link.is_outbound() {
+            return Ok(());
         }
+        let mut tell = |sign| events.push_back(LinkEvent::Sign(id, sign));
+        self.due.extend(link.read_signs(host, (arrivals, rounds), now, &mut tell).then_some(id));
+        if is_first && link.peer().is_some() {
+            tell(Sign::Introduced);
+        }
+        while let Some(control) = link.endpoint.pusher_mut().and_then(Pusher::receive) {
+            tell(Sign::Control(control, before));
+        }
+        // A visitor has no state of its own.
+        self.stats.rounds += u64::from(link.member().is_some() && link.rounds() > rounds);
+        if let Some(member) = link.member().filter(|_| link.can_watch() != could_watch) {
+            let member = member.to_vec();
+            self.index(member);
+        }
+        Ok(())
     }
 
-    fn on_round_completed(&mut self, id: LinkId, now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
-        link.deadline = if link.is_outbound() { Duration::MAX } else { now.uptime + IDLE_TIMEOUT };
-        link.asking.on_round_completed();
-        let can_push = link.can_push();
-        if can_push && link.push_peer.is_none() {
-            let short = |peer| self.host.read(|host| host.view().short_id(peer)).ok();
-            link.push_peer = link.peer().and_then(short);
-            if let Some(peer) = link.push_peer {
-                self.carriers.entry(peer).or_insert(id);
-                link.tell(self.layout.notice_for(peer), self.layout.request_for(peer));
-            }
-            if link.has_receipts() {
-                self.layout.choose_soon(now.uptime)
-            } else {
-                self.layout.choose_now()
+    /// Closes a connection whose `bytes` the host has not accepted.
+    fn refuse(&mut self, id: LinkId, mut reason: CloseReason, bytes: &[u8]) {
+        if let Some(ends) = self.get(id).filter(|link| !link.is_outbound()).map(|link| link.ends) {
+            let mirrored = Ends { local: ends.remote, remote: ends.local };
+            let own = self.outbound().find(|own| own.ends == mirrored).map(|link| link.id);
+            let cluster = || self.host.read(|host| host.config().cluster.clone());
+            if let Some(own) = own {
+                reason = CloseReason::Own;
+                self.remove(own, reason);
+            } else if reason == CloseReason::Refused(plasmid_core::Error::Unsealed)
+                && cluster().is_ok_and(|cluster| refusals::is_from_cluster(bytes, &cluster))
+            {
+                reason = CloseReason::LacksSecret;
             }
         }
-        // A visitor has no state of its own, and so does not end a node's search or solitude.
-        let Some(peer) = link.member() else { return };
-        if (can_push || link.is_outbound()) && !self.peers.linked.contains(peer) {
-            self.peers.linked.insert(peer.to_vec());
-        }
-        if link.is_outbound() {
-            let first = self.peers.on_round_completed(id, peer, can_push, now.uptime);
-            if let Some(address) = first {
-                if !self.peers.phase.is_settled() && link.ends.is_local() {
-                    // The search then skips the ports of the members that this peer knows.
-                    self.roster.scan_now();
-                }
-                if self.peers.download == Some(id) {
-                    self.lifecycle.search.on_downloaded();
-                }
-                self.status.problems.seeds.remove(&address.to_string());
-                let is_remote = link.ends.local.ip() != link.ends.remote.ip();
-                self.peers.has_remote_seed |= is_remote && self.peers.book.is_of_seed(address);
-            }
-        } else {
-            self.peers.on_alive(now.uptime);
-            // Learn the local address only after a complete round, which proves that members can
-            // reach it.
-            if self.own_addresses.addresses().is_empty() {
-                let ip = link.ends.local.ip();
-                self.learn_address(ip);
-            }
-        }
-        self.stats.rounds += 1;
-        self.peers.on_synced(now.uptime);
-        self.note_sync(id);
-        self.note_stored_by_round(id);
-        if self.lifecycle.on_met_peer() {
-            self.report_neighbours();
-        }
-        self.must_plan = true;
-    }
-
-    /// Sends the next message of a round, and allows time for a slow link to carry it.
-    fn transmit_round(&mut self, id: LinkId, now: Now) {
-        let before = self.stats.bytes_out;
-        self.transmit(id, now);
-        if let Some(link) = self.links.get_mut(&id) {
-            let bytes = (self.stats.bytes_out - before) as usize;
-            // Only a fast link gets a longer message.
-            let time = Duration::from_secs(bytes.min(MESSAGE_BYTES) as u64) / MIN_SPEED;
-            link.drained_at = now.uptime + time;
-            if bytes > 0 {
-                link.pace.on_turn(bytes, now.uptime);
-            }
-        }
-    }
-
-    /// Sends the messages that wait on a connection.
-    pub(super) fn transmit(&mut self, id: LinkId, now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
-        match link.transmit() {
-            Ok(bytes) if !bytes.is_empty() => {
-                (link.sent_at, link.unanswered_bytes) = (now.uptime, 0);
-                self.stats.bytes_out += bytes.len() as u64;
-                match self.actions.back_mut() {
-                    Some(Action::Send(last, earlier)) if *last == id => earlier.extend(bytes),
-                    _ => self.actions.push_back(Action::Send(id, bytes)),
-                }
-            }
-            Err(reason) => self.close(id, reason, now),
-            Ok(_) => {}
-        }
-    }
-
-    pub(super) fn on_blocked(&mut self, id: LinkId) {
-        if let Some(link) = self.links.get_mut(&id) {
-            link.holds.is_socket_full = true;
-        }
-    }
-
-    pub(super) fn on_unblocked(&mut self, id: LinkId, now: Now) {
-        self.links.entry(id).and_modify(|link| link.holds.is_socket_full = false);
-        self.resume(id, now);
-    }
-
-    /// Resumes the connections of which `lift` removes a hold.
-    pub(super) fn release(&mut self, now: Now, lift: impl Fn(&mut Holds, &Storage) -> bool) {
-        let links = self.links.iter_mut();
-        let lifted =
-            links.filter_map(|(id, link)| lift(&mut link.holds, &self.storage).then_some(*id));
-        Vec::from_iter(lifted).into_iter().for_each(|id| self.resume(id, now));
-    }
-
-    /// Sends what a hold has kept back.
-    fn resume(&mut self, id: LinkId, now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
-        // The peer was not the cause, or it reads and is only slow.
-        link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
-        link.asked_at = link.asked_at.map(|_| now.uptime);
-        let drained_at = link.drained_at;
-        self.transmit_round(id, now);
-        self.links.entry(id).and_modify(|link| link.drained_at = link.drained_at.max(drained_at));
-        self.push_on(id, now);
-    }
-
-    /// Closes a connection without reporting it anywhere.
-    pub(super) fn remove(&mut self, id: LinkId, now: Now) -> Option<Link> {
-        let link = self.links.remove(&id)?;
-        self.questions.remove(&id);
-        if link.push_peer.is_some() {
-            self.layout.choose_now();
-        }
-        let is_other =
-            |other: &Link| other.peer() == link.peer() && other.rounds() > 0 && other.can_check();
-        if let Some(peer) = link.member().filter(|_| !self.links.values().any(is_other)) {
-            let tag = link.tag().filter(|_| self.peers.linked.remove(peer) && link.rounds() == 0);
-            // The peer may have left the download to a sibling.
-            tag.into_iter().for_each(|tag| self.liveness.on_parted(tag, now.uptime));
-        }
-        self.actions.push_back(Action::Close(id));
-        Some(link)
+        self.remove(id, reason);
     }
 
     /// Handles a connection that its other end has closed.
-    pub(super) fn on_closed(&mut self, id: LinkId, now: Now) -> Result<(), Error> {
-        let link = self.links.get(&id).filter(|link| link.peer().is_none());
-        match link.map(|link| (&link.endpoint, link)) {
-            // The peer may have no secret. It says nothing to a message that it cannot open.
-            Some((Endpoint::Initiator(it), _)) if !it.stream.is_unsealed() => {
-                let is_optional = |host: &Host| {
-                    host.config().accept_unsealed && !host.config().secrets.is_empty()
-                };
-                if self.host.read(is_optional)?
-                    && let Some(address) = self.peers.call_again(id)
-                {
-                    self.remove(id, now);
-                    let deadline = now.uptime + CONNECT_TIMEOUT;
-                    self.call(Call { address, deadline, is_unsealed: true });
-                    self.must_plan = true;
-                }
-            }
-            Some((Endpoint::Responder(_), link))
-                if link.unanswered_bytes == 0 && self.borrowing.on_knock(link.ends, now.uptime) =>
-            {
-                self.actions.push_back(Action::GiveBack);
-                self.roster.scan_now();
-            }
-            _ => {}
-        }
-        self.close(id, CloseReason::Disconnected, now);
-        Ok(())
+    pub(super) fn on_closed(&mut self, id: LinkId, now: Duration) {
+        // The peer may have no secret. It says nothing to a message that it cannot open.
+        let is_mute = |it: &&Link| it.is_outbound() && it.peer().is_none() && !it.is_unsealed();
+        let is_optional = |host: &plasmid_core::Host| {
+            host.config().accept_unsealed && !host.config().secrets.is_empty()
+        };
+        let link = self.get(id).filter(is_mute).filter(|_| self.host.read(is_optional) == Ok(true));
+        let Some(address) = link.map(|link| link.address) else {
+            return self.remove(id, CloseReason::Disconnected);
+        };
+        self.remove(id, CloseReason::Abandoned);
+        self.call(address, CALL, now);
+        self.calls.entry(self.last_id).and_modify(|call| call.is_unsealed = true);
     }
 
-    /// Closes a connection, and reports the reason.
-    pub(super) fn close(&mut self, id: LinkId, reason: CloseReason, now: Now) {
-        let Some(link) = self.remove(id, now) else { return };
-        self.must_plan = true;
-        if reason == CloseReason::Abandoned {
-            return self.peers.on_abandoned(id);
-        }
-        let (timed_out, has_answered) = (reason == CloseReason::TimedOut, link.rounds() > 0);
-        self.note_closed(&link, reason, now);
-        if link.is_outbound() {
-            let address = self.peers.on_closed(id, timed_out, has_answered, now.uptime);
-            if let Some(address) = address.filter(|_| !has_answered) {
-                self.report_failed_round(address, reason);
-            }
-        } else if let CloseReason::Refused(reason) = reason {
-            // If the other end is an outbound connection, the node has connected to itself.
-            let mirrored = Ends { local: link.ends.remote, remote: link.ends.local };
-            let own = self.links.iter().find(|(_, own)| own.is_outbound() && own.ends == mirrored);
-            if let Some((&own, _)) = own {
-                self.remove(own, now);
-                self.peers.on_self_connection(own);
-                self.note_refused(mirrored.remote, None, now);
-            } else {
-                if reason == plasmid_core::Error::Conflict {
-                    self.on_twin_refused(link.ends.remote.ip(), link.ends.local.port(), now);
-                }
-                self.report_refusal(reason, link.ends, now);
-            }
+    /// Keeps a peer's notice, or closes the connection if that is what it announces.
+    pub(super) fn on_notice(&mut self, id: LinkId, notice: Notice) {
+        let Notice { is_full, is_spare, .. } = notice;
+        if is_full || is_spare {
+            self.remove(id, CloseReason::Parted { is_full, is_spare });
+        } else if let Some(link) = self.all.get_mut(&id) {
+            link.notice = Some(notice);
         }
     }
+
+    pub(super) fn close(&mut self, id: LinkId, reason: CloseReason, now: Duration) {
+        if let CloseReason::Parted { is_full, is_spare } = reason {
+            let mut notice = Notice::default();
+            (notice.is_full, notice.is_spare) = (is_full, is_spare);
+            self.send(id, Control::Notice(notice));
+            // After an error, the engine stops at its next use of the host.
+            let _ = self.transmit(id, |_, _| false, now);
+        }
+        self.remove(id, reason);
+    }
+
+    fn remove(&mut self, id: LinkId, reason: CloseReason) {
+        let Some(link) = self.all.remove(&id) else { return };
+        link.member().into_iter().for_each(|member| self.index(member.to_vec()));
+        self.actions.push_back(Action::Close(id));
+        self.events.push_back(LinkEvent::Closed(Box::new(link), reason));
+    }
+
+    fn index(&mut self, member: Vec<u8>) {
+        if self.iter().rev().any(|link| link.can_watch() && link.member() == Some(&member)) {
+            self.linked.insert(member);
+        } else {
+            self.linked.remove(&member);
+        }
+    }
+
+    /// Closes the connections and calls whose deadlines have passed.
+    pub(super) fn poll(&mut self, now: Duration) {
+        let calls = self.calls.iter().map(|(id, call)| (*id, call.deadline));
+        let all = calls.chain(self.iter().map(|link| (link.id, link.deadline())));
+        let mut deadline = Deadline::after(now);
+        let late = Vec::from_iter(all.filter(|(_, at)| deadline.is_due(*at)).map(|(id, _)| id));
+        self.next_at = deadline.next_at;
+        for id in late {
+            self.actions.extend(self.calls.contains_key(&id).then_some(Action::Close(id)));
+            self.on_connect_failed(id, ErrorKind::TimedOut.into(), now);
+            self.remove(id, CloseReason::TimedOut);
+        }
+    }
+
+    /// Extends all deadlines by a pause of this process. The answers may wait in the sockets.
+    pub(super) fn on_paused(&mut self, pause: Duration, now: Duration) {
+        self.calls.values_mut().for_each(|call| call.deadline += pause);
+        self.all.values_mut().for_each(|link| link.postpone(pause, now));
+    }
+
+    /// Changes a connection, and makes it due.
+    fn change(&mut self, id: LinkId, change: impl FnOnce(&mut Link)) {
+        self.due.extend(self.all.get_mut(&id).map(change).map(|()| id));
+    }
+
+    pub(super) fn start_round(&mut self, id: LinkId, now: Duration) {
+        self.change(id, |link| link.start_round(now));
+        self.events.push_back(LinkEvent::Sign(id, Sign::Asked));
+    }
+
+    /// Asks the peer that has opened the connection to start a round.
+    pub(super) fn ask_for_round(&mut self, id: LinkId) {
+        self.change(id, |link| {
+            link.endpoint.pusher_mut().into_iter().for_each(Pusher::ask_for_round)
+        });
+    }
+
+    pub(super) fn ping(&mut self, id: LinkId, now: Duration) {
+        self.change(id, |link| link.ping(now));
+        self.events.push_back(LinkEvent::Sign(id, Sign::Asked));
+    }
+
+    pub(super) fn send(&mut self, id: LinkId, control: Control) {
+        let pusher = self.all.get_mut(&id).and_then(|link| link.endpoint.pusher_mut());
+        self.due.extend(pusher.is_some_and(|pusher| pusher.send(control)).then_some(id));
+    }
+
+    /// Starts the pushes on a new route. It `skips` the earlier changes if they go another way.
+    pub(super) fn route(&mut self, id: LinkId, skips: bool) -> Result<(), Error> {
+        self.due.push_back(id);
+        let link = self.all.get_mut(&id).filter(|link| skips && link.notice.is_some());
+        link.and_then(|link| link.endpoint.pusher_mut())
+            .map_or(Ok(()), |pusher| self.host.read(|it| pusher.skip(it)))
+    }
+
+    pub(super) fn confirm(&mut self, id: LinkId, position: Position) -> Result<(), Error> {
+        self.all.get_mut(&id).map_or(Ok(()), |link| link.endpoint.confirm(position))
+    }
+
+    pub(super) fn hold(&mut self, id: LinkId, hold: Hold) {
+        self.all.entry(id).and_modify(|link| link.hold(hold));
+    }
+
+    pub(super) fn release(&mut self, id: LinkId, hold: Hold, now: Duration) {
+        self.change(id, |link| link.release(hold, now));
+    }
+
+    /// Sends what waits on a connection, unless something holds it. `wants` says whether a peer
+    /// gets the changes from a source. Returns the peer if changes remain for it.
+    pub(super) fn transmit(
+        &mut self,
+        id: LinkId,
+        wants: impl Fn(ShortId, Source) -> bool,
+        now: Duration,
+    ) -> Result<Option<ShortId>, Error> {
+        let Some(link) = self.all.get_mut(&id).filter(|it| it.can_send()) else { return Ok(None) };
+        let peer = link.short;
+        let (bytes, has_more) = link.transmit(|it| peer.is_some_and(|to| wants(to, it)), now)?;
+        if link.is_outbound() && link.endpoint.pusher_mut().is_some_and(Pusher::take_need_for_round)
+        {
+            self.events.push_back(LinkEvent::NeedsRound(id));
+        }
+        self.stats.bytes_out += bytes.len() as u64;
+        self.actions.extend((!bytes.is_empty()).then_some(Action::Send(id, bytes)));
+        Ok(peer.filter(|_| has_more))
+    }
+}
+
+/// Records it if the peer has brought a shared key since the host was at `before`.
+fn note_source(host: &Host, link: &Link, before: Position) -> Result<bool, Error> {
+    host.read(|core| {
+        // Each write of this node adds at most one change.
+        let own = core.shared_write_count() - before.writes;
+        let is_received = core.shared_change_count() - before.changes > own;
+        if let Some(peer) = link.peer().filter(|_| is_received) {
+            host.receipts().note_source(core, peer);
+        }
+        is_received
+    })
 }

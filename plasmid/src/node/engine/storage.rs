@@ -1,17 +1,14 @@
 //! Decides when a node writes to its state file and to its data directory.
 //!
-//! Both are synced once a second. Received shared keys are appended to the data directory at once.
+//! Both are synced once a tick. Received shared keys are appended to the data directory at once,
+//! but a burst of them only once in a moment.
 //! Whoever must know that the state is stored makes a numbered request.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::node::engine::io::{Job, Stored};
-
-/// The interval between two syncs, and between two attempts after a failure.
-const SYNC_INTERVAL: Duration = Duration::from_secs(1);
-
-/// The minimum interval between two appends of received keys, so that a burst needs only a few.
-const APPEND_INTERVAL: Duration = Duration::from_millis(10);
+use crate::node::engine::times::{MOMENT, TICK};
 
 /// The jobs of one kind.
 #[derive(Debug, Default)]
@@ -64,8 +61,7 @@ pub(crate) struct Storage {
 
 impl Storage {
     pub(crate) fn new(has_file: bool, has_dir: bool) -> Self {
-        let sync =
-            Lane { due_at: (has_file || has_dir).then_some(SYNC_INTERVAL), ..Lane::default() };
+        let sync = Lane { due_at: (has_file || has_dir).then_some(TICK), ..Lane::default() };
         let append = Lane::default();
         Storage { has_file, has_dir, append, sync, requested: 0, had_file_problem: false }
     }
@@ -88,18 +84,22 @@ impl Storage {
 
     pub(super) fn on_shared_change(&mut self) {
         if self.has_dir {
-            self.append.schedule(self.append.started_at + APPEND_INTERVAL);
+            self.append.schedule(self.append.started_at + MOMENT);
         }
     }
 
-    /// Has all that the host holds now stored. Returns the number of this request.
-    pub(super) fn request(&mut self) -> u64 {
+    /// The number that the next request gets.
+    pub(super) const fn next_request(&self) -> u64 {
+        self.requested + 1
+    }
+
+    /// Has all that the host holds now stored.
+    pub(super) fn request(&mut self) {
         self.on_own_change();
         if self.has_dir {
             self.append.schedule(Duration::ZERO);
         }
         self.requested += 1;
-        self.requested
     }
 
     /// Whether a request is fulfilled. `None` until it has been tried. It is tried again after a
@@ -115,13 +115,18 @@ impl Storage {
         self.append.next_at().min(self.sync.next_at())
     }
 
-    /// Starts the next job that is due. A sync gets no addresses.
-    pub(super) fn next_job(&mut self, now: Duration) -> Option<Job> {
+    /// Starts the next job that is due. `addresses` gives the contents of the address file.
+    pub(super) fn next_job(
+        &mut self,
+        addresses: impl Fn() -> Vec<SocketAddr>,
+        now: Duration,
+    ) -> Option<Job> {
         if self.append.start(self.requested, now) {
             return Some(Job::Append);
         }
         let copies = self.sync.stored < self.requested;
-        self.sync.start(self.requested, now).then(|| Job::Sync { copies, addresses: Vec::new() })
+        let addresses = || if self.has_file { addresses() } else { Vec::new() };
+        self.sync.start(self.requested, now).then(|| Job::Sync { copies, addresses: addresses() })
     }
 
     /// Records the result of a job. Returns a line for the log about the state file.
@@ -139,7 +144,7 @@ impl Storage {
             return None;
         }
         self.sync.finish(result.is_stored);
-        self.sync.schedule(now + SYNC_INTERVAL);
+        self.sync.schedule(now + TICK);
         if self.has_dir && self.append.stored < self.requested {
             // The sync may have replaced a file that had failed.
             self.append.schedule(now);

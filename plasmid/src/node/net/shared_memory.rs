@@ -54,7 +54,9 @@ impl SharedMemory {
                     answer = Some((segment, ring));
                 }
                 (([password, sender], None), Some((segment, own))) if password == own.password => {
-                    door.send(sender, [own.ring, own.door], Some(segment));
+                    if let Err(error) = door.send(sender, [own.ring, own.door], Some(segment)) {
+                        return failure(error);
+                    }
                 }
                 _ => {}
             }
@@ -70,8 +72,7 @@ impl SharedMemory {
     fn ask(&mut self, invitation: Invitation, poll: &Registry) -> io::Result<()> {
         self.wanted = Some(invitation.ring);
         let (door, name) = self.door(poll)?;
-        door.send(invitation.door, [invitation.password, *name], None);
-        Ok(())
+        door.send(invitation.door, [invitation.password, *name], None)
     }
 
     fn enter(

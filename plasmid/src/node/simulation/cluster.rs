@@ -71,6 +71,8 @@ pub(super) struct Record {
     pub(super) failed: BTreeSet<Vec<u8>>,
     /// Each time that a node has shown a member as failed: when, who, and about whom.
     pub(super) accusations: Vec<(Duration, usize, Vec<u8>)>,
+    /// The nodes whose delays do not count.
+    pub(super) ignored: Vec<usize>,
     /// The time from each write until each other node had it.
     pub(super) latencies: Vec<Duration>,
     /// The number of times that any written value was sent.

@@ -376,7 +376,9 @@ impl Cluster {
                     self.record.accusations.push((self.now, at, origin.participant.into()));
                 }
                 Change::Set { origin, value, .. }
-                    if origin.participant != node.id && value.starts_with(MARKER) =>
+                    if origin.participant != node.id
+                        && value.starts_with(MARKER)
+                        && !self.record.ignored.contains(&at) =>
                 {
                     let nanos = value.last_chunk().map_or(0, |nanos| u64::from_be_bytes(*nanos));
                     self.record.latencies.push(self.now - Duration::from_nanos(nanos));

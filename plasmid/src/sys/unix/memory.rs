@@ -89,13 +89,19 @@ impl Door {
         poll.register(&mut SourceFd(&socket.as_raw_fd()), token, Interest::READABLE)?;
         let door = Door { _closed_on_fork: Registration::new(&socket), socket };
         // A sandbox can refuse each of the calls.
-        door.send(name, [0; 2], None);
+        door.send(name, [0; 2], None)?;
         door.receive().ok_or_else(|| io::Error::other("sendmsg or recvmsg has failed"))?;
         Ok(door)
     }
 
-    /// Sends a datagram to another door. It is lost if that one is full or gone.
-    pub(crate) fn send(&self, to: u64, numbers: [u64; 2], segment: Option<&Segment>) {
+    /// Sends a datagram to another door. It is lost if that one is full or gone. Fails if a sandbox
+    /// stands between the two.
+    pub(crate) fn send(
+        &self,
+        to: u64,
+        numbers: [u64; 2],
+        segment: Option<&Segment>,
+    ) -> io::Result<()> {
         let descriptors = segment.map(|it| [it.file.as_fd(), it.bell.as_fd()]);
         let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
         let mut control = SendAncillaryBuffer::new(&mut space);
@@ -104,9 +110,13 @@ impl Door {
         }
         let bytes = numbers.map(u64::to_be_bytes);
         let parts = [IoSlice::new(bytes.as_flattened())];
-        let _ = address(to).and_then(|to| {
+        let result = address(to).and_then(|to| {
             rustix::net::sendmsg_addr(&self.socket, &to, &parts, &mut control, SendFlags::NOSIGNAL)
         });
+        match result {
+            Err(error @ (Errno::PERM | Errno::ACCESS)) => Err(error.into()),
+            _ => Ok(()),
+        }
     }
 
     /// Returns the next datagram. Any process of the machine can have sent it.

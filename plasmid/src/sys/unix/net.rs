@@ -38,11 +38,13 @@ pub(crate) fn host_name() -> String {
 }
 
 /// A text that only the processes with this loopback interface share. On Linux, it names the
-/// running kernel and the network namespace.
-pub(crate) fn machine() -> String {
-    let kernel = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok();
-    let network = std::fs::read_link("/proc/thread-self/ns/net").ok();
-    kernel.zip(network).map_or_else(host_name, |(kernel, it)| kernel + &it.to_string_lossy())
+/// running kernel and the network namespace. `None` if a sandbox hides these.
+pub(crate) fn machine() -> Option<String> {
+    if cfg!(not(any(target_os = "linux", target_os = "android"))) {
+        return Some(host_name());
+    }
+    let kernel = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    Some(kernel + &std::fs::read_link("/proc/thread-self/ns/net").ok()?.to_string_lossy())
 }
 
 /// Limits the bytes that wait in the kernel, but not those that are under way. Other systems cannot

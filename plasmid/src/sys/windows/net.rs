@@ -28,8 +28,8 @@ pub(crate) fn host_name() -> String {
     dns_lookup::get_hostname().unwrap_or_default()
 }
 
-pub(crate) fn machine() -> String {
-    host_name()
+pub(crate) fn machine() -> Option<String> {
+    Some(host_name())
 }
 
 /// Windows fits its buffer to the bytes that are under way.

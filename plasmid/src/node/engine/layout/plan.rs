@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 use plasmid_core::wire::ShortId;
 
-use crate::node::engine::position::{CLUSTER, MACHINE, Position, ZONE};
-use crate::node::engine::roster::{Member, Roster};
+use crate::node::engine::membership::position::{CLUSTER, MACHINE, Position, ZONE};
+use crate::node::engine::membership::roster::{Member, Roster};
 
 /// The maximum size of a group.
 const MAX_GROUP: usize = 32;
@@ -30,6 +30,7 @@ enum Reach {
 struct Rank {
     is_starting: bool,
     reach: Reach,
+    is_impaired: bool,
     is_ordinary: bool,
     lacks_memory: bool,
     generation: u64,
@@ -72,7 +73,7 @@ impl Plan {
         let visitor = Seat { rank: visitor, position: roster.position() };
         let seats = seats(roster);
         let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
-        let has_earlier_node = roster.members().iter().any(|it| it.is_up() && it.is_earlier_node());
+        let has_earlier_node = roster.up().any(Member::is_earlier_node);
         if (&seats, own, has_earlier_node) == (&self.seats, self.own, self.has_earlier_node) {
             return false;
         }
@@ -215,7 +216,8 @@ fn rank(member: &Member) -> Rank {
     };
     let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
     let lacks_memory = !card.place.shares_memory;
-    Rank { is_starting, reach, is_ordinary, lacks_memory, generation: *generation, short: *short }
+    let (is_impaired, generation, short) = (card.is_impaired, *generation, *short);
+    Rank { is_starting, reach, is_impaired, is_ordinary, lacks_memory, generation, short }
 }
 
 /// Adds the parts of a group to `parts`, each with its span. A new member changes only its own.

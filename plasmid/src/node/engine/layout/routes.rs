@@ -69,8 +69,8 @@ impl Routes {
     }
 
     /// The relay and the direct peers.
-    pub(crate) fn above(&self) -> Vec<ShortId> {
-        self.direct.iter().copied().chain(self.relay).collect()
+    pub(crate) fn above(&self) -> impl Iterator<Item = ShortId> {
+        self.direct.iter().copied().chain(self.relay)
     }
 
     fn is_above(&self, peer: ShortId) -> bool {
@@ -88,6 +88,17 @@ impl Routes {
         }
         let feeds_ring = self.on_ring.is_some() && !self.reads_ring(peer);
         feeds_ring || !self.clients.is_empty() || !self.is_above(peer)
+    }
+
+    /// The sources whose changes go no further, or `None` if that holds for all.
+    pub(crate) fn last_stops(&self) -> Option<BTreeSet<ShortId>> {
+        let stops = self.above().chain([RING]).filter(|peer| !self.passes_on(*peer));
+        (!self.peers.is_empty()).then(|| stops.collect())
+    }
+
+    /// Whether any client needs this node to reach another peer.
+    pub(crate) fn is_relaying(&self) -> bool {
+        self.clients.values().any(|direct| direct.len() + 1 < self.peers.len())
     }
 
     /// The peers that get any pushes, with the nearest first.

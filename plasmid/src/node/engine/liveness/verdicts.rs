@@ -5,23 +5,23 @@ use std::time::Duration;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::engine::liveness::contacts::Contacts;
-use crate::node::engine::liveness::hearsay::{Chain, Reports};
-use crate::node::engine::liveness::times;
-use crate::node::engine::liveness::trial::{Step, Trial};
-use crate::node::engine::roster::{Member, Roster};
+use crate::node::engine::health::Health;
+use crate::node::engine::liveness::cards::{Chain, Reports};
+use crate::node::engine::liveness::damping::Damping;
+use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::times;
 
 /// Earlier releases count a member as failed when this many cards list it as `lost`.
 pub(super) const WITNESSES: usize = 2;
 
-/// A life whose number is further than this from the failed one belongs to a new process.
+/// An incarnation whose number is further than this from the failed one belongs to a new process.
 const MAX_ANSWERS: u64 = 1 << 16;
 
 #[derive(Debug)]
 pub(super) struct Verdict {
     pub(super) at: Duration,
-    pub(super) life: Tag,
-    /// The number of the life that has failed. Earlier releases have none.
+    pub(super) incarnation: Tag,
+    /// The number of the incarnation that has failed. Earlier releases have none.
     number: Option<u64>,
     /// The report on this node's card.
     pub(super) report: Option<Cause>,
@@ -31,13 +31,13 @@ pub(super) struct Verdict {
     list_at: Duration,
     /// Whether any card has asked for an answer when this node last looked.
     is_asked: bool,
-    trial: Option<Trial>,
+    damping: Option<Damping>,
 }
 
 /// What the verdicts depend on.
 pub(super) struct Facts<'a> {
     pub(super) roster: &'a Roster,
-    pub(super) contacts: &'a Contacts,
+    pub(super) health: &'a Health,
     pub(super) reports: &'a Reports,
     /// The members that this node watches.
     pub(super) watched: &'a [Tag],
@@ -53,6 +53,8 @@ pub(super) struct Verdicts {
     /// The time at which [`review`](Verdicts::review) would find something new.
     review_at: Duration,
     healing_until: Duration,
+    /// The peers whose answers would bring members back.
+    witnesses: BTreeSet<Tag>,
 }
 
 impl Verdicts {
@@ -72,11 +74,15 @@ impl Verdicts {
         all.into_iter()
     }
 
+    pub(super) const fn witnesses(&self) -> &BTreeSet<Tag> {
+        &self.witnesses
+    }
+
     pub(super) const fn review_at(&self) -> Duration {
         self.review_at
     }
 
-    /// Whether a member has just passed its trial. Other nodes wait for a chain to it.
+    /// Whether a member has just come back. Other nodes wait for a chain to it.
     pub(super) fn is_healing(&self, now: Duration) -> bool {
         now < self.healing_until
     }
@@ -84,26 +90,26 @@ impl Verdicts {
     pub(super) fn add(&mut self, member: &Member, report: Option<Cause>, now: Duration) {
         let verdict = Verdict {
             at: now,
-            life: member.life,
-            number: member.card.liveness.life,
+            incarnation: member.incarnation,
+            number: member.card.liveness.incarnation,
             report,
             is_listed: false,
             list_at: now,
             is_asked: true,
-            trial: None,
+            damping: None,
         };
         self.all.insert(member.tag, verdict);
         self.review_at = now;
     }
 
-    /// Makes a verdict concern a later life of its member.
+    /// Makes a verdict concern a later incarnation of its member.
     pub(super) fn carry_over(&mut self, member: &Member) {
-        self.all.entry(member.tag).and_modify(|verdict| verdict.life = member.life);
+        self.all.entry(member.tag).and_modify(|verdict| verdict.incarnation = member.incarnation);
     }
 
     /// Drops the verdicts of the members that are back, and updates the lines about the others.
-    pub(super) fn review(&mut self, facts: &Facts<'_>, pings: &mut Vec<Tag>, now: Duration) {
-        let Facts { roster, contacts, reports, watched, linked, turn } = *facts;
+    pub(super) fn review(&mut self, facts: &Facts<'_>, now: Duration) {
+        let Facts { roster, health, reports, watched, linked, turn } = *facts;
         self.review_at = Duration::MAX;
         if self.all.is_empty() {
             return;
@@ -116,7 +122,7 @@ impl Verdicts {
             !member.card.is_stopped && !self.get(member.tag).is_some_and(is_reported)
         };
         watched.iter().for_each(|tag| chain.extend(*tag, counts));
-        let proof = |tag: &Tag, since| Some((contacts.get(*tag).heard_since(since)?, *tag));
+        let proof = |tag: &Tag, since| Some((health.record(*tag).heard_since(since)?, *tag));
         let first_link = watched.iter().filter_map(|tag| proof(tag, Duration::ZERO)).max();
         // The answers of a sibling say nothing about the network.
         let is_remote = |member: &Member| !member.position.is_beside(roster.position());
@@ -125,57 +131,59 @@ impl Verdicts {
         let remote_link =
             peers.filter(|it| is_remote(it)).filter_map(|it| proof(&it.tag, Duration::ZERO)).max();
         let vouched = chain.vouched();
-        let has_earlier = roster.members().iter().any(|it| it.is_up() && it.is_earlier_node());
-        let mut wake_at = |at: Duration| {
-            self.review_at = self.review_at.min(if now < at { at } else { Duration::MAX });
-            at <= now
-        };
+        let has_earlier = roster.up().any(Member::is_earlier_node);
+        let mut deadline = times::Deadline::after(now);
         self.all.retain(|tag, verdict| {
             let Some(index) = roster.index(*tag) else { return false };
             let (member, is_covered) = (&roster.members()[index], chain.covers(index));
-            let patience = times::patience(member);
+            let patience = times::patience(member.timeout());
             let direct = proof(tag, verdict.at.max(now.saturating_sub(patience)));
             if member.card.is_stopped || verdict.follow(member, direct.is_some(), now) {
                 return false;
             }
             // A card that lists a dead member would revive it, unless a report stays.
             verdict.report.take_if(|_| match is_covered {
-                true => vouched.contains(&member.life),
-                false => wake_at(verdict.at + times::REPORT),
+                true => vouched.contains(&member.incarnation),
+                false => deadline.is_due(verdict.at + times::REPORT),
             });
             let lines = reports.lost_lines(index);
             verdict.is_listed = has_earlier
-                && (verdict.is_listed || lines < WITNESSES && wake_at(verdict.list_at + turn));
+                && (verdict.is_listed
+                    || lines < WITNESSES && deadline.is_due(verdict.list_at + turn));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
             let link = remote_link.filter(|_| is_remote(member)).or(first_link);
             let path = link.filter(|_| is_covered && !verdict.is_asked).or(direct);
             let Some((heard_at, peer)) = path else {
-                verdict.trial = None;
+                verdict.damping = None;
                 return true;
             };
-            let trial = verdict.trial.get_or_insert_with(Trial::new);
-            let step = trial.step(heard_at, patience, now);
-            pings.extend((step == Step::Ping).then_some(peer));
-            wake_at(trial.next_at());
-            if step == Step::Passed {
-                self.healing_until = now + times::adoption(member, false);
+            let damping = verdict.damping.get_or_insert_with(|| Damping::new(peer, now));
+            damping.peer = peer;
+            deadline.is_due(heard_at + patience);
+            let is_back = damping.on_heard(heard_at, patience);
+            if is_back {
+                self.healing_until = now + times::adoption(member.timeout());
             }
-            step != Step::Passed
+            !is_back
         });
+        self.review_at = deadline.next_at;
+        self.witnesses =
+            self.all.values().filter_map(|it| Some(it.damping.as_ref()?.peer)).collect();
     }
 }
 
 impl Verdict {
-    pub(super) const fn is_on_trial(&self) -> bool {
-        self.trial.is_some()
+    pub(super) const fn is_returning(&self) -> bool {
+        self.damping.is_some()
     }
 
-    /// Follows the member's card. Returns whether the member is back without a trial, because it is
+    /// Follows the member's card. Returns whether the member is back without damping, because it is
     /// a new process or an earlier release.
     fn follow(&mut self, member: &Member, is_heard: bool, now: Duration) -> bool {
-        let is_new = std::mem::replace(&mut self.life, member.life) != member.life;
-        let Some(number) = member.card.liveness.life else {
+        let is_new =
+            std::mem::replace(&mut self.incarnation, member.incarnation) != member.incarnation;
+        let Some(number) = member.card.liveness.incarnation else {
             return is_heard || is_new || member.heard_at > self.at + times::AFTER_CLOSED;
         };
         if is_new {

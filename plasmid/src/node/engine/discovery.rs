@@ -1,0 +1,564 @@
+//! Decides whom to call, and which connections to give up. A node calls, in this order:
+//!
+//! 1. the addresses whose connections have just ended;
+//! 2. the [local ports](scan) and the [`seeds`] that have not answered;
+//! 3. all addresses that it knows, while it is alone;
+//! 4. the members that the layout, the waits and liveness need;
+//! 5. now and then a [lost member](lost), and a seed.
+
+mod history;
+mod lookups;
+mod lost;
+mod scan;
+mod seed_ports;
+pub(super) mod seeds;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use fastrand::Rng;
+use plasmid_core::MemberState;
+
+use crate::node::card::Phase;
+use crate::node::engine::command::{CloseReason, Command, Urgency};
+use crate::node::engine::context::Context;
+use crate::node::engine::discovery::history::{History, Outcome};
+use crate::node::engine::discovery::lookups::Lookups;
+use crate::node::engine::discovery::lost::Lost;
+use crate::node::engine::discovery::scan::{MAX_SCANNING, Scan};
+use crate::node::engine::discovery::seeds::Seeds;
+use crate::node::engine::health::Health;
+use crate::node::engine::io::{Action, Found, LinkId};
+use crate::node::engine::layout::Layout;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::liveness::Liveness;
+use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::times::{LINGER, MOMENT, OCCASIONS, PROMPT, SLOW_RETRY, TICK};
+use crate::node::seeds::Seed;
+
+/// The number of outbound connections at which a node that is alone opens no further ones.
+const MAX_SEARCHING: usize = 10;
+
+/// The maximum number of calls at a time.
+const MAX_CALLS: usize = 64;
+
+/// The number of retries if a member closes new connections without answering. The first follows
+/// after a [`MOMENT`], and each further one takes four times as long.
+const MAX_RETRIES: u32 = 3;
+
+/// The number of possible relays to which a node stays connected.
+const RELAYS: usize = 2;
+
+/// The number of seeds that a node without a relay calls.
+const SEEDS: usize = 3;
+
+/// The parts whose needs discovery serves.
+#[derive(Clone, Copy)]
+pub(super) struct View<'a> {
+    pub(super) health: &'a Health,
+    pub(super) layout: &'a Layout,
+    pub(super) liveness: &'a Liveness,
+}
+
+#[derive(Debug)]
+pub(super) struct Discovery {
+    lookups: Lookups,
+    seeds: Seeds,
+    scan: Scan,
+    lost: Lost,
+    history: History,
+    /// The calls of rule 1, each with its earliest time.
+    redials: Vec<(Duration, SocketAddr)>,
+    /// The members from which a wait needs receipts.
+    wanted: BTreeSet<Vec<u8>>,
+    /// For each outbound connection, the last time at which it was needed. `None` if it is spare.
+    needed_at: BTreeMap<LinkId, Option<Duration>>,
+    /// The times of the next [`OCCASIONS`].
+    occasions: [Duration; 3],
+    /// Whether a node on another machine has answered at the address of a seed.
+    has_remote_seed: bool,
+    /// The revision of the roster that this part has followed.
+    revision: u64,
+    /// `None` while the calls have to wait.
+    next_at: Option<Duration>,
+    rng: Rng,
+}
+
+impl Discovery {
+    /// The members with lower ports than `delegates_below` can scan the `ports` for this node.
+    pub(super) fn new(
+        seeds: Vec<Seed>,
+        (ports, delegates_below): (Vec<SocketAddr>, u16),
+        former: Vec<SocketAddr>,
+        mut rng: Rng,
+    ) -> Self {
+        let mut this = Discovery {
+            lookups: Lookups::default(),
+            seeds: Seeds::default(),
+            scan: Scan::new(ports, delegates_below),
+            lost: Lost::new(former),
+            history: History::new(&mut rng),
+            redials: Vec::new(),
+            wanted: BTreeSet::new(),
+            needed_at: BTreeMap::new(),
+            occasions: OCCASIONS,
+            has_remote_seed: false,
+            revision: 0,
+            next_at: Some(Duration::ZERO),
+            rng,
+        };
+        this.on_join(seeds, &Roster::default());
+        this
+    }
+
+    pub(super) const fn seeds(&self) -> &Seeds {
+        &self.seeds
+    }
+
+    /// Whether the program has given any seed.
+    pub(super) const fn has_seeds(&self) -> bool {
+        self.lookups.has_seeds()
+    }
+
+    /// All seeds as text, as they appear in problems.
+    pub(super) fn seed_names(&self) -> Vec<String> {
+        self.lookups.names()
+    }
+
+    pub(super) const fn has_remote_seed(&self) -> bool {
+        self.has_remote_seed
+    }
+
+    /// Whether a seed has answered that is more than a sibling. One on this machine is only that,
+    /// unless the whole cluster is here.
+    pub(super) fn has_answer_of_seed(&self, cx: &Context) -> bool {
+        let is_local =
+            self.lookups.is_done() && self.seeds.addresses().all(|it| it.ip().is_loopback());
+        self.has_remote_seed
+            || is_local && cx.links.linked().iter().any(|id| self.is_seed(id, cx.roster))
+    }
+
+    /// Whether a seed leads to the process with this id.
+    pub(super) fn is_seed(&self, id: &[u8], roster: &Roster) -> bool {
+        self.seeds.lead_to(id, roster.with_id(id), &self.history)
+    }
+
+    /// Names a seed behind which there may be a node that this one does not know.
+    pub(super) fn pending_seed(&self) -> Option<String> {
+        let name = self.lookups.pending().next().map(ToString::to_string);
+        name.or_else(|| Some(self.seeds.pending(&self.history)?.to_string()))
+    }
+
+    /// Whether every seed has closed the connection without an answer.
+    pub(super) fn is_rejected(&self) -> bool {
+        self.lookups.is_done() && self.seeds.do_all_reject(&self.history)
+    }
+
+    /// If the call of `address` was the last hope of a seed, returns that seed's first address.
+    pub(super) fn exhausted_seed(&self, address: SocketAddr) -> Option<SocketAddr> {
+        self.seeds.exhausted(address, &self.history)
+    }
+
+    /// The first addresses of the seed machines that lead to the cluster.
+    pub(super) fn found_machines(&self) -> impl Iterator<Item = SocketAddr> {
+        self.seeds.found(&self.history)
+    }
+
+    /// Whether a node may be behind a local port. Those that are left to a sibling can be skipped.
+    pub(super) fn has_pending_port(&self, skips: bool, cx: &Context) -> bool {
+        let skips_loopback = skips && self.scan.is_delegated(cx.links, cx.roster);
+        self.scan.pending(&self.history, skips_loopback).next().is_some()
+    }
+
+    fn ports_with(&self, outcome: Outcome) -> impl Iterator<Item = u16> {
+        self.scan
+            .ports()
+            .filter(move |at| self.history.outcome(*at) == Some(outcome))
+            .map(|at| at.port())
+    }
+
+    /// A local port at which the last attempt got no answer, as from a paused node.
+    pub(super) fn silent_port(&self) -> Option<u16> {
+        self.ports_with(Outcome::Silent).next()
+    }
+
+    /// The local ports at which a program has closed the last connection without an answer.
+    pub(super) fn rejecting_ports(&self) -> Vec<u16> {
+        self.ports_with(Outcome::Rejected).collect()
+    }
+
+    /// Whether nothing listens at any address of a member that has some.
+    pub(super) fn is_refused_by(&self, member: &Member) -> bool {
+        let is_refused = |at: &SocketAddr| self.history.outcome(*at) == Some(Outcome::Refused);
+        !member.addresses.is_empty() && member.addresses.iter().all(is_refused)
+    }
+
+    /// Whether no address is left to try now, and every call has succeeded or failed.
+    pub(super) fn is_done(&self, cx: &Context) -> bool {
+        self.next_at.is_some_and(|at| !at.is_zero())
+            && self.lookups.is_done()
+            && cx.links.calls().chain(cx.links.unanswered()).next().is_none()
+            && !self.scan.is_delegated(cx.links, cx.roster)
+    }
+
+    /// Whether a wait needs connections.
+    pub(super) fn is_wanting(&self) -> bool {
+        !self.wanted.is_empty()
+    }
+
+    /// The contents of the address file.
+    pub(super) fn addresses_to_store(&self, roster: &Roster) -> Vec<SocketAddr> {
+        self.lost.to_store(roster)
+    }
+
+    pub(super) fn next_at(&self) -> Duration {
+        self.next_at.unwrap_or(Duration::MAX)
+    }
+
+    pub(super) fn on_join(&mut self, seeds: Vec<Seed>, roster: &Roster) {
+        self.lookups.add(seeds);
+        self.seeds.set(self.lookups.addresses(), roster, &self.history);
+        self.next_at = Some(Duration::ZERO);
+    }
+
+    /// Records the result of a lookup. Returns whether this or an earlier one has found seeds.
+    pub(super) fn on_looked_up(&mut self, seed: &Seed, found: &Found, roster: &Roster) -> bool {
+        let has_seeds = self.lookups.finish(seed, found.seeds.clone(), found.is_definite());
+        self.on_join(Vec::new(), roster);
+        has_seeds
+    }
+
+    pub(super) const fn on_closing(&mut self) {
+        self.scan.stop_delegating();
+        self.next_at = Some(Duration::ZERO);
+    }
+
+    /// Follows the cards and the states of the members.
+    pub(super) fn follow(&mut self, has_synced: bool, cx: &Context) {
+        if !cx.phase.is_settled() {
+            self.scan.follow(cx.roster);
+        }
+        if has_synced {
+            self.lost.forget_stored();
+        }
+        let before = std::mem::replace(&mut self.revision, cx.roster.revision());
+        if before == self.revision {
+            return;
+        }
+        cx.roster
+            .up()
+            .filter(|it| it.revision > before)
+            .for_each(|it| self.history.on_published(it));
+        // A seed whose member has gone may start again, and would not know whom to call.
+        for seed in self.seeds.addresses() {
+            let is_here =
+                |id| cx.roster.with_id(id).map_or(cx.links.linked().contains(id), Member::is_up);
+            if !self.history.member(seed).is_some_and(is_here) {
+                self.history.reopen(seed);
+            }
+        }
+        self.lost.follow(cx.roster);
+        let members = cx.roster.members().iter().flat_map(|member| &member.addresses).copied();
+        let known = BTreeSet::from_iter(members.chain(self.lost.former()).chain(self.scan.ports()));
+        self.history.retain(|address| known.contains(&address) || self.seeds.contains(address));
+        self.seeds.follow(cx.roster, &self.history);
+    }
+
+    pub(super) fn want(&mut self, wanted: BTreeSet<Vec<u8>>) {
+        if !wanted.is_subset(&self.wanted) {
+            self.next_at = Some(Duration::ZERO);
+        }
+        self.wanted = wanted;
+    }
+
+    /// Ends the backoff of the addresses at which live members have answered before.
+    pub(super) fn retry(&mut self, roster: &Roster) {
+        roster.up().for_each(|member| self.history.retry(member));
+    }
+
+    /// Returns whether to call an address now. A call that is under way can have lost its packet.
+    pub(super) fn redial(&mut self, address: SocketAddr, cx: &Context) -> bool {
+        let is_calling = cx.links.calls().any(|at| at == address)
+            && cx.now < self.history.tried_at(address) + PROMPT;
+        let is_full =
+            self.history.is_full(address) && cx.now < self.history.due_at(address, SLOW_RETRY);
+        let is_due = !is_calling && !is_full && cx.links.unanswered().all(|at| at != address);
+        if is_due {
+            self.history.on_attempt(address, cx.now);
+        }
+        is_due
+    }
+
+    pub(super) fn on_opened(&mut self, link: &Link, cx: &mut Context) {
+        if link.is_outbound() {
+            self.scan.on_accepted();
+            self.needed_at.insert(link.id, Some(cx.now));
+            let urgency = if self.is_wanting() { Urgency::Now } else { Urgency::Paced };
+            cx.ask(Command::Round(link.id, urgency));
+        }
+    }
+
+    pub(super) fn on_call_failed(&mut self, address: SocketAddr, error: ErrorKind) {
+        self.scan.on_failed();
+        let is_refused = error == ErrorKind::ConnectionRefused;
+        self.fail(address, if is_refused { Outcome::Refused } else { Outcome::Silent });
+    }
+
+    fn fail(&mut self, address: SocketAddr, outcome: Outcome) {
+        self.history.on_failed(address, outcome);
+        if self.seeds.machine_of(address).is_some() {
+            self.seeds.update(&self.history);
+        }
+    }
+
+    /// Records the first round on a connection that this node has opened.
+    pub(super) fn on_answered(&mut self, link: &Link, cx: &Context) {
+        // The newest connection is the least likely to be dead.
+        let others = cx.links.outbound().filter(|it| it.id != link.id && it.rounds() > 0);
+        self.needed_at.extend(others.filter(|it| it.peer() == link.peer()).map(|it| (it.id, None)));
+        self.history.on_answered(link.address, link.peer().unwrap_or_default());
+        self.seeds.update(&self.history);
+        self.has_remote_seed |= !link.ends.is_local() && self.seeds.contains(link.address);
+    }
+
+    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &Context) {
+        let Some(needed_at) = self.needed_at.remove(&link.id) else { return };
+        let (address, has_answered) = (link.address, link.rounds() > 0);
+        match reason {
+            CloseReason::Parted { is_full: false, .. } if needed_at.is_none() => return,
+            CloseReason::Parted { is_spare, .. } => {
+                self.history.on_attempt(address, cx.now);
+                return self.fail(address, Outcome::Full { is_spare });
+            }
+            CloseReason::Own => return self.fail(address, Outcome::Own),
+            CloseReason::Abandoned => {
+                return self.redials.extend(has_answered.then_some((cx.now, address)));
+            }
+            CloseReason::TimedOut => self.fail(address, Outcome::Silent),
+            _ if !has_answered => self.fail(address, Outcome::Rejected),
+            _ => {}
+        }
+        let failures = self.history.failures(address);
+        let mut members = cx.roster.members().iter().filter(|it| it.addresses.contains(&address));
+        if has_answered {
+            // Find out whether the process has exited. One that keeps closing costs a call a tick.
+            self.redials.push((link.opened_at + TICK, address));
+        } else if failures <= MAX_RETRIES && members.any(|it| self.history.has_answered(it)) {
+            // An exiting process can still accept connections without answering.
+            self.redials.push((cx.now + MOMENT * 4_u32.pow(failures - 1), address));
+        }
+    }
+
+    /// Finds the connections that nothing has needed for a while.
+    pub(super) fn on_tick(&mut self, view: View<'_>, cx: &Context) {
+        let needed = Vec::from_iter(self.needs(view, |it| is_linked(it, cx), cx).map(|it| it.tag));
+        for link in cx.links.outbound() {
+            let is_needed = |member: &Member| {
+                let is_used = view.layout.uses(member.short) || view.liveness.watches(member.tag);
+                is_used || needed.contains(&member.tag)
+            };
+            // Only its own connections reach a host that has no map, or takes no pushes.
+            let member = link.short.and_then(|short| cx.roster.with_short(short));
+            let is_needed = !cx.phase.is_settled() || member.is_none_or(is_needed);
+            self.needed_at.entry(link.id).and_modify(|at| {
+                *at = at
+                    .map(|at| if is_needed { cx.now } else { at })
+                    .filter(|at| cx.now < *at + LINGER);
+            });
+        }
+    }
+
+    /// Starts the lookups that are due, and closes the spare connections.
+    pub(super) fn poll(&mut self, view: View<'_>, cx: &mut Context) {
+        while let Some(seed) = self.lookups.start(self.is_seeking(view, cx), cx.now) {
+            cx.ask(Command::Act(Action::LookUp(seed)));
+        }
+        let spare = self.needed_at.iter().filter(|(_, at)| at.is_none());
+        let idle = spare.filter_map(|(id, _)| cx.links.get(*id)).filter(|it| !it.is_in_round());
+        let reason = CloseReason::Parted { is_full: false, is_spare: true };
+        cx.out.extend(idle.map(|link| Command::Close(link.id, reason)));
+    }
+
+    /// Whether the node retries its seeds often, because they may lead to more than it knows.
+    fn is_seeking(&self, view: View<'_>, cx: &Context) -> bool {
+        !cx.phase.is_settled()
+            || !self.has_remote_seed
+            || view.health.is_alone(cx.now)
+            || self.seeds.are_lost(&self.history)
+    }
+
+    /// The members to call, unless a connection exists. Relays count as far as they are usable.
+    fn needs<'a>(
+        &'a self,
+        view: View<'a>,
+        is_usable: impl Fn(&Member) -> bool + 'a,
+        cx: &Context<'a>,
+    ) -> impl Iterator<Item = &'a Member> {
+        let (roster, wishes, mut usable) = (cx.roster, view.layout.wishes(), Vec::new());
+        let relays = wishes.relays.iter().filter_map(|it| roster.with_short(*it));
+        let relays = relays.take_while(move |member| {
+            let is_needed = usable.len() < RELAYS;
+            usable
+                .extend((!usable.contains(&member.tag) && is_usable(member)).then_some(member.tag));
+            is_needed
+        });
+        // After a large failure, the seeds are where the survivors find each other.
+        let is_adrift = wishes.is_adrift && self.seeds.addresses().next().is_some();
+        let seeds = roster.up().take_while(move |_| is_adrift);
+        let seeds = seeds.filter(|it| self.seeds.lead_to(&it.id, Some(it), &self.history));
+        relays
+            .chain(self.wanted.iter().filter_map(|id| roster.with_id(id)))
+            .chain(view.liveness.successors().iter().filter_map(|tag| roster.get(*tag)))
+            .chain(wishes.group.iter().filter_map(|it| roster.with_short(*it)))
+            .chain(seeds.take(SEEDS))
+    }
+
+    /// Returns the next address to call. The engine calls it before it asks again.
+    pub(super) fn next_call(
+        &mut self,
+        view: View<'_>,
+        must_wait: bool,
+        cx: &Context,
+    ) -> Option<SocketAddr> {
+        self.next_at = None;
+        if must_wait || cx.links.calls().count() >= MAX_CALLS {
+            return None;
+        }
+        let is_alone = view.health.is_alone(cx.now);
+        let address = self.next_redial(cx).or_else(|| self.next_unknown(view, cx));
+        let address = address.or_else(|| {
+            if is_alone {
+                None
+            } else {
+                self.next_needed(view, cx).or_else(|| self.next_occasional(cx))
+            }
+        });
+        if let Some(address) = address {
+            self.history.on_attempt(address, cx.now);
+            self.scan.on_attempt(address);
+            return Some(address);
+        }
+        // A node without peers looks often for addresses whose backoff has expired.
+        let soon = (is_alone || !cx.phase.is_settled()).then_some(cx.now + PROMPT);
+        let seeds = self.seeds.to_call(&self.history, self.is_seeking(view, cx)).map(|it| it.1);
+        let times = self.redials.iter().map(|it| it.0).chain(seeds).chain(soon);
+        self.next_at = times.filter(|at| *at > cx.now).min().or(Some(Duration::MAX));
+        None
+    }
+
+    /// Rule 1.
+    fn next_redial(&mut self, cx: &Context) -> Option<SocketAddr> {
+        let due = std::iter::from_fn(|| {
+            Some(self.redials.swap_remove(self.redials.iter().position(|it| it.0 <= cx.now)?).1)
+        });
+        { due }.find(|address| is_free(*address, cx))
+    }
+
+    /// Rules 2 and 3. A member looks on its own machine first, where the state is nearest.
+    fn next_unknown(&self, view: View<'_>, cx: &Context) -> Option<SocketAddr> {
+        let Discovery { seeds, scan, history, .. } = self;
+        let is_unused = |at: &SocketAddr| is_free(*at, cx);
+        let is_local = |at: &SocketAddr| scan.ports().any(|port| port == *at);
+        let can_scan = || {
+            let stuck_by = cx.now.checked_sub(PROMPT + 2 * view.health.local().lag);
+            cx.links.calls().filter(is_local).count() < if cx.is_brief { 1 } else { MAX_SCANNING }
+                && scan.has_room(cx.links, history, stuck_by)
+        };
+        let port = || {
+            let is_delegated = || scan.is_delegated(cx.links, cx.roster);
+            (!cx.phase.is_settled() && can_scan())
+                .then(|| scan.pending(history, is_delegated()).find(is_unused))?
+        };
+        let seed = || {
+            let due = seeds.to_call(history, self.is_seeking(view, cx)).filter(|it| it.1 <= cx.now);
+            due.map(|it| it.0).find(is_unused)
+        };
+        let known = || {
+            // A new node also calls stopped members, which may have returned since it stored them.
+            let is_tried = |it: &&Member| {
+                it.is_up() || it.state == MemberState::Stopped && !view.health.has_had_contact()
+            };
+            let members = cx.roster.members().iter().filter(is_tried).filter(|it| can_call(it, cx));
+            let members = members.chain(self.lost.failed(cx.roster)).flat_map(|it| &it.addresses);
+            let all = seeds.addresses().chain(members.copied()).chain(self.lost.former());
+            let mut due =
+                all.chain(scan.ports()).filter(|at| history.due_at(*at, SLOW_RETRY) <= cx.now);
+            due.find(is_unused).filter(|at| !is_local(at) || can_scan())
+        };
+        let is_searching =
+            view.health.is_alone(cx.now) && cx.links.outbound().count() < MAX_SEARCHING;
+        let first = if cx.is_brief { seed() } else { port().or_else(seed) };
+        first.or_else(|| is_searching.then(known)?).or_else(|| cx.is_brief.then(port)?)
+    }
+
+    /// Rule 4.
+    fn next_needed(&self, view: View<'_>, cx: &Context) -> Option<SocketAddr> {
+        let history = &self.history;
+        let is_stuck = |at| !is_free(at, cx) && history.tried_at(at) + 2 * PROMPT <= cx.now;
+        let is_usable = |it: &Member| {
+            is_linked(it, cx) || can_call(it, cx) && !history.viable(it).all(is_stuck)
+        };
+        let mut missing =
+            self.needs(view, is_usable, cx).filter(|it| !is_linked(it, cx) && is_uncalled(it, cx));
+        let has_peers = !cx.links.linked().is_empty();
+        missing.find_map(|member| history.due_address(member, has_peers, cx.now)).or_else(|| {
+            let has_room = cx.links.calls().count() < MAX_SCANNING;
+            let unproven = view.layout.wishes().unproven.iter().take_while(|_| has_room);
+            let unproven = unproven.filter_map(|short| cx.roster.with_short(*short));
+            let viable =
+                unproven.filter_map(|member| Some((member, history.viable(member).next()?)));
+            viable.filter(|(member, _)| is_uncalled(member, cx)).map(|(_, at)| at).next()
+        })
+    }
+
+    /// Rule 5. Without seeds, a node tries a local port.
+    fn next_occasional(&mut self, cx: &Context) -> Option<SocketAddr> {
+        let Discovery { seeds, scan, lost, history, rng, occasions, .. } = self;
+        (0..OCCASIONS.len()).find_map(|kind| {
+            if cx.now < occasions[kind] {
+                return None;
+            }
+            occasions[kind] = cx.now + OCCASIONS[kind].mul_f64(0.75 + rng.f64() / 2.0);
+            let address = match kind {
+                0 => lost.next_failed(cx.roster, rng),
+                1 => lost.next_unreachable(
+                    cx.roster.up().filter(|it| is_uncalled(it, cx)),
+                    history,
+                    rng,
+                ),
+                _ => {
+                    let has_seeds = history.least_recently_tried(seeds.addresses()).is_some();
+                    let all = seeds.addresses().chain(scan.ports().filter(|_| !has_seeds));
+                    history.least_recently_tried(
+                        all.filter(|at| is_free(*at, cx) && !seeds.is_known(*at)),
+                    )
+                }
+            };
+            address.filter(|address| is_free(*address, cx))
+        })
+    }
+}
+
+/// Whether this node has neither a call nor a connection to the address.
+fn is_free(address: SocketAddr, cx: &Context) -> bool {
+    cx.links.calls().chain(cx.links.outbound().map(|link| link.address)).all(|at| at != address)
+}
+
+fn is_linked(member: &Member, cx: &Context) -> bool {
+    cx.links.linked().contains(&member.id)
+}
+
+/// A starting member connects by itself. Connections to it would all send it the whole state,
+/// perhaps over a slow link.
+fn can_call(member: &Member, cx: &Context) -> bool {
+    !cx.phase.is_settled() || member.card.phase != Phase::Starting || !member.is_up()
+}
+
+/// Whether this node can call the member, and has not done so.
+fn is_uncalled(member: &Member, cx: &Context) -> bool {
+    can_call(member, cx)
+        && member.addresses.iter().all(|at| is_free(*at, cx))
+        && cx.links.outbound().all(|it| it.rounds() == 0 || it.peer() != Some(&member.id))
+}

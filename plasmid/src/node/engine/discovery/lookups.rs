@@ -1,0 +1,131 @@
+//! Schedules the lookups of a node's seeds. They repeat, because DNS records and seed files change.
+//! Each name and each file has its own lookup, so a slow one delays no other seed.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use crate::node::engine::times::{SLOW_RETRY, TICK};
+use crate::node::seeds::Seed;
+
+/// The maximum number of concurrent lookups. Each takes a thread.
+const MAX_RUNNING: usize = 64;
+
+/// The seeds of a node, with the results of their lookups.
+#[derive(Debug, Default)]
+pub(crate) struct Lookups {
+    /// The seeds that the program has given.
+    given: Vec<Seed>,
+    /// The names and files among them, and the names in those files.
+    sources: Vec<Source>,
+}
+
+/// A name or a file.
+#[derive(Debug)]
+struct Source {
+    seed: Seed,
+    is_running: bool,
+    started_at: Option<Duration>,
+    /// The number of lookups that have ended.
+    lookups: u32,
+    /// Whether some lookup has given a definite answer.
+    is_known: bool,
+    /// The last result that was not empty. It is used if a later lookup fails.
+    found: Vec<Seed>,
+}
+
+impl Source {
+    /// An eager node repeats a lookup after one tick, and at last after eight.
+    fn is_due(&self, is_eager: bool, now: Duration) -> bool {
+        let backoff = TICK * (1 << self.lookups.saturating_sub(1).min(3));
+        let pause = if is_eager { backoff } else { 2 * SLOW_RETRY };
+        !self.is_running && self.started_at.is_none_or(|at| at + pause <= now)
+    }
+}
+
+impl Lookups {
+    /// Adds seeds, and makes their lookups due.
+    pub(crate) fn add(&mut self, seeds: impl IntoIterator<Item = Seed>) {
+        for seed in seeds {
+            match self.sources.iter_mut().find(|source| source.seed == seed) {
+                Some(source) => source.started_at = None,
+                None if self.given.contains(&seed) => {}
+                None => self.given.push(seed),
+            }
+        }
+        self.update_sources();
+    }
+
+    /// The seeds that the program has given, and those that their lookups have found.
+    fn all(&self) -> impl Iterator<Item = &Seed> {
+        self.given.iter().chain(self.sources.iter().flat_map(|source| &source.found))
+    }
+
+    fn update_sources(&mut self) {
+        let wanted = self.all().filter(|seed| seed.address().is_none());
+        let wanted: Vec<Seed> = wanted.cloned().collect();
+        self.sources.retain(|source| wanted.contains(&source.seed));
+        for seed in wanted {
+            if self.sources.iter().all(|source| source.seed != seed) {
+                let (is_running, started_at, found) = (false, None, Vec::new());
+                self.sources.push(Source {
+                    seed,
+                    is_running,
+                    started_at,
+                    lookups: 0,
+                    is_known: false,
+                    found,
+                });
+            }
+        }
+    }
+
+    /// The known addresses of all seeds.
+    pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
+        let mut seen = std::collections::BTreeSet::new();
+        self.all().filter_map(Seed::address).filter(|address| seen.insert(*address)).collect()
+    }
+
+    /// All seeds as text, as they appear in problems.
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.all().map(ToString::to_string).collect()
+    }
+
+    /// Whether the program has given any seed.
+    pub(crate) const fn has_seeds(&self) -> bool {
+        !self.given.is_empty()
+    }
+
+    /// The names and files for which no lookup has given a definite answer.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = &Seed> {
+        self.sources.iter().filter(|source| !source.is_known).map(|source| &source.seed)
+    }
+
+    pub(crate) fn is_done(&self) -> bool {
+        self.pending().next().is_none()
+    }
+
+    /// Returns a seed whose lookup is due. `is_eager` is whether the node still seeks its cluster.
+    pub(crate) fn start(&mut self, is_eager: bool, now: Duration) -> Option<Seed> {
+        let running = self.sources.iter().filter(|source| source.is_running).count();
+        let due = self.sources.iter_mut().filter(|source| source.is_due(is_eager, now));
+        let source =
+            due.min_by_key(|source| source.started_at).filter(|_| running < MAX_RUNNING)?;
+        (source.started_at, source.is_running) = (Some(now), true);
+        Some(source.seed.clone())
+    }
+
+    /// Records the result of a lookup. Returns whether this or an earlier one has found seeds.
+    pub(crate) fn finish(&mut self, seed: &Seed, found: Vec<Seed>, is_definite: bool) -> bool {
+        let Some(source) = self.sources.iter_mut().find(|source| source.seed == *seed) else {
+            return !found.is_empty();
+        };
+        (source.is_running, source.lookups) = (false, source.lookups.saturating_add(1));
+        source.is_known |= is_definite;
+        if found.is_empty() {
+            return !source.found.is_empty();
+        }
+        source.found = found;
+        self.update_sources();
+        true
+    }
+}

@@ -1,0 +1,88 @@
+//! Chooses the occasional calls of failed, evicted and unreachable members, so that partitions
+//! heal.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
+use fastrand::Rng;
+use plasmid_core::MemberState;
+
+use crate::node::engine::discovery::history::History;
+use crate::node::engine::membership::roster::{Member, Roster};
+
+/// The number of nodes that keep calling one failed member.
+const CALLERS: usize = 4;
+
+/// The maximum number of addresses that are remembered.
+const MAX_FORMER: usize = 1_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Lost {
+    /// The indices of the failed members in the roster, most recent first.
+    failed: Vec<usize>,
+    /// The addresses of evicted members, likewise. A live one can be evicted during a partition.
+    evicted: Vec<SocketAddr>,
+    /// The addresses of the members that an earlier process knew.
+    stored: Vec<SocketAddr>,
+}
+
+impl Lost {
+    pub(super) const fn new(stored: Vec<SocketAddr>) -> Self {
+        Lost { failed: Vec::new(), evicted: Vec::new(), stored }
+    }
+
+    pub(super) fn follow(&mut self, roster: &Roster) {
+        let members = roster.members();
+        self.failed =
+            (0..members.len()).filter(|at| members[*at].state == MemberState::Failed).collect();
+        self.failed.sort_by_key(|at| Reverse(members[*at].state_at));
+        let mut known = BTreeSet::from_iter(members.iter().flat_map(|it| &it.addresses).copied());
+        let all = roster.evicted().iter().copied().chain(std::mem::take(&mut self.evicted));
+        self.evicted = all.filter(|address| known.insert(*address)).take(MAX_FORMER).collect();
+        self.stored.retain(|address| known.insert(*address));
+    }
+
+    /// Forgets the addresses of an earlier process. Their members may have left meanwhile.
+    pub(super) fn forget_stored(&mut self) {
+        self.stored.clear();
+    }
+
+    pub(super) fn failed<'a>(&'a self, roster: &'a Roster) -> impl Iterator<Item = &'a Member> {
+        self.failed.iter().filter_map(|index| roster.members().get(*index))
+    }
+
+    pub(super) fn former(&self) -> impl Iterator<Item = SocketAddr> {
+        self.evicted.iter().chain(&self.stored).copied()
+    }
+
+    /// The addresses to keep for the next process: of the members, and then of the former ones.
+    pub(super) fn to_store(&self, roster: &Roster) -> Vec<SocketAddr> {
+        let members = roster.members().iter().flat_map(|member| &member.addresses).copied();
+        members.chain(self.former()).take(MAX_FORMER).collect()
+    }
+
+    /// Returns an address of a failed member, or `None` to leave the attempt to other nodes. Recent
+    /// failures get most attempts, so old ones do not keep a partition from healing.
+    pub(super) fn next_failed(&self, roster: &Roster, rng: &mut Rng) -> Option<SocketAddr> {
+        let among = 2 << rng.u32(..=self.failed.len().checked_ilog2()?);
+        let member = self.failed(roster).nth(rng.usize(..self.failed.len().min(among)))?;
+        let is_turn = rng.usize(..=roster.up_count()) < CALLERS * self.failed.len();
+        rng.choice(&member.addresses).copied().filter(|_| is_turn)
+    }
+
+    /// Returns the least recently tried address of either the unreachable ones of `members`, or of
+    /// the former members. The group is chosen at random.
+    pub(super) fn next_unreachable<'a>(
+        &self,
+        members: impl Iterator<Item = &'a Member>,
+        history: &History,
+        rng: &mut Rng,
+    ) -> Option<SocketAddr> {
+        let all =
+            members.filter(|it| history.viable(it).next().is_none()).flat_map(|it| &it.addresses);
+        let lost = history.least_recently_tried(all.copied().filter(|at| !history.is_full(*at)));
+        let former = history.least_recently_tried(self.former());
+        if rng.bool() { lost.or(former) } else { former.or(lost) }
+    }
+}

@@ -1,0 +1,119 @@
+//! The scan of the local ports.
+//!
+//! The first answer names the other nodes. Nodes that start together would otherwise all connect
+//! to each other. So the scan widens only over closed ports and over programs that stay silent.
+//! And a node leaves loopback to a member with a lower port, for whose search it waits anyway.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use crate::node::engine::discovery::history::{History, Outcome};
+use crate::node::engine::links::Links;
+use crate::node::engine::membership::roster::{Member, Roster};
+
+/// The maximum number of calls at a time. Each takes a descriptor that the program may need.
+pub(super) const MAX_SCANNING: usize = 8;
+
+/// A port whose program stays silent this many times has no node behind it.
+const MAX_SILENT_ATTEMPTS: u32 = 2;
+
+#[derive(Debug)]
+pub(super) struct Scan {
+    /// The addresses at which other nodes on this machine may listen, with the untried ones first.
+    ports: VecDeque<SocketAddr>,
+    /// The addresses of live members, while the node searches.
+    known: BTreeSet<SocketAddr>,
+    /// The members with lower ports than this scan for this node.
+    delegates_below: u16,
+    /// The calls that have failed since the last one that a program has accepted.
+    failures: usize,
+}
+
+impl Scan {
+    pub(super) fn new(ports: Vec<SocketAddr>, delegates_below: u16) -> Self {
+        Scan { ports: ports.into(), known: BTreeSet::new(), delegates_below, failures: 0 }
+    }
+
+    pub(super) fn ports(&self) -> impl Iterator<Item = SocketAddr> + Clone {
+        self.ports.iter().copied()
+    }
+
+    /// Whether a live member scans the same loopback interface. A node that does not own the
+    /// loopback address of its port must try that for the others.
+    fn is_sibling(&self, roster: &Roster) -> impl Fn(&Member) -> bool {
+        let is_plain =
+            roster.own().into_iter().flat_map(on_loopback).all(|at| !self.ports.contains(&at));
+        let position = roster.position();
+        move |member| is_plain && member.is_up() && member.position.is_beside(position)
+    }
+
+    /// Skips the ports of the live members.
+    pub(super) fn follow(&mut self, roster: &Roster) {
+        let is_sibling = self.is_sibling(roster);
+        let local = roster.up().filter(|member| is_sibling(member)).flat_map(on_loopback);
+        let known =
+            roster.up().flat_map(|member| &member.addresses).copied().chain(local).collect();
+        drop(is_sibling);
+        self.known = known;
+    }
+
+    /// Whether a member that has answered scans loopback for this node.
+    pub(super) fn is_delegated(&self, links: &Links, roster: &Roster) -> bool {
+        let is_lower =
+            |at: SocketAddr| at.ip() == Ipv4Addr::LOCALHOST && at.port() < self.delegates_below;
+        let lower = links.outbound().filter(|link| link.rounds() > 0 && is_lower(link.address));
+        lower.filter_map(|link| roster.with_id(link.peer()?)).any(|it| self.is_sibling(roster)(it))
+    }
+
+    /// The sibling that scans for a closing node may end with it.
+    pub(super) const fn stop_delegating(&mut self) {
+        self.delegates_below = 0;
+    }
+
+    /// The ports behind which there may be a node that has not answered.
+    pub(super) fn pending<'a>(
+        &'a self,
+        history: &'a History,
+        skips_loopback: bool,
+    ) -> impl Iterator<Item = SocketAddr> + 'a {
+        let is_pending = |at: &SocketAddr| match history.outcome(*at) {
+            Some(Outcome::Silent) => history.failures(*at) < MAX_SILENT_ATTEMPTS,
+            outcome => outcome.is_none(),
+        };
+        let all = self.ports().filter(move |at| !skips_loopback || at.ip() != Ipv4Addr::LOCALHOST);
+        all.filter(|at| !self.known.contains(at)).filter(is_pending)
+    }
+
+    pub(super) fn on_attempt(&mut self, address: SocketAddr) {
+        if self.ports.front() == Some(&address) {
+            self.ports.rotate_left(1);
+        }
+    }
+
+    pub(super) const fn on_accepted(&mut self) {
+        self.failures = 0;
+    }
+
+    pub(super) const fn on_failed(&mut self) {
+        self.failures += 1;
+    }
+
+    /// Whether another port can be tried. A call is stuck if it has begun by `stuck_by`. Each stuck
+    /// one allows one more, so the scan passes any number of frozen processes in a few steps.
+    pub(super) fn has_room(
+        &self,
+        links: &Links,
+        history: &History,
+        stuck_by: Option<Duration>,
+    ) -> bool {
+        let open = links.calls().chain(links.unanswered()).filter(|at| self.ports.contains(at));
+        let stuck = open.clone().filter(|at| Some(history.tried_at(*at)) <= stuck_by).count();
+        open.count() - stuck <= stuck + self.failures.min(MAX_SCANNING - 1)
+    }
+}
+
+/// The ports that a member publishes, on 127.0.0.1.
+fn on_loopback(member: &Member) -> impl Iterator<Item = SocketAddr> {
+    member.addresses.iter().map(|at| (Ipv4Addr::LOCALHOST, at.port()).into())
+}

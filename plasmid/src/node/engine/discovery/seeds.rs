@@ -1,0 +1,170 @@
+//! The addresses of the seeds, and which of them lead to the cluster.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use crate::node::engine::discovery::history::{History, Outcome};
+use crate::node::engine::discovery::seed_ports;
+use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::times::{EAGER_RETRY, SLOW_RETRY};
+use crate::node::seeds::{ANY_PORT, first_address};
+
+#[derive(Debug, Default)]
+pub(crate) struct Seeds {
+    /// The resolved seeds. One with [`ANY_PORT`] names a machine.
+    given: Vec<SocketAddr>,
+    /// The addresses among them, and on those machines, that live members publish.
+    known: BTreeSet<SocketAddr>,
+    /// For each seed, the address that leads to the cluster, or else its first one.
+    best: Vec<SocketAddr>,
+    /// The further [ports to call](seed_ports) on the machines that lead nowhere so far.
+    guesses: Vec<SocketAddr>,
+}
+
+impl Seeds {
+    pub(super) fn set(&mut self, mut given: Vec<SocketAddr>, roster: &Roster, history: &History) {
+        // The scan of the local ports covers this machine.
+        let local = given.iter_mut().filter(|seed| seed.ip().to_canonical().is_loopback());
+        local.for_each(|seed| *seed = first_address(*seed));
+        self.given = given;
+        self.follow(roster, history);
+    }
+
+    /// Follows the live members.
+    pub(super) fn follow(&mut self, roster: &Roster, history: &History) {
+        let published = roster.up().flat_map(|member| &member.addresses).copied();
+        self.known = published.filter(|at| self.contains(*at)).collect();
+        self.update(history);
+    }
+
+    /// Follows the history.
+    pub(super) fn update(&mut self, history: &History) {
+        let (mut best, mut guesses) = (Vec::new(), Vec::new());
+        for &seed in &self.given {
+            let lead = if seed.port() == ANY_PORT { self.lead(seed, history) } else { Some(seed) };
+            best.push(lead.unwrap_or(first_address(seed)));
+            if lead.is_none() {
+                guesses.extend(seed_ports::guesses(seed, |at| history.outcome(at)));
+            }
+        }
+        (self.best, self.guesses) = (best, guesses);
+    }
+
+    /// Returns the lowest default port of a machine that has this node, or one of its cluster. If a
+    /// port is silent there, a firewall may admit only the first, so it takes an answer.
+    fn lead(&self, machine: SocketAddr, history: &History) -> Option<SocketAddr> {
+        let tried = history.outcomes(seed_ports::all(machine));
+        let is_filtered = tried.clone().any(|(_, outcome)| outcome == Outcome::Silent);
+        let known = self.known.range(seed_ports::all(machine)).next().filter(|_| !is_filtered);
+        tried
+            .map(|(at, _)| at)
+            .find(|at| history.leads(*at))
+            .into_iter()
+            .chain(known.copied())
+            .min()
+    }
+
+    /// The best address of each seed.
+    pub(crate) fn addresses(&self) -> impl Iterator<Item = SocketAddr> + Clone {
+        self.best.iter().copied()
+    }
+
+    /// Returns the machine among the seeds that has `address` as a default port.
+    pub(crate) fn machine_of(&self, address: SocketAddr) -> Option<SocketAddr> {
+        let has = |seed: &SocketAddr| {
+            seed.port() == ANY_PORT && seed_ports::all(*seed).contains(&address)
+        };
+        self.given.iter().copied().find(has)
+    }
+
+    /// Whether a seed names this address, or its machine.
+    pub(crate) fn contains(&self, address: SocketAddr) -> bool {
+        self.given.contains(&address) || self.machine_of(address).is_some()
+    }
+
+    /// Whether a live member publishes this address.
+    pub(super) fn is_known(&self, address: SocketAddr) -> bool {
+        self.known.contains(&address)
+    }
+
+    /// Whether this is the first address of a seed, and no other one leads to the cluster.
+    pub(crate) fn is_first_hope(&self, address: SocketAddr) -> bool {
+        self.best.contains(&address) && self.given.iter().any(|it| first_address(*it) == address)
+    }
+
+    /// The guesses whose first call has no result yet.
+    fn untried<'a>(&'a self, history: &'a History) -> impl Iterator<Item = SocketAddr> + 'a {
+        self.guesses.iter().copied().filter(|at| history.outcome(*at).is_none())
+    }
+
+    /// If the call of `address` was the last hope of a seed, returns that seed's first address.
+    pub(super) fn exhausted(&self, address: SocketAddr, history: &History) -> Option<SocketAddr> {
+        let seed = self.machine_of(address).map_or(address, first_address);
+        let is_open = self.untried(history).any(|at| at.ip() == seed.ip());
+        (!is_open && self.best.contains(&seed)).then_some(seed)
+    }
+
+    /// The first addresses of the machines that lead to the cluster.
+    pub(super) fn found<'a>(
+        &'a self,
+        history: &'a History,
+    ) -> impl Iterator<Item = SocketAddr> + 'a {
+        let machines = self.given.iter().copied().filter(|seed| seed.port() == ANY_PORT);
+        machines.filter(|seed| self.lead(*seed, history).is_some()).map(first_address)
+    }
+
+    /// Whether no seed is among the live members.
+    pub(super) fn are_lost(&self, history: &History) -> bool {
+        !self
+            .addresses()
+            .any(|at| self.is_known(at) || history.outcome(at) == Some(Outcome::Answered))
+    }
+
+    /// The seeds that have not led to any node so far.
+    fn open<'a>(&'a self, history: &'a History) -> impl Iterator<Item = SocketAddr> + 'a {
+        self.addresses().filter(|at| !self.is_known(*at) && !history.leads(*at))
+    }
+
+    /// Returns those seeds, each with the time of its next call. Without `retries`, omits the
+    /// guesses, and the failed seeds whose machines have no members.
+    pub(super) fn to_call<'a>(
+        &'a self,
+        history: &'a History,
+        retries: bool,
+    ) -> impl Iterator<Item = (SocketAddr, Duration)> + 'a {
+        let has_members = |at| {
+            self.machine_of(at)
+                .is_some_and(|it| self.known.range(seed_ports::all(it)).next().is_some())
+        };
+        let seeds = self
+            .open(history)
+            .filter(move |at| retries || history.failures(*at) == 0 || has_members(*at));
+        let guesses =
+            self.guesses.iter().filter(move |_| retries).map(|&at| match history.outcome(at) {
+                // Another cluster can have many ports, and will keep them.
+                Some(Outcome::Rejected) => (at, history.tried_at(at) + SLOW_RETRY),
+                _ => (at, history.due_at(at, EAGER_RETRY)),
+            });
+        seeds.map(|at| (at, history.due_at(at, EAGER_RETRY))).chain(guesses)
+    }
+
+    /// Returns a seed behind which there may be a node that this one does not know.
+    pub(super) fn pending(&self, history: &History) -> Option<SocketAddr> {
+        let seed = self.open(history).find(|at| history.outcome(*at) != Some(Outcome::Refused));
+        seed.or_else(|| self.untried(history).next())
+    }
+
+    /// Whether there are seeds, and each has closed the last connection without an answer.
+    pub(super) fn do_all_reject(&self, history: &History) -> bool {
+        !self.best.is_empty()
+            && self.addresses().all(|at| history.outcome(at) == Some(Outcome::Rejected))
+            && self.untried(history).next().is_none()
+    }
+
+    /// Whether a seed leads to the process with this id, which may be a `member`.
+    pub(super) fn lead_to(&self, id: &[u8], member: Option<&Member>, history: &History) -> bool {
+        let addresses = member.map_or(&[][..], |member| &member.addresses);
+        self.addresses().any(|at| history.member(at) == Some(id) || addresses.contains(&at))
+    }
+}

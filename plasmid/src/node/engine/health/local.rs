@@ -1,0 +1,93 @@
+//! Local health: how steadily this node itself runs, judged by how late its own timers fire.
+//!
+//! A node that lags must not blame its peers for late answers, and should not relay for them. It is
+//! the best judge of that. Its peers see only samples, each sees others, and one slow peer would
+//! blame every relay in turn. So the node says it on its card, and all rank it alike.
+
+use std::time::Duration;
+
+use fastrand::Rng;
+
+use crate::node::engine::times::{
+    DEMOTION, GIVE_UP, LATE, MAX_PATIENCE, MOMENT, PAUSE, PROPAGATION, TICK,
+};
+
+#[derive(Debug)]
+pub(crate) struct LocalHealth {
+    /// The sum of the recent delays. It halves with each tick.
+    pub(crate) lag: Duration,
+    impaired_until: Duration,
+    /// The time of a timer that only measures. It runs while others depend on this node.
+    sample_at: Duration,
+    /// The time at which the process has read what has waited for it during a long pause.
+    pub(crate) awake_at: Duration,
+    /// The time since which the ages of the members mean something.
+    pub(crate) resumed_at: Duration,
+    /// The wall-clock time minus the uptime. It changes when the system clock jumps.
+    clock_offset: Duration,
+    rng: Rng,
+}
+
+impl LocalHealth {
+    pub(crate) const fn new(rng: Rng) -> Self {
+        let [lag, impaired_until, awake_at, resumed_at] = [Duration::ZERO; 4];
+        let [sample_at, clock_offset] = [Duration::MAX; 2];
+        LocalHealth { lag, impaired_until, sample_at, awake_at, resumed_at, clock_offset, rng }
+    }
+
+    /// Records that the engine runs, which was `planned` for some time. Returns the length of the
+    /// pause, if there was one.
+    pub(crate) fn on_wake(
+        &mut self,
+        planned: Duration,
+        wall: Duration,
+        now: Duration,
+    ) -> Option<Duration> {
+        let delay = now.saturating_sub(planned.min(self.sample_at));
+        if self.sample_at <= now {
+            self.schedule_sample(now);
+        }
+        // A forward jump of the system clock makes all members look silent, as a pause does.
+        let before = std::mem::replace(&mut self.clock_offset, wall.saturating_sub(now));
+        if delay > GIVE_UP || self.clock_offset > before.saturating_add(TICK) {
+            self.resumed_at = now;
+        }
+        if delay > MOMENT {
+            self.lag += delay.min(TICK);
+            if self.lag > LATE {
+                self.impair(now);
+            }
+        }
+        if delay > MAX_PATIENCE {
+            self.awake_at = now + PROPAGATION;
+        }
+        (delay > PAUSE).then_some(delay)
+    }
+
+    /// The interval is random, because a CPU quota has a fixed period.
+    fn schedule_sample(&mut self, now: Duration) {
+        self.sample_at = now + LATE.mul_f64(0.33 + self.rng.f64() * 0.67);
+    }
+
+    pub(crate) fn on_tick(&mut self, is_relaying: bool, now: Duration) {
+        self.lag /= 2;
+        if !is_relaying {
+            self.sample_at = Duration::MAX;
+        } else if self.sample_at == Duration::MAX {
+            self.schedule_sample(now);
+        }
+    }
+
+    /// Records that this node has stalled, or has refused an update that others hold.
+    pub(crate) fn impair(&mut self, now: Duration) {
+        self.impaired_until = now + DEMOTION;
+    }
+
+    pub(crate) fn is_impaired(&self, now: Duration) -> bool {
+        now < self.impaired_until
+    }
+
+    pub(crate) const fn next_at(&self) -> Duration {
+        self.sample_at
+    }
+}

@@ -1,0 +1,308 @@
+//! Decides when a starting node has the state of its cluster, or knows that nobody has any.
+//!
+//! Another node proves nothing by itself, because it may be starting too. So each node shows its
+//! [`Phase`] on its card. The first rule that applies ends the search:
+//!
+//! | The node | It is |
+//! |---|---|
+//! | has the state of a ready node, or of a seed that has ended its search | ready |
+//! | has tried all seeds, and has the state of a node that has ended its search | ready |
+//! | has waited for [`MAX_SEARCH`], and holds shared keys or has heard from another seed | ready |
+//! | has tried all seeds and ports, and every member that it knows has searched | a founder |
+//!
+//! The last two rules wait for [`MAX_BREAK`] if the node holds only a part of a large state.
+//!
+//! A large state crosses the network once, even if all workers of a machine start together. The
+//! oldest one fetches it, and each node *downloads* on one connection.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use plasmid_core::Status;
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::card::{Card, Phase};
+use crate::node::engine::command::{CloseReason, Command, Hold, Urgency};
+use crate::node::engine::context::Context;
+use crate::node::engine::discovery::Discovery;
+use crate::node::engine::io::{Join, LinkId};
+use crate::node::engine::links::Links;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::times::{GIVE_UP, MAX_BREAK, MAX_SEARCH};
+use crate::node::status::Progress;
+
+/// The number of connections on which a node asks for a round when peers have settled.
+const SYNC_PEERS: usize = 2;
+
+#[derive(Debug, Default)]
+pub(crate) struct Search {
+    phase: Phase,
+    /// All of the progress that does not follow from the other fields.
+    progress: Progress,
+    started_at: Duration,
+    /// Whether the node has tried every seed and local port once.
+    has_tried_all: bool,
+    /// The number of complete rounds on each connection since its peer is known to be settled.
+    rounds: BTreeMap<LinkId, u8>,
+    /// The settled members whose whole state this node has received, with their phases.
+    synced: BTreeMap<Vec<u8>, Phase>,
+    download: Option<LinkId>,
+    /// The last time at which a part of a large state has arrived, and the id of its sender.
+    part: Option<(Duration, Vec<u8>)>,
+}
+
+impl Search {
+    pub(crate) fn new(host: &Host) -> Result<Self, Error> {
+        let has_state = host.read(|host| host.view().shared_len() > 0)?;
+        host.receipts().is_searching = true;
+        let progress = Progress { has_state, ..Progress::default() };
+        Ok(Search { phase: Phase::Starting, progress, ..Search::default() })
+    }
+
+    pub(crate) const fn phase(&self) -> Phase {
+        self.phase
+    }
+
+    pub(crate) fn progress(&self) -> Progress {
+        Progress { is_settled: self.phase.is_settled(), ..self.progress.clone() }
+    }
+
+    /// Whether any member has completed a round with this node.
+    pub(crate) const fn has_met_peer(&self) -> bool {
+        self.progress.has_met_peer
+    }
+
+    /// Whether that member was more than a starting sibling.
+    pub(crate) const fn is_joined(&self) -> bool {
+        self.progress.is_joined
+    }
+
+    pub(crate) fn has_synced(&self) -> bool {
+        !self.synced.is_empty()
+    }
+
+    /// Whether the peers of this node are the cluster, as far as it can find out.
+    pub(crate) fn is_over(&self) -> bool {
+        self.has_tried_all || self.phase.is_settled() || self.has_synced()
+    }
+
+    pub(crate) const fn is_downloading(&self) -> bool {
+        self.download.is_some()
+    }
+
+    /// Whether this node is new, and receives a large state from another machine.
+    pub(crate) fn is_fetching(&self, links: &Links) -> bool {
+        let link = self.download.and_then(|id| links.get(id));
+        !self.phase.is_settled() && link.is_some_and(|link| !link.ends.is_local())
+    }
+
+    /// Starts again for new seeds, unless others may rely on the result. So a program can pass its
+    /// first seeds to `join`, and no later call makes a node unready.
+    pub(crate) fn on_join(&mut self, join: &Join, cx: &mut Context) {
+        // A program that repeats its seeds must not keep the search from ending.
+        if std::mem::replace(&mut self.progress.joined, join.joined) == join.joined {
+            return;
+        }
+        self.has_tried_all = false;
+        // Siblings that start together can meet before their programs have called `join`.
+        let has_served = self.has_met_peer() && cx.now >= MAX_SEARCH;
+        if !join.has_told_ready && !has_served && !self.has_synced() {
+            (self.started_at, self.rounds) = (cx.now, BTreeMap::new());
+            self.set_phase(Phase::Starting, cx);
+        }
+    }
+
+    fn set_phase(&mut self, phase: Phase, cx: &mut Context) {
+        self.phase = phase;
+        cx.host.receipts().is_searching = !phase.is_settled();
+        cx.ask(Command::ReadCards);
+    }
+
+    /// Records that a peer has brought a shared key. Returns whether that is the first state.
+    pub(crate) const fn on_shared_key(&mut self) -> bool {
+        !std::mem::replace(&mut self.progress.has_state, true)
+    }
+
+    /// Keeps a caller from another machine waiting during a download.
+    pub(crate) fn on_opened(&self, link: &Link, cx: &mut Context) {
+        let received = self.download.and_then(|id| cx.links.get(id)?.received);
+        let is_arriving = received.is_some_and(|(_, last)| cx.now < last + GIVE_UP);
+        if is_arriving && !self.phase.is_settled() && !link.is_outbound() && !link.ends.is_local() {
+            cx.ask(Command::Hold(link.id, Hold::Download));
+        }
+    }
+
+    /// Lets only this connection bring the state.
+    pub(crate) fn on_download(&mut self, link: &Link, cx: &mut Context) {
+        self.part = Some((cx.now, link.peer().unwrap_or_default().to_vec()));
+        cx.ask_if(self.download.replace(link.id) != Some(link.id), Command::ReadCards);
+    }
+
+    /// A round has brought all that the peer held at its start. So it counts only if the peer was
+    /// known to be settled before, which takes one more round to be sure of if the peer starts
+    /// them.
+    pub(crate) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
+        // A visitor has no state of its own.
+        let Some(peer) = link.member() else { return };
+        self.progress.has_met_peer = true;
+        if link.is_outbound() && link.rounds() == 1 {
+            self.part.take_if(|_| self.download == Some(link.id));
+            // The scan of the ports then skips those of the members that this peer knows.
+            cx.ask_if(!self.phase.is_settled() && link.ends.is_local(), Command::ReadCards);
+        }
+        if self.phase.is_settled() {
+            return;
+        }
+        let phase = cx.host.read(|host| match host.participant(peer) {
+            // A host that is not a node has no card, and perhaps no map.
+            None => Some(Phase::Ready),
+            Some(member) if member.status() != Status::Present => None,
+            Some(member) => Some(Card::parse(member.card().unwrap_or_default()).phase),
+        });
+        let Some(phase) = phase.ok().flatten().filter(|phase| phase.is_settled()) else { return };
+        let rounds = self.rounds.entry(link.id).or_default();
+        *rounds = rounds.saturating_add(1);
+        if *rounds >= if link.is_outbound() { 2 } else { 3 } {
+            self.synced.insert(peer.to_vec(), phase);
+        } else {
+            cx.ask(Command::Round(link.id, Urgency::Paced));
+        }
+    }
+
+    /// Asks for rounds with members that the last scan has shown to be settled.
+    pub(crate) fn on_scanned(&self, cx: &mut Context) {
+        let new = cx.links.iter().take_while(|_| !self.phase.is_settled());
+        let new = new.filter(|it| {
+            it.can_ask() && !self.rounds.contains_key(&it.id) && is_settled(it, cx.roster)
+        });
+        cx.out.extend(new.take(SYNC_PEERS).map(|link| Command::Round(link.id, Urgency::Paced)));
+    }
+
+    pub(crate) fn poll(
+        &mut self,
+        discovery: &Discovery,
+        is_current: bool,
+        cx: &mut Context,
+    ) -> Result<(), Error> {
+        self.review_download(cx);
+        self.rounds.retain(|id, _| cx.links.get(*id).is_some());
+        let (mut phase, mut waits_for, mut has_tried_enough) = (self.phase, String::new(), true);
+        if !phase.is_settled() {
+            self.has_tried_all |= discovery.is_done(cx);
+            let pending = discovery.pending_seed();
+            has_tried_enough = pending.is_none() || discovery.has_remote_seed();
+            (phase, waits_for) = self.decide(discovery, pending, cx)?;
+        }
+        let is_joined =
+            self.is_joined() || self.has_met_peer() && (phase.is_settled() || has_tried_enough);
+        if (phase, is_joined) != (self.phase, self.is_joined()) && !is_current {
+            // The decision, and the program that hears of it, need the current states of members.
+            cx.ask(Command::ReadCards);
+            return Ok(());
+        }
+        if phase != self.phase {
+            self.set_phase(phase, cx);
+        }
+        self.progress.has_state |= self.has_synced();
+        self.progress.is_rejected = !phase.is_settled() && discovery.is_rejected();
+        (self.progress.is_joined, self.progress.waits_for) = (is_joined, waits_for);
+        Ok(())
+    }
+
+    /// Leaves the download to a sibling, or ends it. Gives up all other first rounds meanwhile.
+    fn review_download(&mut self, cx: &mut Context) {
+        let is_searching = !self.phase.is_settled() && !self.has_synced();
+        let goes_on = |link: &Link| {
+            let has_state = self.rounds.contains_key(&link.id) || is_settled(link, cx.roster);
+            link.rounds() == 0 || is_searching && has_state
+        };
+        if let Some(link) = is_searching.then(|| fetcher(cx.links, cx.roster)).flatten() {
+            self.on_download(link, cx);
+        } else if self.download.is_some_and(|id| !cx.links.get(id).is_some_and(goes_on)) {
+            let held = cx.links.iter().filter(|link| link.is_held(Hold::Download));
+            cx.out.extend(held.map(|link| Command::Release(link.id, Hold::Download)));
+            cx.ask(Command::ReadCards);
+            self.download = None;
+        }
+        let first =
+            cx.links.outbound().take_while(|_| self.is_downloading()).filter(|it| it.rounds() == 0);
+        let others = first.map(|link| link.id).filter(|id| Some(*id) != self.download);
+        cx.out.extend(others.map(|id| Command::Close(id, CloseReason::Abandoned)));
+    }
+
+    /// Returns the phase that a searching node has reached, and what it still waits for.
+    fn decide(
+        &self,
+        discovery: &Discovery,
+        pending_seed: Option<String>,
+        cx: &Context,
+    ) -> Result<(Phase, String), Error> {
+        // A node without seeds can be an empty script beside a cluster that it cannot find.
+        if self
+            .synced
+            .iter()
+            .any(|(id, phase)| *phase == Phase::Ready || discovery.is_seed(id, cx.roster))
+        {
+            return Ok((Phase::Ready, String::new()));
+        }
+        let settled = if discovery.has_seeds() { Phase::Ready } else { Phase::Unseeded };
+        let has_keys = cx.host.read(|host| host.view().shared_writes().next().is_some())?;
+        let sender = self.part.as_ref().filter(|(at, _)| cx.now < *at + MAX_BREAK).map(|it| &it.1);
+        let is_linked = |member: &Member| cx.links.linked().contains(&member.id);
+        // The cluster's state is on its way while a ready member has a connection.
+        let is_overdue = self.started_at + MAX_SEARCH <= cx.now
+            && (has_keys || discovery.has_answer_of_seed(cx))
+            && sender.is_none()
+            && !cx.roster.up().any(|member| member.card.phase == Phase::Ready && is_linked(member));
+        let is_open = |it: &&Member| {
+            it.card.phase != Phase::Searched && (is_linked(it) || !discovery.is_refused_by(it))
+        };
+        let has_searched = |id: &Vec<u8>| {
+            cx.roster.with_id(id).is_some_and(|it| it.is_up() && it.card.phase == Phase::Searched)
+        };
+        let waits = |phase, text: &str| Ok((phase, text.to_owned()));
+        if pending_seed.is_none() && self.has_synced() || is_overdue {
+            waits(settled, "")
+        } else if let Some(seed) = pending_seed {
+            waits(Phase::Starting, &format!("the seed {seed} has not answered"))
+        } else if discovery.has_pending_port(true, cx) {
+            waits(Phase::Starting, "a port of this machine has not answered")
+        } else if let Some(member) = cx.roster.up().find(is_open) {
+            let reason = match member.card.phase {
+                Phase::Starting => "is still waiting for its seeds",
+                _ => "has not sent its state",
+            };
+            waits(Phase::Searched, &format!("the member {} {reason}", member.id.escape_ascii()))
+        } else if discovery.has_pending_port(false, cx) {
+            // That sibling may end before it has tried them.
+            waits(Phase::Searched, "a sibling is still trying the local ports")
+        } else if has_keys && sender.is_some_and(|id| !has_searched(id)) {
+            waits(Phase::Searched, "the transfer of the state has broken off")
+        } else {
+            waits(settled, "")
+        }
+    }
+}
+
+fn is_settled(link: &Link, roster: &Roster) -> bool {
+    let member = link.peer().and_then(|id| roster.with_id(id));
+    member.is_some_and(|member| member.is_up() && member.card.phase.is_settled())
+}
+
+/// The connection to the oldest sibling that fetches the state, if it is older than this node.
+fn fetcher<'a>(links: &'a Links, roster: &Roster) -> Option<&'a Link> {
+    let own = roster.own()?;
+    let members = links
+        .iter()
+        .filter(|it| it.notice.is_some())
+        .filter_map(|it| Some((roster.get(it.tag()?)?, it)));
+    let is_fetcher = |it: &Member| {
+        it.card.is_fetching && it.position.is_beside(own.position) && it.generation < own.generation
+    };
+    members
+        .filter(|(it, _)| is_fetcher(it))
+        .min_by_key(|(it, _)| it.generation)
+        .map(|(_, link)| link)
+}

@@ -1,0 +1,365 @@
+//! One open connection: this node's end of a stream, its deadline, and what its bytes show.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Control, Notice, Pusher, Source};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::card::tag::Tag;
+use crate::node::engine::command::{CloseReason, Hold};
+use crate::node::engine::io::{Ends, LinkId};
+use crate::node::engine::links::endpoint::Endpoint;
+use crate::node::engine::times::{GIVE_UP, IDLE, MOMENT, PROMPT, TICK};
+use crate::wait::delivery::{Arrivals, Delivery};
+use crate::wait::receipts::Position;
+
+/// The speed of the slowest link that a node waits for, in bytes per second. The sender of a long
+/// message cannot see how much of it has arrived.
+const MIN_SPEED: usize = 4_000;
+
+/// The usual size of a full message of a round.
+const MESSAGE_BYTES: usize = 256 << 10;
+
+/// What has happened on an open connection.
+#[derive(Debug)]
+pub(crate) enum Sign {
+    Opened,
+    /// This node has begun to wait for an answer.
+    Asked,
+    /// A message of a round has arrived. Its answer has yet to be sent.
+    RoundMessage,
+    /// This node's ping or round has got an answer, after this time.
+    Answered(Duration),
+    /// The peer has shown that it receives.
+    Heard,
+    Pinged,
+    /// The first round that this node has started brings a large state.
+    Download,
+    /// The connection can carry pushes from now on.
+    Pushable,
+    RoundDone,
+    /// That was the peer's first message.
+    Introduced,
+    /// A control message has arrived while the host was at this position.
+    Control(Control, Position),
+}
+
+/// Other parts only ever get a shared reference to it.
+#[derive(Debug)]
+pub(crate) struct Link {
+    pub(crate) id: LinkId,
+    pub(super) endpoint: Endpoint,
+    pub(crate) ends: Ends,
+    /// The address that this node has called, or else the caller's.
+    pub(crate) address: SocketAddr,
+    /// The peer's generation, and its tag in that generation.
+    tag: Option<(u64, Tag)>,
+    /// The peer's short id, once the connection is ready for pushes.
+    pub(crate) short: Option<ShortId>,
+    /// Whether the peer is a visitor, such as the command `plasmid`.
+    pub(crate) is_visitor: bool,
+    /// Whether the peer has shown on this connection that it receives.
+    pub(crate) is_proven: bool,
+    /// The peer's latest notice.
+    pub(crate) notice: Option<Notice>,
+    holds: [bool; 4],
+    pub(crate) opened_at: Duration,
+    /// The time at which the connection times out unless data arrives.
+    deadline: Duration,
+    /// The time of the last ping or round, and whether its answer has yet to come.
+    pub(crate) asked_at: Duration,
+    pub(crate) is_waiting: bool,
+    /// The time of the last round that this node has started, and the number of those rounds.
+    started: (Duration, u64),
+    /// The time and the size of this node's last message of a round, until it has an answer.
+    turn: (Duration, usize),
+    /// The time of this node's last bytes, and the number that have arrived since.
+    sent: (Duration, usize),
+    /// The times of the first byte and of the last one.
+    pub(crate) received: Option<(Duration, Duration)>,
+    /// The last time at which a long message was under way.
+    pub(crate) bulk_at: Duration,
+}
+
+impl Link {
+    pub(super) const fn new(
+        id: LinkId,
+        endpoint: Endpoint,
+        (address, ends): (SocketAddr, Ends),
+        now: Duration,
+    ) -> Self {
+        Link {
+            id,
+            endpoint,
+            ends,
+            address,
+            tag: None,
+            short: None,
+            is_visitor: false,
+            is_proven: false,
+            notice: None,
+            holds: [false; 4],
+            opened_at: now,
+            deadline: now.saturating_add(GIVE_UP),
+            asked_at: now,
+            is_waiting: false,
+            started: (Duration::ZERO, 0),
+            turn: (now, 0),
+            sent: (Duration::ZERO, 0),
+            received: None,
+            bulk_at: Duration::ZERO,
+        }
+    }
+
+    /// Whether this node has opened the connection, and so starts its rounds.
+    pub(crate) const fn is_outbound(&self) -> bool {
+        matches!(self.endpoint, Endpoint::Initiator(_))
+    }
+
+    pub(super) const fn is_unsealed(&self) -> bool {
+        matches!(&self.endpoint, Endpoint::Initiator(it) if it.stream.is_unsealed())
+    }
+
+    pub(crate) const fn delivery(&self) -> &Delivery {
+        self.endpoint.delivery()
+    }
+
+    /// The peer's id, or `None` before its first message.
+    pub(crate) fn peer(&self) -> Option<&[u8]> {
+        self.delivery().peer()
+    }
+
+    /// Like [`peer`](Link::peer), but `None` for a visitor.
+    pub(crate) fn member(&self) -> Option<&[u8]> {
+        self.peer().filter(|_| !self.is_visitor)
+    }
+
+    /// The tag of the process at the other end, unless that is a visitor.
+    pub(crate) fn tag(&self) -> Option<Tag> {
+        self.tag.filter(|_| !self.is_visitor).map(|(_, tag)| tag)
+    }
+
+    /// The number of complete rounds.
+    pub(crate) const fn rounds(&self) -> u64 {
+        self.endpoint.rounds()
+    }
+
+    /// The start of this node's last round.
+    pub(crate) fn round_at(&self) -> Option<Duration> {
+        (self.started.1 > 0).then_some(self.started.0)
+    }
+
+    pub(crate) const fn is_in_round(&self) -> bool {
+        self.started.1 > self.rounds()
+    }
+
+    /// Whether this node can make the peer send something, and so would notice its silence.
+    pub(crate) const fn can_ask(&self) -> bool {
+        self.rounds() > 0 && (self.is_outbound() || self.short.is_some())
+    }
+
+    /// Whether this node can watch the peer. Somebody must, also while it receives a large state.
+    pub(super) const fn can_watch(&self) -> bool {
+        self.can_ask() || self.is_proven && self.rounds() == 0
+    }
+
+    /// Whether the peer understands control messages, which earlier releases do not.
+    pub(crate) fn has_controls(&self) -> bool {
+        self.endpoint.pusher().is_some_and(Pusher::has_receipts)
+    }
+
+    /// Whether a visitor has opened this connection to have its writes confirmed by rounds. Its
+    /// other connections carry pushes, or only pull.
+    pub(crate) fn is_for_confirmation(&self) -> bool {
+        let has_pushes = self.endpoint.pusher().is_some_and(Pusher::is_agreed);
+        self.is_visitor && !self.delivery().is_pulled && !has_pushes
+    }
+
+    /// The peer's direct peers, if it has asked this node to be its relay.
+    pub(crate) fn request(&self) -> Option<&[ShortId]> {
+        self.endpoint.pusher()?.peer_relay()
+    }
+
+    pub(crate) const fn is_held(&self, hold: Hold) -> bool {
+        self.holds[hold as usize]
+    }
+
+    pub(crate) fn can_send(&self) -> bool {
+        !self.holds.contains(&true)
+    }
+
+    /// The time at which the connection is given up, unless data arrives.
+    pub(super) fn deadline(&self) -> Duration {
+        let answer_by = if self.is_waiting { self.asked_at + GIVE_UP } else { Duration::MAX };
+        // Only a fast link gets a longer message.
+        let draining = TICK * self.turn.1.min(MESSAGE_BYTES) as u32 / MIN_SPEED as u32;
+        self.deadline.min(answer_by).max(self.turn.0 + draining + GIVE_UP)
+    }
+
+    /// Gives the peer more time, because this process has not run.
+    pub(super) fn postpone(&mut self, pause: Duration, now: Duration) {
+        self.deadline = self.deadline.saturating_add(pause);
+        self.asked_at = now.min(self.asked_at + pause);
+    }
+
+    pub(super) const fn hold(&mut self, hold: Hold) {
+        self.holds[hold as usize] = true;
+    }
+
+    pub(super) fn release(&mut self, hold: Hold, now: Duration) {
+        self.holds[hold as usize] = false;
+        // The peer was not the cause, or it reads and is only slow.
+        self.deadline = self.deadline.max(now + GIVE_UP);
+        self.asked_at = now;
+    }
+
+    pub(super) fn start_round(&mut self, now: Duration) {
+        if let Endpoint::Initiator(stream) = &mut self.endpoint {
+            stream.gossip();
+            (self.started, self.deadline) = ((now, self.rounds() + 1), now + GIVE_UP);
+            self.ask(now);
+        }
+    }
+
+    pub(super) fn ping(&mut self, now: Duration) {
+        self.endpoint.pusher_mut().into_iter().for_each(Pusher::ping);
+        self.ask(now);
+    }
+
+    const fn ask(&mut self, now: Duration) {
+        if !self.is_waiting {
+            (self.asked_at, self.is_waiting) = (now, true);
+        }
+    }
+
+    /// Passes received bytes to the host. Returns what they have brought, even after an error.
+    pub(super) fn receive(
+        &mut self,
+        host: &Host,
+        bytes: &[u8],
+        now: Duration,
+    ) -> (Arrivals, Result<(), CloseReason>) {
+        let (message_bytes, is_new) = (self.message_bytes(now), self.rounds() == 0);
+        self.endpoint
+            .pusher_mut()
+            .into_iter()
+            .for_each(|pusher| pusher.set_message_bytes(message_bytes));
+        let (arrivals, result) = self.endpoint.receive(bytes);
+        self.sent.1 += bytes.len();
+        self.received = Some((self.received.map_or(now, |(first, _)| first), now));
+        if !arrivals.has_message() || bytes.len() >= MESSAGE_BYTES / 4 {
+            self.bulk_at = now;
+        }
+        let generation = self.delivery().peer_generation;
+        if result.is_ok() && self.tag.is_none_or(|(known, _)| known != generation) {
+            self.tag = self.peer().map(|peer| (generation, Tag::of(peer, generation)));
+        }
+        if let Some(peer) = self.peer().filter(|_| is_new && !self.is_outbound()) {
+            self.is_visitor |= host.read(|host| host.is_visitor(peer)) == Ok(true);
+        }
+        (arrivals, result)
+    }
+
+    /// The size for the next message of a round. It grows while the connection carries it within
+    /// two ticks, so that distance does not limit the throughput. Pushes wait behind it.
+    fn message_bytes(&self, now: Duration) -> usize {
+        let time = now.saturating_sub(self.turn.0);
+        // After a quick turn, a longer message would only take more memory. And the slow turns of a
+        // sibling show load, not distance.
+        if time < MOMENT || self.notice.as_ref().is_some_and(|it| it.invitation.is_some()) {
+            return MESSAGE_BYTES;
+        }
+        let factor = (2 * TICK).div_duration_f64(time).min(4.0);
+        MESSAGE_BYTES.max((self.turn.1 as f64 * factor) as usize)
+    }
+
+    /// Tells what valid `arrivals` show, which have come after `rounds` rounds. Returns whether the
+    /// connection has something to send.
+    pub(super) fn read_signs(
+        &mut self,
+        host: &Host,
+        (arrivals, rounds): (Arrivals, u64),
+        now: Duration,
+        mut tell: impl FnMut(Sign),
+    ) -> bool {
+        let Some(pusher) = self.endpoint.pusher_mut() else { return false };
+        let (is_pinged, needs_round) = (pusher.is_pinged(), pusher.needs_round());
+        // Earlier releases do not mark their answers.
+        let has_answer = pusher.take_answer() || !pusher.has_receipts();
+        let is_agreed = pusher.is_agreed();
+        let age = self.received.map_or(Duration::ZERO, |(first, _)| now - first);
+        self.deadline = self.deadline.max(now + GIVE_UP);
+        // The first messages are small, and get through where the state does not.
+        self.is_proven |= rounds > 0 || age >= TICK;
+        if arrivals.has_round_message {
+            self.turn = (now, 0);
+            tell(Sign::RoundMessage);
+        }
+
+        // Pushes go on where only one direction works, so they answer nothing. But an answer may
+        // wait behind many bytes.
+        let is_busy = !arrivals.has_message() || self.sent.1 > MIN_SPEED;
+        let has_replied = has_answer || is_busy;
+        if (has_replied || arrivals.has_round_message) && std::mem::take(&mut self.is_waiting) {
+            tell(Sign::Answered(now.saturating_sub(self.asked_at)));
+        }
+        // A peer that receives nothing large still pushes, pings, and asks for what it lacks.
+        let is_current = rounds == 0 || !self.delivery().is_lacking();
+        if self.is_proven && (has_replied || arrivals.has_round_message && is_current) {
+            tell(Sign::Heard);
+        }
+        if self.is_proven && is_pinged {
+            tell(Sign::Pinged);
+        }
+        // The peer's pings may wait behind these bytes too.
+        let shows_life = is_busy && self.sent.0 + TICK <= now;
+        self.endpoint.pusher_mut().into_iter().filter(|_| shows_life).for_each(Pusher::show_life);
+
+        // Any program can listen on a local port, and must not keep this node from its seeds.
+        let is_node = self.peer().is_some() || !self.ends.remote.ip().is_loopback();
+        let is_long = age >= PROMPT || self.sent.1 > MESSAGE_BYTES / 2;
+        if self.is_outbound() && self.rounds() == 0 && is_node && is_long {
+            tell(Sign::Download);
+        }
+        let is_done = self.rounds() > rounds;
+        if self.is_outbound() && is_done {
+            self.deadline = Duration::MAX;
+        } else if !self.is_outbound() && (is_done || is_pinged && self.rounds() > 0) {
+            self.deadline = now + IDLE;
+        }
+        if is_done && is_agreed && self.short.is_none() {
+            self.short = self.peer().and_then(|it| host.read(|host| host.view().short_id(it)).ok());
+            tell(Sign::Pushable);
+        }
+        if is_done {
+            tell(Sign::RoundDone);
+        }
+        arrivals.has_round_message || is_pinged || needs_round || shows_life
+    }
+
+    /// Takes the next message of a round, and a push with the changes from the sources that `wants`
+    /// accepts. Also returns whether changes remain.
+    pub(super) fn transmit(
+        &mut self,
+        wants: impl Fn(Source) -> bool,
+        now: Duration,
+    ) -> Result<(Vec<u8>, bool), Error> {
+        let round = self.endpoint.transmit()?;
+        let has_more = self.endpoint.push(wants)?;
+        let mut bytes = self.endpoint.transmit()?;
+        if !round.is_empty() {
+            self.turn = (now, round.len());
+            bytes = if bytes.is_empty() { round } else { [round, bytes].concat() };
+        }
+        if !bytes.is_empty() {
+            self.sent = (now, 0);
+        }
+        if bytes.len() >= MESSAGE_BYTES / 4 {
+            self.bulk_at = now;
+        }
+        Ok((bytes, has_more))
+    }
+}

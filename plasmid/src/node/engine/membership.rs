@@ -1,0 +1,161 @@
+//! Owns the cards: it reads those of the members into the [`roster`], and publishes this
+//! node's own.
+
+pub(super) mod identity;
+pub(super) mod position;
+pub(super) mod roster;
+
+use std::time::Duration;
+
+use plasmid_core::MemberState;
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::card::Card;
+use crate::node::card::place::Place;
+use crate::node::engine::io::ignore_nonfatal;
+use crate::node::engine::links::Links;
+use crate::node::engine::membership::roster::Roster;
+use crate::node::engine::times::{GIVE_UP, scan_delay};
+use crate::node::limits;
+
+#[derive(Debug)]
+pub(super) struct Membership {
+    host: Host,
+    roster: Roster,
+    place: Place,
+    /// The card that this node has published. A visitor has none, because a card would make it a
+    /// member. A host with a file shows the card after the next sync.
+    card: Option<Card>,
+    /// The host's count of changes of members at the last scan.
+    scanned: u64,
+    scan_at: Duration,
+}
+
+impl Membership {
+    /// Publishes the first `card`, if there is one.
+    pub(super) fn new(host: Host, place: Place, card: Option<Card>) -> Result<Self, Error> {
+        // Rejoin if the file is from a node that left the cluster.
+        let status = host.read(|host| host.participant(host.id()).map(|own| own.status()))?;
+        if status != Some(plasmid_core::Status::Present) {
+            host.renew()?;
+        }
+        // The members in a file may have ended long ago.
+        host.lock().write(|host| {
+            let ids = Vec::from_iter(host.view().participants().iter().map(|it| it.id().to_vec()));
+            ids.iter().for_each(|id| host.mark(id, MemberState::Suspect));
+        })?;
+        host.receipts().machine = place.machine();
+        let (roster, empty) = (Roster::default(), card.as_ref().map(|_| Card::default()));
+        let mut this =
+            Membership { host, roster, place, card: empty, scanned: 0, scan_at: Duration::ZERO };
+        card.map_or(Ok(false), |card| this.update_card(card))?;
+        Ok(this)
+    }
+
+    pub(super) const fn roster(&self) -> &Roster {
+        &self.roster
+    }
+
+    pub(super) const fn card(&self) -> Option<&Card> {
+        self.card.as_ref()
+    }
+
+    /// The time of the next [`scan`](Membership::scan).
+    pub(super) const fn next_at(&self) -> Duration {
+        self.scan_at
+    }
+
+    /// Whether the roster has all changes of members.
+    pub(super) fn is_current(&self) -> Result<bool, Error> {
+        Ok(self.scanned == self.host.read(plasmid_core::Host::member_change_count)?)
+    }
+
+    /// Schedules a scan if a change of the host concerns the members. Most do not.
+    pub(super) fn on_change(&mut self, now: Duration) -> Result<(), Error> {
+        if !self.is_current()? {
+            self.scan_at = self.scan_at.min(now + scan_delay(self.roster.up_count()));
+        }
+        Ok(())
+    }
+
+    pub(super) const fn scan_now(&mut self) {
+        self.scan_at = Duration::ZERO;
+    }
+
+    /// Reads the cards of all members.
+    pub(super) fn scan(&mut self, now: Duration) -> Result<(), Error> {
+        self.scan_at = now + GIVE_UP;
+        // Scan under the lock. While a view exists, a write would copy the host's whole map.
+        self.host.read(|host| {
+            self.scanned = host.member_change_count();
+            self.roster.scan(host, &self.place, now);
+        })
+    }
+
+    /// Shows the members at these indices in their new states.
+    pub(super) fn mark(
+        &mut self,
+        states: &[(usize, MemberState)],
+        now: Duration,
+    ) -> Result<(), Error> {
+        self.roster.set_states(states, &self.place, now);
+        let members = self.roster.members();
+        self.host.lock().write(|host| {
+            states.iter().for_each(|(index, state)| host.mark(&members[*index].id, *state));
+        })
+    }
+
+    /// Gives shared memory up. The card says so, and the siblings then use their connections.
+    pub(super) const fn on_ring_failed(&mut self) {
+        self.place.shares_memory = false;
+        self.scan_now();
+    }
+
+    /// Publishes `card` with this node's place, if that changes anything. Returns whether it does.
+    pub(super) fn publish(&mut self, card: Card, links: &Links) -> Result<bool, Error> {
+        self.learn_place(links);
+        ignore_nonfatal(self.update_card(card))
+    }
+
+    /// Finds out from the connections on which machine this node runs, and whether others call it.
+    fn learn_place(&mut self, links: &Links) {
+        let Membership { roster, place, .. } = self;
+        let has_questions = place.is_guessed || !place.is_open;
+        for link in links.iter().take_while(|_| has_questions) {
+            let member = link.tag().and_then(|tag| roster.get(tag));
+            let machine = member.and_then(|member| member.card.place.machine);
+            if machine.is_none() || machine == place.machine {
+                continue;
+            } else if place.is_guessed && link.ends.is_local() {
+                (place.machine, place.is_guessed, self.scan_at) = (machine, false, Duration::ZERO);
+                self.host.receipts().machine = place.machine();
+            } else {
+                place.is_open |= !link.is_outbound() && !link.ends.is_local();
+            }
+        }
+    }
+
+    fn update_card(&mut self, card: Card) -> Result<bool, Error> {
+        let Some(old) = &self.card else { return Ok(false) };
+        let limits = self.host.read(|host| limits::changed(&host.config().limits))?;
+        let card = Card { is_stopped: old.is_stopped, place: self.place.clone(), limits, ..card };
+        if card == *old { Ok(false) } else { self.write(card).map(|()| true) }
+    }
+
+    /// Announces the end. A node that `has_file` may resume, and any other one leaves.
+    pub(super) fn depart(&mut self, has_file: bool) -> Result<(), Error> {
+        ignore_nonfatal(match self.card.clone() {
+            Some(card) if has_file => self.write(Card { is_stopped: true, ..card }),
+            _ => self.host.lock().write(|host| host.leave().map(drop).map_err(Error::from))?,
+        })
+    }
+
+    /// Bypasses `Host::change`, which would wait for the disk.
+    fn write(&mut self, card: Card) -> Result<(), Error> {
+        self.host.check_open()?;
+        self.host.lock().write(|host| host.set_card(&card.encode()))??;
+        self.card = Some(card);
+        Ok(())
+    }
+}

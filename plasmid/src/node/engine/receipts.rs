@@ -1,0 +1,283 @@
+//! Finds out who holds this node's writes, and answers the peers that want theirs confirmed.
+//!
+//! A node stores received keys with a delay. A visitor has no disk, and tells its user that the
+//! write is done. So it asks for an answer that comes only when the node has stored.
+
+mod asking;
+mod seeking;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use plasmid_core::{Control, Question, Receipt};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::engine::command::{Command, Hold, Urgency};
+use crate::node::engine::context::Context;
+use crate::node::engine::io::LinkId;
+use crate::node::engine::layout::Layout;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
+use crate::node::engine::receipts::seeking::Plan;
+use crate::node::engine::storage::Storage;
+use crate::node::engine::times::{MOMENT, PROPAGATION};
+use crate::wait::goal::Goal;
+use crate::wait::quorum::{Peers, Quorum};
+use crate::wait::receipts::{Position, Refused};
+use crate::wait::seen::WaitSeen;
+
+/// A peer's question whose answer waits for the disk, or for other members.
+#[derive(Debug)]
+struct OpenQuestion {
+    receipt: Receipt,
+    is_sent: bool,
+    /// The request that stores what the node held when the question arrived.
+    store: Option<u64>,
+    /// The wait for the members whose witness the node is.
+    witnessed: Option<WaitSeen>,
+}
+
+#[derive(Debug)]
+pub(super) struct Receipts {
+    /// Whether this node is a visitor that has its writes stored.
+    is_courier: bool,
+    asking: BTreeMap<LinkId, Asking>,
+    questions: BTreeMap<LinkId, OpenQuestion>,
+    /// The connections whose answers wait for these requests to store.
+    held: BTreeMap<LinkId, u64>,
+    /// For the ticket of each pending wait, the time at which this part has first seen it.
+    waits: BTreeMap<u64, Duration>,
+    next_at: Duration,
+}
+
+impl Receipts {
+    pub(super) fn new(is_courier: bool) -> Self {
+        let (asking, questions, held, waits) = Default::default();
+        Receipts { is_courier, asking, questions, held, waits, next_at: Duration::MAX }
+    }
+
+    /// Whether this node waits for a receipt on the connection.
+    pub(super) fn is_asking(&self, link: LinkId) -> bool {
+        self.asking.get(&link).is_some_and(Asking::is_busy)
+    }
+
+    pub(super) const fn next_at(&self) -> Duration {
+        self.next_at
+    }
+
+    /// Records that the program may have begun or ended a wait.
+    pub(super) fn on_woken(&mut self, host: &Host) {
+        if host.waiters().is_any() || !self.waits.is_empty() {
+            self.next_at = Duration::ZERO;
+        }
+    }
+
+    pub(super) fn on_closed(&mut self, link: LinkId) {
+        self.asking.remove(&link);
+        self.questions.remove(&link);
+        self.held.remove(&link);
+    }
+
+    /// Delays the next answer to a visitor that confirms its writes by rounds, as `doctor` and the
+    /// commands of earlier releases do. If storing fails, the connection times out.
+    pub(super) fn on_round_message(&mut self, link: &Link, storage: &Storage, cx: &mut Context) {
+        if storage.has_disk() && link.is_for_confirmation() {
+            self.held.insert(link.id, storage.next_request());
+            cx.out.extend([Command::Store, Command::Hold(link.id, Hold::Store)]);
+        }
+    }
+
+    pub(super) fn on_round_done(&mut self, link: &Link, cx: &Context) {
+        self.asking.entry(link.id).and_modify(Asking::on_round_completed);
+        // An earlier release has stored what it holds.
+        if let Some(peer) = link.member().filter(|_| self.is_courier && !link.has_controls()) {
+            cx.host.receipts().note_stored(peer, link.delivery().decided.ticket, true);
+            cx.host.wake_waiters();
+        }
+    }
+
+    /// Handles a question that has arrived while the host was at the position `before`.
+    pub(super) fn on_question(
+        &mut self,
+        link: &Link,
+        question: Question,
+        before: Position,
+        storage: &Storage,
+        cx: &mut Context,
+    ) {
+        let Question { number, wants_round, wants_store, members, is_same, .. } = question;
+        if is_same {
+            // Equal states are a receipt for both ends.
+            cx.ask(Command::Confirm(link.id, before));
+        } else if wants_round && link.is_outbound() {
+            cx.ask(Command::Round(link.id, Urgency::Now));
+        }
+        let peers = (!members.is_empty()).then_some(Peers::Members(members));
+        let goal = peers.map(|peers| Goal::new(Quorum { peers, ..Quorum::default() }));
+        let writer = link.short;
+        let witnessed = goal.map(|goal| cx.host.begin_wait(Goal { wants_store, writer, ..goal }));
+        let store = (wants_store && storage.has_disk()).then(|| storage.next_request());
+        cx.out.extend(store.map(|_| Command::Store));
+        let mut receipt = Receipt::default();
+        (receipt.number, receipt.is_same) = (number, is_same);
+        self.questions.insert(link.id, OpenQuestion { receipt, is_sent: false, store, witnessed });
+        self.next_at = Duration::ZERO;
+    }
+
+    pub(super) fn on_receipt(
+        &mut self,
+        link: &Link,
+        receipt: &Receipt,
+        cx: &mut Context,
+    ) -> Result<(), Error> {
+        let Some(asking) = self.asking.get_mut(&link.id) else { return Ok(()) };
+        let Some(asked) = asking.on_receipt(receipt.number, receipt.is_same) else { return Ok(()) };
+        self.next_at = Duration::ZERO;
+        if asking.awaits_round() && link.is_outbound() {
+            cx.ask(Command::Round(link.id, Urgency::Now));
+        }
+        let peer = link.member().map(|id| (id, link.delivery().peer_generation));
+        cx.host.read(|host| {
+            let mut receipts = cx.host.receipts();
+            if let Some(peer) = peer.filter(|_| asked.wish.wants_store) {
+                let held = if receipt.is_same { asked.position } else { asked.held };
+                if receipt.is_same {
+                    receipts.note_holds(host, peer, held, Vec::new());
+                }
+                receipts.note_stored(peer.0, held.ticket, !receipt.cannot_store);
+            }
+            note_witnessed(host, &mut receipts, &asked, receipt);
+        })?;
+        if receipt.is_same {
+            cx.ask(Command::Confirm(link.id, asked.position));
+        } else {
+            cx.host.wake_waiters();
+        }
+        Ok(())
+    }
+
+    /// Sends the answers that are ready, and asks for the receipts that are missing.
+    pub(super) fn poll(
+        &mut self,
+        layout: &Layout,
+        storage: &Storage,
+        cx: &mut Context,
+    ) -> Result<(), Error> {
+        self.next_at = Duration::MAX;
+        self.held.retain(|link, request| {
+            let is_stored = storage.result(*request) == Some(true);
+            cx.ask_if(is_stored, Command::Release(*link, Hold::Store));
+            !is_stored
+        });
+        self.answer(storage, cx)?;
+        if !cx.host.waiters().is_any() && self.waits.is_empty() {
+            return Ok(());
+        }
+        let mut plan = Plan::default();
+        for (goal, age) in self.open_goals(cx) {
+            let add = |host: &_, receipts: &_| {
+                plan.add(
+                    (host, receipts),
+                    (cx.links, cx.roster, layout),
+                    &self.asking,
+                    (&goal, age),
+                )
+            };
+            if cx.host.query(add)? {
+                self.next_at = self.next_at.min(cx.now + age.clamp(MOMENT, PROPAGATION));
+            }
+        }
+        let (wishes, wanted) = plan.into_parts();
+        cx.ask(Command::Want(wanted));
+        let mut wishes =
+            wishes.into_iter().filter_map(|(id, wish)| Some((cx.links.get(id)?, wish)));
+        wishes.try_for_each(|(link, wish)| self.question(link, wish, cx))
+    }
+
+    /// Sends the receipts that are ready or have changed.
+    fn answer(&mut self, storage: &Storage, cx: &mut Context) -> Result<(), Error> {
+        for (id, open) in &mut self.questions {
+            let Some(is_stored) = open.store.map_or(Some(true), |it| storage.result(it)) else {
+                continue;
+            };
+            let mut receipt = open.receipt.clone();
+            receipt.cannot_store = !is_stored;
+            if let Some(goal) = open.witnessed.as_ref().map(WaitSeen::goal) {
+                receipt.members = cx.host.query(|host, receipts| {
+                    let peers = receipts.iter().map(|it| it.0).filter(|it| goal.concerns(host, it));
+                    let verdict = |peer| {
+                        Some((
+                            host.view().short_id(peer),
+                            goal.verdict(host, receipts, peer)?.err(),
+                        ))
+                    };
+                    peers.filter_map(verdict).collect()
+                })?;
+            }
+            if !open.is_sent || receipt != open.receipt {
+                cx.ask(Command::Send(*id, Control::Receipt(receipt.clone())));
+            }
+            (open.receipt, open.is_sent) = (receipt, true);
+        }
+        self.questions.retain(|_, open| !open.is_sent || open.witnessed.is_some());
+        Ok(())
+    }
+
+    /// Returns the newest goal of each kind, which covers the others, with the age of the oldest.
+    fn open_goals(&mut self, cx: &Context) -> Vec<(Goal, Duration)> {
+        let (before, mut goals) = (std::mem::take(&mut self.waits), Vec::<(Goal, _)>::new());
+        for waiter in cx.host.waiters().all() {
+            let goal = &waiter.goal;
+            let since = before.get(&goal.ticket).copied().unwrap_or(cx.now);
+            self.waits.insert(goal.ticket, since);
+            match goals.iter_mut().find(|(older, _)| older.is_like(goal)) {
+                Some((older, _)) => {
+                    (older.ticket, older.version) = (goal.ticket, older.version.max(goal.version));
+                }
+                None => goals.push((goal.clone(), cx.now - since)),
+            }
+        }
+        goals
+    }
+
+    fn question(&mut self, link: &Link, wish: Wish, cx: &mut Context) -> Result<(), Error> {
+        let (asking, held) = (self.asking.entry(link.id).or_default(), link.delivery().decided);
+        if link.has_controls() {
+            let ticket = cx.host.waiters().ticket();
+            let position = cx.host.read(|host| Position::of(host, ticket))?;
+            if let Some(question) = asking.ask(wish, position, held) {
+                cx.ask(Command::Send(link.id, Control::Question(question)));
+                cx.out.extend(link.short.map(Command::Prefer));
+            }
+        } else if !asking.is_busy() && held.ticket < wish.ticket {
+            asking.on_round_requested();
+            cx.ask(Command::Round(link.id, Urgency::Now));
+        }
+        Ok(())
+    }
+}
+
+/// Enters the answers that a witness has got. They concern the state that the witness held.
+fn note_witnessed(
+    host: &plasmid_core::Host,
+    receipts: &mut crate::wait::receipts::Receipts,
+    asked: &Asked,
+    receipt: &Receipt,
+) {
+    let view = host.view();
+    for (short, objection) in &receipt.members {
+        let subject = view.subject(*short).filter(|_| asked.wish.members.contains(short));
+        let Some(member) = subject.and_then(|(id, _)| view.participant(id)) else { continue };
+        let refuses = match *objection {
+            Some(plasmid_core::Objection::Refuses(subject)) => {
+                vec![Refused { writer: view.short_id(host.id()), subject }]
+            }
+            _ => Vec::new(),
+        };
+        receipts.note_holds(host, (member.id(), member.generation()), asked.held, refuses);
+        if asked.wish.wants_store {
+            receipts.note_stored(member.id(), asked.held.ticket, objection.is_none());
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Chooses whom the pending waits ask.
+//!
+//! A wait first asks only as many peers as it needs. That number doubles with each [`MOMENT`], so a
+//! frozen peer costs milliseconds. Members without a connection are reached through a witness, and
+//! are then called. A witness gets a `MOMENT` for the members of this machine, and when the wait
+//! needs another machine. Otherwise it gets a [`PROPAGATION`].
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Host, Objection};
+
+use crate::node::engine::io::LinkId;
+use crate::node::engine::layout::Layout;
+use crate::node::engine::links::Links;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::membership::roster::Roster;
+use crate::node::engine::receipts::asking::{Asking, Wish};
+use crate::node::engine::times::{MOMENT, PROPAGATION};
+use crate::wait::goal::Goal;
+use crate::wait::quorum::Peers;
+use crate::wait::receipts::{Receipts, stays};
+
+/// What the waits need now.
+#[derive(Default)]
+pub(super) struct Plan {
+    wishes: BTreeMap<LinkId, Wish>,
+    /// The members to connect to, and to stay connected to.
+    wanted: BTreeSet<Vec<u8>>,
+}
+
+/// The confirmations of one kind that a goal lacks.
+struct Need<'a> {
+    goal: &'a Goal,
+    age: Duration,
+    count: usize,
+    /// If set, they must come from machines other than this one and these.
+    machines: Option<&'a BTreeSet<Vec<u8>>>,
+}
+
+impl Plan {
+    pub(super) fn into_parts(self) -> (BTreeMap<LinkId, Wish>, BTreeSet<Vec<u8>>) {
+        (self.wishes, self.wanted)
+    }
+
+    /// Adds what one goal of this age needs. Returns whether it is open.
+    pub(super) fn add(
+        &mut self,
+        (host, receipts): (&Host, &Receipts),
+        (links, roster, layout): (&Links, &Roster, &Layout),
+        asking: &BTreeMap<LinkId, Asking>,
+        (goal, age): (&Goal, Duration),
+    ) -> bool {
+        let tally = goal.tally(host, receipts);
+        let needs = [(tally.missing(), None), (tally.missing_machines, Some(&tally.machines))];
+        for (count, machines) in needs.into_iter().filter(|(count, _)| *count > 0) {
+            let mut links = Vec::from_iter(confirming_links(links, layout));
+            // First those that were asked for this goal, and last those that owe an older answer.
+            links.sort_by_cached_key(|(link, _)| {
+                let has_push = link.short.is_some_and(|it| layout.routes().is_target(it));
+                let asked =
+                    asking.get(&link.id).map_or((0, false), |it| (it.ticket(), it.is_busy()));
+                (asked.0 < goal.ticket, asked.1, !has_push)
+            });
+            self.add_need((host, receipts), roster, &links, &Need { goal, age, count, machines });
+        }
+        !tally.is_met()
+    }
+
+    fn add_need(
+        &mut self,
+        (host, receipts): (&Host, &Receipts),
+        roster: &Roster,
+        links: &[(&Link, &[u8])],
+        need: &Need<'_>,
+    ) {
+        let Need { goal, age, count, machines } = *need;
+        let factor = 1 << (age.as_millis() / MOMENT.as_millis()).min(16);
+        let width = count.saturating_mul(factor);
+        let helps = |peer: &[u8]| {
+            let machine = || receipts.other_machine(host, peer);
+            machines.is_none_or(|counted| machine().is_some_and(|it| !counted.contains(it)))
+        };
+        let mut ask = |link: &Link, members| {
+            let (ticket, wants_store) = (goal.ticket, goal.wants_store);
+            let wants_round = goal.version.is_none() || factor > 1;
+            let wish = Wish { ticket, wants_round, wants_store, members };
+            self.wishes.entry(link.id).or_default().add(wish);
+        };
+        let is_open = |peer: &[u8]| {
+            goal.concerns(host, peer)
+                && helps(peer)
+                && goal.verdict(host, receipts, peer).is_none()
+                && stays(host, peer, u64::MAX)
+        };
+        let open: Vec<_> = links.iter().filter(|(_, peer)| is_open(peer)).take(width).collect();
+        open.iter().for_each(|(link, _)| ask(link, Vec::new()));
+        if matches!(goal.quorum.peers, Peers::Members(_)) {
+            // A firewall may admit the asker only to this node of the machine.
+            let unanswered = goal.unanswered(host, receipts).into_iter();
+            let siblings = unanswered.filter(|id| age >= PROPAGATION && roster.is_sibling(id));
+            return self.wanted.extend(siblings.map(Vec::from));
+        }
+        if open.len() == width {
+            return;
+        }
+        let linked: BTreeSet<&[u8]> = links.iter().map(|(_, peer)| *peer).collect();
+        let unanswered = goal.unanswered(host, receipts).into_iter();
+        let unlinked = unanswered.filter(|id| !linked.contains(id) && helps(id));
+        let unlinked: Vec<&[u8]> = unlinked.take(width - open.len()).collect();
+        let members: Vec<ShortId> = unlinked.iter().map(|id| host.view().short_id(id)).collect();
+        let witnesses = links.iter().filter(|(link, peer)| {
+            let verdict = goal.verdict(host, receipts, peer);
+            link.delivery().decided.ticket >= goal.ticket
+                && matches!(verdict, Some(Ok(()) | Err(Objection::CannotStore)))
+        });
+        witnesses
+            .take(factor)
+            .filter(|_| !members.is_empty())
+            .for_each(|it| ask(it.0, members.clone()));
+        let has_witness = links.iter().any(|(link, _)| link.short.is_some());
+        let is_due = |id: &&[u8]| {
+            let is_soon = machines.is_some() || roster.is_sibling(id);
+            !has_witness || age >= if is_soon { MOMENT } else { PROPAGATION }
+        };
+        if age >= 2 * PROPAGATION {
+            self.wanted.extend(unlinked.iter().filter_map(|id| roster.entrance_of(id)));
+        }
+        let peers = open.iter().filter(|(link, _)| link.is_outbound()).map(|(_, peer)| *peer);
+        self.wanted.extend(peers.chain(unlinked).filter(is_due).map(Vec::from));
+    }
+}
+
+/// The connections on which this node can make a member answer, with that member.
+fn confirming_links<'a>(
+    links: &'a Links,
+    layout: &Layout,
+) -> impl Iterator<Item = (&'a Link, &'a [u8])> {
+    let is_route =
+        move |link: &Link| link.short.is_none_or(|it| layout.carrier(it) == Some(link.id));
+    let links = links.iter().filter(move |it| it.can_ask() && it.delivery().sends && is_route(it));
+    links.filter_map(|link| Some((link, link.member()?)))
+}

@@ -1,0 +1,86 @@
+//! Tests of single parts, without an engine. The simulation tests how they work together.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use fastrand::Rng;
+
+use super::command::{Command, Commands, Urgency};
+use super::context::Context;
+use super::health::Health;
+use super::io::{Action, Ends, LinkId};
+use super::links::link::Sign;
+use super::links::{LinkEvent, Links};
+use super::rounds::Rounds;
+use super::times::{CALL, GIVE_UP, PROMPT, TICK};
+use crate::host::Host;
+use crate::node::card::Phase;
+
+/// All that a part reads: a new node with `count` connections whose peers have said nothing.
+struct Bed {
+    host: Host,
+    links: Links,
+    roster: super::membership::roster::Roster,
+    out: Commands,
+}
+
+impl Bed {
+    fn new(count: u16) -> Self {
+        let host = Host::new("node", Default::default()).expect("an id");
+        let mut links = Links::new(host.clone(), 1, false);
+        for remote in (1..=count).map(|port| SocketAddr::from(([10, 0, 0, 1], port))) {
+            links.call(remote, CALL, Duration::ZERO);
+            let Some(Action::Connect(id, _)) = links.next_action() else { panic!("no call") };
+            links.on_connected(id, Ends { local: remote, remote }, Duration::ZERO).expect("a host");
+        }
+        Bed { host, links, roster: Default::default(), out: Commands::new() }
+    }
+
+    fn at(&mut self, now: Duration) -> Context<'_> {
+        let Bed { host, links, roster, out } = self;
+        let phase = Phase::Starting;
+        Context { now, host, links, roster, phase, has_met_peer: false, is_brief: false, out }
+    }
+
+    fn start_rounds(&mut self, rounds: &mut Rounds, now: Duration) -> Vec<LinkId> {
+        let next = || {
+            let id = rounds.next_round(&self.at(now)).expect("a host")?;
+            self.links.start_round(id, now);
+            Some(id)
+        };
+        std::iter::from_fn(next).collect()
+    }
+}
+
+#[test]
+fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
+    let (mut bed, mut rounds) = (Bed::new(2), Rounds::new(Rng::with_seed(1)));
+    [1, 2].into_iter().for_each(|id| rounds.request(id, Urgency::Paced));
+    assert_eq!(bed.start_rounds(&mut rounds, PROMPT / 2), [1]);
+    assert_eq!(rounds.next_at(), PROMPT);
+    assert_eq!(bed.start_rounds(&mut rounds, PROMPT), [2]);
+}
+
+#[test]
+fn a_node_that_lags_gives_its_peers_more_time_and_says_so() {
+    for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
+        let (mut bed, mut health) = (Bed::new(1), Health::new(Rng::with_seed(1)));
+        bed.links.start_round(1, Duration::ZERO);
+        let now = 3 * PROMPT;
+        health.on_wake(now - lag, now, &mut bed.at(now));
+        health.poll(std::iter::empty(), false, &mut bed.at(now));
+        assert_eq!((health.is_late(1), health.local().is_impaired(now)), (is_late, !is_late));
+        assert_eq!(matches!(bed.out.pop_front(), Some(Command::ReadCards)), !is_late);
+    }
+}
+
+#[test]
+fn a_pause_of_this_process_ends_no_connection() {
+    let mut links = Bed::new(1).links;
+    assert!(matches!(links.next_event(), Some(LinkEvent::Sign(1, Sign::Opened))));
+    links.on_paused(TICK, TICK);
+    links.poll(GIVE_UP);
+    assert!(links.next_event().is_none() && links.next_at() == GIVE_UP + TICK);
+    links.poll(GIVE_UP + TICK);
+    assert!(matches!(links.next_event(), Some(LinkEvent::Closed(..))));
+}

@@ -1,0 +1,174 @@
+//! The times of the engine, each with its reason. All follow from [`MOMENT`], [`PROMPT`], [`TICK`]
+//! and the failure timeout. What is *late* depends on the measured [round trip](super::health).
+
+use std::time::Duration;
+
+use crate::node::options::{MAX_FAILURE_TIMEOUT, MIN_FAILURE_TIMEOUT};
+use crate::options::values::FAILURE_TIMEOUT;
+
+/// Returns `time` multiplied by the fraction `times / parts`.
+const fn scale(time: Duration, times: u64, parts: u64) -> Duration {
+    Duration::from_micros(time.as_micros() as u64 * times / parts)
+}
+
+/// A process that is not overloaded gets its turn within this time. Work that is repeated at this
+/// interval costs little.
+pub(super) const MOMENT: Duration = Duration::from_millis(10);
+
+/// A peer that works reacts within this time. After it, TCP takes a packet for lost.
+pub(super) const PROMPT: Duration = Duration::from_millis(200);
+
+/// The pace of all periodic work: ticks, rounds, syncs, signs of life, and the first retry.
+pub(super) const TICK: Duration = Duration::from_secs(1);
+
+// Bursts. News that is not urgent waits, so that one pass covers many events.
+
+/// The delay of a judgement, and of a choice of routes.
+pub(super) const BURST: Duration = scale(MOMENT, 1, 5);
+
+/// The delay of a scan of the cards. It grows with the members, as do their bursts.
+pub(super) fn scan_delay(members: usize) -> Duration {
+    2 * MOMENT + MOMENT / 100 * members as u32
+}
+
+/// The peers that confirm a write get it this long before the others.
+pub(super) const CONFIRMERS_FIRST: Duration = scale(MOMENT, 1, 10);
+
+/// A change of the routes reaches all members within this time, and so does a witness's question.
+pub(super) const PROPAGATION: Duration = scale(PROMPT, 1, 2);
+
+// Connections.
+
+/// A call fails after this long. TCP repeats a lost first packet after a second.
+pub(super) const CALL: Duration = scale(TICK, 2, 1);
+
+/// A probe fails after this long, which allows for one such repetition.
+pub(super) const PROBE: Duration = TICK.saturating_add(PROMPT);
+
+/// A connection is given up if an answer takes this long. Its member is then reported too.
+pub(super) const GIVE_UP: Duration = scale(MAX_PATIENCE, 2, 1);
+
+/// A node closes a connection that it has not needed for this long.
+pub(super) const LINGER: Duration = scale(TICK, 3, 1);
+
+/// The called end closes a connection without a round or a ping for this long.
+pub(super) const IDLE: Duration = scale(TICK, 300, 1);
+
+// Health.
+
+/// An answer is late after this long, beyond the usual delays of both ends.
+pub(super) const LATE: Duration = scale(PROMPT, 3, 4);
+
+/// A guard pings its relay at this interval.
+pub(super) const GUARD: Duration = scale(LATE, 2, 1);
+
+/// A route that has been quiet for this long gets a ping, if news arrive by another way.
+pub(super) const QUIET: Duration = scale(TICK, 2, 1);
+
+/// A process that runs this much later than planned was paused.
+pub(super) const PAUSE: Duration = scale(PROMPT, 5, 4);
+
+/// A node that has stalled relays last for this long, so that a recurring fault hits only once.
+pub(super) const DEMOTION: Duration = scale(FAILURE_TIMEOUT, 60, 1);
+
+// Liveness.
+
+/// The longest [`patience`].
+pub(super) const MAX_PATIENCE: Duration = scale(FAILURE_TIMEOUT, 1, 4);
+
+/// The time for a member to answer a report that its connection was closed.
+pub(super) const AFTER_CLOSED: Duration = MIN_FAILURE_TIMEOUT;
+
+/// Likewise, if its address has refused the watcher.
+pub(super) const AFTER_REFUSED: Duration = scale(PROMPT, 3, 1);
+
+/// Likewise, if its address has refused both this node and another one. An answer through
+/// other nodes takes several round trips.
+pub(super) fn after_own_refusal(round_trip: Duration) -> Duration {
+    (6 * round_trip).clamp(PROMPT / 4, AFTER_REFUSED)
+}
+
+/// A closed connection, a kill or a pause explains what happens within this time.
+pub(super) const RECENT: Duration = TICK;
+
+/// The window within which the nodes take turns, if the matter is urgent.
+pub(super) const URGENT_TURNS: Duration = scale(PROMPT, 3, 4);
+
+/// A report stays on the card for this long after the verdict, so that all nodes see it.
+pub(super) const REPORT: Duration = FAILURE_TIMEOUT;
+
+/// A member that takes no part counts as covered until no host has heard from it for this long,
+/// plus one tick for each live member. Its signs of life spread faster than that.
+pub(super) const SILENCE: Duration = scale(FAILURE_TIMEOUT, 6, 1);
+
+/// The interval of the pings that bring a failed member back. That takes at least half a second,
+/// within which a node that has resumed corrects its card.
+pub(super) const DAMPING_STEP: Duration = scale(MOMENT, 8, 5);
+
+/// A member's failure timeout, given the line on its card.
+fn timeout(line: Option<Duration>) -> Duration {
+    line.unwrap_or(FAILURE_TIMEOUT).clamp(MIN_FAILURE_TIMEOUT, MAX_FAILURE_TIMEOUT)
+}
+
+/// A watcher pings a member after this much silence, and reports it after as much again.
+pub(super) fn patience(line: Option<Duration>) -> Duration {
+    MAX_PATIENCE.min(timeout(line) / 4)
+}
+
+/// The time for a member to answer a report of its silence, or to be covered again.
+pub(super) fn after_silence(line: Option<Duration>) -> Duration {
+    timeout(line) - patience(line)
+}
+
+/// The window within which the nodes take turns at adopting a member, if that is not urgent.
+pub(super) fn adoption(line: Option<Duration>) -> Duration {
+    TICK.min(after_silence(line) / 6)
+}
+
+// Discovery.
+
+/// The longest delay between two calls that should succeed: of a seed while the node seeks its
+/// cluster, of a needed member that has answered before, and of some failed member.
+pub(super) const EAGER_RETRY: Duration = scale(TICK, 2, 1);
+
+/// The longest delay between any two calls. Even a healthy cluster calls its seeds this often:
+/// after a partition, each half can look complete.
+pub(super) const SLOW_RETRY: Duration = scale(TICK, 30, 1);
+
+/// The mean intervals between the calls of a failed member, of an unreachable one, and of a seed.
+pub(super) const OCCASIONS: [Duration; 3] = [EAGER_RETRY, scale(SLOW_RETRY, 1, 3), SLOW_RETRY];
+
+/// The longest wait for a silent seed. Otherwise one machine that is off would keep the whole
+/// cluster from starting. The next tick then comes within ten seconds.
+pub(super) const MAX_SEARCH: Duration = scale(TICK, 9, 1);
+
+/// The longest wait for the rest of a large state, whose sender was there a moment ago.
+pub(super) const MAX_BREAK: Duration = scale(TICK, 120, 1);
+
+/// An id conflict that lasts this long is not about to be resolved by the other process.
+pub(super) const STUCK_CONFLICT: Duration = scale(TICK, 3, 1);
+
+// Closing.
+
+/// The time for peers that work to confirm. Programs can count on their knowing of the departure.
+pub(super) const GRACE: Duration = scale(PROMPT, 5, 4);
+
+/// The wait of a closing node that may lose a write.
+pub(super) const HAND_OVER: Duration = scale(TICK, 2, 1);
+
+/// Finds the next deadline of a part, while that looks at what is due.
+pub(super) struct Deadline {
+    now: Duration,
+    pub(super) next_at: Duration,
+}
+
+impl Deadline {
+    pub(super) const fn after(now: Duration) -> Self {
+        Deadline { now, next_at: Duration::MAX }
+    }
+
+    pub(super) fn is_due(&mut self, at: Duration) -> bool {
+        self.next_at = if self.now < at { self.next_at.min(at) } else { self.next_at };
+        at <= self.now
+    }
+}
