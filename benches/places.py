@@ -10,6 +10,7 @@ import signal
 import statistics
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -171,6 +172,32 @@ def gateway(size: int, workers: int, zones: int) -> None:
         row(f"{size} x {workers}", zones, name, max(longest), verdict)
 
 
+def impaired(size: int, workers: int, stop_ms: int, run_ms: int) -> None:
+    """Stops the oldest process again and again. It is the gateway of the whole cluster."""
+    machines = [Machine(number + 1) for number in range(size)]
+    members = start(machines, workers, 1)
+    victim = members.pop(0).child
+
+    def measure() -> list[float]:
+        write(members, 200, 1_000)
+        return delays(members, machines, 1_000)
+
+    def throttle() -> None:
+        while True:
+            for sign, ms in (signal.SIGSTOP, stop_ms), (signal.SIGCONT, run_ms):
+                victim.send_signal(sign)
+                time.sleep(ms / 1_000)
+
+    time.sleep(2)
+    calm = measure()
+    threading.Thread(target=throttle, daemon=True).start()
+    time.sleep(5)
+    times = measure()
+    medians = statistics.median(calm), statistics.median(times)
+    verdict = "met" if medians[1] <= 2 * medians[0] else "MISSED"
+    row(f"{size} x {workers}", stop_ms, run_ms, *medians, calm[-1], times[-1], verdict)
+
+
 def distance(round_trip: int, megabytes: int) -> None:
     shell("ip link add br1 up type bridge")
     line = [sys.executable, str(Path(__file__).with_name("line.py")), str(round_trip / 2_000)]
@@ -252,6 +279,10 @@ TABLES: dict[Callable[..., None], tuple[str, list[tuple[int, ...]]]] = {
         [(2, 1, 1), (2, 16, 1), (4, 6, 1), (4, 18, 1), (8, 1, 3), (6, 4, 3), (8, 16, 3)],
     ),
     gateway: ("fleet, zones, a gateway is, longest delay ms, target", [(4, 6, 1), (6, 4, 3)]),
+    impaired: (
+        "fleet, stops for ms, runs for ms, calm median, median, calm longest, longest, target",
+        [(3, 3, 90, 10), (3, 3, 50, 50), (3, 3, 400, 600), (3, 3, 2_000, 500), (6, 15, 90, 10)],
+    ),
     distance: ("MB, round trip ms, join s, TCP s, x TCP, target", [(20, 20), (200, 20), (200, 60)]),
     clients: ("members, visitors, reconnects, verdicts, server MB, target", [(200, 0), (0, 2_000)]),
     idle: ("idle fleet, bytes/s of a machine, ms/s of a process, its MB", [(5, 2), (10, 10)]),
