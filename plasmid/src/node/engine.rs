@@ -643,14 +643,16 @@ impl Engine {
             self.search.on_scanned(cx);
             self.host.wake_waiters();
         }
+        let addresses = self.addresses.list();
         let card = Card {
-            addresses: self.addresses.list(),
+            // A node that takes no calls ranks last anyway.
+            is_impaired: self.health.local().is_impaired(now) && !addresses.is_empty(),
+            addresses,
             borrowed_port: self.addresses.borrowed_port(),
             accepts_pushes: true,
             liveness: self.liveness.lines(cx.roster),
             phase: cx.phase,
             is_fetching: self.search.is_fetching(cx.links),
-            is_impaired: self.health.local().is_impaired(now),
             ..Card::default()
         };
         if self.membership.publish(card, &self.links)? {
