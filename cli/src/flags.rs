@@ -63,7 +63,7 @@ fn flag(option: &'static OptionInfo) -> Arg {
         }
         OptionType::Number if name.ends_with("_bytes") => flag.value_name("SIZE"),
         OptionType::Number => flag.value_name("COUNT"),
-        OptionType::Text => flag.value_name("ADDRESS"),
+        OptionType::Text if name != "zone" => flag.value_name("ADDRESS"),
         _ => flag.value_name("NAME"),
     }
 }

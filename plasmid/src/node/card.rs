@@ -9,7 +9,7 @@
 //! push                           the node accepts pushes, and serves as a relay
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
-//! impaired                       it has lately stalled or refused an update, and relays last
+//! impaired 2                     it has lately stalled or refused updates, and so relays last
 //! limit value_bytes 100          this limit of the node differs from the default
 //! stopped                        the node was closed, and keeps its state in a file
 //! ```
@@ -78,7 +78,8 @@ pub(crate) struct Card {
     pub(crate) liveness: Lines,
     pub(crate) phase: Phase,
     pub(crate) is_fetching: bool,
-    pub(crate) is_impaired: bool,
+    /// The number of the node's recent episodes of stalls or refusals.
+    pub(crate) impairment: u8,
     /// The names and values of the node's limits that differ from the defaults.
     pub(crate) limits: Vec<(String, u64)>,
 }
@@ -101,7 +102,7 @@ impl Card {
                 }
                 ["starting"] => card.phase = Phase::Starting,
                 ["fetching"] => card.is_fetching = true,
-                ["impaired"] => card.is_impaired = true,
+                ["impaired", level] => card.impairment = level.parse().unwrap_or(0),
                 ["searched"] => card.phase = Phase::Searched,
                 ["unseeded"] => card.phase = Phase::Unseeded,
                 _ => {
@@ -130,7 +131,9 @@ impl Card {
         }
         text.push_str(self.phase.line());
         text.extend(self.is_fetching.then_some("fetching\n"));
-        text.extend(self.is_impaired.then_some("impaired\n"));
+        if self.impairment > 0 {
+            let _ = writeln!(text, "impaired {}", self.impairment);
+        }
         for (name, value) in &self.limits {
             let _ = writeln!(text, "limit {name} {value}");
         }
@@ -172,7 +175,7 @@ mod tests {
         let (zone, is_preferred, is_open) = (Some("eu-1a".into()), true, true);
         card.place = Place { zone, is_preferred, is_open, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
-            (card.phase, card.is_impaired) = (phase, phase.is_settled());
+            (card.phase, card.impairment) = (phase, phase as u8);
             assert_eq!(Card::parse(&card.encode()), card);
         }
         assert_eq!(Card::parse(b""), Card::default());

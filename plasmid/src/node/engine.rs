@@ -646,7 +646,7 @@ impl Engine {
         let addresses = self.addresses.list();
         let card = Card {
             // A node that takes no calls ranks last anyway.
-            is_impaired: self.health.local().is_impaired(now) && !addresses.is_empty(),
+            impairment: if addresses.is_empty() { 0 } else { self.health.local().impairment(now) },
             addresses,
             borrowed_port: self.addresses.borrowed_port(),
             accepts_pushes: true,

@@ -181,7 +181,9 @@ impl Discovery {
 
     /// A local port at which the last attempt got no answer, as from a paused node.
     pub(super) fn silent_port(&self) -> Option<u16> {
-        self.ports_with(Outcome::Silent).next()
+        [true, false]
+            .into_iter()
+            .find_map(|is_accepted| self.ports_with(Outcome::Silent { is_accepted }).next())
     }
 
     /// The local ports at which a program has closed the last connection without an answer.
@@ -303,7 +305,10 @@ impl Discovery {
     pub(super) fn on_call_failed(&mut self, address: SocketAddr, error: ErrorKind) {
         self.scan.on_failed();
         let is_refused = error == ErrorKind::ConnectionRefused;
-        self.fail(address, if is_refused { Outcome::Refused } else { Outcome::Silent });
+        self.fail(
+            address,
+            if is_refused { Outcome::Refused } else { Outcome::Silent { is_accepted: false } },
+        );
     }
 
     fn fail(&mut self, address: SocketAddr, outcome: Outcome) {
@@ -336,7 +341,7 @@ impl Discovery {
             CloseReason::Abandoned => {
                 return self.redials.extend(has_answered.then_some((cx.now, address)));
             }
-            CloseReason::TimedOut => self.fail(address, Outcome::Silent),
+            CloseReason::TimedOut => self.fail(address, Outcome::Silent { is_accepted: true }),
             _ if !has_answered => self.fail(address, Outcome::Rejected),
             _ => {}
         }

@@ -108,9 +108,9 @@ impl Health {
         wall: Duration,
         cx: &mut Context,
     ) -> Option<Duration> {
-        let was_impaired = self.local.is_impaired(cx.now);
+        let before = self.local.impairment(cx.now);
         let pause = self.local.on_wake(planned, wall, cx.now);
-        cx.ask_if(self.local.is_impaired(cx.now) != was_impaired, Command::ReadCards);
+        cx.ask_if(self.local.impairment(cx.now) != before, Command::ReadCards);
         if pause.is_some() {
             self.records.values_mut().for_each(|record| record.on_paused(cx.now));
         }
@@ -119,8 +119,8 @@ impl Health {
 
     /// Records that a limit of this node has kept out an update that a peer holds.
     pub(super) fn on_excess(&mut self, cx: &mut Context) {
-        cx.ask_if(!self.local.is_impaired(cx.now), Command::ReadCards);
         self.local.impair(cx.now);
+        cx.ask(Command::ReadCards);
     }
 
     pub(super) fn on_tick(&mut self, is_relaying: bool, now: Duration) {

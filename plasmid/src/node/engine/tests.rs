@@ -69,7 +69,7 @@ fn a_node_that_lags_gives_its_peers_more_time_and_says_so() {
         let now = 3 * PROMPT;
         health.on_wake(now - lag, now, &mut bed.at(now));
         health.poll(std::iter::empty(), false, &mut bed.at(now));
-        assert_eq!((health.is_late(1), health.local().is_impaired(now)), (is_late, !is_late));
+        assert_eq!((health.is_late(1), health.local().impairment(now) > 0), (is_late, !is_late));
         assert_eq!(matches!(bed.out.pop_front(), Some(Command::ReadCards)), !is_late);
     }
 }

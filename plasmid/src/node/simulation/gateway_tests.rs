@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::node::card::place::Place;
 use crate::node::engine::Purpose;
+use crate::node::seeds::{ANY_PORT, Seed};
 use crate::node::simulation::checks::{SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
 
@@ -62,6 +63,33 @@ fn a_gateway_under_a_cpu_quota_soon_delays_nobody() {
             assert!(time <= CALM, "{gateway} with {share} % of {period} ms: {time:?}");
         }
     });
+}
+
+#[test]
+fn a_throttled_gateway_steps_back_although_its_whole_machine_has_stalled_before() {
+    with_seeds(4, |seed| {
+        let mut cluster = fleet(seed, |_| {});
+        (4..7).for_each(|at| cluster.pause(at, 2 * SECOND));
+        cluster.advance(10 * SECOND);
+        let throttle = |cluster: &mut Cluster| {
+            cluster.pause(4, 90 * MS);
+            cluster.advance(100 * MS);
+        };
+        longest(&mut cluster, &[4], 5, throttle);
+        assert!(longest(&mut cluster, &[4], 10, throttle) <= CALM);
+    });
+}
+
+#[test]
+fn a_new_machine_gets_past_a_frozen_process_on_the_first_port_of_its_seed() {
+    let mut cluster = fleet(1, |_| {});
+    cluster.set_flag(1, "sale");
+    (8..11).for_each(|at| drop(cluster.close_node(at)));
+    cluster.pause(0, 100 * SECOND);
+    cluster.nodes[8].seeds = vec![Seed::Name("seeds".into(), ANY_PORT)];
+    cluster.start(8);
+    cluster.advance(6 * SECOND);
+    assert!(cluster.answer(8) == Some(true) && cluster.has_flag(8, "sale"));
 }
 
 #[test]

@@ -24,8 +24,10 @@ pub(super) enum Outcome {
     Refused,
     /// Some program has closed the connection without an answer.
     Rejected,
-    /// No answer has arrived in time, or the attempt could not be made.
-    Silent,
+    /// No answer has arrived in time. A frozen process accepts the call, and a firewall does not.
+    Silent {
+        is_accepted: bool,
+    },
     /// A node has answered, but has too many connections. It may have room for a client.
     Full {
         is_spare: bool,

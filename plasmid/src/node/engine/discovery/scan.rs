@@ -78,7 +78,7 @@ impl Scan {
         skips_loopback: bool,
     ) -> impl Iterator<Item = SocketAddr> + 'a {
         let is_pending = |at: &SocketAddr| match history.outcome(*at) {
-            Some(Outcome::Silent) => history.failures(*at) < MAX_SILENT_ATTEMPTS,
+            Some(Outcome::Silent { .. }) => history.failures(*at) < MAX_SILENT_ATTEMPTS,
             outcome => outcome.is_none(),
         };
         let all = self.ports().filter(move |at| !skips_loopback || at.ip() != Ipv4Addr::LOCALHOST);

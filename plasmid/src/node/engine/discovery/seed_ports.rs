@@ -1,7 +1,8 @@
 //! Chooses the ports to call on a machine that a seed names without a port.
 //!
 //! A cluster borrows the lowest default port that no other program has. So a
-//! caller starts at the first port, and goes on only past those that are taken by others.
+//! caller starts at the first port, and goes on only past those that others have, or that are
+//! frozen.
 //!
 //! That misses a cluster of an earlier release, and one that has just lost its lowest node. Its
 //! workers have consecutive ports after a reload. So a caller also tries a few further ports, once.
@@ -32,10 +33,12 @@ pub(super) fn guesses(
     outcome: impl Fn(SocketAddr) -> Option<Outcome>,
 ) -> Vec<SocketAddr> {
     let outcome = |port| outcome(at(machine, port));
-    if !matches!(outcome(FIRST_PORT), Some(Outcome::Refused | Outcome::Rejected)) {
+    let is_taken = |port| {
+        matches!(outcome(port), Some(Outcome::Rejected | Outcome::Silent { is_accepted: true }))
+    };
+    if !is_taken(FIRST_PORT) && outcome(FIRST_PORT) != Some(Outcome::Refused) {
         return Vec::new();
     }
-    let is_taken = |port| outcome(port) == Some(Outcome::Rejected);
     let is_guess = |port: &u16| {
         let is_untried = GUESSES.contains(&(port - FIRST_PORT)) && outcome(*port).is_none();
         is_untried || is_taken(*port) || is_taken(port - 1)

@@ -55,7 +55,8 @@ impl Seeds {
     /// port is silent there, a firewall may admit only the first, so it takes an answer.
     fn lead(&self, machine: SocketAddr, history: &History) -> Option<SocketAddr> {
         let tried = history.outcomes(seed_ports::all(machine));
-        let is_filtered = tried.clone().any(|(_, outcome)| outcome == Outcome::Silent);
+        let is_filtered =
+            tried.clone().any(|(_, outcome)| outcome == Outcome::Silent { is_accepted: false });
         let known = self.known.range(seed_ports::all(machine)).next().filter(|_| !is_filtered);
         tried
             .map(|(at, _)| at)

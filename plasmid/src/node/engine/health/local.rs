@@ -16,7 +16,9 @@ use crate::node::engine::times::{
 pub(crate) struct LocalHealth {
     /// The sum of the recent delays. It halves with each tick.
     pub(crate) lag: Duration,
-    impaired_until: Duration,
+    /// The number of the recent episodes of impairment, and the time of the last sign of one.
+    episodes: u8,
+    impaired_at: Duration,
     /// The time of a timer that only measures. It runs while others depend on this node.
     sample_at: Duration,
     /// The time at which the process has read what has waited for it during a long pause.
@@ -30,9 +32,18 @@ pub(crate) struct LocalHealth {
 
 impl LocalHealth {
     pub(crate) const fn new(rng: Rng) -> Self {
-        let [lag, impaired_until, awake_at, resumed_at] = [Duration::ZERO; 4];
+        let [lag, impaired_at, awake_at, resumed_at] = [Duration::ZERO; 4];
         let [sample_at, clock_offset] = [Duration::MAX; 2];
-        LocalHealth { lag, impaired_until, sample_at, awake_at, resumed_at, clock_offset, rng }
+        LocalHealth {
+            lag,
+            episodes: 0,
+            impaired_at,
+            sample_at,
+            awake_at,
+            resumed_at,
+            clock_offset,
+            rng,
+        }
     }
 
     /// Records that the engine runs, which was `planned` for some time. Returns the length of the
@@ -79,12 +90,18 @@ impl LocalHealth {
     }
 
     /// Records that this node has stalled, or has refused an update that others hold.
+    ///
+    /// Episodes are counted, so that a node can step back although its whole machine has stalled
+    /// before. A lasting overload is one episode, because each new card adds to the load. The calm
+    /// that separates two episodes grows, so a restless machine soon stops changing its gateway.
     pub(crate) fn impair(&mut self, now: Duration) {
-        self.impaired_until = now + DEMOTION;
+        let before = self.impairment(now);
+        let is_new = before == 0 || self.impaired_at + TICK * 4_u32.pow(before.into()) < now;
+        (self.episodes, self.impaired_at) = (before + u8::from(is_new), now);
     }
 
-    pub(crate) fn is_impaired(&self, now: Duration) -> bool {
-        now < self.impaired_until
+    pub(crate) fn impairment(&self, now: Duration) -> u8 {
+        if now < self.impaired_at + DEMOTION { self.episodes } else { 0 }
     }
 
     pub(crate) const fn next_at(&self) -> Duration {

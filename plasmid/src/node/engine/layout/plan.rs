@@ -30,7 +30,7 @@ enum Reach {
 struct Rank {
     is_starting: bool,
     reach: Reach,
-    is_impaired: bool,
+    impairment: u8,
     is_ordinary: bool,
     lacks_memory: bool,
     generation: u64,
@@ -216,8 +216,8 @@ fn rank(member: &Member) -> Rank {
     };
     let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
     let lacks_memory = !card.place.shares_memory;
-    let (is_impaired, generation, short) = (card.is_impaired, *generation, *short);
-    Rank { is_starting, reach, is_impaired, is_ordinary, lacks_memory, generation, short }
+    let (impairment, generation, short) = (card.impairment, *generation, *short);
+    Rank { is_starting, reach, impairment, is_ordinary, lacks_memory, generation, short }
 }
 
 /// Adds the parts of a group to `parts`, each with its span. A new member changes only its own.
