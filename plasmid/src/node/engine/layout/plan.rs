@@ -179,6 +179,13 @@ impl Plan {
         self.group.iter().copied().filter(move |it| self.others.get(it).is_some_and(is_direct))
     }
 
+    /// Whether it is for this node to call a member of its group. Impairment does not count: on an
+    /// overloaded machine it changes faster than calls are answered, and both would call.
+    pub(super) fn calls(&self, member: ShortId) -> bool {
+        let steady = |seat: &Seat| Rank { impairment: 0, ..seat.rank };
+        self.others.get(&member).is_some_and(|(seat, _)| steady(seat) < steady(&self.own))
+    }
+
     /// Whether a call of this node could show that a member's machine takes calls.
     pub(super) fn can_prove(&self, member: ShortId) -> bool {
         let is_unproven = |(seat, _): &(Seat, _)| seat.rank.reach == Reach::Unproven;
