@@ -9,7 +9,7 @@
 //! push                           the node accepts pushes, and serves as a relay
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
-//! impaired 2                     it has lately stalled or refused updates, and so relays last
+//! impaired                       it has lately stalled or refused an update, and relays last
 //! limit value_bytes 100          this limit of the node differs from the default
 //! stopped                        the node was closed, and keeps its state in a file
 //! ```
@@ -78,8 +78,7 @@ pub(crate) struct Card {
     pub(crate) liveness: Lines,
     pub(crate) phase: Phase,
     pub(crate) is_fetching: bool,
-    /// The number of the node's recent episodes of stalls or refusals.
-    pub(crate) impairment: u8,
+    pub(crate) is_impaired: bool,
     /// The names and values of the node's limits that differ from the defaults.
     pub(crate) limits: Vec<(String, u64)>,
 }
@@ -102,7 +101,7 @@ impl Card {
                 }
                 ["starting"] => card.phase = Phase::Starting,
                 ["fetching"] => card.is_fetching = true,
-                ["impaired", level] => card.impairment = level.parse().unwrap_or(0),
+                ["impaired"] => card.is_impaired = true,
                 ["searched"] => card.phase = Phase::Searched,
                 ["unseeded"] => card.phase = Phase::Unseeded,
                 _ => {
@@ -131,9 +130,7 @@ impl Card {
         }
         text.push_str(self.phase.line());
         text.extend(self.is_fetching.then_some("fetching\n"));
-        if self.impairment > 0 {
-            let _ = writeln!(text, "impaired {}", self.impairment);
-        }
+        text.extend(self.is_impaired.then_some("impaired\n"));
         for (name, value) in &self.limits {
             let _ = writeln!(text, "limit {name} {value}");
         }
@@ -175,7 +172,7 @@ mod tests {
         let (zone, is_preferred, is_open) = (Some("eu-1a".into()), true, true);
         card.place = Place { zone, is_preferred, is_open, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
-            (card.phase, card.impairment) = (phase, phase as u8);
+            (card.phase, card.is_impaired) = (phase, phase.is_settled());
             assert_eq!(Card::parse(&card.encode()), card);
         }
         assert_eq!(Card::parse(b""), Card::default());

@@ -646,7 +646,7 @@ impl Engine {
         let addresses = self.addresses.list();
         let card = Card {
             // A node that takes no calls ranks last anyway.
-            impairment: if addresses.is_empty() { 0 } else { self.health.local().impairment(now) },
+            is_impaired: self.health.local().is_impaired(now) && !addresses.is_empty(),
             addresses,
             borrowed_port: self.addresses.borrowed_port(),
             accepts_pushes: true,
@@ -670,7 +670,7 @@ impl Engine {
         }
         self.links.dismiss_surplus(worth(&self.layout, &self.liveness), self.now);
         let (routes, cx) = (self.layout.routes(), context!(self));
-        self.health.on_tick(routes.is_relaying(), cx.now);
+        self.health.on_tick(routes.is_relaying(), cx);
         self.discovery.on_tick(needs!(self), cx);
         self.layout.on_tick(cx);
         self.addresses.on_tick(!self.closing.has_begun(), cx);

@@ -108,9 +108,9 @@ impl Health {
         wall: Duration,
         cx: &mut Context,
     ) -> Option<Duration> {
-        let before = self.local.impairment(cx.now);
+        let was_impaired = self.local.is_impaired(cx.now);
         let pause = self.local.on_wake(planned, wall, cx.now);
-        cx.ask_if(self.local.impairment(cx.now) != before, Command::ReadCards);
+        cx.ask_if(self.local.is_impaired(cx.now) != was_impaired, Command::ReadCards);
         if pause.is_some() {
             self.records.values_mut().for_each(|record| record.on_paused(cx.now));
         }
@@ -119,12 +119,14 @@ impl Health {
 
     /// Records that a limit of this node has kept out an update that a peer holds.
     pub(super) fn on_excess(&mut self, cx: &mut Context) {
+        cx.ask_if(!self.local.is_impaired(cx.now), Command::ReadCards);
         self.local.impair(cx.now);
-        cx.ask(Command::ReadCards);
     }
 
-    pub(super) fn on_tick(&mut self, is_relaying: bool, now: Duration) {
-        self.local.on_tick(is_relaying, now);
+    pub(super) fn on_tick(&mut self, is_relaying: bool, cx: &Context) {
+        let impaired = cx.roster.up().filter(|it| it.card.is_impaired);
+        let siblings = impaired.filter(|it| it.position.is_beside(cx.roster.position()));
+        self.local.on_tick(is_relaying, siblings.count(), cx.now);
     }
 
     pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, cx: &mut Context) {

@@ -450,7 +450,7 @@ impl Layout {
         let others = others.chain(self.path.iter().copied().filter(answers));
         Wishes {
             relays: candidates.chain(others).collect(),
-            group: plan.mesh().filter(|it| plan.calls(*it)).collect(),
+            group: plan.mesh().filter(|it| plan.preference(*it).is_some()).collect(),
             is_adrift: self.path.is_empty()
                 && (plan.relays.len() > 1 || peers.values().any(|peer| peer.is_late)),
             unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),

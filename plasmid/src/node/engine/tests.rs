@@ -62,14 +62,15 @@ fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
 }
 
 #[test]
-fn a_node_that_lags_gives_its_peers_more_time_and_says_so() {
+fn a_relay_that_lags_gives_its_peers_more_time_and_says_so() {
     for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
         let (mut bed, mut health) = (Bed::new(1), Health::new(Rng::with_seed(1)));
         bed.links.start_round(1, Duration::ZERO);
         let now = 3 * PROMPT;
+        health.on_tick(true, &bed.at(now));
         health.on_wake(now - lag, now, &mut bed.at(now));
         health.poll(std::iter::empty(), false, &mut bed.at(now));
-        assert_eq!((health.is_late(1), health.local().impairment(now) > 0), (is_late, !is_late));
+        assert_eq!((health.is_late(1), health.local().is_impaired(now)), (is_late, !is_late));
         assert_eq!(matches!(bed.out.pop_front(), Some(Command::ReadCards)), !is_late);
     }
 }

@@ -16,9 +16,11 @@ use crate::node::engine::times::{
 pub(crate) struct LocalHealth {
     /// The sum of the recent delays. It halves with each tick.
     pub(crate) lag: Duration,
-    /// The number of the recent episodes of impairment, and the time of the last sign of one.
-    episodes: u8,
-    impaired_at: Duration,
+    impaired_until: Duration,
+    /// The number of ticks for which this node has relayed, and the number after which it steps
+    /// back for a stall.
+    term: u32,
+    min_term: u32,
     /// The time of a timer that only measures. It runs while others depend on this node.
     sample_at: Duration,
     /// The time at which the process has read what has waited for it during a long pause.
@@ -32,12 +34,14 @@ pub(crate) struct LocalHealth {
 
 impl LocalHealth {
     pub(crate) const fn new(rng: Rng) -> Self {
-        let [lag, impaired_at, awake_at, resumed_at] = [Duration::ZERO; 4];
+        let [lag, impaired_until, awake_at, resumed_at] = [Duration::ZERO; 4];
         let [sample_at, clock_offset] = [Duration::MAX; 2];
+        let (term, min_term) = (0, 1);
         LocalHealth {
             lag,
-            episodes: 0,
-            impaired_at,
+            impaired_until,
+            term,
+            min_term,
             sample_at,
             awake_at,
             resumed_at,
@@ -65,7 +69,7 @@ impl LocalHealth {
         }
         if delay > MOMENT {
             self.lag += delay.min(TICK);
-            if self.lag > LATE {
+            if self.lag > LATE && (self.term >= self.min_term || self.is_impaired(now)) {
                 self.impair(now);
             }
         }
@@ -80,8 +84,12 @@ impl LocalHealth {
         self.sample_at = now + LATE.mul_f64(0.33 + self.rng.f64() * 0.67);
     }
 
-    pub(crate) fn on_tick(&mut self, is_relaying: bool, now: Duration) {
+    /// Each impaired sibling makes this node wait longer before it steps back. That is flap
+    /// damping: if the whole machine is slow, a new gateway only adds to its load.
+    pub(crate) fn on_tick(&mut self, is_relaying: bool, impaired_siblings: usize, now: Duration) {
         self.lag /= 2;
+        self.term = if is_relaying { self.term.saturating_add(1) } else { 0 };
+        self.min_term = 1 << (2 * impaired_siblings.min(4));
         if !is_relaying {
             self.sample_at = Duration::MAX;
         } else if self.sample_at == Duration::MAX {
@@ -90,18 +98,12 @@ impl LocalHealth {
     }
 
     /// Records that this node has stalled, or has refused an update that others hold.
-    ///
-    /// Episodes are counted, so that a node can step back although its whole machine has stalled
-    /// before. A lasting overload is one episode, because each new card adds to the load. The calm
-    /// that separates two episodes grows, so a restless machine soon stops changing its gateway.
     pub(crate) fn impair(&mut self, now: Duration) {
-        let before = self.impairment(now);
-        let is_new = before == 0 || self.impaired_at + TICK * 4_u32.pow(before.into()) < now;
-        (self.episodes, self.impaired_at) = (before + u8::from(is_new), now);
+        self.impaired_until = now + DEMOTION;
     }
 
-    pub(crate) fn impairment(&self, now: Duration) -> u8 {
-        if now < self.impaired_at + DEMOTION { self.episodes } else { 0 }
+    pub(crate) fn is_impaired(&self, now: Duration) -> bool {
+        now < self.impaired_until
     }
 
     pub(crate) const fn next_at(&self) -> Duration {

@@ -30,7 +30,7 @@ enum Reach {
 struct Rank {
     is_starting: bool,
     reach: Reach,
-    impairment: u8,
+    is_impaired: bool,
     is_ordinary: bool,
     lacks_memory: bool,
     generation: u64,
@@ -179,13 +179,6 @@ impl Plan {
         self.group.iter().copied().filter(move |it| self.others.get(it).is_some_and(is_direct))
     }
 
-    /// Whether it is for this node to call a member of its group. Impairment does not count: on an
-    /// overloaded machine it changes faster than calls are answered, and both would call.
-    pub(super) fn calls(&self, member: ShortId) -> bool {
-        let steady = |seat: &Seat| Rank { impairment: 0, ..seat.rank };
-        self.others.get(&member).is_some_and(|(seat, _)| steady(seat) < steady(&self.own))
-    }
-
     /// Whether a call of this node could show that a member's machine takes calls.
     pub(super) fn can_prove(&self, member: ShortId) -> bool {
         let is_unproven = |(seat, _): &(Seat, _)| seat.rank.reach == Reach::Unproven;
@@ -223,8 +216,8 @@ fn rank(member: &Member) -> Rank {
     };
     let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
     let lacks_memory = !card.place.shares_memory;
-    let (impairment, generation, short) = (card.impairment, *generation, *short);
-    Rank { is_starting, reach, impairment, is_ordinary, lacks_memory, generation, short }
+    let (is_impaired, generation, short) = (card.is_impaired, *generation, *short);
+    Rank { is_starting, reach, is_impaired, is_ordinary, lacks_memory, generation, short }
 }
 
 /// Adds the parts of a group to `parts`, each with its span. A new member changes only its own.
