@@ -68,6 +68,9 @@ pub(super) const QUIET: Duration = scale(TICK, 2, 1);
 /// A process that runs this much later than planned was paused.
 pub(super) const PAUSE: Duration = scale(PROMPT, 5, 4);
 
+/// Workers that start together slow their whole machine for this long, whoever relays.
+pub(super) const WARM_UP: Duration = scale(FAILURE_TIMEOUT, 2, 1);
+
 /// A node that has stalled relays last for this long, so that a recurring fault hits only once.
 pub(super) const DEMOTION: Duration = scale(FAILURE_TIMEOUT, 60, 1);
 

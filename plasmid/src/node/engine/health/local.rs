@@ -9,8 +9,11 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::engine::times::{
-    DEMOTION, GIVE_UP, LATE, MAX_PATIENCE, MOMENT, PAUSE, PROPAGATION, TICK,
+    DEMOTION, GIVE_UP, LATE, MAX_PATIENCE, MOMENT, PAUSE, PROPAGATION, TICK, WARM_UP,
 };
+
+/// The ticks for which a node relays before it steps back, by the number of its impaired siblings.
+const MIN_TERMS: [u32; 3] = [1, 4, 60];
 
 #[derive(Debug)]
 pub(crate) struct LocalHealth {
@@ -87,9 +90,10 @@ impl LocalHealth {
     /// Each impaired sibling makes this node wait longer before it steps back. That is flap
     /// damping: if the whole machine is slow, a new gateway only adds to its load.
     pub(crate) fn on_tick(&mut self, is_relaying: bool, impaired_siblings: usize, now: Duration) {
+        let counts = self.lag < LATE || now > WARM_UP;
+        self.term = if is_relaying { self.term.saturating_add(counts.into()) } else { 0 };
         self.lag /= 2;
-        self.term = if is_relaying { self.term.saturating_add(1) } else { 0 };
-        self.min_term = 1 << (2 * impaired_siblings.min(4));
+        self.min_term = MIN_TERMS[impaired_siblings.min(MIN_TERMS.len() - 1)];
         if !is_relaying {
             self.sample_at = Duration::MAX;
         } else if self.sample_at == Duration::MAX {
