@@ -1,6 +1,6 @@
-//! The names of the first release, as aliases and thin wrappers over the current interface.
+//! The names of earlier releases, as aliases and thin wrappers over the current interface.
 //!
-//! `docs/reference/first-release.md` lists them, and the changes that no alias can save a program.
+//! `docs/reference/first-release.md` lists those of the first, and the changes that no alias can save a program.
 
 #![allow(deprecated)]
 
@@ -8,5 +8,6 @@ pub(crate) mod changes;
 mod errors;
 pub(crate) mod persist;
 mod read;
+pub(crate) mod slip;
 pub(crate) mod turns;
 pub(crate) mod wire;

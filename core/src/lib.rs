@@ -109,5 +109,6 @@ pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
 pub use deprecated::{
     changes::ChangeKind,
     persist::{Checkpoint, Kept, Recovery, Unsaved},
+    slip::Slip,
     turns::Turns,
 };
