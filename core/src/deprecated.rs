@@ -1,6 +1,7 @@
 //! The names of earlier releases, as aliases and thin wrappers over the current interface.
 //!
-//! `docs/reference/first-release.md` lists those of the first, and the changes that no alias can save a program.
+//! `docs/reference/first-release.md` lists those of the first, and the changes that no alias can
+//! save a program.
 
 #![allow(deprecated)]
 
