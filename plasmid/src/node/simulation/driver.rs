@@ -390,18 +390,21 @@ impl Cluster {
     }
 }
 
-/// Returns the frames in `bytes`, without the pushes that carry changes. A bare ping or its answer
-/// stays, because a peer that never answers is rightly suspected.
+/// Returns the frames in `bytes`, without the pushes that carry changes. One with a ping or its
+/// answer stays, because a peer that never answers is rightly suspected.
 fn without_pushes(mut bytes: &[u8]) -> Vec<u8> {
     const PUSH_TAG: u64 = 26;
     const NOTICE_TAG: u64 = 40;
+    const PING_OR_ANSWER: u8 = 8 | 16;
     let mut kept = Vec::new();
     while let Some(last) = bytes.iter().position(|byte| *byte < 0x80) {
         let len = bytes[..=last].iter().rfold(0, |len, byte| len << 7 | usize::from(byte & 0x7f));
         let (frame, rest) = bytes.split_at(last + 1 + len);
         let pushes_changes = |message: Message<'_>| {
             let is_other = |(tag, _): &(u64, _)| ![PUSH_TAG, NOTICE_TAG].contains(tag);
-            let is_push = message.skipped.iter().any(|(tag, _)| *tag == PUSH_TAG);
+            let is_plain =
+                |(tag, body): &(u64, &[u8])| *tag == PUSH_TAG && body[0] & PING_OR_ANSWER == 0;
+            let is_push = message.skipped.iter().any(is_plain);
             is_push && (message.delta.is_some() || message.skipped.iter().any(is_other))
         };
         if !Message::decode(&frame[last + 1..]).is_ok_and(pushes_changes) {
