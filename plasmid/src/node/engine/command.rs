@@ -99,7 +99,7 @@ pub(super) enum CloseReason {
     Parted { is_full: bool, is_spare: bool },
 }
 
-/// How soon a round should start.
+/// The urgency with which a round should start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Urgency {
     /// When the rate limit allows.

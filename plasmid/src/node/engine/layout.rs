@@ -41,7 +41,7 @@ const MAX_CANDIDATES: usize = 8;
 /// When many nodes start together, each is a tree. Bridges between all would flood the machine.
 const MAX_BRIDGES: usize = 3;
 
-/// What the connection with one peer shows.
+/// A peer, as its connection shows it.
 #[derive(Clone, Copy, Debug)]
 struct Peer<'a> {
     notice: Option<&'a Notice>,

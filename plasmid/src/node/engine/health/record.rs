@@ -17,7 +17,7 @@ pub(crate) struct Loss {
     incarnation: Option<Tag>,
 }
 
-/// What has gone wrong since the peer has last shown that it receives.
+/// The faults since the peer has last shown that it receives.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Trouble {
     /// The time since which it owes a sign of life.

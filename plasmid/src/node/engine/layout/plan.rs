@@ -154,7 +154,7 @@ impl Plan {
         self.others.get(&member)?.1
     }
 
-    /// How far away a peer is: [`MACHINE`], [`ZONE`] or [`CLUSTER`].
+    /// The distance of a peer: [`MACHINE`], [`ZONE`] or [`CLUSTER`].
     pub(super) fn distance(&self, peer: ShortId) -> u32 {
         let seat = self.others.get(&peer).map(|(seat, _)| seat);
         let span = seat.map_or(CLUSTER, |seat| seat.position.span(self.own.position));

@@ -33,7 +33,7 @@ use crate::wait::seen::{Answers, WaitSeen};
 
 const MAX_EXTENSIONS: u32 = 4;
 
-/// What the other parts publish.
+/// The parts whose state closing reads.
 #[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     pub(crate) search: &'a Search,

@@ -23,7 +23,7 @@ const MIN_SPEED: usize = 4_000;
 /// The usual size of a full message of a round.
 const MESSAGE_BYTES: usize = 256 << 10;
 
-/// What has happened on an open connection.
+/// An event on an open connection.
 #[derive(Debug)]
 pub(crate) enum Sign {
     Opened,

@@ -12,7 +12,7 @@ use crate::node::engine::times;
 /// Probes start on this grid, so that many suspicions need few wakeups.
 const GRID_MS: u64 = 50;
 
-/// What is known against a member now.
+/// The current evidence against a member.
 pub(super) struct Evidence<'a> {
     pub(super) member: &'a Member,
     pub(super) record: &'a Record,

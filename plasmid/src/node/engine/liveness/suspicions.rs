@@ -17,7 +17,7 @@ use crate::node::engine::times;
 /// The maximum number of probes at a time. Each can take a descriptor.
 const MAX_PROBES: usize = 192;
 
-/// What the suspicions depend on.
+/// The inputs of a review of the suspicions.
 pub(super) struct Facts<'a> {
     pub(super) roster: &'a Roster,
     pub(super) health: &'a Health,

@@ -34,7 +34,7 @@ pub(super) struct Verdict {
     damping: Option<Damping>,
 }
 
-/// What the verdicts depend on.
+/// The inputs of a review of the verdicts.
 pub(super) struct Facts<'a> {
     pub(super) roster: &'a Roster,
     pub(super) health: &'a Health,

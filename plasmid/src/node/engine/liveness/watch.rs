@@ -28,7 +28,7 @@ struct Watched {
     probed_at: Option<Duration>,
 }
 
-/// What the choice depends on.
+/// The inputs for choosing the members to watch.
 pub(super) struct Facts<'a> {
     pub(super) health: &'a Health,
     /// Whether this node reports the member.

@@ -8,7 +8,7 @@ use plasmid_core::wire::ShortId;
 
 use crate::wait::receipts::Position;
 
-/// What the pending waits need from one peer.
+/// The needs of the pending waits, for one peer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Wish {
     pub(super) ticket: u64,

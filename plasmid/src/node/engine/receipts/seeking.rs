@@ -22,7 +22,7 @@ use crate::wait::goal::Goal;
 use crate::wait::quorum::Peers;
 use crate::wait::receipts::{Receipts, stays};
 
-/// What the waits need now.
+/// The current needs of the waits.
 #[derive(Default)]
 pub(super) struct Plan {
     wishes: BTreeMap<LinkId, Wish>,
