@@ -15,6 +15,8 @@ from common import TIMEOUT, wait_until
 import plasmid
 
 FORK = multiprocessing.get_context("fork")
+# The exit code of a child that cannot read, because the node's thread held the lock at the fork.
+FORKED_IN_A_WRITE = 3
 
 START = """
 import ctypes, sys, plasmid
@@ -35,7 +37,10 @@ def program(code: str, cluster: str) -> "Iterator[subprocess.Popen[str]]":
 
 
 def child(parent: plasmid.Node, cluster: str) -> None:
-    assert parent["k"] == "v"
+    try:
+        assert parent["k"] == "v"
+    except plasmid.ConflictError:
+        sys.exit(FORKED_IN_A_WRITE)
     assert parent.address
     assert [member.id for member in parent.members()] == ["parent"]
     uses: list[Callable[[], None]] = [
@@ -58,9 +63,12 @@ def child(parent: plasmid.Node, cluster: str) -> None:
 def test_a_forked_child_cannot_change_or_close_the_node_of_its_parent(cluster: str) -> None:
     with plasmid.Node(cluster, "parent") as node:
         node["k"] = "v"
-        process = FORK.Process(target=child, args=(node, cluster))
-        process.start()
-        process.join()
+        for _ in range(10):
+            process = FORK.Process(target=child, args=(node, cluster))
+            process.start()
+            process.join()
+            if process.exitcode != FORKED_IN_A_WRITE:
+                break
         assert process.exitcode == 0
         wait_until(lambda: node.host.status("child") == "left")
         node["k"] = "w"
