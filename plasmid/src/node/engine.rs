@@ -25,7 +25,6 @@
 //! A turn follows each deadline, and each event other than plain traffic.
 
 pub(crate) mod addresses;
-mod command;
 mod context;
 mod discovery;
 mod health;
@@ -59,8 +58,7 @@ use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
 use crate::node::engine::addresses::Addresses;
 use crate::node::engine::addresses::own::OwnAddresses;
-use crate::node::engine::command::{CloseReason, Command, Commands, Hold, Urgency};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep};
@@ -68,7 +66,7 @@ use crate::node::engine::layout::Layout;
 use crate::node::engine::layout::routes::RING;
 use crate::node::engine::lifecycle::closing::{self, Closing};
 use crate::node::engine::lifecycle::search::Search;
-use crate::node::engine::links::link::{Link, Sign};
+use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::links::{Arrival, LinkEvent, Links};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::Membership;
@@ -144,7 +142,7 @@ pub(crate) struct Engine {
     problems: Problems,
 
     host: Host,
-    commands: Commands,
+    commands: VecDeque<Command>,
     actions: VecDeque<Action>,
     /// The time of the current call.
     now: Duration,
@@ -216,7 +214,7 @@ impl Engine {
             storage: setup.storage,
             problems: Problems::new(status),
             host,
-            commands: Commands::new(),
+            commands: VecDeque::new(),
             actions: VecDeque::new(),
             now: now.uptime,
             turn_at: now.uptime,
@@ -436,16 +434,14 @@ impl Engine {
             LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
             LinkEvent::CallFailed(address, error, time) => {
                 if error.kind() == ErrorKind::ConnectionRefused {
-                    self.health.on_refused(address, time, None, cx);
+                    self.liveness.on_refused((address, time), None, &self.health, cx);
                 }
                 self.discovery.on_call_failed(address, error.kind());
                 self.problems.on_call_failed(address, &error, &self.discovery);
             }
             LinkEvent::Closed(link, reason) => {
-                let is_expected =
-                    link.tag().is_some_and(|it| self.liveness.is_long_silent(it, cx.now));
-                self.health.on_closed(&link, reason, is_expected, cx);
-                self.liveness.on_closed(&link, reason, cx);
+                self.liveness.on_closed(&link, reason, &self.health, cx);
+                self.health.on_closed(link.id);
                 self.layout.on_closed(&link);
                 self.receipts.on_closed(link.id);
                 self.addresses.on_closed(&link, reason, cx);
@@ -465,7 +461,7 @@ impl Engine {
         let cx = context!(self);
         let Some(link) = cx.links.get(id) else { return Ok(()) };
         self.health.on_sign(link, &sign, cx);
-        self.liveness.on_sign(link, &sign, cx);
+        self.liveness.on_sign(link, &sign, &self.health, cx);
         self.layout.on_sign(link, &sign, cx);
         match sign {
             Sign::Opened => {
@@ -543,14 +539,6 @@ impl Engine {
             Command::Release(id, hold) => self.links.release(id, hold, now),
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
-            Command::Probe(member) => self.health.probe(member, cx),
-            Command::Sweep => {
-                Health::sweep(cx);
-                self.discovery.retry(cx.roster);
-            }
-            Command::Test(id, quiet) => Health::test(id, quiet, cx),
-            Command::Lose(member) => self.health.lose(member, cx),
-            Command::Judge => self.liveness.judge_soon(now),
             Command::Reroute { is_late } => self.layout.reroute(is_late, &self.health, cx),
             Command::Round(id, urgency) => match cx.links.get(id).is_some_and(Link::is_outbound) {
                 true => self.rounds.request(id, urgency),
@@ -561,6 +549,7 @@ impl Engine {
                     self.links.call(address, PROBE, now);
                 }
             }
+            Command::Retry => self.discovery.retry(cx.roster),
             Command::Want(members) => self.discovery.want(members),
             Command::Prefer(peer) => self.pushes.prefer(peer),
             Command::Ring(step) => {
@@ -627,7 +616,6 @@ impl Engine {
             return Ok(());
         }
         loop {
-            self.health.follow(self.membership.roster(), now);
             let states =
                 self.liveness.judge(&self.health, self.search.is_downloading(), context!(self));
             if states.is_empty() {
@@ -680,7 +668,7 @@ impl Engine {
         if self.problems.notice_excess(cx)? {
             self.health.on_excess(cx);
         }
-        self.problems.on_tick(&self.health, &self.discovery, cx);
+        self.problems.on_tick(&self.liveness, &self.discovery, cx);
         self.identity.on_tick(&self.storage, cx)?;
         self.dispatch()
     }

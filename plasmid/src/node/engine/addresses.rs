@@ -11,10 +11,9 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use crate::node::engine::addresses::own::OwnAddresses;
-use crate::node::engine::command::{CloseReason, Command};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context};
 use crate::node::engine::io::Action;
-use crate::node::engine::links::link::Link;
+use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::times::TICK;
 use crate::node::seeds::FIRST_PORT;
 

@@ -22,8 +22,7 @@ use fastrand::Rng;
 use plasmid_core::MemberState;
 
 use crate::node::card::Phase;
-use crate::node::engine::command::{CloseReason, Command, Urgency};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::history::{History, Outcome};
 use crate::node::engine::discovery::lookups::Lookups;
 use crate::node::engine::discovery::lost::Lost;
@@ -32,7 +31,7 @@ use crate::node::engine::discovery::seeds::Seeds;
 use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, Found, LinkId};
 use crate::node::engine::layout::Layout;
-use crate::node::engine::links::link::Link;
+use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{LINGER, MOMENT, OCCASIONS, PROMPT, SLOW_RETRY, TICK};

@@ -23,8 +23,7 @@ use std::time::Duration;
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Control, Invitation, Notice};
 
-use crate::node::engine::command::{Command, Urgency};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::health::{Health, Interest};
 use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::Plan;
@@ -235,14 +234,11 @@ impl Layout {
 
     /// Tests the carrier of a peer that has used another link. It may have found the carrier dead.
     fn on_bytes(&self, (peer, link): (ShortId, LinkId), cx: &mut Context) {
-        cx.out
-            .extend(self.carrier(peer).filter(|it| *it != link).map(|it| Command::Test(it, QUIET)));
+        self.test((self.carrier(peer) != Some(link)).then_some(peer), QUIET, cx);
     }
 
     fn test(&self, peers: impl IntoIterator<Item = ShortId>, quiet: Duration, cx: &mut Context) {
-        cx.out.extend(
-            peers.into_iter().filter_map(|it| Some(Command::Test(self.carrier(it)?, quiet))),
-        );
+        peers.into_iter().filter_map(|it| self.carrier(it)).for_each(|id| cx.test(id, quiet));
     }
 
     const fn choose_now(&mut self) {

@@ -1,5 +1,5 @@
-//! Decides which members are alive. It reads the cards and the [health](super::health) of the
-//! peers, and knows nothing of the layout.
+//! Decides which members are alive. It reads the cards, the [health](super::health) of the peers
+//! and its own [`losses`], and knows nothing of the layout.
 //!
 //! Each node *watches* a few members with pings, and its card lists those that it *hears*. A member
 //! is *covered* if a chain of these lines leads from this node to it. Dead members need no line.
@@ -31,13 +31,16 @@
 
 mod cards;
 mod damping;
+mod facts;
+mod losses;
 mod suspicion;
 mod suspicions;
 mod transfer;
 mod verdicts;
 mod watch;
 
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -45,13 +48,14 @@ use plasmid_core::{Control, MemberState};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, Lines, LostMember};
-use crate::node::engine::command::{CloseReason, Command};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context};
 use crate::node::engine::health::{Health, Interest};
-use crate::node::engine::links::link::{Link, Sign};
+use crate::node::engine::links::link::{CloseReason, Link, Sign};
 use crate::node::engine::liveness::cards::{Chain, Reports};
-use crate::node::engine::liveness::suspicions::Suspicions;
-use crate::node::engine::liveness::transfer::Transfer;
+use crate::node::engine::liveness::facts::Facts;
+use crate::node::engine::liveness::losses::Losses;
+use crate::node::engine::liveness::suspicions::{Findings, Suspicions};
+use crate::node::engine::liveness::transfer::{Taken, Transfer};
 use crate::node::engine::liveness::verdicts::{Verdict, Verdicts};
 use crate::node::engine::liveness::watch::Watch;
 use crate::node::engine::membership::roster::{Member, Roster};
@@ -61,15 +65,14 @@ use crate::node::stats::Judgements;
 #[derive(Debug)]
 pub(super) struct Liveness {
     watch: Watch,
+    losses: Losses,
     suspicions: Suspicions,
     verdicts: Verdicts,
     transfer: Transfer,
     /// The number of this node's incarnation, and its `failure_timeout` if that is not the default.
     own: (u64, Option<Duration>),
-    /// This node's place, from 0 to 1, when one of many nodes should act. Few have an early one.
+    /// See [`Facts::turn`].
     turn: f64,
-    /// The last time at which this node has learned of a kill. Uncovered members may be killed too.
-    killed_at: Option<Duration>,
     judge_at: Duration,
     poll_at: Duration,
     counts: Judgements,
@@ -79,22 +82,35 @@ impl Liveness {
     pub(super) fn new(timeout: Option<Duration>, mut rng: Rng) -> Self {
         Liveness {
             watch: Watch::default(),
+            losses: Losses::default(),
             suspicions: Suspicions::new(rng.fork()),
             verdicts: Verdicts::default(),
             transfer: Transfer::default(),
             own: (rng.u32(..).into(), timeout),
             turn: rng.f64().sqrt().sqrt(),
-            killed_at: None,
             judge_at: Duration::ZERO,
             poll_at: Duration::MAX,
             counts: Judgements::default(),
         }
     }
 
-    pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, cx: &mut Context) {
+    pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, health: &Health, cx: &mut Context) {
         match (sign, link.tag()) {
-            (Sign::Heard, Some(member)) if self.is_wanted(member) => self.judge_soon(cx.now),
+            (Sign::Opened, _) if link.is_outbound() => {
+                cx.roster.at(link.address).for_each(|it| self.losses.on_accepted(it.tag))
+            }
+            (Sign::Heard, Some(member)) => {
+                let is_awake = health.local().is_awake(cx.now);
+                if is_awake && self.losses.on_heard(member, cx.now) || self.is_wanted(member) {
+                    self.judge_soon(cx.now);
+                }
+            }
             (Sign::RoundDone, Some(member)) if link.rounds() == 1 => {
+                self.losses.on_linked(member, link, cx.now);
+                if link.is_outbound() {
+                    let call = (link.address, cx.now - link.opened_at);
+                    self.on_refused(call, Some(member), health, cx);
+                }
                 // The round has not shown that its last message has arrived.
                 cx.ask_if(self.is_wanted(member) || self.watch.has(member), Command::Ask(member));
                 self.judge_soon(cx.now);
@@ -105,7 +121,6 @@ impl Liveness {
                 let member = member.filter(|it| it.is_up() && it.card.phase.is_settled());
                 if member.is_none_or(|member| self.suspicions.get(member.tag).is_some()) {
                     let lines = transfer::lines(&self.suspicions, &self.verdicts, cx.now);
-                    let lines = lines.map(|(tag, left)| (tag.0, left.as_millis() as u64)).collect();
                     cx.ask(Command::Send(link.id, Control::Suspicions(lines)));
                 }
             }
@@ -121,18 +136,55 @@ impl Liveness {
             || self.watch.waits_for(member)
     }
 
-    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &mut Context) {
+    /// Records that none of the members at an address is there, except for the one that `answered`.
+    /// The `call` has that address, and the time that it has taken.
+    pub(super) fn on_refused(
+        &mut self,
+        call: (SocketAddr, Duration),
+        answered: Option<Tag>,
+        health: &Health,
+        cx: &Context,
+    ) {
+        for member in cx.roster.at(call.0).filter(|member| Some(member.tag) != answered) {
+            self.losses.on_refused(member, call, health, cx);
+            if member.is_up() {
+                self.judge_soon(cx.now);
+            }
+        }
+    }
+
+    pub(super) fn on_closed(
+        &mut self,
+        link: &Link,
+        reason: CloseReason,
+        health: &Health,
+        cx: &mut Context,
+    ) {
+        let suspicion = link.tag().and_then(|member| self.suspicions.get(member));
+        let is_long_silence = suspicion.is_some_and(|it| it.is_long_silence(cx.now));
+        match reason {
+            CloseReason::Own if link.is_outbound() => {
+                self.on_refused((link.address, cx.now - link.opened_at), None, health, cx)
+            }
+            CloseReason::Own | CloseReason::Abandoned | CloseReason::Parted { .. } => {}
+            _ => self.losses.on_closed((link, reason), is_long_silence, health, cx),
+        }
+        if link.tag().is_some() || link.is_outbound() && cx.roster.at(link.address).next().is_some()
+        {
+            self.judge_soon(cx.now);
+        }
         let Some((member, id)) = link.tag().zip(link.member()) else { return };
         // A peer that gives up a download may have left it to a sibling.
         let is_parted =
             matches!(reason, CloseReason::Parted { .. }) || link.is_proven && link.rounds() == 0;
         if is_parted && !cx.links.linked().contains(id) {
             self.watch.remove(member);
-            self.judge_soon(cx.now);
         }
         // If the member of a connection that has timed out is well, the fault may be here.
         let is_well = self.suspicions.get(member).is_none() && self.verdicts.get(member).is_none();
-        cx.ask_if(reason == CloseReason::TimedOut && link.is_proven && is_well, Command::Sweep);
+        if reason == CloseReason::TimedOut && link.is_proven && is_well {
+            losses::sweep(cx);
+        }
     }
 
     /// Records that this process has not run for `pause`.
@@ -151,12 +203,11 @@ impl Liveness {
 
     /// Takes over the milliseconds that are left for each of these incarnations.
     pub(super) fn on_suspicions(&mut self, lines: Vec<(u64, u64)>, cx: &mut Context) {
-        let lines = lines.into_iter().map(|(tag, left)| (Tag(tag), Duration::from_millis(left)));
-        self.transfer.add(lines, !cx.phase.is_settled(), cx.now);
+        self.transfer.add(lines, cx);
         cx.ask(Command::ReadCards);
     }
 
-    pub(super) fn judge_soon(&mut self, now: Duration) {
+    fn judge_soon(&mut self, now: Duration) {
         self.judge_at = self.judge_at.min(now + times::BURST);
     }
 
@@ -179,10 +230,12 @@ impl Liveness {
     /// Reports the watched members that are lost.
     pub(super) fn poll(&mut self, health: &Health, cx: &mut Context) {
         let mut deadline = Deadline::after(cx.now);
-        for (tag, cause) in self.watch.poll(health, &mut deadline, cx) {
+        for (tag, cause) in self.watch.poll((health, &mut self.losses), &mut deadline, cx) {
             let Some(member) = cx.roster.get(tag) else { continue };
             self.suspicions.open(member, cx.now).report = Some(cause);
-            cx.ask_if(cause == Cause::Silent || self.watch.is_empty(), Command::Sweep);
+            if cause == Cause::Silent || self.watch.is_empty() {
+                losses::sweep(cx);
+            }
             self.judge_at = cx.now;
         }
         self.poll_at = deadline.next_at;
@@ -196,81 +249,51 @@ impl Liveness {
         is_downloading: bool,
         cx: &mut Context,
     ) -> Vec<(usize, MemberState)> {
-        let (roster, linked, now) = (cx.roster, cx.links.linked(), cx.now);
+        let (roster, now, mut deadline) = (cx.roster, cx.now, Deadline::after(cx.now));
         let reports = Reports::new(roster, |_| true);
-        if !cx.phase.is_settled() || !self.transfer.is_empty() {
-            self.take_over(health, &reports, cx);
-        }
+        self.take_over(health, &reports, cx);
+        self.losses.follow(roster, now);
         let earlier = roster.members().iter().filter(|member| !member.takes_part());
-        for member in earlier.filter(|it| health.record(it.tag).is_ending(it, now)) {
+        for member in earlier.filter(|it| self.losses.of(it.tag).is_ending(it, now)) {
             self.suspicions.carry_over(member);
             self.verdicts.carry_over(member);
         }
-        let watched = &Vec::from_iter(self.watch.members());
-        let turn = times::URGENT_TURNS.mul_f64(self.turn);
-        let facts = verdicts::Facts { roster, health, reports: &reports, watched, linked, turn };
-        self.verdicts.review(&facts, now);
-        let changes = self.changes(roster, linked);
+        let facts = Facts { health, losses: &self.losses, reports, turn: self.turn };
+        self.verdicts.review(&facts, &Vec::from_iter(self.watch.members()), &mut deadline, cx);
+        let changes = self.changes(cx);
         if !changes.is_empty() {
             return changes;
         }
 
-        let is_killing =
-            self.killed_at.max(health.killed_at()).is_some_and(|at| now < at + times::RECENT);
-        let is_urgent = is_killing || self.verdicts.is_healing(now);
-        let awake_at = health.local().awake_at;
-        let facts = watch::Facts {
-            health,
-            is_reported: &|tag| self.suspicions.get(tag).is_some_and(|it| it.report.is_some()),
-            turn: &|member| match reports.about(member) {
-                Some(Cause::Refused) => Duration::ZERO,
-                // The others have had their turn, and the member's time is running out.
-                _ if self.suspicions.get(member.tag).is_some_and(|it| it.is_late(member, now)) => {
-                    Duration::ZERO
-                }
-                _ if is_urgent => turn,
-                _ => times::adoption(member.timeout()).mul_f64(self.turn),
-            },
-        };
-        let mut chain = Chain::new(roster);
-        if now >= awake_at {
-            self.watch.choose(&facts, &mut chain, cx);
-        }
+        let is_urgent = self.losses.is_killing(now) || self.verdicts.is_healing(now);
+        let mut chain = self.watch.choose((&facts, &self.suspicions), is_urgent, &mut deadline, cx);
         // The members behind a returning one must not fail during its damping. Failed members on
         // the way there will return too.
         let returning = self.verdicts.iter().filter(|(_, verdict)| verdict.is_returning());
         let cards = returning.filter_map(|(tag, _)| roster.get(*tag)).map(|member| &member.card);
-        for tag in cards.flat_map(|card| &card.liveness.hears) {
-            chain.extend(*tag, |index| !roster.members()[index].card.is_stopped);
-        }
-        self.answer(roster);
-        let facts = suspicions::Facts {
-            roster,
-            health,
-            reports: &Reports::new(roster, |index| chain.covers(index)),
-            chain: &chain,
-            is_killing,
-            is_cut_off: self.watch.is_empty(),
-            turn: self.turn,
-        };
+        let behind = cards.flat_map(|card| card.liveness.hears.iter().copied());
+        chain.extend(behind, |member| !member.card.is_stopped);
+        let facts = Facts { reports: Reports::new(roster, |it| chain.covers(it)), ..facts };
         // A node that receives a large state hears little else.
         let found = if is_downloading {
-            self.suspicions.clear()
+            self.suspicions.clear();
+            Findings::default()
         } else {
-            self.suspicions.review(&facts, now)
+            self.suspicions.review((&facts, &chain), self.watch.is_empty(), &mut deadline, cx)
         };
+        self.answer(roster);
         self.counts.refuted += found.refuted;
         self.counts.verdicts += found.failed.len() as u64;
         if found.has_new_refusal {
-            self.killed_at = Some(now);
+            self.losses.on_killed(now);
         }
-        cx.out.extend(found.probes.into_iter().map(Command::Probe));
-        for (index, report) in found.failed {
-            self.verdicts.add(&roster.members()[index], report, now);
-        }
-        let choose_at = if now < awake_at { awake_at } else { self.watch.choose_at() };
-        self.judge_at = found.next_at.min(choose_at).min(self.verdicts.review_at());
-        self.changes(roster, linked)
+        found.probes.into_iter().for_each(|member| self.losses.probe(member, health, cx));
+        found
+            .failed
+            .into_iter()
+            .for_each(|(member, report)| self.verdicts.add(member, report, now));
+        self.judge_at = deadline.next_at;
+        self.changes(cx)
     }
 
     /// Begins a new incarnation if a card asks for it. The last one must be visible, or they would
@@ -284,73 +307,39 @@ impl Liveness {
         }
     }
 
-    /// Takes over what peers have handed over. Earlier releases show their verdicts on their cards.
-    fn take_over(&mut self, health: &Health, reports: &Reports, cx: &mut Context) {
-        let (roster, linked, is_settled, now) =
-            (cx.roster, cx.links.linked(), cx.phase.is_settled(), cx.now);
-        // Peers on both sides of a partition that has just healed accuse each other.
-        let mut chain = Chain::new(roster);
-        for index in linked.iter().filter_map(|id| roster.index_of_id(id)) {
-            chain.extend(roster.members()[index].tag, |at| roster.members()[at].is_up());
-        }
-        let up = roster.members().iter().enumerate().filter(|(_, member)| member.is_up());
-        let witnesses = verdicts::WITNESSES.min(up.clone().count().saturating_sub(1)).max(1);
-        let is_believed = !is_settled || self.transfer.is_believed();
-        let soon = now + times::AFTER_CLOSED;
-        for (index, member) in up {
-            let is_lost = is_believed && reports.lost_lines(index) >= witnesses;
-            let Some(deadline) = self.transfer.take(member.incarnation).or(is_lost.then_some(now))
-            else {
-                continue;
-            };
-            let heard_at = health.record(member.tag).heard_at;
-            let is_covered = chain.covers(index) && reports.about(member) < Some(Cause::Closed);
-            match (is_believed, deadline <= now) {
-                _ if heard_at.is_some_and(|at| now < at + times::MAX_PATIENCE) => {}
-                (true, _) | (false, false) if is_covered => {}
-                (true, true) => self.verdicts.add(member, None, now),
-                (true, false) => self.suspicions.open(member, now).limit(deadline),
-                (false, false) => self.suspicions.open(member, now).limit(deadline.max(soon)),
-                (false, true) if !self.watch.has(member.tag) => {
-                    cx.ask(Command::Lose(member.tag));
-                    self.suspicions.open(member, now).limit(soon);
+    /// Takes over what peers have handed over.
+    fn take_over(&mut self, health: &Health, reports: &Reports, cx: &Context) {
+        let now = cx.now;
+        for (member, taken) in self.transfer.take(health, reports, cx) {
+            match taken {
+                Taken::Verdict => self.verdicts.add(member, None, now),
+                Taken::Suspicion(deadline) => self.suspicions.open(member, now).limit(deadline),
+                Taken::Loss if self.watch.has(member.tag) => {}
+                Taken::Loss => {
+                    self.losses.on_lost(member.tag, now);
+                    self.suspicions.open(member, now).limit(now + times::AFTER_CLOSED);
                 }
-                (false, true) => {}
             }
         }
-        self.transfer.expire(is_settled, now);
     }
 
     /// The states that differ from those in the roster.
-    fn changes(&self, roster: &Roster, linked: &BTreeSet<Vec<u8>>) -> Vec<(usize, MemberState)> {
-        let unheard = self.unheard(roster, linked);
-        let state = |member: &Member| match self.verdicts.get(member.tag) {
+    fn changes(&self, cx: &Context) -> Vec<(usize, MemberState)> {
+        let chain = LazyCell::new(|| {
+            let mut chain = Chain::new(cx.roster);
+            chain.extend(cx.peers().map(|it| it.tag).chain(self.watch.members()), Member::is_up);
+            chain
+        });
+        // No chain is sure to cover an earlier release.
+        let is_unheard = |it: &Member| (it.takes_part() || !it.is_heard) && !chain.covers(it);
+        let state = |member: &Member| match member.state {
             _ if member.card.is_stopped => MemberState::Stopped,
-            Some(_) => MemberState::Failed,
-            None if unheard.contains(&member.tag) => MemberState::Suspect,
-            None => MemberState::Alive,
+            _ if self.verdicts.get(member.tag).is_some() => MemberState::Failed,
+            MemberState::Suspect if is_unheard(member) => MemberState::Suspect,
+            _ => MemberState::Alive,
         };
-        let states = roster.members().iter().map(state).enumerate();
-        states.filter(|(index, state)| roster.members()[*index].state != *state).collect()
-    }
-
-    /// Returns the suspect members that stay so. No chain is sure to cover an earlier release.
-    fn unheard(&self, roster: &Roster, linked: &BTreeSet<Vec<u8>>) -> BTreeSet<Tag> {
-        let members = roster.members();
-        let mut suspects = members
-            .iter()
-            .enumerate()
-            .filter(|(_, member)| {
-                member.state == MemberState::Suspect && (member.takes_part() || !member.is_heard)
-            })
-            .peekable();
-        let mut chain = Chain::new(roster);
-        if suspects.peek().is_some() {
-            let linked = linked.iter().filter_map(|id| Some(members[roster.index_of_id(id)?].tag));
-            let first = linked.chain(self.watch.members());
-            first.for_each(|tag| chain.extend(tag, |at| members[at].is_up()));
-        }
-        suspects.filter(|(index, _)| !chain.covers(*index)).map(|(_, member)| member.tag).collect()
+        let changed = cx.roster.members().iter().filter(|member| state(member) != member.state);
+        changed.map(|member| (member.index, state(member))).collect()
     }
 
     /// The lines for this node's card. The newest reports come first, because not all may fit.
@@ -368,9 +357,8 @@ impl Liveness {
                 || LostMember { id: member.id.clone(), last: (member.generation, member.version) };
             lines.reports.extend(report.map(|cause| (cause, member.incarnation)));
             lines.lost.extend(is_listed.then(line));
-            lines
-                .asked
-                .extend((report.is_some() && member.is_earlier_node() && !is_listed).then(line));
+            let is_asked = report.is_some() && member.is_earlier_node() && !is_listed;
+            lines.asked.extend(is_asked.then(line));
         }
         lines.shorten(roster.members().iter().map(|member| member.tag))
     }
@@ -385,9 +373,10 @@ impl Liveness {
         self.watch.has(member) || self.verdicts.get(member).is_some_and(Verdict::is_returning)
     }
 
-    /// Whether nobody has heard the member for longer than a watcher would wait.
-    pub(super) fn is_long_silent(&self, member: Tag, now: Duration) -> bool {
-        self.suspicions.get(member).is_some_and(|suspicion| suspicion.is_long_silence(now))
+    /// The ids of the failed members whose connections open, and then carry nothing.
+    pub(super) fn stalled<'a>(&self, cx: &Context<'a>) -> Vec<&'a [u8]> {
+        let failed = cx.roster.members().iter().filter(|it| it.state == MemberState::Failed);
+        failed.filter(|it| self.losses.of(it.tag).is_stalled(cx.now)).map(|it| &it.id[..]).collect()
     }
 
     pub(super) const fn counts(&self) -> Judgements {

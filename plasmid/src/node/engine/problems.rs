@@ -4,15 +4,12 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::MemberState;
-
 use crate::error::Error;
-use crate::node::engine::command::CloseReason;
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::Discovery;
-use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, Note, Stored};
-use crate::node::engine::links::link::Link;
+use crate::node::engine::links::link::{CloseReason, Link};
+use crate::node::engine::liveness::Liveness;
 use crate::node::refusals;
 use crate::node::seeds::Seed;
 use crate::node::status::{self, Progress, Status};
@@ -118,13 +115,11 @@ impl Problems {
         Ok(note.map(|note| self.complain(note, cx.now)).is_some())
     }
 
-    pub(super) fn on_tick(&mut self, health: &Health, discovery: &Discovery, cx: &Context) {
+    pub(super) fn on_tick(&mut self, liveness: &Liveness, discovery: &Discovery, cx: &Context) {
         self.current.expire(cx.now);
         self.list_neighbours(discovery, cx);
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
-        let failed = cx.roster.members().iter().filter(|it| it.state == MemberState::Failed);
-        let stalled = failed.filter(|it| health.record(it.tag).is_stalled(cx.now));
-        let stalled = Vec::from_iter(stalled.map(|member| &member.id[..]));
+        let stalled = liveness.stalled(cx);
         let stalled = (!stalled.is_empty()).then(|| refusals::explain_stalled(&stalled));
         let zones = refusals::explain_zones(&cx.roster.zones_of_machine());
         let Problems { current, notes, .. } = self;

@@ -10,8 +10,7 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::engine::command::{Command, Urgency};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, LinkId, Memory};
 use crate::node::engine::layout::Layout;
@@ -159,5 +158,6 @@ impl Pushes {
 
 /// The ping shows whether another peer must step in.
 fn repair(link: LinkId, cx: &mut Context) {
-    cx.out.extend([Command::Round(link, Urgency::Paced), Command::Test(link, Duration::ZERO)]);
+    cx.ask(Command::Round(link, Urgency::Paced));
+    cx.test(link, Duration::ZERO);
 }

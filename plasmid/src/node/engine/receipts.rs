@@ -13,11 +13,10 @@ use plasmid_core::{Control, Question, Receipt};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::engine::command::{Command, Hold, Urgency};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::LinkId;
 use crate::node::engine::layout::Layout;
-use crate::node::engine::links::link::Link;
+use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
 use crate::node::engine::receipts::seeking::Plan;
 use crate::node::engine::storage::Storage;

@@ -17,8 +17,7 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::error::Error;
-use crate::node::engine::command::Urgency;
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Context, Urgency};
 use crate::node::engine::io::LinkId;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::times::{PROMPT, TICK};

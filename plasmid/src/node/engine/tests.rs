@@ -1,12 +1,12 @@
 //! Tests of single parts, without an engine. The simulation tests how they work together.
 
+use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
 
-use super::command::{Command, Commands, Urgency};
-use super::context::Context;
+use super::context::{Command, Context, Urgency};
 use super::health::Health;
 use super::io::{Action, Ends, LinkId};
 use super::links::link::Sign;
@@ -21,7 +21,7 @@ struct Bed {
     host: Host,
     links: Links,
     roster: super::membership::roster::Roster,
-    out: Commands,
+    out: VecDeque<Command>,
 }
 
 impl Bed {
@@ -33,7 +33,7 @@ impl Bed {
             let Some(Action::Connect(id, _)) = links.next_action() else { panic!("no call") };
             links.on_connected(id, Ends { local: remote, remote }, Duration::ZERO).expect("a host");
         }
-        Bed { host, links, roster: Default::default(), out: Commands::new() }
+        Bed { host, links, roster: Default::default(), out: VecDeque::new() }
     }
 
     fn at(&mut self, now: Duration) -> Context<'_> {

@@ -9,13 +9,13 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::engine::times::{
-    DEMOTION, GIVE_UP, LATE, MAX_PATIENCE, MOMENT, PAUSE, PROPAGATION, TICK, WARM_UP,
+    DEMOTION, GIVE_UP, LATE, MAX_PATIENCE, MOMENT, PAUSE, PROPAGATION, RECENT, TICK, WARM_UP,
 };
 
 /// The ticks for which a node relays before it steps back, by the number of its impaired siblings.
 const MIN_TERMS: [u32; 3] = [1, 4, 60];
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct LocalHealth {
     /// The sum of the recent delays. It halves with each tick.
     pub(crate) lag: Duration,
@@ -36,21 +36,19 @@ pub(crate) struct LocalHealth {
 }
 
 impl LocalHealth {
-    pub(crate) const fn new(rng: Rng) -> Self {
-        let [lag, impaired_until, awake_at, resumed_at] = [Duration::ZERO; 4];
+    pub(crate) fn new(rng: Rng) -> Self {
         let [sample_at, clock_offset] = [Duration::MAX; 2];
-        let (term, min_term) = (0, 1);
-        LocalHealth {
-            lag,
-            impaired_until,
-            term,
-            min_term,
-            sample_at,
-            awake_at,
-            resumed_at,
-            clock_offset,
-            rng,
-        }
+        LocalHealth { min_term: 1, sample_at, clock_offset, rng, ..LocalHealth::default() }
+    }
+
+    /// The bytes that have waited during a pause may be those of a dead member.
+    pub(crate) fn is_awake(&self, now: Duration) -> bool {
+        now >= self.awake_at
+    }
+
+    /// Whether the peers may still be giving up on this node, because it was paused.
+    pub(crate) fn has_just_woken(&self, now: Duration) -> bool {
+        !self.awake_at.is_zero() && now < self.awake_at + RECENT
     }
 
     /// Records that the engine runs, which was `planned` for some time. Returns the length of the

@@ -17,8 +17,7 @@ use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::engine::command::{Command, Urgency};
-use crate::node::engine::context::Context;
+use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::health::Health;
 use crate::node::engine::io::Ending;

@@ -4,7 +4,6 @@ use plasmid_core::{Mode, Pusher, Rounds, Source};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::engine::command::CloseReason;
 use crate::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
 use crate::wait::receipts::Position;
@@ -65,17 +64,11 @@ impl Endpoint {
         }
     }
 
-    pub(super) fn receive(&mut self, bytes: &[u8]) -> (Arrivals, Result<(), CloseReason>) {
+    pub(super) fn receive(&mut self, bytes: &[u8]) -> (Arrivals, Result<(), Error>) {
         let (result, delivery) = match self {
             Endpoint::Initiator(it) => (it.receive(bytes), &mut it.delivery),
             Endpoint::Responder(it) => (it.receive(bytes), &mut it.delivery),
         };
-        let result = result.map_err(|error| match error {
-            _ if delivery.has_same_id => CloseReason::Refused(plasmid_core::Error::Conflict),
-            Error::Host(error) => CloseReason::Refused(error),
-            // The host is closed or has panicked, so the node is about to stop anyway.
-            _ => CloseReason::Disconnected,
-        });
         (std::mem::take(&mut delivery.arrivals), result)
     }
 

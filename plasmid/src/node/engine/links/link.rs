@@ -9,7 +9,6 @@ use plasmid_core::{Control, Notice, Pusher, Source};
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::tag::Tag;
-use crate::node::engine::command::{CloseReason, Hold};
 use crate::node::engine::io::{Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
 use crate::node::engine::times::{GIVE_UP, IDLE, MOMENT, PROMPT, TICK};
@@ -22,6 +21,39 @@ const MIN_SPEED: usize = 4_000;
 
 /// The usual size of a full message of a round.
 const MESSAGE_BYTES: usize = 256 << 10;
+
+/// A reason for which a connection sends nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hold {
+    /// The socket has yet to take some bytes.
+    Socket,
+    /// The answer would replace an earlier process with this node's default id.
+    Id,
+    /// The answer would confirm a write that is not stored yet.
+    Store,
+    /// The answer would ask for the large state that another connection already brings.
+    Download,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CloseReason {
+    /// The peer has closed the connection, or the network has failed.
+    Disconnected,
+    /// This host has refused a message. The error is [`Conflict`](plasmid_core::Error::Conflict) if
+    /// the sender has this host's id.
+    Refused(plasmid_core::Error),
+    /// The caller has no secret, but the name of this cluster. So it has certainly meant to join.
+    LacksSecret,
+    /// No data has arrived before the deadline.
+    TimedOut,
+    /// This node drops the connection without a word.
+    Abandoned,
+    /// The connection leads back to this node. Some networks give every machine the same address.
+    Own,
+    /// One end has said that it closes the connection, so the other suspects no crash. Either the
+    /// called end has too many, or the connection carries no pushes, or both.
+    Parted { is_full: bool, is_spare: bool },
+}
 
 /// An event on an open connection.
 #[derive(Debug)]
@@ -260,7 +292,13 @@ impl Link {
         if let Some(peer) = self.peer().filter(|_| is_new && !self.is_outbound()) {
             self.is_visitor |= host.read(|host| host.is_visitor(peer)) == Ok(true);
         }
-        (arrivals, result)
+        let reason = |error| match error {
+            _ if self.delivery().has_same_id => CloseReason::Refused(plasmid_core::Error::Conflict),
+            Error::Host(error) => CloseReason::Refused(error),
+            // The host is closed or has panicked, so the node is about to stop anyway.
+            _ => CloseReason::Disconnected,
+        };
+        (arrivals, result.map_err(reason))
     }
 
     /// The size for the next message of a round. It grows while the connection carries it within

@@ -1,5 +1,4 @@
-//! What the cards of the other members say about each member. The vectors follow the order of the
-//! [roster](Roster::members).
+//! What the cards of the other members say about each member.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
@@ -21,26 +20,29 @@ impl<'a> Chain<'a> {
         Chain { roster, is_covered: vec![false; roster.members().len()] }
     }
 
-    /// Adds a member, and all to which its card leads. Only the cards that `counts` accepts do.
-    pub(super) fn extend(&mut self, first: Tag, counts: impl Fn(usize) -> bool) {
-        let mut open = vec![first];
+    /// Adds members, and all to which their cards lead. Only the cards that `counts` accepts do.
+    pub(super) fn extend(
+        &mut self,
+        first: impl IntoIterator<Item = Tag>,
+        counts: impl Fn(&Member) -> bool,
+    ) {
+        let mut open = Vec::from_iter(first);
         while let Some(tag) = open.pop() {
-            let Some(index) = self.roster.index(tag) else { continue };
-            if !std::mem::replace(&mut self.is_covered[index], true) && counts(index) {
-                open.extend(&self.roster.members()[index].card.liveness.hears);
+            let Some(member) = self.roster.get(tag) else { continue };
+            if !std::mem::replace(&mut self.is_covered[member.index], true) && counts(member) {
+                open.extend(&member.card.liveness.hears);
             }
         }
     }
 
-    pub(super) fn covers(&self, index: usize) -> bool {
-        self.is_covered[index]
+    pub(super) fn covers(&self, member: &Member) -> bool {
+        self.is_covered[member.index]
     }
 
     /// The reported incarnations for which a covered member vouches.
     pub(super) fn vouched(&self) -> BTreeSet<Tag> {
-        let members = self.roster.members().iter().zip(&self.is_covered);
-        let covered = members.filter(|(member, is_covered)| **is_covered && member.is_up());
-        covered.flat_map(|(member, _)| &member.card.liveness.vouches).copied().collect()
+        let covered = self.roster.up().filter(|member| self.covers(member));
+        covered.flat_map(|member| &member.card.liveness.vouches).copied().collect()
     }
 }
 
@@ -50,8 +52,7 @@ impl<'a> Chain<'a> {
 /// shorter ones in its place, so all nodes can drop theirs at the same time.
 pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec<Tag> {
     let line = |from: Position, to: Tag| {
-        let index = roster.index(to)?;
-        Some(Reverse((from.distance_to(roster.members()[index].position), from, index)))
+        roster.get(to).map(|to| Reverse((from.distance_to(to.position), from, to.index)))
     };
     let own = roster.position();
     let mut open = BinaryHeap::from_iter(hears.filter_map(|to| line(own, to)));
@@ -61,9 +62,8 @@ pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec
         if std::mem::replace(&mut is_covered[index], true) {
             bypassed.extend((from == own).then_some(member.tag));
         } else if member.is_up() {
-            open.extend(
-                member.card.liveness.hears.iter().filter_map(|to| line(member.position, *to)),
-            );
+            let hears = member.card.liveness.hears.iter();
+            open.extend(hears.filter_map(|to| line(member.position, *to)));
         }
     }
     bypassed
@@ -74,35 +74,29 @@ pub(super) struct Reports {
     /// The strongest cause for each incarnation.
     causes: BTreeMap<Tag, Cause>,
     /// The number of `lost` lines about each member's current version.
-    lost: BTreeMap<usize, usize>,
+    lost: BTreeMap<Tag, usize>,
 }
 
 impl Reports {
     /// Collects the reports of the members that are up. Silence counts only if the reporter
     /// `is_covered`, because any other one may be deaf itself.
-    pub(super) fn new(roster: &Roster, is_covered: impl Fn(usize) -> bool) -> Self {
+    pub(super) fn new(roster: &Roster, is_covered: impl Fn(&Member) -> bool) -> Self {
         let (mut causes, mut lost) = (BTreeMap::new(), BTreeMap::new());
         let mut add = |incarnation: Tag, cause: Cause| {
-            causes
-                .entry(incarnation)
-                .and_modify(|it: &mut Cause| *it = cause.max(*it))
-                .or_insert(cause);
+            let strongest = causes.entry(incarnation).or_insert(cause);
+            *strongest = cause.max(*strongest);
         };
-        for (index, witness) in roster.members().iter().enumerate().filter(|(_, it)| it.is_up()) {
+        for witness in roster.up() {
             let reports = witness.card.liveness.reports.iter();
-            let reports = reports.filter(|(cause, _)| *cause > Cause::Silent || is_covered(index));
+            let reports = reports.filter(|it| it.0 > Cause::Silent || is_covered(witness));
             reports.for_each(|(cause, incarnation)| add(*incarnation, *cause));
-            for line in &witness.card.liveness.lost {
-                let Some(index) = roster.index_of_id(&line.id) else { continue };
-                let member = &roster.members()[index];
-                if is_about(line, member) {
-                    *lost.entry(index).or_default() += 1;
-                    // The line does not tell why. Earlier releases have no other kind of report.
-                    add(
-                        member.incarnation,
-                        if member.takes_part() { Cause::Silent } else { Cause::Closed },
-                    );
-                }
+            let about =
+                |line: &LostMember| roster.with_id(&line.id).filter(|it| is_about(line, it));
+            for member in witness.card.liveness.lost.iter().filter_map(about) {
+                *lost.entry(member.tag).or_default() += 1;
+                // The line does not tell why. Earlier releases have no other kind of report.
+                let cause = if member.takes_part() { Cause::Silent } else { Cause::Closed };
+                add(member.incarnation, cause);
             }
         }
         Reports { causes, lost }
@@ -112,8 +106,8 @@ impl Reports {
         self.causes.get(&member.incarnation).copied()
     }
 
-    pub(super) fn lost_lines(&self, index: usize) -> usize {
-        self.lost.get(&index).copied().unwrap_or(0)
+    pub(super) fn lost_lines(&self, member: &Member) -> usize {
+        self.lost.get(&member.tag).copied().unwrap_or(0)
     }
 }
 
@@ -124,16 +118,16 @@ impl Reports {
 pub(super) fn is_asked(roster: &Roster, own: &Member, hears: &[Tag]) -> bool {
     let chain = LazyCell::new(|| {
         let mut chain = Chain::new(roster);
-        hears.iter().for_each(|tag| chain.extend(*tag, |_| true));
+        chain.extend(hears.iter().copied(), |_| true);
         chain
     });
-    let asks = |(index, member): (usize, &Member)| {
+    let asks = |member: &Member| {
         let lines = &member.card.liveness;
         let mut reports = lines.reports.iter().filter(|(_, about)| *about == own.incarnation);
-        reports.any(|(cause, _)| *cause > Cause::Silent || chain.covers(index))
+        reports.any(|(cause, _)| *cause > Cause::Silent || chain.covers(member))
             || lines.lost.iter().chain(&lines.asked).any(|line| is_about(line, own))
     };
-    !hears.is_empty() && roster.members().iter().enumerate().any(asks)
+    !hears.is_empty() && roster.members().iter().any(asks)
 }
 
 /// A line counts only for the current version. An older one has been answered, and a newer one must

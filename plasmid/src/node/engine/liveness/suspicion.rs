@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::engine::health::record::Record;
+use crate::node::engine::liveness::losses::Trouble;
 use crate::node::engine::membership::roster::Member;
 use crate::node::engine::times;
 
@@ -15,7 +15,8 @@ const GRID_MS: u64 = 50;
 /// The current evidence against a member.
 pub(super) struct Evidence<'a> {
     pub(super) member: &'a Member,
-    pub(super) record: &'a Record,
+    pub(super) heard_at: Option<Duration>,
+    pub(super) trouble: Trouble,
     /// The strongest report of another node.
     pub(super) reported: Option<Cause>,
     pub(super) is_covered: bool,
@@ -27,7 +28,7 @@ pub(super) struct Evidence<'a> {
     pub(super) is_cut_off: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Suspicion {
     /// The incarnation of the member that is under suspicion.
     pub(super) incarnation: Tag,
@@ -56,25 +57,9 @@ pub(super) struct Suspicion {
 }
 
 impl Suspicion {
-    pub(super) const fn new(incarnation: Tag, spread: f64, since: Duration) -> Self {
-        let (closed_at, refused_at, probes, report) = (None, None, None, None);
-        let (is_heard, limit, ends_at) = (false, Duration::MAX, Duration::MAX);
-        let (uncovered_at, unreported_at) = (None, None);
-        Suspicion {
-            incarnation,
-            since,
-            is_heard,
-            uncovered_at,
-            unreported_at,
-            closed_at,
-            refused_at,
-            limit,
-            ends_at,
-            probes,
-            spread,
-            report,
-            was_reported: false,
-        }
+    pub(super) fn new(incarnation: Tag, spread: f64, since: Duration) -> Self {
+        let [limit, ends_at] = [Duration::MAX; 2];
+        Suspicion { incarnation, since, limit, ends_at, spread, ..Suspicion::default() }
     }
 
     pub(super) const fn is_heard(&self) -> bool {
@@ -91,8 +76,10 @@ impl Suspicion {
         self.uncovered_at.is_some_and(|at| at + times::adoption(member.timeout()) <= now)
     }
 
-    pub(super) const fn was_closed(&self) -> bool {
-        self.closed_at.is_some()
+    /// Whether the member's last answer, to a closed connection, has come too late to count.
+    pub(super) fn is_answer_stale(&self, member: &Member, now: Duration) -> bool {
+        let is_answer = member.previous_incarnation() == Some(self.incarnation);
+        is_answer && self.closed_at.is_some() && self.is_long_silence(now)
     }
 
     /// Whether nobody has heard the member for longer than a watcher would wait.
@@ -106,22 +93,18 @@ impl Suspicion {
     }
 
     /// Takes in the evidence. Returns whether it has the first refusal.
-    pub(super) fn weigh(&mut self, evidence: &Evidence<'_>, now: Duration) -> bool {
-        let Evidence { record, reported, is_covered, is_killing, .. } = *evidence;
+    pub(super) fn weigh(&mut self, evidence: &Evidence, now: Duration) -> bool {
+        let Evidence { heard_at, trouble, reported, is_covered, is_killing, .. } = *evidence;
         let was_reported = self.was_reported || self.report.or(reported).is_some();
-        if let Some(at) = record.heard_at.filter(|at| *at > self.since) {
-            let uncovered_at = self.uncovered_at;
-            *self = Suspicion {
-                is_heard: true,
-                uncovered_at,
-                ..Suspicion::new(self.incarnation, self.spread, at)
-            };
+        if let Some(at) = heard_at.filter(|at| *at > self.since) {
+            let new = Suspicion::new(self.incarnation, self.spread, at);
+            *self = Suspicion { is_heard: true, uncovered_at: self.uncovered_at, ..new };
         }
         self.was_reported = was_reported;
         self.uncovered_at = (!is_covered).then(|| self.uncovered_at.unwrap_or(now));
         self.unreported_at = reported.is_none().then(|| self.unreported_at.unwrap_or(now));
         let (own, was_refused) =
-            (record.loss(self.incarnation, self.since), self.refused_at.is_some());
+            (trouble.loss_of(self.incarnation, self.since), self.refused_at.is_some());
         // Without NAT, a refusal would be a loss. With it, only other kills make one likely.
         let is_suspicious = is_killing && !is_covered && self.is_refused(evidence);
         let is_sudden = is_killing || now < self.since + times::PROMPT;
@@ -143,13 +126,13 @@ impl Suspicion {
     }
 
     /// Whether the member's address has refused this node during the suspicion, or just before it.
-    fn is_refused(&self, evidence: &Evidence<'_>) -> bool {
-        evidence.record.trouble.refusal.is_some_and(|(at, _)| at + times::PROMPT >= self.since)
+    fn is_refused(&self, evidence: &Evidence) -> bool {
+        evidence.trouble.refusal.is_some_and(|(at, _)| at + times::PROMPT >= self.since)
     }
 
     /// The end of the member's time to answer.
-    fn deadline(&self, evidence: &Evidence<'_>) -> Duration {
-        let Evidence { member, record, .. } = *evidence;
+    fn deadline(&self, evidence: &Evidence) -> Duration {
+        let Evidence { member, trouble, .. } = *evidence;
         let (wait, is_refused) =
             (times::after_silence(member.timeout()), self.is_refused(evidence));
         let Some(uncovered) = self.uncovered_at else {
@@ -157,17 +140,16 @@ impl Suspicion {
             // not vouch, so the report stays.
             let refused =
                 self.refused_at.filter(|_| is_refused).map(|at| at + times::AFTER_REFUSED);
-            let closed =
-                self.closed_at.filter(|_| member.takes_part() && !record.trouble.is_accepted);
-            let closed = closed.map(|at| at.max(record.trouble.held_until) + times::AFTER_CLOSED);
+            let closed = self.closed_at.filter(|_| member.takes_part() && !trouble.is_accepted);
+            let closed = closed.map(|at| at.max(trouble.held_until) + times::AFTER_CLOSED);
             return refused.or(closed).unwrap_or(self.since + wait.max(3 * times::MAX_PATIENCE));
         };
         let is_lone = evidence.reported != Some(Cause::Refused) && !evidence.is_cut_off;
-        let start = uncovered.max(self.since).max(record.trouble.held_until);
+        let start = uncovered.max(self.since).max(trouble.held_until);
         let closed = self.closed_at.map(|at| at.max(start) + times::AFTER_CLOSED);
         let refused = self.refused_at.map(|at| {
-            let confirmed = at.max(start)
-                + times::after_own_refusal(record.trouble.refusal.unwrap_or_default().1);
+            let confirmed =
+                at.max(start) + times::after_own_refusal(trouble.refusal.unwrap_or_default().1);
             match (is_refused, is_lone) {
                 (true, false) => confirmed,
                 (true, true) => confirmed.max(start + times::AFTER_REFUSED),
@@ -175,12 +157,12 @@ impl Suspicion {
             }
         });
         // The member may be the program that has accepted a call.
-        let early = closed.into_iter().chain(refused).filter(|_| !record.trouble.is_accepted);
+        let early = closed.into_iter().chain(refused).filter(|_| !trouble.is_accepted);
         early.fold(self.limit.min(self.since.max(uncovered) + wait), Duration::min)
     }
 
     /// The time of the verdict, if nothing happens. It needs a probe that has failed.
-    pub(super) fn verdict_at(&self, evidence: &Evidence<'_>) -> Duration {
+    pub(super) fn verdict_at(&self, evidence: &Evidence) -> Duration {
         let deadline = self.ends_at;
         let probe = times::PROBE.min(deadline.saturating_sub(self.last_news()) / 2);
         match self.probes {
@@ -199,15 +181,14 @@ impl Suspicion {
     }
 
     /// Whether a probe may hold a socket.
-    pub(super) fn is_probing(&self, evidence: &Evidence<'_>, now: Duration) -> bool {
+    pub(super) fn is_probing(&self, evidence: &Evidence, now: Duration) -> bool {
         self.probes.is_some_and(|(_, last)| {
-            now < last + times::PROBE
-                && evidence.record.trouble.refusal.is_none_or(|(at, _)| at < last)
+            now < last + times::PROBE && evidence.trouble.refusal.is_none_or(|(at, _)| at < last)
         })
     }
 
     /// The time of the next probe. Gossip gets a head start, because its answer is much cheaper.
-    pub(super) fn probe_at(&self, evidence: &Evidence<'_>) -> Duration {
+    pub(super) fn probe_at(&self, evidence: &Evidence) -> Duration {
         let (news, deadline) = (self.last_news(), self.ends_at);
         let window = deadline.saturating_sub(news).min(3 * times::MAX_PATIENCE);
         let at = match self.probes {
@@ -230,12 +211,8 @@ impl Suspicion {
 
     /// Returns the report that no other node has made, and the time at which this node makes it.
     /// `turn` is this node's place in the order of all nodes, from 0 to 1.
-    pub(super) fn next_report(
-        &self,
-        evidence: &Evidence<'_>,
-        turn: f64,
-    ) -> Option<(Cause, Duration)> {
-        let (cause, at) = match evidence.record.loss(self.incarnation, self.since) {
+    pub(super) fn next_report(&self, evidence: &Evidence, turn: f64) -> Option<(Cause, Duration)> {
+        let (cause, at) = match evidence.trouble.loss_of(self.incarnation, self.since) {
             Some(loss) if self.report.is_some() => (loss.cause, loss.at),
             Some(loss) => (loss.cause, self.since.max(loss.at) + times::URGENT_TURNS.mul_f64(turn)),
             None => {
@@ -248,8 +225,8 @@ impl Suspicion {
     }
 
     /// The report that stays after the verdict. A quick verdict can come before this node's turn.
-    pub(super) fn last_report(&self, evidence: &Evidence<'_>) -> Option<Cause> {
-        let own = evidence.record.loss(self.incarnation, self.since).map(|loss| loss.cause);
+    pub(super) fn last_report(&self, evidence: &Evidence) -> Option<Cause> {
+        let own = evidence.trouble.loss_of(self.incarnation, self.since).map(|loss| loss.cause);
         self.report.max(own.filter(|_| own > evidence.reported))
     }
 

@@ -8,68 +8,27 @@ use fastrand::Rng;
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, Phase};
-use crate::node::engine::health::Health;
-use crate::node::engine::liveness::cards::{Chain, Reports};
+use crate::node::engine::context::Context;
+use crate::node::engine::liveness::cards::Chain;
+use crate::node::engine::liveness::facts::Facts;
 use crate::node::engine::liveness::suspicion::{Evidence, Suspicion};
 use crate::node::engine::membership::roster::{Member, Roster};
-use crate::node::engine::times;
+use crate::node::engine::times::{self, Deadline};
 
 /// The maximum number of probes at a time. Each can take a descriptor.
 const MAX_PROBES: usize = 192;
 
-/// The inputs of a review of the suspicions.
-pub(super) struct Facts<'a> {
-    pub(super) roster: &'a Roster,
-    pub(super) health: &'a Health,
-    pub(super) reports: &'a Reports,
-    pub(super) chain: &'a Chain<'a>,
-    /// Whether some process has just been killed.
-    pub(super) is_killing: bool,
-    /// Whether this node hears nobody. It then reports only those that it has watched.
-    pub(super) is_cut_off: bool,
-    pub(super) turn: f64,
-}
-
-impl Facts<'_> {
-    /// Whether a member's card lists none but its siblings, of which this node is not one.
-    fn hears_only_its_machine(&self, member: &Member) -> bool {
-        let is_sibling = |it: &Member| it.position.is_beside(member.position);
-        let mut hears = member.card.liveness.hears.iter();
-        !member.position.is_beside(self.roster.position())
-            && hears.all(|tag| self.roster.get(*tag).is_some_and(is_sibling))
-    }
-
-    /// The machines on which processes can have ended without a witness: those of the members whose
-    /// connections were closed, and of the members that a killed process has watched.
-    fn struck_machines(&self, now: Duration) -> BTreeSet<u128> {
-        let mut machines = BTreeSet::new();
-        for member in self.roster.members().iter().filter(|it| it.is_up() || self.is_killing) {
-            let record = self.health.record(member.tag);
-            let own = record.loss(member.incarnation, now).map(|loss| loss.cause);
-            let cause = own.max(self.reports.about(member));
-            machines.extend((cause >= Some(Cause::Closed)).then(|| member.position.machine()));
-            let is_refused = member.is_open && record.trouble.refusal.is_some();
-            if self.is_killing && (cause == Some(Cause::Refused) || is_refused) {
-                let watched =
-                    member.card.liveness.hears.iter().filter_map(|it| self.roster.get(*it));
-                machines.extend(watched.map(|it| it.position.machine()));
-            }
-        }
-        machines
-    }
-}
-
 /// The result of a review.
-pub(super) struct Findings {
-    /// The indices of the members that have failed, each with this node's report.
-    pub(super) failed: Vec<(usize, Option<Cause>)>,
+#[derive(Default)]
+pub(super) struct Findings<'a> {
+    /// The members that have failed, each with this node's report.
+    pub(super) failed: Vec<(&'a Member, Option<Cause>)>,
     /// The members to probe now.
     pub(super) probes: Vec<Tag>,
     /// The number of reported members that have turned out to be alive.
     pub(super) refuted: u64,
     /// Whether this node has just learned that an address refuses calls.
     pub(super) has_new_refusal: bool,
-    pub(super) next_at: Duration,
 }
 
 #[derive(Debug)]
@@ -91,110 +50,97 @@ impl Suspicions {
         self.all.iter()
     }
 
+    /// Whether this node reports the member.
+    pub(super) fn reports(&self, member: Tag) -> bool {
+        self.get(member).is_some_and(|suspicion| suspicion.report.is_some())
+    }
+
     /// Returns the suspicion of a member's current incarnation, which begins now if there is none.
     pub(super) fn open(&mut self, member: &Member, now: Duration) -> &mut Suspicion {
         let new = Suspicion::new(member.incarnation, self.rng.f64(), now);
-        if self.get(member.tag).is_some_and(|suspicion| suspicion.incarnation != member.incarnation)
-        {
-            self.all.remove(&member.tag);
-        }
-        self.all.entry(member.tag).or_insert(new)
+        let old = self.all.remove(&member.tag).filter(|it| it.incarnation == member.incarnation);
+        self.all.entry(member.tag).or_insert(old.unwrap_or(new))
     }
 
     /// Makes a suspicion concern a later incarnation of its member.
     pub(super) fn carry_over(&mut self, member: &Member) {
-        self.all
-            .entry(member.tag)
-            .and_modify(|suspicion| suspicion.incarnation = member.incarnation);
+        self.all.entry(member.tag).and_modify(|it| it.incarnation = member.incarnation);
     }
 
     pub(super) fn postpone(&mut self, pause: Duration, now: Duration) {
         self.all.values_mut().for_each(|suspicion| suspicion.postpone(pause, now));
     }
 
-    /// Ends all suspicions, and finds nothing.
-    pub(super) fn clear(&mut self) -> Findings {
+    pub(super) fn clear(&mut self) {
         self.all.clear();
-        let (failed, probes, next_at) = (Vec::new(), Vec::new(), Duration::MAX);
-        Findings { failed, probes, refuted: 0, has_new_refusal: false, next_at }
     }
 
-    /// Advances all suspicions to `now`.
-    pub(super) fn review(&mut self, facts: &Facts<'_>, now: Duration) -> Findings {
-        let mut before = std::mem::take(&mut self.all);
-        let (mut found, mut due, mut running) = (self.clear(), Vec::new(), 0);
-        let members = facts.roster.members().iter().enumerate().filter(|(_, it)| it.is_up());
-        let silence = times::SILENCE + times::TICK * facts.roster.up_count() as u32;
-        let (struck, vouched) =
-            (LazyCell::new(|| facts.struck_machines(now)), facts.chain.vouched());
+    /// Advances all suspicions. A node that `is_cut_off` reports only those that it has watched.
+    pub(super) fn review<'a>(
+        &mut self,
+        (facts, chain): (&Facts, &Chain),
+        is_cut_off: bool,
+        deadline: &mut Deadline,
+        cx: &Context<'a>,
+    ) -> Findings<'a> {
+        let (roster, now, mut before) = (cx.roster, cx.now, std::mem::take(&mut self.all));
+        let (mut found, mut due, mut running) = (Findings::default(), Vec::new(), 0);
+        let silence = times::SILENCE + times::TICK * roster.up_count() as u32;
+        let (struck, vouched) = (LazyCell::new(|| struck_machines(facts, cx)), chain.vouched());
         // The cards of a machine do not get out while one of its nodes fetches the state for all.
-        let starting = members.clone().filter(|(_, it)| it.card.phase == Phase::Starting);
-        let starting = starting.filter(|(index, _)| facts.chain.covers(*index));
-        let fetching = BTreeSet::from_iter(starting.map(|(_, it)| it.position.machine()));
-        for (index, member) in members {
-            let is_waiting = member.card.phase == Phase::Starting
-                && fetching.contains(&member.position.machine());
-            let is_presumed = is_waiting
+        let starting =
+            roster.up().filter(|it| it.card.phase == Phase::Starting && chain.covers(it));
+        let fetching = BTreeSet::from_iter(starting.map(|it| it.position.machine()));
+        for member in roster.up() {
+            let machine = member.position.machine();
+            let is_presumed = member.card.phase == Phase::Starting && fetching.contains(&machine)
                 || !member.takes_part()
                     && now < member.heard_at.max(facts.health.local().resumed_at) + silence;
-            let (is_covered, reported) = (facts.chain.covers(index), facts.reports.about(member));
-            let mut suspicion = before.remove(&member.tag);
-            // Small messages can bring a deaf machine a report, and then its answer, at any time.
-            let is_outdated = |suspicion: &&mut Suspicion| {
-                suspicion.was_closed()
-                    && facts.hears_only_its_machine(member)
-                    && member.previous_incarnation() == Some(suspicion.incarnation)
-                    && suspicion.is_long_silence(now)
-            };
-            suspicion
-                .iter_mut()
-                .filter(is_outdated)
-                .for_each(|suspicion| suspicion.incarnation = member.incarnation);
-            let answered =
-                suspicion.take_if(|suspicion| suspicion.incarnation != member.incarnation);
-            found.refuted += u64::from(answered.is_some_and(|suspicion| suspicion.was_reported));
+            let (is_covered, reported) = (chain.covers(member), facts.reports.about(member));
             let is_vouched = vouched.contains(&member.incarnation);
-            suspicion
-                .iter_mut()
-                .filter(|_| is_vouched)
-                .for_each(|suspicion| suspicion.report = None);
-            let is_own = suspicion.as_ref().is_some_and(|suspicion| suspicion.report.is_some());
-            if (is_covered || is_presumed) && reported.is_none() && !is_own {
-                found.refuted +=
-                    u64::from(suspicion.is_some_and(|suspicion| suspicion.was_reported));
-                continue;
+            let mut suspicion = before.remove(&member.tag);
+            if let Some(it) = &mut suspicion {
+                // Small messages can bring a deaf machine a report, and then its answer, any time.
+                if it.is_answer_stale(member, now) && hears_only_its_machine(member, roster) {
+                    it.incarnation = member.incarnation;
+                }
+                it.report.take_if(|_| is_vouched);
             }
-            let mut suspicion = suspicion
-                .unwrap_or_else(|| Suspicion::new(member.incarnation, self.rng.f64(), now));
-            let record = facts.health.record(member.tag);
-            let Facts { is_killing, is_cut_off, .. } = *facts;
-            let is_orphan = struck.contains(&member.position.machine());
+            let is_clear = (is_covered || is_presumed) && reported.is_none();
+            let ended = suspicion.take_if(|it| {
+                it.incarnation != member.incarnation || is_clear && it.report.is_none()
+            });
+            found.refuted += u64::from(ended.is_some_and(|it| it.was_reported));
+            let new =
+                || (!is_clear).then(|| Suspicion::new(member.incarnation, self.rng.f64(), now));
+            let Some(mut suspicion) = suspicion.or_else(new) else { continue };
             let evidence = Evidence {
                 member,
-                record,
+                heard_at: facts.health.record(member.tag).heard_at,
+                trouble: facts.losses.of(member.tag),
                 reported,
                 is_covered,
-                is_killing,
-                is_orphan,
+                is_killing: facts.losses.is_killing(now),
+                is_orphan: struck.contains(&machine),
                 is_cut_off,
             };
             found.has_new_refusal |= suspicion.weigh(&evidence, now);
-            match suspicion.next_report(&evidence, facts.turn).filter(|_| !is_vouched) {
-                Some((Cause::Silent, _)) if facts.is_cut_off => {}
-                Some((cause, at)) if at <= now => suspicion.report = Some(cause),
-                Some((_, at)) => found.next_at = found.next_at.min(at),
-                None => {}
+            if let Some((cause, at)) = suspicion.next_report(&evidence, facts.turn)
+                && !is_vouched
+                && (cause > Cause::Silent || !is_cut_off)
+                && deadline.is_due(at)
+            {
+                suspicion.report = Some(cause);
             }
-            if suspicion.verdict_at(&evidence) <= now {
-                found.failed.push((index, suspicion.last_report(&evidence)));
+            if deadline.is_due(suspicion.verdict_at(&evidence)) {
+                found.failed.push((member, suspicion.last_report(&evidence)));
                 continue;
             }
-            found.next_at = found.next_at.min(suspicion.verdict_at(&evidence));
             running += usize::from(suspicion.is_probing(&evidence, now));
-            match suspicion.probe_at(&evidence) {
-                at if at <= now => due.push((suspicion.is_probed(), at, member.tag)),
-                at => found.next_at = found.next_at.min(at),
-            }
+            let probe_at = suspicion.probe_at(&evidence);
+            due.extend(
+                deadline.is_due(probe_at).then(|| (suspicion.is_probed(), probe_at, member.tag)),
+            );
             self.all.insert(member.tag, suspicion);
         }
         due.sort_unstable();
@@ -204,8 +150,33 @@ impl Suspicions {
         }
         if !found.probes.is_empty() || found.has_new_refusal {
             // These have changed the times.
-            found.next_at = now;
+            deadline.next_at = now;
         }
         found
     }
+}
+
+/// Whether a member's card lists none but its siblings, of which this node is not one.
+fn hears_only_its_machine(member: &Member, roster: &Roster) -> bool {
+    let is_beside =
+        |tag: &Tag| roster.get(*tag).is_some_and(|it| it.position.is_beside(member.position));
+    !member.is_sibling && member.card.liveness.hears.iter().all(is_beside)
+}
+
+/// The machines on which processes can have ended without a witness: those of the members whose
+/// connections were closed, and of the members that a killed process has watched.
+fn struck_machines(facts: &Facts, cx: &Context) -> BTreeSet<u128> {
+    let (mut machines, is_killing) = (BTreeSet::new(), facts.losses.is_killing(cx.now));
+    for member in cx.roster.members().iter().filter(|it| it.is_up() || is_killing) {
+        let trouble = facts.losses.of(member.tag);
+        let own = trouble.loss_of(member.incarnation, cx.now).map(|loss| loss.cause);
+        let cause = own.max(facts.reports.about(member));
+        machines.extend((cause >= Some(Cause::Closed)).then(|| member.position.machine()));
+        let is_refused = member.is_open && trouble.refusal.is_some();
+        if is_killing && (cause == Some(Cause::Refused) || is_refused) {
+            let watched = member.card.liveness.hears.iter().filter_map(|it| cx.roster.get(*it));
+            machines.extend(watched.map(|it| it.position.machine()));
+        }
+    }
+    machines
 }

@@ -4,67 +4,92 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::engine::liveness::suspicion::Suspicion;
+use crate::node::engine::context::Context;
+use crate::node::engine::health::Health;
+use crate::node::engine::liveness::cards::{Chain, Reports};
 use crate::node::engine::liveness::suspicions::Suspicions;
-use crate::node::engine::liveness::verdicts::Verdicts;
-use crate::node::engine::times;
+use crate::node::engine::liveness::verdicts::{Verdicts, WITNESSES};
+use crate::node::engine::membership::roster::Member;
+use crate::node::engine::times::{AFTER_CLOSED, BURST, MAX_PATIENCE};
 
-/// Returns what this node hands over to a peer.
+/// Returns what this node hands over: each incarnation, with the milliseconds that it has left.
 pub(super) fn lines(
     suspicions: &Suspicions,
     verdicts: &Verdicts,
     now: Duration,
-) -> impl Iterator<Item = (Tag, Duration)> {
-    let suspicions =
-        suspicions.iter().map(|(_, suspicion)| suspicion).filter(|suspicion| !suspicion.is_heard());
-    // Zero would mean that it has failed.
-    let left =
-        move |suspicion: &Suspicion| suspicion.ends_at().saturating_sub(now).max(times::BURST);
-    let failed = verdicts.iter().map(|(_, verdict)| (verdict.incarnation, Duration::ZERO));
-    failed.chain(suspicions.map(move |suspicion| (suspicion.incarnation, left(suspicion))))
+) -> Vec<(u64, u64)> {
+    let failed = verdicts.iter().map(|(_, verdict)| (verdict.incarnation.0, 0));
+    let open = suspicions.iter().filter(|(_, it)| !it.is_heard()).map(|(_, suspicion)| {
+        // Zero would mean that it has failed.
+        let left = suspicion.ends_at().saturating_sub(now).max(BURST);
+        (suspicion.incarnation.0, left.as_millis() as u64)
+    });
+    failed.chain(open).collect()
+}
+
+/// What a node takes over about a member.
+pub(super) enum Taken {
+    Verdict,
+    /// A suspicion that ends by this time.
+    Suspicion(Duration),
+    /// A verdict that a returning node treats like a closed connection.
+    Loss,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Transfer {
     /// The time of the verdict about each incarnation.
     deadlines: BTreeMap<Tag, Duration>,
-    /// Whether this node was new to the cluster when it got them.
+    /// Whether this node was new to the cluster when it got them, and so had no opinion.
     is_new: bool,
     expires_at: Duration,
 }
 
 impl Transfer {
-    /// Adds incarnations, each with the time that it has left.
-    pub(super) fn add(
+    pub(super) fn add(&mut self, lines: Vec<(u64, u64)>, cx: &Context) {
+        let deadline = |left| cx.now.saturating_add(Duration::from_millis(left));
+        self.deadlines.extend(lines.into_iter().map(|(tag, left)| (Tag(tag), deadline(left))));
+        (self.is_new, self.expires_at) = (!cx.phase.is_settled(), cx.now + AFTER_CLOSED);
+    }
+
+    /// Returns what concerns the known members. Earlier releases show their verdicts on their cards.
+    pub(super) fn take<'a>(
         &mut self,
-        lines: impl Iterator<Item = (Tag, Duration)>,
-        is_new: bool,
-        now: Duration,
-    ) {
-        self.deadlines
-            .extend(lines.map(|(incarnation, left)| (incarnation, now.saturating_add(left))));
-        (self.is_new, self.expires_at) = (is_new, now + times::AFTER_CLOSED);
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.deadlines.is_empty()
-    }
-
-    /// Whether this node has had no opinion of its own when it got them.
-    pub(super) const fn is_believed(&self) -> bool {
-        self.is_new
-    }
-
-    pub(super) fn take(&mut self, incarnation: Tag) -> Option<Duration> {
-        self.deadlines.remove(&incarnation)
-    }
-
-    /// Drops the incarnations that are still unknown. Only a node that is not settled can get many
-    /// cards.
-    pub(super) fn expire(&mut self, is_settled: bool, now: Duration) {
+        health: &Health,
+        reports: &Reports,
+        cx: &Context<'a>,
+    ) -> Vec<(&'a Member, Taken)> {
+        let (roster, is_settled, now) = (cx.roster, cx.phase.is_settled(), cx.now);
+        if is_settled && self.deadlines.is_empty() {
+            return Vec::new();
+        }
+        // Peers on both sides of a partition that has just healed accuse each other.
+        let mut chain = Chain::new(roster);
+        chain.extend(cx.peers().map(|it| it.tag), Member::is_up);
+        let witnesses = WITNESSES.min(roster.up_count().saturating_sub(1)).max(1);
+        let is_believed = !is_settled || self.is_new;
+        let taken = Vec::from_iter(roster.up().filter_map(|member| {
+            let is_lost = is_believed && reports.lost_lines(member) >= witnesses;
+            let deadline = self.deadlines.remove(&member.incarnation).or(is_lost.then_some(now))?;
+            let heard_at = health.record(member.tag).heard_at;
+            let is_covered = chain.covers(member) && reports.about(member) < Some(Cause::Closed);
+            match (is_believed, deadline <= now) {
+                _ if heard_at.is_some_and(|at| now < at + MAX_PATIENCE) => None,
+                (false, true) => Some((member, Taken::Loss)),
+                _ if is_covered => None,
+                (true, true) => Some((member, Taken::Verdict)),
+                (true, false) => Some((member, Taken::Suspicion(deadline))),
+                (false, false) => {
+                    Some((member, Taken::Suspicion(deadline.max(now + AFTER_CLOSED))))
+                }
+            }
+        }));
+        // Only a node that is not settled can still get many cards.
         if is_settled && (self.is_new || self.expires_at <= now) {
             *self = Transfer::default();
         }
+        taken
     }
 }

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::engine::health::Health;
-use crate::node::engine::liveness::cards::{Chain, Reports};
+use crate::node::engine::context::Context;
+use crate::node::engine::liveness::cards::Chain;
 use crate::node::engine::liveness::damping::Damping;
-use crate::node::engine::membership::roster::{Member, Roster};
-use crate::node::engine::times;
+use crate::node::engine::liveness::facts::Facts;
+use crate::node::engine::membership::roster::Member;
+use crate::node::engine::times::{self, Deadline};
 
 /// Earlier releases count a member as failed when this many cards list it as `lost`.
 pub(super) const WITNESSES: usize = 2;
@@ -17,9 +18,9 @@ pub(super) const WITNESSES: usize = 2;
 /// An incarnation whose number is further than this from the failed one belongs to a new process.
 const MAX_ANSWERS: u64 = 1 << 16;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Verdict {
-    pub(super) at: Duration,
+    at: Duration,
     pub(super) incarnation: Tag,
     /// The number of the incarnation that has failed. Earlier releases have none.
     number: Option<u64>,
@@ -34,24 +35,9 @@ pub(super) struct Verdict {
     damping: Option<Damping>,
 }
 
-/// The inputs of a review of the verdicts.
-pub(super) struct Facts<'a> {
-    pub(super) roster: &'a Roster,
-    pub(super) health: &'a Health,
-    pub(super) reports: &'a Reports,
-    /// The members that this node watches.
-    pub(super) watched: &'a [Tag],
-    /// The ids of the members with which this node has a connection.
-    pub(super) linked: &'a BTreeSet<Vec<u8>>,
-    /// The time for which other nodes may write a line first.
-    pub(super) turn: Duration,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Verdicts {
     all: BTreeMap<Tag, Verdict>,
-    /// The time at which [`review`](Verdicts::review) would find something new.
-    review_at: Duration,
     healing_until: Duration,
     /// The peers whose answers would bring members back.
     witnesses: BTreeSet<Tag>,
@@ -78,28 +64,15 @@ impl Verdicts {
         &self.witnesses
     }
 
-    pub(super) const fn review_at(&self) -> Duration {
-        self.review_at
-    }
-
     /// Whether a member has just come back. Other nodes wait for a chain to it.
     pub(super) fn is_healing(&self, now: Duration) -> bool {
         now < self.healing_until
     }
 
     pub(super) fn add(&mut self, member: &Member, report: Option<Cause>, now: Duration) {
-        let verdict = Verdict {
-            at: now,
-            incarnation: member.incarnation,
-            number: member.card.liveness.incarnation,
-            report,
-            is_listed: false,
-            list_at: now,
-            is_asked: true,
-            damping: None,
-        };
-        self.all.insert(member.tag, verdict);
-        self.review_at = now;
+        let (incarnation, number) = (member.incarnation, member.card.liveness.incarnation);
+        let verdict = Verdict { at: now, incarnation, number, report, ..Verdict::default() };
+        self.all.insert(member.tag, Verdict { list_at: now, is_asked: true, ..verdict });
     }
 
     /// Makes a verdict concern a later incarnation of its member.
@@ -108,36 +81,35 @@ impl Verdicts {
     }
 
     /// Drops the verdicts of the members that are back, and updates the lines about the others.
-    pub(super) fn review(&mut self, facts: &Facts<'_>, now: Duration) {
-        let Facts { roster, health, reports, watched, linked, turn } = *facts;
-        self.review_at = Duration::MAX;
+    /// This node watches the members in `watched`.
+    pub(super) fn review(
+        &mut self,
+        facts: &Facts,
+        watched: &[Tag],
+        deadline: &mut Deadline,
+        cx: &Context,
+    ) {
         if self.all.is_empty() {
             return;
         }
+        let (roster, reports, now) = (cx.roster, &facts.reports, cx.now);
         // When a partition heals, one new line leads to all members of the other side.
         let mut chain = Chain::new(roster);
-        let counts = |index: usize| {
-            let member = &roster.members()[index];
+        chain.extend(watched.iter().copied(), |member| {
             let is_reported = |it: &Verdict| it.report.or(reports.about(member)).is_some();
             !member.card.is_stopped && !self.get(member.tag).is_some_and(is_reported)
-        };
-        watched.iter().for_each(|tag| chain.extend(*tag, counts));
-        let proof = |tag: &Tag, since| Some((health.record(*tag).heard_since(since)?, *tag));
-        let first_link = watched.iter().filter_map(|tag| proof(tag, Duration::ZERO)).max();
+        });
+        let proof = |tag: Tag, since| Some((facts.proof(tag, since)?, tag));
+        let first_link = watched.iter().filter_map(|tag| proof(*tag, Duration::ZERO)).max();
         // The answers of a sibling say nothing about the network.
-        let is_remote = |member: &Member| !member.position.is_beside(roster.position());
-        let peers = linked.iter().filter_map(|id| roster.index_of_id(id));
-        let peers = peers.filter(|at| chain.covers(*at)).map(|at| &roster.members()[at]);
-        let remote_link =
-            peers.filter(|it| is_remote(it)).filter_map(|it| proof(&it.tag, Duration::ZERO)).max();
-        let vouched = chain.vouched();
-        let has_earlier = roster.up().any(Member::is_earlier_node);
-        let mut deadline = times::Deadline::after(now);
+        let remote = cx.peers().filter(|it| chain.covers(it) && !it.is_sibling);
+        let remote_link = remote.filter_map(|it| proof(it.tag, Duration::ZERO)).max();
+        let (vouched, has_earlier) = (chain.vouched(), roster.up().any(Member::is_earlier_node));
+        let turn = times::URGENT_TURNS.mul_f64(facts.turn);
         self.all.retain(|tag, verdict| {
-            let Some(index) = roster.index(*tag) else { return false };
-            let (member, is_covered) = (&roster.members()[index], chain.covers(index));
-            let patience = times::patience(member.timeout());
-            let direct = proof(tag, verdict.at.max(now.saturating_sub(patience)));
+            let Some(member) = roster.get(*tag) else { return false };
+            let (is_covered, patience) = (chain.covers(member), times::patience(member.timeout()));
+            let direct = proof(*tag, verdict.at.max(now.saturating_sub(patience)));
             if member.card.is_stopped || verdict.follow(member, direct.is_some(), now) {
                 return false;
             }
@@ -146,13 +118,13 @@ impl Verdicts {
                 true => vouched.contains(&member.incarnation),
                 false => deadline.is_due(verdict.at + times::REPORT),
             });
-            let lines = reports.lost_lines(index);
+            let lines = reports.lost_lines(member);
             verdict.is_listed = has_earlier
                 && (verdict.is_listed
                     || lines < WITNESSES && deadline.is_due(verdict.list_at + turn));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
-            let link = remote_link.filter(|_| is_remote(member)).or(first_link);
+            let link = remote_link.filter(|_| !member.is_sibling).or(first_link);
             let path = link.filter(|_| is_covered && !verdict.is_asked).or(direct);
             let Some((heard_at, peer)) = path else {
                 verdict.damping = None;
@@ -167,7 +139,6 @@ impl Verdicts {
             }
             !is_back
         });
-        self.review_at = deadline.next_at;
         self.witnesses =
             self.all.values().filter_map(|it| Some(it.damping.as_ref()?.peer)).collect();
     }

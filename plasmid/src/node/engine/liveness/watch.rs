@@ -10,11 +10,12 @@ use std::time::Duration;
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, MAX_HEARD};
-use crate::node::engine::command::Command;
-use crate::node::engine::context::Context;
-use crate::node::engine::health::record::{Loss, Trouble};
+use crate::node::engine::context::{Command, Context};
 use crate::node::engine::health::{Health, Interest};
 use crate::node::engine::liveness::cards::{self, Chain};
+use crate::node::engine::liveness::facts::Facts;
+use crate::node::engine::liveness::losses::{self, Loss, Losses, Trouble};
+use crate::node::engine::liveness::suspicions::Suspicions;
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{self, Deadline};
 
@@ -28,15 +29,6 @@ struct Watched {
     probed_at: Option<Duration>,
 }
 
-/// The inputs for choosing the members to watch.
-pub(super) struct Facts<'a> {
-    pub(super) health: &'a Health,
-    /// Whether this node reports the member.
-    pub(super) is_reported: &'a dyn Fn(Tag) -> bool,
-    /// The time for which other nodes may adopt this member first.
-    pub(super) turn: &'a dyn Fn(&Member) -> Duration,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     watched: BTreeMap<Tag, Watched>,
@@ -46,8 +38,6 @@ pub(super) struct Watch {
     /// The members that this node would watch since these times, once they show that they receive.
     candidates: BTreeMap<Tag, Duration>,
     successors: Vec<Tag>,
-    /// The time at which [`choose`](Watch::choose) would choose differently.
-    choose_at: Duration,
 }
 
 impl Watch {
@@ -78,10 +68,6 @@ impl Watch {
         self.candidates.contains_key(&member)
     }
 
-    pub(super) const fn choose_at(&self) -> Duration {
-        self.choose_at
-    }
-
     /// A ping does not show that its sender receives. But it shows that a watcher is still there.
     pub(super) fn interests(&self, roster: &Roster) -> impl Iterator<Item = Interest> {
         let own = own_patience(roster);
@@ -93,16 +79,16 @@ impl Watch {
     /// Probes the members that are in trouble. Removes and returns those that are lost.
     pub(super) fn poll(
         &mut self,
-        health: &Health,
+        (health, losses): (&Health, &mut Losses),
         deadline: &mut Deadline,
         cx: &mut Context,
     ) -> Vec<(Tag, Cause)> {
         let (own, mut lost) = (own_patience(cx.roster), Vec::new());
         for (all, takes_pings) in [(&mut self.watched, false), (&mut self.watchers, true)] {
             all.retain(|&tag, watched| {
-                let record = health.record(tag);
-                let Trouble { loss, broken_at, .. } = record.trouble;
-                let (probe_at, report_at, cause) = match (loss, record.owes_since(takes_pings)) {
+                let Trouble { loss, broken_at, .. } = losses.of(tag);
+                let owed = health.record(tag).owes_since(takes_pings);
+                let (probe_at, report_at, cause) = match (loss, owed) {
                     (Some(Loss { cause: Cause::Refused, at, .. }), _) => (None, at, Cause::Refused),
                     (Some(Loss { cause, at, .. }), _) => (Some(at), at + times::PROMPT, cause),
                     (None, Some(at)) => {
@@ -116,8 +102,10 @@ impl Watch {
                 };
                 if probe_at > watched.probed_at && probe_at.is_some_and(|at| deadline.is_due(at)) {
                     watched.probed_at = Some(cx.now);
-                    cx.ask(Command::Probe(tag));
-                    cx.ask_if(loss.is_none(), Command::Sweep);
+                    losses.probe(tag, health, cx);
+                    if loss.is_none() {
+                        losses::sweep(cx);
+                    }
                 }
                 lost.extend(deadline.is_due(report_at).then_some((tag, cause)));
                 cx.now < report_at
@@ -126,57 +114,64 @@ impl Watch {
         lost
     }
 
-    /// Chooses the members to watch, and starts the `chain` with them.
-    pub(super) fn choose(&mut self, facts: &Facts<'_>, chain: &mut Chain<'_>, cx: &mut Context) {
-        let (roster, linked, health) = (cx.roster, cx.links.linked(), facts.health);
-        let is_up = |index: usize| roster.members()[index].is_up();
-        self.watched.retain(|tag, _| roster.index(*tag).is_some_and(is_up));
-        let is_next = |member: &&Member| {
+    /// Chooses the members to watch, and returns the chain that starts with them. The nodes take
+    /// short turns at adopting if that `is_urgent`.
+    pub(super) fn choose<'a>(
+        &mut self,
+        (facts, suspicions): (&Facts, &Suspicions),
+        is_urgent: bool,
+        deadline: &mut Deadline,
+        cx: &mut Context<'a>,
+    ) -> Chain<'a> {
+        let (roster, mut chain) = (cx.roster, Chain::new(cx.roster));
+        if !deadline.is_due(facts.health.local().awake_at) {
+            return chain;
+        }
+        self.watched.retain(|tag, _| roster.get(*tag).is_some_and(Member::is_up));
+        let mut next = roster.successors().filter(|member| {
             let is_ready = member.takes_part() && member.card.phase.is_settled();
-            is_ready && member.is_up() && !(facts.is_reported)(member.tag)
-        };
-        let count = if roster.own().is_some() { SUCCESSORS } else { 0 };
-        let mut next = roster.successors().filter(is_next);
+            is_ready && member.is_up() && !suspicions.reports(member.tag)
+        });
         let first = next.next();
         // The ring must not depend on one other machine.
-        let remote = first.map(|it| it.position).filter(|it| !it.is_beside(roster.position()));
+        let remote = first.filter(|it| !it.is_sibling).map(|it| it.position);
         let second = next.find(|it| !remote.is_some_and(|first| first.is_beside(it.position)));
+        let count = if roster.own().is_some() { SUCCESSORS } else { 0 };
         self.successors = first.into_iter().chain(second).take(count).map(|it| it.tag).collect();
 
-        self.members().for_each(|tag| chain.extend(tag, is_up));
-
-        self.choose_at = Duration::MAX;
+        chain.extend(self.members(), Member::is_up);
         let mut before = std::mem::take(&mut self.candidates);
-        for index in linked.iter().filter_map(|id| roster.index_of_id(id)).filter(|at| is_up(*at)) {
-            let (member, count) = (&roster.members()[index], self.watched.len());
-            let (tag, is_next) = (member.tag, self.successors.contains(&member.tag));
+        for member in cx.peers().filter(|member| member.is_up()) {
+            let (tag, count, is_covered) = (member.tag, self.watched.len(), chain.covers(member));
             // Only its peers see the end of a node that takes no calls, and one may be frozen.
             let is_hidden =
                 |own: &Member| own.card.addresses.is_empty() || !own.is_open && member.is_open;
-            let is_useful = !chain.covers(index) || roster.own().is_some_and(is_hidden);
-            let is_needed = is_next || count < SUCCESSORS && is_useful;
-            if self.watched.contains_key(&tag)
-                || count == MAX_HEARD
-                || !is_needed && chain.covers(index)
-            {
+            let is_useful = !is_covered || roster.own().is_some_and(is_hidden);
+            let is_needed = self.successors.contains(&tag) || count < SUCCESSORS && is_useful;
+            if self.watched.contains_key(&tag) || count == MAX_HEARD || !is_needed && is_covered {
                 continue;
             }
+            // The others may have had their turn, and the member's time then runs out.
+            let is_late = suspicions.get(tag).is_some_and(|it| it.is_late(member, cx.now));
+            let turns = match facts.reports.about(member) {
+                _ if is_needed || is_late => Duration::ZERO,
+                Some(Cause::Refused) => Duration::ZERO,
+                _ if is_urgent => times::URGENT_TURNS,
+                _ => times::adoption(member.timeout()),
+            };
             let since = before.remove(&tag).unwrap_or(cx.now);
-            let turn = if is_needed { Duration::ZERO } else { (facts.turn)(member) };
-            let at = since + turn;
-            if cx.now < at {
-                self.choose_at = self.choose_at.min(at);
-            } else if health.record(tag).heard_since(since).is_some() {
+            let is_due = deadline.is_due(since + turns.mul_f64(facts.turn));
+            if is_due && facts.proof(tag, since).is_some() {
                 self.watched.insert(tag, Watched { since: cx.now, probed_at: None });
-                chain.extend(tag, is_up);
-                continue;
+                chain.extend([tag], Member::is_up);
             } else {
-                cx.ask(Command::Ask(tag));
+                cx.ask_if(is_due, Command::Ask(tag));
+                self.candidates.insert(tag, since);
             }
-            self.candidates.insert(tag, since);
         }
         self.drop_bypassed(roster);
-        self.find_watchers(facts, cx);
+        self.find_watchers(facts, suspicions, cx);
+        chain
     }
 
     fn drop_bypassed(&mut self, roster: &Roster) {
@@ -189,14 +184,14 @@ impl Watch {
         }
     }
 
-    fn find_watchers(&mut self, facts: &Facts<'_>, cx: &Context) {
+    fn find_watchers(&mut self, facts: &Facts, suspicions: &Suspicions, cx: &Context) {
         let mut before = std::mem::take(&mut self.watchers);
         let Some(own) = cx.roster.own() else { return };
         let listing = cx.roster.up().filter(|it| it.card.liveness.hears.contains(&own.tag));
-        for Member { tag, id, .. } in listing.filter(|it| !self.watched.contains_key(&it.tag)) {
-            let is_lost =
-                (facts.is_reported)(*tag) || facts.health.record(*tag).trouble.loss.is_some();
-            let is_working = !is_lost && cx.links.linked().contains(id);
+        for member @ Member { tag, .. } in listing.filter(|it| !self.watched.contains_key(&it.tag))
+        {
+            let is_lost = suspicions.reports(*tag) || facts.losses.of(*tag).loss.is_some();
+            let is_working = !is_lost && cx.is_linked(member);
             let new = is_working.then_some(Watched { since: cx.now, probed_at: None });
             self.watchers.extend(before.remove(tag).or(new).map(|watched| (*tag, watched)));
         }

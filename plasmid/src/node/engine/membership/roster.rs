@@ -15,6 +15,8 @@ use crate::node::seeds::FIRST_PORT;
 
 #[derive(Debug, Default)]
 pub(crate) struct Member {
+    /// Its place among the [members](Roster::members).
+    pub(crate) index: usize,
     pub(crate) id: Vec<u8>,
     pub(crate) generation: u64,
     /// The version of the member's latest update that this host has.
@@ -22,6 +24,8 @@ pub(crate) struct Member {
     pub(crate) short: ShortId,
     pub(crate) tag: Tag,
     pub(crate) position: Position,
+    /// Whether it runs on this node's machine.
+    pub(crate) is_sibling: bool,
     /// Whether another machine has called any node of its machine.
     pub(crate) is_open: bool,
     /// Changes whenever the member answers a report. An earlier release answers with any update.
@@ -58,10 +62,7 @@ impl Member {
     /// The incarnation that the member has ended by an answer. A new process starts with a random
     /// one.
     pub(crate) fn previous_incarnation(&self) -> Option<Tag> {
-        self.card
-            .liveness
-            .incarnation
-            .map(|incarnation| self.tag.in_incarnation(incarnation.wrapping_sub(1)))
+        Some(self.tag.in_incarnation(self.card.liveness.incarnation?.wrapping_sub(1)))
     }
 
     /// The line of its card with its failure timeout.
@@ -80,7 +81,7 @@ impl Member {
         }
         self.heard_at = copy.last_heard().map_or(self.heard_at, |age| now.saturating_sub(age));
         self.is_heard = copy.last_heard().is_some();
-        if self.version == copy.max_version() {
+        if self.version == copy.max_version() && self.version > 0 {
             return false;
         }
         self.version = copy.max_version();
@@ -137,6 +138,11 @@ impl Roster {
         self.members.iter().filter(|member| member.is_up())
     }
 
+    /// Those of them that run on this node's machine.
+    pub(crate) fn siblings(&self) -> impl Iterator<Item = &Member> {
+        self.up().filter(|member| member.is_sibling)
+    }
+
     pub(crate) const fn up_count(&self) -> usize {
         self.up_count
     }
@@ -154,13 +160,9 @@ impl Roster {
 
     /// The zones that the live nodes of this machine name, each with the id of one of them.
     pub(crate) fn zones_of_machine(&self) -> Vec<(&str, &[u8])> {
-        let siblings = self.up().chain(&self.own).filter(|it| it.position.is_beside(self.position));
+        let siblings = self.siblings().chain(&self.own);
         let zones = siblings.filter_map(|it| Some((it.card.place.zone()?, &it.id[..])));
         BTreeMap::from_iter(zones).into_iter().collect()
-    }
-
-    pub(crate) fn index(&self, tag: Tag) -> Option<usize> {
-        self.tags.binary_search_by_key(&tag, |(tag, _)| *tag).ok().map(|at| self.tags[at].1)
     }
 
     pub(crate) fn with_short(&self, short: ShortId) -> Option<&Member> {
@@ -176,11 +178,6 @@ impl Roster {
         self.position
     }
 
-    /// Whether this member runs on the node's machine.
-    pub(crate) fn is_sibling(&self, id: &[u8]) -> bool {
-        self.with_id(id).is_some_and(|member| member.position.is_beside(self.position))
-    }
-
     /// The live member that listens on the first port of the machine of `id`. A firewall may admit
     /// no other.
     pub(crate) fn entrance_of(&self, id: &[u8]) -> Option<Vec<u8>> {
@@ -191,15 +188,12 @@ impl Roster {
     }
 
     pub(crate) fn get(&self, tag: Tag) -> Option<&Member> {
-        self.index(tag).map(|index| &self.members[index])
-    }
-
-    pub(crate) fn index_of_id(&self, id: &[u8]) -> Option<usize> {
-        self.members.binary_search_by_key(&id, |member| &member.id).ok()
+        let at = self.tags.binary_search_by_key(&tag, |(tag, _)| *tag).ok()?;
+        Some(&self.members[self.tags[at].1])
     }
 
     pub(crate) fn with_id(&self, id: &[u8]) -> Option<&Member> {
-        self.index_of_id(id).map(|index| &self.members[index])
+        Some(&self.members[self.members.binary_search_by_key(&id, |member| &member.id).ok()?])
     }
 
     /// The members that publish this address.
@@ -250,18 +244,9 @@ impl Roster {
             has_new |= known.is_none();
             let mut member = known.unwrap_or_else(|| {
                 let (tag, short, id) = (Tag::of(id, generation), view.short_id(id), id.to_vec());
-                let (incarnation, heard_at) = (tag, now);
-                Member {
-                    id,
-                    generation,
-                    short,
-                    tag,
-                    incarnation,
-                    heard_at,
-                    revision,
-                    ..Member::default()
-                }
+                Member { id, generation, short, tag, heard_at: now, revision, ..Member::default() }
             });
+            member.index = self.members.len();
             has_new |= member.update(copy, revision, now);
             if is_own { self.own = Some(member) } else { self.members.push(member) }
         }
@@ -304,6 +289,7 @@ impl Roster {
         for member in self.members.iter_mut().chain(&mut self.own) {
             member.is_open = open.contains(&member.card.place.machine);
             member.position = position(&member.card.place, member.tag);
+            member.is_sibling = member.position.is_beside(self.position);
         }
         self.ring = self.sorted_by(|member| member.position);
     }

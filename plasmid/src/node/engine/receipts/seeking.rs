@@ -82,6 +82,7 @@ impl Plan {
             let machine = || receipts.other_machine(host, peer);
             machines.is_none_or(|counted| machine().is_some_and(|it| !counted.contains(it)))
         };
+        let is_sibling = |id: &[u8]| roster.with_id(id).is_some_and(|it| it.is_sibling);
         let mut ask = |link: &Link, members| {
             let (ticket, wants_store) = (goal.ticket, goal.wants_store);
             let wants_round = goal.version.is_none() || factor > 1;
@@ -99,7 +100,7 @@ impl Plan {
         if matches!(goal.quorum.peers, Peers::Members(_)) {
             // A firewall may admit the asker only to this node of the machine.
             let unanswered = goal.unanswered(host, receipts).into_iter();
-            let siblings = unanswered.filter(|id| age >= PROPAGATION && roster.is_sibling(id));
+            let siblings = unanswered.filter(|id| age >= PROPAGATION && is_sibling(id));
             return self.wanted.extend(siblings.map(Vec::from));
         }
         if open.len() == width {
@@ -121,7 +122,7 @@ impl Plan {
             .for_each(|it| ask(it.0, members.clone()));
         let has_witness = links.iter().any(|(link, _)| link.short.is_some());
         let is_due = |id: &&[u8]| {
-            let is_soon = machines.is_some() || roster.is_sibling(id);
+            let is_soon = machines.is_some() || is_sibling(id);
             !has_witness || age >= if is_soon { MOMENT } else { PROPAGATION }
         };
         if age >= 2 * PROPAGATION {

@@ -1,0 +1,24 @@
+//! What a judgement reads beside the roster.
+
+use std::time::Duration;
+
+use crate::node::card::tag::Tag;
+use crate::node::engine::health::Health;
+use crate::node::engine::liveness::cards::Reports;
+use crate::node::engine::liveness::losses::Losses;
+
+pub(super) struct Facts<'a> {
+    pub(super) health: &'a Health,
+    pub(super) losses: &'a Losses,
+    pub(super) reports: Reports,
+    /// This node's place, from 0 to 1, when one of many nodes should act. Few have an early one.
+    pub(super) turn: f64,
+}
+
+impl Facts<'_> {
+    /// A member's last proof of life, unless it is older than `since`, or a loss has followed.
+    pub(super) fn proof(&self, member: Tag, since: Duration) -> Option<Duration> {
+        let heard_at = self.health.record(member).heard_at;
+        heard_at.filter(|at| *at >= since && self.losses.of(member).loss.is_none())
+    }
+}

@@ -1,0 +1,241 @@
+//! Finds out whether a member's process has ended. Only this node's own connections count here.
+//!
+//! A killed process closes its connections, and its address then refuses a *probe*. Each of these
+//! two signs is a [`Loss`]. Any proof of life voids it.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use crate::node::card::Cause;
+use crate::node::card::tag::Tag;
+use crate::node::engine::context::{Command, Context, Urgency};
+use crate::node::engine::health::Health;
+use crate::node::engine::links::link::{CloseReason, Link};
+use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::times::{GIVE_UP, PROMPT, RECENT, SILENCE};
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Loss {
+    pub(super) cause: Cause,
+    pub(super) at: Duration,
+    /// The incarnation that it concerns. `None` until the next judgement, which has the cards.
+    incarnation: Option<Tag>,
+}
+
+/// The faults since a member has last shown that it receives.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Trouble {
+    /// The last time at which it has closed one of several connections.
+    pub(super) broken_at: Option<Duration>,
+    pub(super) loss: Option<Loss>,
+    /// The last call to its address that was refused, or that another node has answered, and the
+    /// time that this call has taken.
+    pub(super) refusal: Option<(Duration, Duration)>,
+    /// Whether some program has accepted the last call, and has not closed it.
+    pub(super) is_accepted: bool,
+    /// The end of the last call that a program, such as a proxy, has kept waiting.
+    pub(super) held_until: Duration,
+    /// The last time at which a connection has opened, and then carried nothing more.
+    stalled_at: Option<Duration>,
+}
+
+impl Trouble {
+    /// The loss that concerns this incarnation, and a suspicion that began at `since`.
+    pub(super) fn loss_of(&self, incarnation: Tag, since: Duration) -> Option<Loss> {
+        self.loss.filter(|it| it.incarnation == Some(incarnation) && it.at + RECENT >= since)
+    }
+
+    /// Whether the last updates of an earlier release can still arrive. They are no answers.
+    pub(super) fn is_ending(&self, member: &Member, now: Duration) -> bool {
+        !member.takes_part() && self.loss.is_some_and(|loss| now < loss.at + RECENT / 2)
+    }
+
+    pub(super) fn is_stalled(&self, now: Duration) -> bool {
+        // After the end of a process, its address says nothing about it.
+        let has_ended = self.loss.is_some_and(|loss| loss.cause == Cause::Refused);
+        !has_ended && self.stalled_at.is_some_and(|at| now < at + SILENCE)
+    }
+
+    fn note(&mut self, cause: Cause, now: Duration) {
+        if self.loss.is_none_or(|loss| loss.cause < cause || loss.at + RECENT < now) {
+            self.loss = Some(Loss { cause, at: now, incarnation: None });
+        }
+    }
+}
+
+/// The way to one member.
+#[derive(Debug, Default)]
+struct Path {
+    linked_at: Duration,
+    /// The IP address of its last connection. Any other can belong to a private network elsewhere.
+    ip: Option<IpAddr>,
+    /// The time since which it is known to run in spite of refusals, as behind a firewall.
+    blocked_since: Option<Duration>,
+    trouble: Trouble,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Losses {
+    paths: BTreeMap<Tag, Path>,
+    /// The last time at which a refused call has shown the end of a process.
+    killed_at: Option<Duration>,
+}
+
+impl Losses {
+    pub(super) fn of(&self, member: Tag) -> Trouble {
+        self.paths.get(&member).map(|path| path.trouble).unwrap_or_default()
+    }
+
+    /// Whether some process has just been killed. Uncovered members may have ended with it.
+    pub(super) fn is_killing(&self, now: Duration) -> bool {
+        self.killed_at.is_some_and(|at| now < at + RECENT)
+    }
+
+    fn path(&mut self, member: Tag) -> &mut Path {
+        self.paths.entry(member).or_default()
+    }
+
+    pub(super) const fn on_killed(&mut self, now: Duration) {
+        self.killed_at = Some(now);
+    }
+
+    /// Records the first round with a member.
+    pub(super) fn on_linked(&mut self, member: Tag, link: &Link, now: Duration) {
+        let path = self.path(member);
+        (path.linked_at, path.ip) = (now, Some(link.ends.remote.ip()));
+        path.blocked_since.take_if(|_| link.is_outbound());
+    }
+
+    /// Records a proof of life. Returns whether it voids a loss.
+    pub(super) fn on_heard(&mut self, member: Tag, now: Duration) -> bool {
+        let path = self.path(member);
+        path.blocked_since = path.blocked_since.or(path.trouble.refusal.and(Some(now)));
+        path.linked_at = now;
+        std::mem::take(&mut path.trouble).loss.is_some()
+    }
+
+    /// Records that some program has accepted a call at the member's address.
+    pub(super) fn on_accepted(&mut self, member: Tag) {
+        let trouble = &mut self.path(member).trouble;
+        (trouble.is_accepted, trouble.refusal) = (true, None);
+    }
+
+    /// Records that a member has closed its last connection.
+    pub(super) fn on_lost(&mut self, member: Tag, now: Duration) {
+        let path = self.path(member);
+        // TCP can deliver the last words of a dead process after its address has refused.
+        path.blocked_since.take_if(|since| now < *since + PROMPT);
+        path.trouble.note(Cause::Closed, now);
+    }
+
+    /// Records the end of a connection that nobody has announced. It `is_expected` from a member
+    /// that nobody hears: that one gives up on this node too.
+    pub(super) fn on_closed(
+        &mut self,
+        (link, reason): (&Link, CloseReason),
+        is_expected: bool,
+        health: &Health,
+        cx: &mut Context,
+    ) {
+        let (now, was_late) = (cx.now, health.is_late(link.id));
+        let called = cx.roster.at(link.address).filter(|_| link.is_outbound()).map(|it| it.tag);
+        let is_old = link.received.is_some_and(|(first, _)| first + GIVE_UP / 2 <= now);
+        if (reason == CloseReason::TimedOut || was_late || is_old) && !link.is_proven {
+            let members = called.clone().chain(link.tag());
+            members.for_each(|it| self.path(it).trouble.stalled_at = Some(now));
+        }
+        for member in called.filter(|_| reason != CloseReason::TimedOut && link.peer().is_none()) {
+            let trouble = &mut self.path(member).trouble;
+            trouble.is_accepted = false;
+            trouble.held_until = if was_late { now } else { trouble.held_until };
+        }
+        // A live peer closes a connection on which it has waited for too long.
+        let is_expected = is_expected || was_late || health.local().has_just_woken(now);
+        let is_end = reason == CloseReason::Disconnected && link.can_ask() && !is_expected;
+        let Some(member) = link.tag().filter(|_| is_end) else { return };
+        if has_timely_link(member, health, cx) {
+            // An earlier fault may have broken the other connections, which then stay open.
+            self.path(member).trouble.broken_at = Some(now);
+            cx.ask(Command::Ask(member));
+        } else {
+            self.on_lost(member, now);
+        }
+    }
+
+    /// Records that a call of `address` has not led to the member. It has taken `time`.
+    pub(super) fn on_refused(
+        &mut self,
+        member: &Member,
+        (address, time): (SocketAddr, Duration),
+        health: &Health,
+        cx: &Context,
+    ) {
+        // On one machine, the time only shows how busy the processors are.
+        let mut own = cx.roster.own().into_iter().flat_map(|own| &own.addresses);
+        let is_local = address.ip().is_loopback() || own.any(|own| own.ip() == address.ip());
+        let Path { ip, blocked_since, trouble, .. } = self.path(member.tag);
+        let is_direct = ip.is_some_and(|ip| ip == address.ip() || ip.is_loopback());
+        let is_direct = is_direct && blocked_since.is_none();
+        trouble.is_accepted = false;
+        if member.is_up() && (is_direct || member.card.addresses.len() == 1) {
+            trouble.refusal = Some((cx.now, if is_local { Duration::ZERO } else { time }));
+        }
+        if member.is_up() && is_direct && !has_timely_link(member.tag, health, cx) {
+            trouble.note(Cause::Refused, cx.now);
+            self.on_killed(cx.now);
+        }
+    }
+
+    /// Follows the cards of the members. A card can come a moment after the first round.
+    pub(super) fn follow(&mut self, roster: &Roster, now: Duration) {
+        self.paths.retain(|tag, Path { linked_at, blocked_since, trouble, .. }| {
+            let Some(member) = roster.get(*tag) else { return now < *linked_at + RECENT };
+            // Refusals say nothing about the route once the process has ended.
+            trouble.refusal.take_if(|_| !member.is_up());
+            let is_ending = trouble.is_ending(member, now);
+            let Some(loss) = &mut trouble.loss else { return true };
+            if is_ending || loss.incarnation.is_none() {
+                loss.incarnation = Some(member.incarnation);
+            }
+            if loss.cause == Cause::Refused && loss.incarnation == member.previous_incarnation() {
+                trouble.loss = None;
+                blocked_since.get_or_insert(now);
+            }
+            true
+        });
+    }
+
+    /// Starts a round with a member, and calls it unless all its connections are timely.
+    pub(super) fn probe(&mut self, member: Tag, health: &Health, cx: &mut Context) {
+        let own = cx.links.with(member);
+        if own.clone().next().is_none() || own.clone().any(|link| health.is_late(link.id)) {
+            for &address in cx.roster.get(member).into_iter().flat_map(|it| &it.addresses) {
+                if cx.links.unanswered().any(|other| other == address) {
+                    self.on_accepted(member);
+                } else {
+                    cx.ask(Command::Redial(address));
+                }
+            }
+        }
+        own.for_each(|link| probe_link(link, cx));
+    }
+}
+
+/// Probes each idle connection, because a fault seldom hits only one.
+pub(super) fn sweep(cx: &mut Context) {
+    let idle = cx.links.iter().filter(|it| it.can_ask() && it.tag().is_some() && !it.is_waiting);
+    idle.for_each(|link| probe_link(link, cx));
+    cx.ask(Command::Retry);
+}
+
+/// A round brings the peer the reports about it. And a ping can pass where the state does not.
+fn probe_link(link: &Link, cx: &mut Context) {
+    cx.ask(Command::Round(link.id, Urgency::Now));
+    cx.ask_if(link.short.is_some(), Command::Ping(link.id));
+}
+
+/// A late connection may have died in an earlier fault, and then stays open after a kill.
+fn has_timely_link(member: Tag, health: &Health, cx: &Context) -> bool {
+    cx.links.with(member).any(|link| !health.is_late(link.id))
+}
