@@ -160,6 +160,8 @@ macro_rules! context {
             host: &$engine.host,
             links: &$engine.links,
             roster: $engine.membership.roster(),
+            health: &$engine.health,
+            storage: &$engine.storage,
             phase: $engine.search.phase(),
             has_met_peer: $engine.search.has_met_peer(),
             is_brief: $engine.membership.card().is_none()
@@ -173,7 +175,7 @@ macro_rules! context {
 /// Likewise for the parts whose needs discovery serves.
 macro_rules! needs {
     ($it:ident) => {
-        discovery::View { health: &$it.health, layout: &$it.layout, liveness: &$it.liveness }
+        discovery::View { layout: &$it.layout, liveness: &$it.liveness }
     };
 }
 
@@ -272,9 +274,7 @@ impl Engine {
                 self.discovery.on_join(join.seeds, cx.roster);
             }
             Event::LookedUp(seed, found) => {
-                let has_seeds =
-                    self.discovery.on_looked_up(&seed, &found, self.membership.roster());
-                self.problems.on_looked_up(&seed, found.problems, has_seeds, &self.discovery);
+                self.discovery.on_looked_up(&seed, found, context!(self))
             }
             // Answers and closing can wait for the disk. The engine itself never does.
             Event::Stored(job, result) => {
@@ -291,7 +291,7 @@ impl Engine {
                     self.membership.depart(self.storage.has_file())?;
                 }
                 self.discovery.on_closing();
-                self.closing.begin(timeout, &self.storage, context!(self));
+                self.closing.begin(timeout, context!(self));
             }
         }
         self.dispatch()
@@ -379,12 +379,8 @@ impl Engine {
         let (mut network, (read, written)) = (self.links.stats(), self.pushes.ring_bytes());
         network.bytes_in += read;
         network.bytes_out += written;
-        let is_alone = self.membership.roster().members().is_empty();
-        let behind = if is_alone {
-            Duration::ZERO
-        } else {
-            self.now.saturating_sub(self.rounds.synced_at())
-        };
+        let synced_at = self.membership.roster().members().first().map(|_| self.rounds.synced_at());
+        let behind = self.now.saturating_sub(synced_at.unwrap_or(self.now));
         let dismissed = self.links.dismissed();
         Counts { network, judgements: self.liveness.counts(), behind, dismissed }
     }
@@ -398,9 +394,13 @@ impl Engine {
     /// time.
     fn wake(&mut self, now: Now) {
         self.now = now.uptime;
-        if let Some(pause) = self.health.on_wake(self.turn_at, now.wall, context!(self)) {
+        let was_impaired = self.health.local().is_impaired(self.now);
+        if let Some(pause) = self.health.on_wake(self.turn_at, now) {
             self.links.on_paused(pause, self.now);
             self.liveness.on_paused(pause, context!(self));
+        }
+        if self.health.local().is_impaired(self.now) != was_impaired {
+            self.membership.scan_now();
         }
         self.turn_at = self.turn_at.max(self.now);
     }
@@ -413,7 +413,7 @@ impl Engine {
             } else if let Some(event) = self.links.next_event() {
                 self.on_link_event(event)?;
             } else if self.receipts.next_at() <= self.now {
-                self.receipts.poll(&self.layout, &self.storage, context!(self))?;
+                self.receipts.poll(&self.layout, context!(self))?;
             } else {
                 break;
             }
@@ -434,34 +434,33 @@ impl Engine {
             LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
             LinkEvent::CallFailed(address, error, time) => {
                 if error.kind() == ErrorKind::ConnectionRefused {
-                    self.liveness.on_refused((address, time), None, &self.health, cx);
+                    self.liveness.on_refused((address, time), None, cx);
                 }
-                self.discovery.on_call_failed(address, error.kind());
-                self.problems.on_call_failed(address, &error, &self.discovery);
+                self.discovery.on_call_failed(address, &error, cx);
             }
             LinkEvent::Closed(link, reason) => {
-                self.liveness.on_closed(&link, reason, &self.health, cx);
-                self.health.on_closed(link.id);
+                self.liveness.on_closed(&link, reason, cx);
                 self.layout.on_closed(&link);
                 self.receipts.on_closed(link.id);
                 self.addresses.on_closed(&link, reason, cx);
                 self.discovery.on_closed(&link, reason, cx);
-                self.problems.on_closed(&link, reason, &self.discovery, cx);
+                self.problems.on_closed(&link, reason, cx);
                 if reason == CloseReason::Refused(plasmid_core::Error::Conflict)
                     && !link.is_outbound()
                 {
-                    self.identity.on_twin(link.ends, &self.storage, cx)?;
+                    self.identity.on_twin(link.ends, cx)?;
                 }
+                self.health.on_closed(link.id);
             }
         }
         Ok(())
     }
 
     fn on_sign(&mut self, id: LinkId, sign: Sign) -> Result<(), Error> {
+        let Some(link) = self.links.get(id) else { return Ok(()) };
+        self.commands.extend(self.health.on_sign(link, &sign, self.now));
         let cx = context!(self);
-        let Some(link) = cx.links.get(id) else { return Ok(()) };
-        self.health.on_sign(link, &sign, cx);
-        self.liveness.on_sign(link, &sign, &self.health, cx);
+        self.liveness.on_sign(link, &sign, cx);
         self.layout.on_sign(link, &sign, cx);
         match sign {
             Sign::Opened => {
@@ -471,8 +470,8 @@ impl Engine {
                 self.search.on_opened(link, cx);
             }
             Sign::RoundMessage => {
-                self.identity.on_round_message(link, &self.storage, cx)?;
-                self.receipts.on_round_message(link, &self.storage, cx);
+                self.identity.on_round_message(link, cx)?;
+                self.receipts.on_round_message(link, cx);
             }
             Sign::Download if !cx.phase.is_settled() || self.health.is_alone(cx.now) => {
                 self.search.on_download(link, cx)
@@ -480,7 +479,6 @@ impl Engine {
             Sign::RoundDone => {
                 if link.is_outbound() && link.rounds() == 1 {
                     self.discovery.on_answered(link, cx);
-                    self.problems.on_answered(link);
                 }
                 self.addresses.on_round_done(link, cx);
                 self.search.on_round_done(link, cx);
@@ -494,9 +492,7 @@ impl Engine {
                     self.layout.on_notice(&notice, cx);
                     self.links.on_notice(id, notice);
                 }
-                Control::Question(it) => {
-                    self.receipts.on_question(link, it, before, &self.storage, cx)
-                }
+                Control::Question(it) => self.receipts.on_question(link, it, before, cx),
                 Control::Receipt(receipt) => self.receipts.on_receipt(link, &receipt, cx)?,
                 Control::Suspicions(lines) => self.liveness.on_suspicions(lines, cx),
             },
@@ -539,7 +535,7 @@ impl Engine {
             Command::Release(id, hold) => self.links.release(id, hold, now),
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
-            Command::Reroute { is_late } => self.layout.reroute(is_late, &self.health, cx),
+            Command::Reroute { is_late } => self.layout.reroute(is_late, cx),
             Command::Round(id, urgency) => match cx.links.get(id).is_some_and(Link::is_outbound) {
                 true => self.rounds.request(id, urgency),
                 false => self.links.ask_for_round(id),
@@ -570,7 +566,7 @@ impl Engine {
     /// Lets each part do what is due. A part sees the results of those before it.
     fn turn(&mut self, wall: Duration) -> Result<(), Error> {
         self.links.poll(self.now);
-        self.identity.poll(&self.storage, context!(self))?;
+        self.identity.poll(context!(self))?;
         self.dispatch()?;
         self.follow_members()?;
         if self.tick_at <= self.now {
@@ -579,22 +575,21 @@ impl Engine {
         if self.layout.next_at() <= self.now {
             self.choose_routes()?;
         }
-        let cx = context!(self);
-        let interests = self.layout.interests(cx.links).chain(self.liveness.interests(cx.roster));
-        self.health.poll(interests, self.rounds.can_lend(), cx);
-        self.liveness.poll(&self.health, cx);
+        let (links, roster) = (&self.links, self.membership.roster());
+        let interests = self.layout.interests(links).chain(self.liveness.interests(roster));
+        self.commands.extend(self.health.poll(interests, self.rounds.can_lend(), links, self.now));
+        self.liveness.poll(context!(self));
         self.connect()?;
         // The program can rely on the id of a node that is ready.
         if !self.identity.is_renaming() {
             self.search.poll(&self.discovery, self.membership.is_current()?, context!(self))?;
         }
         self.on_writes()?;
-        self.receipts.poll(&self.layout, &self.storage, context!(self))?;
+        self.receipts.poll(&self.layout, context!(self))?;
         self.dispatch()?;
         self.report();
-        let (search, health, discovery) = (&self.search, &self.health, &self.discovery);
-        let (receipts, storage, status) = (&self.receipts, &self.storage, self.problems.reported());
-        let view = closing::View { search, health, discovery, receipts, storage, status };
+        let (search, discovery, receipts) = (&self.search, &self.discovery, &self.receipts);
+        let view = closing::View { search, discovery, receipts, status: self.problems.reported() };
         if let Some(ending) = self.closing.poll(view, context!(self))? {
             return self.finish(ending);
         }
@@ -616,8 +611,7 @@ impl Engine {
             return Ok(());
         }
         loop {
-            let states =
-                self.liveness.judge(&self.health, self.search.is_downloading(), context!(self));
+            let states = self.liveness.judge(self.search.is_downloading(), context!(self));
             if states.is_empty() {
                 break;
             }
@@ -657,19 +651,21 @@ impl Engine {
             self.host.tick_at(wall)?;
         }
         self.links.dismiss_surplus(worth(&self.layout, &self.liveness), self.now);
-        let (routes, cx) = (self.layout.routes(), context!(self));
-        self.health.on_tick(routes.is_relaying(), cx);
+        if self.problems.notice_excess(context!(self))? {
+            self.health.on_excess(self.now);
+            self.membership.scan_now();
+        }
+        let (routes, roster) = (self.layout.routes(), self.membership.roster());
+        self.health.on_tick(routes.is_relaying(), roster, &self.links, self.now);
+        let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);
         self.layout.on_tick(cx);
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         // The program can bring changes in by a transport of its own.
         self.pushes.on_arrival(None, routes);
         self.pushes.on_drained(routes);
-        if self.problems.notice_excess(cx)? {
-            self.health.on_excess(cx);
-        }
-        self.problems.on_tick(&self.liveness, &self.discovery, cx);
-        self.identity.on_tick(&self.storage, cx)?;
+        self.problems.on_tick(&self.liveness, cx);
+        self.identity.on_tick(cx)?;
         self.dispatch()
     }
 
@@ -677,14 +673,10 @@ impl Engine {
         // The peers rely on the old routes for all changes so far.
         self.on_writes()?;
         if self.pushes.is_pending() {
-            self.layout
-                .routes()
-                .peers()
-                .to_vec()
-                .into_iter()
-                .try_for_each(|peer| self.push(peer))?;
+            let peers = self.layout.routes().peers().to_vec();
+            peers.into_iter().try_for_each(|peer| self.push(peer))?;
         }
-        self.layout.poll(&self.health, context!(self));
+        self.layout.poll(context!(self));
         self.host.lock().write(|host| match self.layout.routes().last_stops() {
             Some(sources) => host.relay_all_but(sources),
             None => host.relay_nothing(),
@@ -694,7 +686,7 @@ impl Engine {
 
     /// Starts the rounds and the calls that are due.
     fn connect(&mut self) -> Result<(), Error> {
-        self.discovery.poll(needs!(self), context!(self));
+        self.discovery.poll(context!(self));
         self.dispatch()?;
         while let Some(id) = self.rounds.next_round(&*context!(self))? {
             self.links.start_round(id, self.now);
@@ -711,9 +703,9 @@ impl Engine {
     }
 
     fn report(&mut self) {
-        let (progress, has_ring) = (self.search.progress(), self.pushes.invitation().is_some());
-        let addresses = self.membership.card().map_or(&[][..], |card| &card.addresses);
-        self.actions.extend(self.problems.report(progress, has_ring, &self.discovery, addresses));
+        let addresses = self.membership.card().map(|it| it.addresses.clone()).unwrap_or_default();
+        let own = (self.search.progress(), addresses, self.pushes.invitation().is_some());
+        self.actions.extend(self.problems.report(own, &self.discovery, context!(self)));
     }
 
     /// Sends the latest changes to a peer, or to the ring.
@@ -746,17 +738,15 @@ impl Engine {
     }
 
     fn read_ring(&mut self, is_retry: bool) -> Result<(), Error> {
-        let arrival =
-            self.pushes.read_ring(is_retry, &self.layout, &self.health, context!(self))?;
+        let arrival = self.pushes.read_ring(is_retry, &self.layout, context!(self))?;
         arrival.map_or(Ok(()), |arrival| self.on_arrival(arrival))
     }
 
     /// Gives all peers the last writes, and ends.
     fn finish(&mut self, mut ending: Ending) -> Result<(), Error> {
         self.push(RING)?;
-        Vec::from_iter(self.links.iter().map(|link| link.id))
-            .into_iter()
-            .try_for_each(|id| self.transmit(id))?;
+        let links = Vec::from_iter(self.links.iter().map(|link| link.id));
+        links.into_iter().try_for_each(|id| self.transmit(id))?;
         ending.warnings.splice(..0, self.host.take_warnings());
         self.closing.end();
         self.report();

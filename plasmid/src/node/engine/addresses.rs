@@ -95,8 +95,7 @@ impl Addresses {
     pub(super) fn on_tick(&self, is_running: bool, cx: &mut Context) {
         let may_borrow = is_running && cx.phase.is_settled() && self.paused_until <= cx.now;
         let lower = FIRST_PORT..self.borrowed.or(self.port).filter(|_| may_borrow).unwrap_or(0);
-        let siblings = cx.roster.up().filter(|it| it.position.is_beside(cx.roster.position()));
-        let mut ports = siblings.flat_map(|member| &member.addresses).map(|at| at.port());
+        let mut ports = cx.roster.siblings().flat_map(|it| &it.addresses).map(|at| at.port());
         if !lower.is_empty() && !ports.any(|port| lower.contains(&port)) {
             cx.ask(Command::Act(Action::Borrow(lower)));
         }

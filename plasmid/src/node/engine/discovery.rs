@@ -11,10 +11,10 @@ mod lookups;
 mod lost;
 mod scan;
 mod seed_ports;
-pub(super) mod seeds;
+mod seeds;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -28,7 +28,6 @@ use crate::node::engine::discovery::lookups::Lookups;
 use crate::node::engine::discovery::lost::Lost;
 use crate::node::engine::discovery::scan::{MAX_SCANNING, Scan};
 use crate::node::engine::discovery::seeds::Seeds;
-use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, Found, LinkId};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{CloseReason, Link};
@@ -56,7 +55,6 @@ const SEEDS: usize = 3;
 /// The parts whose needs discovery serves.
 #[derive(Clone, Copy)]
 pub(super) struct View<'a> {
-    pub(super) health: &'a Health,
     pub(super) layout: &'a Layout,
     pub(super) liveness: &'a Liveness,
 }
@@ -112,18 +110,14 @@ impl Discovery {
         this
     }
 
-    pub(super) const fn seeds(&self) -> &Seeds {
-        &self.seeds
-    }
-
     /// Whether the program has given any seed.
     pub(super) const fn has_seeds(&self) -> bool {
         self.lookups.has_seeds()
     }
 
-    /// All seeds as text, as they appear in problems.
-    pub(super) fn seed_names(&self) -> Vec<String> {
-        self.lookups.names()
+    /// What is wrong with each seed.
+    pub(super) fn problems(&self) -> BTreeMap<String, String> {
+        self.lookups.problems().chain(self.seeds.problems()).collect()
     }
 
     pub(super) const fn has_remote_seed(&self) -> bool {
@@ -155,34 +149,20 @@ impl Discovery {
         self.lookups.is_done() && self.seeds.do_all_reject(&self.history)
     }
 
-    /// If the call of `address` was the last hope of a seed, returns that seed's first address.
-    pub(super) fn exhausted_seed(&self, address: SocketAddr) -> Option<SocketAddr> {
-        self.seeds.exhausted(address, &self.history)
-    }
-
-    /// The first addresses of the seed machines that lead to the cluster.
-    pub(super) fn found_machines(&self) -> impl Iterator<Item = SocketAddr> {
-        self.seeds.found(&self.history)
-    }
-
     /// Whether a node may be behind a local port. Those that are left to a sibling can be skipped.
     pub(super) fn has_pending_port(&self, skips: bool, cx: &Context) -> bool {
-        let skips_loopback = skips && self.scan.is_delegated(cx.links, cx.roster);
+        let skips_loopback = skips && self.scan.is_delegated(cx);
         self.scan.pending(&self.history, skips_loopback).next().is_some()
     }
 
     fn ports_with(&self, outcome: Outcome) -> impl Iterator<Item = u16> {
-        self.scan
-            .ports()
-            .filter(move |at| self.history.outcome(*at) == Some(outcome))
-            .map(|at| at.port())
+        self.history.with(outcome).filter(|at| self.scan.contains(*at)).map(|at| at.port())
     }
 
     /// A local port at which the last attempt got no answer, as from a paused node.
     pub(super) fn silent_port(&self) -> Option<u16> {
-        [true, false]
-            .into_iter()
-            .find_map(|is_accepted| self.ports_with(Outcome::Silent { is_accepted }).next())
+        let first = |is_accepted| self.ports_with(Outcome::Silent { is_accepted }).next();
+        first(true).or_else(|| first(false))
     }
 
     /// The local ports at which a program has closed the last connection without an answer.
@@ -201,7 +181,7 @@ impl Discovery {
         self.next_at.is_some_and(|at| !at.is_zero())
             && self.lookups.is_done()
             && cx.links.calls().chain(cx.links.unanswered()).next().is_none()
-            && !self.scan.is_delegated(cx.links, cx.roster)
+            && !self.scan.is_delegated(cx)
     }
 
     /// Whether a wait needs connections.
@@ -224,11 +204,9 @@ impl Discovery {
         self.next_at = Some(Duration::ZERO);
     }
 
-    /// Records the result of a lookup. Returns whether this or an earlier one has found seeds.
-    pub(super) fn on_looked_up(&mut self, seed: &Seed, found: &Found, roster: &Roster) -> bool {
-        let has_seeds = self.lookups.finish(seed, found.seeds.clone(), found.is_definite());
-        self.on_join(Vec::new(), roster);
-        has_seeds
+    pub(super) fn on_looked_up(&mut self, seed: &Seed, found: Found, cx: &mut Context) {
+        cx.out.extend(self.lookups.finish(seed, found).map(Command::Log));
+        self.on_join(Vec::new(), cx.roster);
     }
 
     pub(super) const fn on_closing(&mut self) {
@@ -248,10 +226,8 @@ impl Discovery {
         if before == self.revision {
             return;
         }
-        cx.roster
-            .up()
-            .filter(|it| it.revision > before)
-            .for_each(|it| self.history.on_published(it));
+        let changed = cx.roster.up().filter(|it| it.revision > before);
+        changed.for_each(|member| self.history.on_published(member));
         // A seed whose member has gone may start again, and would not know whom to call.
         for seed in self.seeds.addresses() {
             let is_here =
@@ -301,13 +277,28 @@ impl Discovery {
         }
     }
 
-    pub(super) fn on_call_failed(&mut self, address: SocketAddr, error: ErrorKind) {
+    pub(super) fn on_call_failed(
+        &mut self,
+        address: SocketAddr,
+        error: &io::Error,
+        cx: &mut Context,
+    ) {
         self.scan.on_failed();
-        let is_refused = error == ErrorKind::ConnectionRefused;
-        self.fail(
-            address,
-            if is_refused { Outcome::Refused } else { Outcome::Silent { is_accepted: false } },
-        );
+        let outcome = match error.kind() {
+            ErrorKind::ConnectionRefused => Outcome::Refused,
+            _ => Outcome::Silent { is_accepted: false },
+        };
+        self.history.on_failed(address, outcome);
+        self.fail_seed(address, || seeds::explain_call(error), cx);
+    }
+
+    /// Nodes often share one list of seeds, so a node can be its own seed. That is no problem.
+    fn fail_seed(&mut self, address: SocketAddr, text: impl Fn() -> String, cx: &mut Context) {
+        if cx.roster.own().is_some_and(|own| own.card.addresses.contains(&address)) {
+            self.seeds.update(&self.history);
+        } else if self.seeds.contains(address) {
+            cx.out.extend(self.seeds.on_failed(address, &text(), &self.history).map(Command::Log));
+        }
     }
 
     fn fail(&mut self, address: SocketAddr, outcome: Outcome) {
@@ -327,7 +318,7 @@ impl Discovery {
         self.has_remote_seed |= !link.ends.is_local() && self.seeds.contains(link.address);
     }
 
-    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &Context) {
+    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &mut Context) {
         let Some(needed_at) = self.needed_at.remove(&link.id) else { return };
         let (address, has_answered) = (link.address, link.rounds() > 0);
         match reason {
@@ -344,20 +335,23 @@ impl Discovery {
             _ if !has_answered => self.fail(address, Outcome::Rejected),
             _ => {}
         }
-        let failures = self.history.failures(address);
-        let mut members = cx.roster.members().iter().filter(|it| it.addresses.contains(&address));
         if has_answered {
             // Find out whether the process has exited. One that keeps closing costs a call a tick.
-            self.redials.push((link.opened_at + TICK, address));
-        } else if failures <= MAX_RETRIES && members.any(|it| self.history.has_answered(it)) {
+            return self.redials.push((link.opened_at + TICK, address));
+        }
+        let is_machine = self.seeds.machine_of(address).is_some();
+        self.fail_seed(address, || seeds::explain_close(reason, is_machine), cx);
+        let failures = self.history.failures(address);
+        let mut members = cx.roster.members().iter().filter(|it| it.addresses.contains(&address));
+        if failures <= MAX_RETRIES && members.any(|it| self.history.has_answered(it)) {
             // An exiting process can still accept connections without answering.
             self.redials.push((cx.now + MOMENT * 4_u32.pow(failures - 1), address));
         }
     }
 
     /// Finds the connections that nothing has needed for a while.
-    pub(super) fn on_tick(&mut self, view: View<'_>, cx: &Context) {
-        let needed = Vec::from_iter(self.needs(view, |it| is_linked(it, cx), cx).map(|it| it.tag));
+    pub(super) fn on_tick(&mut self, view: View, cx: &Context) {
+        let needed = Vec::from_iter(self.needs(view, |it| cx.is_linked(it), cx).map(|it| it.tag));
         for link in cx.links.outbound() {
             let is_needed = |member: &Member| {
                 let is_used = view.layout.uses(member.short) || view.liveness.watches(member.tag);
@@ -375,8 +369,8 @@ impl Discovery {
     }
 
     /// Starts the lookups that are due, and closes the spare connections.
-    pub(super) fn poll(&mut self, view: View<'_>, cx: &mut Context) {
-        while let Some(seed) = self.lookups.start(self.is_seeking(view, cx), cx.now) {
+    pub(super) fn poll(&mut self, cx: &mut Context) {
+        while let Some(seed) = self.lookups.start(self.is_seeking(cx), cx.now) {
             cx.ask(Command::Act(Action::LookUp(seed)));
         }
         let spare = self.needed_at.iter().filter(|(_, at)| at.is_none());
@@ -386,10 +380,10 @@ impl Discovery {
     }
 
     /// Whether the node retries its seeds often, because they may lead to more than it knows.
-    fn is_seeking(&self, view: View<'_>, cx: &Context) -> bool {
+    fn is_seeking(&self, cx: &Context) -> bool {
         !cx.phase.is_settled()
             || !self.has_remote_seed
-            || view.health.is_alone(cx.now)
+            || cx.health.is_alone(cx.now)
             || self.seeds.are_lost(&self.history)
     }
 
@@ -422,7 +416,7 @@ impl Discovery {
     /// Returns the next address to call. The engine calls it before it asks again.
     pub(super) fn next_call(
         &mut self,
-        view: View<'_>,
+        view: View,
         must_wait: bool,
         cx: &Context,
     ) -> Option<SocketAddr> {
@@ -430,15 +424,10 @@ impl Discovery {
         if must_wait || cx.links.calls().count() >= MAX_CALLS {
             return None;
         }
-        let is_alone = view.health.is_alone(cx.now);
-        let address = self.next_redial(cx).or_else(|| self.next_unknown(view, cx));
-        let address = address.or_else(|| {
-            if is_alone {
-                None
-            } else {
-                self.next_needed(view, cx).or_else(|| self.next_occasional(cx))
-            }
-        });
+        let is_alone = cx.health.is_alone(cx.now);
+        let address = self.next_redial(cx).or_else(|| self.next_unknown(cx));
+        let address = address.or_else(|| (!is_alone).then(|| self.next_needed(view, cx))?);
+        let address = address.or_else(|| (!is_alone).then(|| self.next_occasional(cx))?);
         if let Some(address) = address {
             self.history.on_attempt(address, cx.now);
             self.scan.on_attempt(address);
@@ -446,7 +435,7 @@ impl Discovery {
         }
         // A node without peers looks often for addresses whose backoff has expired.
         let soon = (is_alone || !cx.phase.is_settled()).then_some(cx.now + PROMPT);
-        let seeds = self.seeds.to_call(&self.history, self.is_seeking(view, cx)).map(|it| it.1);
+        let seeds = self.seeds.to_call(&self.history, self.is_seeking(cx)).map(|it| it.1);
         let times = self.redials.iter().map(|it| it.0).chain(seeds).chain(soon);
         self.next_at = times.filter(|at| *at > cx.now).min().or(Some(Duration::MAX));
         None
@@ -461,51 +450,43 @@ impl Discovery {
     }
 
     /// Rules 2 and 3. A member looks on its own machine first, where the state is nearest.
-    fn next_unknown(&self, view: View<'_>, cx: &Context) -> Option<SocketAddr> {
+    fn next_unknown(&self, cx: &Context) -> Option<SocketAddr> {
         let Discovery { seeds, scan, history, .. } = self;
         let is_unused = |at: &SocketAddr| is_free(*at, cx);
-        let is_local = |at: &SocketAddr| scan.ports().any(|port| port == *at);
-        let can_scan = || {
-            let stuck_by = cx.now.checked_sub(PROMPT + 2 * view.health.local().lag);
-            cx.links.calls().filter(is_local).count() < if cx.is_brief { 1 } else { MAX_SCANNING }
-                && scan.has_room(cx.links, history, stuck_by)
-        };
         let port = || {
-            let is_delegated = || scan.is_delegated(cx.links, cx.roster);
-            (!cx.phase.is_settled() && can_scan())
-                .then(|| scan.pending(history, is_delegated()).find(is_unused))?
+            let can_scan = !cx.phase.is_settled() && scan.has_room(history, cx);
+            can_scan.then(|| scan.pending(history, scan.is_delegated(cx)).find(is_unused))?
         };
         let seed = || {
-            let due = seeds.to_call(history, self.is_seeking(view, cx)).filter(|it| it.1 <= cx.now);
+            let due = seeds.to_call(history, self.is_seeking(cx)).filter(|it| it.1 <= cx.now);
             due.map(|it| it.0).find(is_unused)
         };
         let known = || {
             // A new node also calls stopped members, which may have returned since it stored them.
             let is_tried = |it: &&Member| {
-                it.is_up() || it.state == MemberState::Stopped && !view.health.has_had_contact()
+                it.is_up() || it.state == MemberState::Stopped && !cx.health.has_had_contact()
             };
             let members = cx.roster.members().iter().filter(is_tried).filter(|it| can_call(it, cx));
-            let members = members.chain(self.lost.failed(cx.roster)).flat_map(|it| &it.addresses);
+            let members = members.chain(lost::failed(cx.roster)).flat_map(|it| &it.addresses);
             let all = seeds.addresses().chain(members.copied()).chain(self.lost.former());
             let mut due =
                 all.chain(scan.ports()).filter(|at| history.due_at(*at, SLOW_RETRY) <= cx.now);
-            due.find(is_unused).filter(|at| !is_local(at) || can_scan())
+            due.find(is_unused).filter(|at| !scan.contains(*at) || scan.has_room(history, cx))
         };
         let is_searching =
-            view.health.is_alone(cx.now) && cx.links.outbound().count() < MAX_SEARCHING;
+            cx.health.is_alone(cx.now) && cx.links.outbound().count() < MAX_SEARCHING;
         let first = if cx.is_brief { seed() } else { port().or_else(seed) };
         first.or_else(|| is_searching.then(known)?).or_else(|| cx.is_brief.then(port)?)
     }
 
     /// Rule 4.
-    fn next_needed(&self, view: View<'_>, cx: &Context) -> Option<SocketAddr> {
+    fn next_needed(&self, view: View, cx: &Context) -> Option<SocketAddr> {
         let history = &self.history;
         let is_stuck = |at| !is_free(at, cx) && history.tried_at(at) + 2 * PROMPT <= cx.now;
-        let is_usable = |it: &Member| {
-            is_linked(it, cx) || can_call(it, cx) && !history.viable(it).all(is_stuck)
-        };
+        let is_usable =
+            |it: &Member| cx.is_linked(it) || can_call(it, cx) && !history.viable(it).all(is_stuck);
         let mut missing =
-            self.needs(view, is_usable, cx).filter(|it| !is_linked(it, cx) && is_uncalled(it, cx));
+            self.needs(view, is_usable, cx).filter(|it| !cx.is_linked(it) && is_uncalled(it, cx));
         let has_peers = !cx.links.linked().is_empty();
         missing.find_map(|member| history.due_address(member, has_peers, cx.now)).or_else(|| {
             let has_room = cx.links.calls().count() < MAX_SCANNING;
@@ -520,24 +501,20 @@ impl Discovery {
     /// Rule 5. Without seeds, a node tries a local port.
     fn next_occasional(&mut self, cx: &Context) -> Option<SocketAddr> {
         let Discovery { seeds, scan, lost, history, rng, occasions, .. } = self;
+        let is_uncalled = |member: &&Member| is_uncalled(member, cx);
+        let is_unknown = |at: &SocketAddr| is_free(*at, cx) && !seeds.is_known(*at);
         (0..OCCASIONS.len()).find_map(|kind| {
             if cx.now < occasions[kind] {
                 return None;
             }
             occasions[kind] = cx.now + OCCASIONS[kind].mul_f64(0.75 + rng.f64() / 2.0);
             let address = match kind {
-                0 => lost.next_failed(cx.roster, rng),
-                1 => lost.next_unreachable(
-                    cx.roster.up().filter(|it| is_uncalled(it, cx)),
-                    history,
-                    rng,
-                ),
+                0 => lost::next_failed(cx.roster, rng),
+                1 => lost.next_unreachable(cx.roster.up().filter(is_uncalled), history, rng),
                 _ => {
                     let has_seeds = history.least_recently_tried(seeds.addresses()).is_some();
                     let all = seeds.addresses().chain(scan.ports().filter(|_| !has_seeds));
-                    history.least_recently_tried(
-                        all.filter(|at| is_free(*at, cx) && !seeds.is_known(*at)),
-                    )
+                    history.least_recently_tried(all.filter(is_unknown))
                 }
             };
             address.filter(|address| is_free(*address, cx))
@@ -548,10 +525,6 @@ impl Discovery {
 /// Whether this node has neither a call nor a connection to the address.
 fn is_free(address: SocketAddr, cx: &Context) -> bool {
     cx.links.calls().chain(cx.links.outbound().map(|link| link.address)).all(|at| at != address)
-}
-
-fn is_linked(member: &Member, cx: &Context) -> bool {
-    cx.links.linked().contains(&member.id)
 }
 
 /// A starting member connects by itself. Connections to it would all send it the whole state,

@@ -18,10 +18,12 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::card::tag::Tag;
-use crate::node::engine::context::{Command, Context, Urgency};
+use crate::node::engine::context::command::{Command, Urgency};
 use crate::node::engine::health::local::LocalHealth;
-use crate::node::engine::io::LinkId;
+use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::links::Links;
 use crate::node::engine::links::link::{Link, Sign};
+use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::times::{Deadline, GIVE_UP, GUARD, IDLE, LATE, PROMPT, TICK};
 
 /// A wish for regular signs of life.
@@ -109,53 +111,48 @@ impl Health {
 
     /// Records that the engine runs, which was `planned` for some time. Returns the length of the
     /// pause, if there was one.
-    pub(super) fn on_wake(
-        &mut self,
-        planned: Duration,
-        wall: Duration,
-        cx: &mut Context,
-    ) -> Option<Duration> {
-        let was_impaired = self.local.is_impaired(cx.now);
-        let pause = self.local.on_wake(planned, wall, cx.now);
-        cx.ask_if(self.local.is_impaired(cx.now) != was_impaired, Command::ReadCards);
-        if pause.is_some() {
-            self.records.values_mut().for_each(|it| it.asked_at = it.asked_at.and(Some(cx.now)));
-        }
-        pause
+    pub(super) fn on_wake(&mut self, planned: Duration, now: Now) -> Option<Duration> {
+        let pause = self.local.on_wake(planned, now.wall, now.uptime)?;
+        self.records.values_mut().for_each(|it| it.asked_at = it.asked_at.and(Some(now.uptime)));
+        Some(pause)
     }
 
     /// Records that a limit of this node has kept out an update that a peer holds.
-    pub(super) fn on_excess(&mut self, cx: &mut Context) {
-        cx.ask_if(!self.local.is_impaired(cx.now), Command::ReadCards);
-        self.local.impair(cx.now);
+    pub(super) fn on_excess(&mut self, now: Duration) {
+        self.local.impair(now);
     }
 
-    pub(super) fn on_tick(&mut self, is_relaying: bool, cx: &Context) {
-        let is_linked = |tag| cx.links.iter().any(|link| link.tag() == Some(tag));
-        self.records.retain(|tag, _| cx.roster.get(*tag).is_some() || is_linked(*tag));
-        let impaired = cx.roster.siblings().filter(|it| it.card.is_impaired);
-        self.local.on_tick(is_relaying, impaired.count(), cx.now);
+    pub(super) fn on_tick(
+        &mut self,
+        is_relaying: bool,
+        roster: &Roster,
+        links: &Links,
+        now: Duration,
+    ) {
+        let is_linked = |tag| links.iter().any(|link| link.tag() == Some(tag));
+        self.records.retain(|tag, _| roster.get(*tag).is_some() || is_linked(*tag));
+        let impaired = roster.siblings().filter(|it| it.card.is_impaired);
+        self.local.on_tick(is_relaying, impaired.count(), now);
     }
 
-    pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, cx: &mut Context) {
+    pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, now: Duration) -> Option<Command> {
         if matches!(sign, Sign::Asked) {
             self.next_at = self.next_at.min(link.asked_at + self.patience(link.tag()));
-        } else if matches!(sign, Sign::Answered(_)) && self.late.remove(&link.id) {
-            cx.ask_if(link.short.is_some(), Command::Reroute { is_late: false });
-        }
-        let Some(tag) = link.tag() else { return };
-        let record = self.records.entry(tag).or_default();
-        match sign {
-            Sign::Answered(time) => record.on_answered(*time),
-            Sign::Pinged => record.pinged_at = cx.now,
-            Sign::Heard if self.local.is_awake(cx.now) => {
-                self.next_at = record.asked_at.take().map_or(self.next_at, |_| cx.now);
-                record.heard_at = Some(cx.now);
+        } else if let Some(record) = link.tag().map(|tag| self.records.entry(tag).or_default()) {
+            match sign {
+                Sign::Answered(time) => record.on_answered(*time),
+                Sign::Pinged => record.pinged_at = now,
+                Sign::Heard if self.local.is_awake(now) => {
+                    self.next_at = record.asked_at.take().map_or(self.next_at, |_| now);
+                    record.heard_at = Some(now);
+                }
+                Sign::RoundDone => {}
+                _ => return None,
             }
-            Sign::RoundDone => {}
-            _ => return,
+            self.contact_at = self.contact_at.max((link.rounds() > 0).then_some(now));
         }
-        self.contact_at = self.contact_at.max((link.rounds() > 0).then_some(cx.now));
+        let is_timely_again = matches!(sign, Sign::Answered(_)) && self.late.remove(&link.id);
+        link.short.filter(|_| is_timely_again).map(|_| Command::Reroute { is_late: false })
     }
 
     pub(super) fn on_closed(&mut self, link: LinkId) {
@@ -175,44 +172,46 @@ impl Health {
         &mut self,
         interests: impl Iterator<Item = Interest>,
         can_lend: bool,
-        cx: &mut Context,
-    ) {
-        let (mut deadline, mut routine) = (Deadline::after(cx.now), Vec::new());
+        links: &Links,
+        now: Duration,
+    ) -> Vec<Command> {
+        let (mut deadline, mut routine, mut out) = (Deadline::after(now), Vec::new(), Vec::new());
         for Interest { peer, interval, takes_pings } in interests {
             let record = self.records.entry(peer).or_default();
             let quiet_since = record.heard_at.max(takes_pings.then_some(record.pinged_at));
             let is_owed = record.owes_since(takes_pings).is_some();
             if !is_owed && deadline.is_due(quiet_since.unwrap_or_default() + interval) {
-                record.asked_at = Some(cx.now);
+                record.asked_at = Some(now);
                 routine.extend((can_lend && interval > GUARD).then_some(peer));
             }
         }
         let mut served = BTreeSet::new();
-        for link in cx.links.iter().filter(|link| link.is_waiting) {
+        for link in links.iter().filter(|link| link.is_waiting) {
             let patience = self.patience(link.tag());
             if !self.is_late(link.id) && !deadline.is_due(link.asked_at + patience) {
                 served.extend(link.tag().filter(|_| link.can_ask()));
             } else if self.late.insert(link.id) {
-                cx.ask_if(link.short.is_some(), Command::Reroute { is_late: true });
+                out.extend(link.short.map(|_| Command::Reroute { is_late: true }));
             }
         }
         self.next_at = deadline.next_at;
 
-        let idle = cx.links.iter().rev().filter(|link| link.can_ask() && !link.is_waiting);
+        let idle = links.iter().rev().filter(|link| link.can_ask() && !link.is_waiting);
         let is_fit = |link: &&Link| {
             let is_calm = link.is_proven && !link.is_in_round() && !link.delivery().is_lacking();
             link.is_outbound() && is_calm && link.tag().is_some_and(|tag| routine.contains(&tag))
         };
         let lent =
             idle.clone().filter(is_fit).find(|it| it.tag().is_some_and(|it| served.insert(it)));
-        cx.out.extend(lent.map(|link| Command::Round(link.id, Urgency::Early)));
+        out.extend(lent.map(|link| Command::Round(link.id, Urgency::Early)));
         for link in idle {
             let owes = |tag| self.record(tag).asked_at.is_some() && served.insert(tag);
             // In a flood, too few rounds keep the connections open.
-            let is_idle = link.is_outbound() && link.asked_at + IDLE / 2 <= cx.now;
+            let is_idle = link.is_outbound() && link.asked_at + IDLE / 2 <= now;
             let round = Command::Round(link.id, Urgency::Now);
             let sign = if link.short.is_some() { Command::Ping(link.id) } else { round };
-            cx.ask_if(link.tag().is_some_and(owes) || is_idle, sign);
+            out.extend((link.tag().is_some_and(owes) || is_idle).then_some(sign));
         }
+        out
     }
 }

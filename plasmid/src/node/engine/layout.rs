@@ -24,7 +24,7 @@ use plasmid_core::wire::ShortId;
 use plasmid_core::{Control, Invitation, Notice};
 
 use crate::node::engine::context::{Command, Context, Urgency};
-use crate::node::engine::health::{Health, Interest};
+use crate::node::engine::health::Interest;
 use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::Plan;
 use crate::node::engine::layout::routes::{RING, Routes};
@@ -43,41 +43,37 @@ const MAX_BRIDGES: usize = 3;
 /// A peer, as its connection shows it.
 #[derive(Clone, Copy, Debug)]
 struct Peer<'a> {
-    notice: Option<&'a Notice>,
-    /// Its direct peers, if it has asked this node to relay.
-    request: Option<&'a [ShortId]>,
+    link: &'a Link,
     is_late: bool,
-    /// Whether it is an earlier release, or a host without a node. These send no notice.
-    is_earlier: bool,
-    is_visitor: bool,
 }
 
 type Peers<'a> = BTreeMap<ShortId, Peer<'a>>;
 
 impl<'a> Peer<'a> {
-    fn new(link: &'a Link, health: &Health) -> Self {
-        let (notice, request, is_late) =
-            (link.notice.as_ref(), link.request(), health.is_late(link.id));
-        Peer {
-            notice,
-            request,
-            is_late,
-            is_earlier: !link.has_controls(),
-            is_visitor: link.is_visitor,
-        }
+    const fn notice(&self) -> Option<&'a Notice> {
+        self.link.notice.as_ref()
     }
 
-    /// The peer's path, unless the rules must pass it over.
+    /// Whether it is an earlier release, or a host without a node. These send no notice.
+    fn is_earlier(&self) -> bool {
+        !self.link.has_controls()
+    }
+
+    /// Whether the rules count it.
+    const fn counts(&self) -> bool {
+        !self.is_late && !self.link.is_visitor
+    }
+
     fn path(&self) -> Option<&[ShortId]> {
-        Some(&self.notice.filter(|_| !self.is_late && !self.is_visitor)?.path)
+        Some(&self.notice().filter(|_| self.counts())?.path)
     }
 
     fn relay(&self) -> Option<ShortId> {
-        self.notice?.path.first().copied()
+        self.notice()?.path.first().copied()
     }
 
     fn invitation(&self) -> Option<Invitation> {
-        self.notice?.invitation
+        self.notice()?.invitation
     }
 }
 
@@ -213,14 +209,14 @@ impl Layout {
     }
 
     /// Handles a connection that has become late, or timely again. A fault seldom hits only one.
-    pub(super) fn reroute(&mut self, is_late: bool, health: &Health, cx: &mut Context) {
+    pub(super) fn reroute(&mut self, is_late: bool, cx: &mut Context) {
         if !is_late {
             return self.choose_soon(cx.now);
         }
         self.choose_now();
         self.test(self.routes.relay, Duration::ZERO, cx);
         let relay = self.routes.relay.and_then(|relay| cx.links.get(self.carrier(relay)?));
-        if relay.is_some_and(|link| health.is_late(link.id) && !link.ends.is_local()) {
+        if relay.is_some_and(|link| cx.health.is_late(link.id) && !link.ends.is_local()) {
             // Otherwise the node would try one late peer after the other.
             self.test(self.carriers.keys().copied(), GUARD, cx);
         }
@@ -247,20 +243,18 @@ impl Layout {
 
     /// Records news without which the routes still reach everybody, if there are any.
     fn choose_soon(&mut self, now: Duration) {
-        self.choose_at.get_or_insert(if self.routes.peers.is_empty() {
-            now
-        } else {
-            now + 2 * BURST
-        });
+        let delay = if self.routes.peers.is_empty() { Duration::ZERO } else { 2 * BURST };
+        self.choose_at.get_or_insert(now + delay);
     }
 
     /// Chooses the routes, and tells the peers what concerns them.
-    pub(super) fn poll(&mut self, health: &Health, cx: &mut Context) {
+    pub(super) fn poll(&mut self, cx: &mut Context) {
         let (before, ring_step) = (BTreeSet::from_iter(self.routed()), self.ring_step);
-        let mut rounds = self.choose_carriers(cx.links, health);
-        let carriers =
-            self.carriers.iter().filter_map(|(peer, id)| Some((*peer, cx.links.get(*id)?)));
-        let peers = Peers::from_iter(carriers.map(|(peer, link)| (peer, Peer::new(link, health))));
+        let mut rounds = self.choose_carriers(cx);
+        let peer =
+            |id: LinkId| Some(Peer { link: cx.links.get(id)?, is_late: cx.health.is_late(id) });
+        let peers =
+            self.carriers.iter().filter_map(|(short, id)| Some((*short, peer(*id)?))).collect();
         rounds.extend(self.choose(&peers, cx.now));
         self.wishes = self.find_wishes(&peers);
         cx.out.extend(self.routed().filter(|id| !before.contains(id)).map(Command::Route));
@@ -274,12 +268,12 @@ impl Layout {
 
     /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
     /// to lead to a process that is gone. Returns the peers whose last pushes may be lost.
-    fn choose_carriers(&mut self, links: &Links, health: &Health) -> Vec<ShortId> {
+    fn choose_carriers(&mut self, cx: &Context) -> Vec<ShortId> {
         let before = std::mem::take(&mut self.carriers);
-        let mut all = Vec::from_iter(links.iter());
-        all.sort_by_key(|link| (!health.is_late(link.id), link.notice.is_some()));
+        let mut all = Vec::from_iter(cx.links.iter());
+        all.sort_by_key(|link| (!cx.health.is_late(link.id), link.notice.is_some()));
         self.carriers = all.iter().filter_map(|link| Some((link.short?, link.id))).collect();
-        let is_broken = |id: LinkId| links.get(id).is_none() || health.is_late(id);
+        let is_broken = |id: LinkId| cx.links.get(id).is_none() || cx.health.is_late(id);
         let replaced = before.into_iter().filter(|(peer, id)| self.carrier(*peer) != Some(*id));
         replaced.filter(|(_, id)| is_broken(*id)).map(|(peer, _)| peer).collect()
     }
@@ -343,7 +337,7 @@ impl Layout {
         let mut by_root = BTreeMap::new();
         for (short, peer) in peers {
             let root = match peer.path() {
-                None if is_root && peer.is_earlier && !peer.is_late && !peer.is_visitor => None,
+                None if is_root && peer.is_earlier() && peer.counts() => None,
                 None => continue,
                 Some(path) if is_shared(short) || path.iter().any(is_shared) => continue,
                 // A root builds one bridge itself. Its peers would each build one.
@@ -371,17 +365,18 @@ impl Layout {
         let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_late && peer.relay() == relay;
         let group = self.plan.mesh();
         let direct = group.filter(|short| peers.get(short).is_some_and(is_direct)).collect();
-        let clients = peers.iter().filter_map(|(short, peer)| Some((*short, peer.request?.into())));
+        let clients =
+            peers.iter().filter_map(|(short, peer)| Some((*short, peer.link.request()?.into())));
         let clients =
             self.bridges.iter().map(|short| (*short, Vec::new())).chain(clients).collect();
         let earlier =
-            peers.iter().filter(|(_, it)| it.is_earlier).map(|(short, _)| *short).collect();
+            peers.iter().filter(|(_, it)| it.is_earlier()).map(|(short, _)| *short).collect();
         let on_ring = self.invitation.map(|own| {
             let reads = |peer: &Peer<'_>| peer.invitation().is_some_and(|it| it.ring == own.ring);
             peers.iter().filter(|(_, peer)| reads(peer)).map(|(short, _)| *short).collect()
         });
         let routes = Routes { own, relay, direct, clients, earlier, on_ring, peers: Vec::new() };
-        let used = peers.iter().filter(|(short, it)| it.is_earlier || routes.is_target(**short));
+        let used = peers.iter().filter(|(short, it)| it.is_earlier() || routes.is_target(**short));
         let mut peers =
             Vec::from_iter(used.map(|(it, _)| *it).filter(|it| !routes.reads_ring(*it)));
         peers.sort_by_cached_key(|short| (self.plan.distance(*short), relay == Some(*short)));
@@ -401,7 +396,8 @@ impl Layout {
             return offer.filter(|offer| offer.ring != own.ring).map(RingStep::Join);
         }
         let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
-        let is_gateway = relay.is_none() && siblings().any(|(_, peer)| peer.request.is_some());
+        let is_gateway =
+            relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some());
         offer.or_else(any).map(RingStep::Join).or(is_gateway.then_some(RingStep::Create))
     }
 
@@ -419,7 +415,8 @@ impl Layout {
                 || self.invitation.is_some() && plan.shares_memory(short)
         };
         let is_guard = is_next && !plan.group.is_empty() && !plan.others().all(is_near);
-        let asking = peers.values().filter(|it| it.notice.is_some_and(|notice| notice.wants_guard));
+        let asking =
+            peers.values().filter(|it| it.notice().is_some_and(|notice| notice.wants_guard));
         asking.filter_map(Peer::relay).chain(relay.filter(|_| is_guard)).collect()
     }
 
@@ -433,9 +430,8 @@ impl Layout {
         let direct =
             (self.routes.relay == Some(peer)).then(|| self.routes.direct.iter().copied().collect());
         let request = direct.or_else(|| self.bridges.contains(&peer).then(Vec::new));
-        cx.out.extend(
-            [Control::Notice(notice), Control::Relay(request)].map(|it| Command::Send(link, it)),
-        );
+        cx.ask(Command::Send(link, Control::Notice(notice)));
+        cx.ask(Command::Send(link, Control::Relay(request)));
     }
 
     fn find_wishes(&self, peers: &Peers<'_>) -> Wishes {

@@ -49,7 +49,7 @@ use plasmid_core::{Control, MemberState};
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, Lines, LostMember};
 use crate::node::engine::context::{Command, Context};
-use crate::node::engine::health::{Health, Interest};
+use crate::node::engine::health::Interest;
 use crate::node::engine::links::link::{CloseReason, Link, Sign};
 use crate::node::engine::liveness::cards::{Chain, Reports};
 use crate::node::engine::liveness::facts::Facts;
@@ -94,13 +94,13 @@ impl Liveness {
         }
     }
 
-    pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, health: &Health, cx: &mut Context) {
+    pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, cx: &mut Context) {
         match (sign, link.tag()) {
             (Sign::Opened, _) if link.is_outbound() => {
                 cx.roster.at(link.address).for_each(|it| self.losses.on_accepted(it.tag))
             }
             (Sign::Heard, Some(member)) => {
-                let is_awake = health.local().is_awake(cx.now);
+                let is_awake = cx.health.local().is_awake(cx.now);
                 if is_awake && self.losses.on_heard(member, cx.now) || self.is_wanted(member) {
                     self.judge_soon(cx.now);
                 }
@@ -109,7 +109,7 @@ impl Liveness {
                 self.losses.on_linked(member, link, cx.now);
                 if link.is_outbound() {
                     let call = (link.address, cx.now - link.opened_at);
-                    self.on_refused(call, Some(member), health, cx);
+                    self.on_refused(call, Some(member), cx);
                 }
                 // The round has not shown that its last message has arrived.
                 cx.ask_if(self.is_wanted(member) || self.watch.has(member), Command::Ask(member));
@@ -142,32 +142,25 @@ impl Liveness {
         &mut self,
         call: (SocketAddr, Duration),
         answered: Option<Tag>,
-        health: &Health,
         cx: &Context,
     ) {
         for member in cx.roster.at(call.0).filter(|member| Some(member.tag) != answered) {
-            self.losses.on_refused(member, call, health, cx);
+            self.losses.on_refused(member, call, cx);
             if member.is_up() {
                 self.judge_soon(cx.now);
             }
         }
     }
 
-    pub(super) fn on_closed(
-        &mut self,
-        link: &Link,
-        reason: CloseReason,
-        health: &Health,
-        cx: &mut Context,
-    ) {
+    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &mut Context) {
         let suspicion = link.tag().and_then(|member| self.suspicions.get(member));
         let is_long_silence = suspicion.is_some_and(|it| it.is_long_silence(cx.now));
         match reason {
             CloseReason::Own if link.is_outbound() => {
-                self.on_refused((link.address, cx.now - link.opened_at), None, health, cx)
+                self.on_refused((link.address, cx.now - link.opened_at), None, cx)
             }
             CloseReason::Own | CloseReason::Abandoned | CloseReason::Parted { .. } => {}
-            _ => self.losses.on_closed((link, reason), is_long_silence, health, cx),
+            _ => self.losses.on_closed(link, reason, is_long_silence, cx),
         }
         if link.tag().is_some() || link.is_outbound() && cx.roster.at(link.address).next().is_some()
         {
@@ -228,9 +221,9 @@ impl Liveness {
     }
 
     /// Reports the watched members that are lost.
-    pub(super) fn poll(&mut self, health: &Health, cx: &mut Context) {
+    pub(super) fn poll(&mut self, cx: &mut Context) {
         let mut deadline = Deadline::after(cx.now);
-        for (tag, cause) in self.watch.poll((health, &mut self.losses), &mut deadline, cx) {
+        for (tag, cause) in self.watch.poll(&mut self.losses, &mut deadline, cx) {
             let Some(member) = cx.roster.get(tag) else { continue };
             self.suspicions.open(member, cx.now).report = Some(cause);
             if cause == Cause::Silent || self.watch.is_empty() {
@@ -245,20 +238,19 @@ impl Liveness {
     /// The engine changes them and calls this again, until there are none.
     pub(super) fn judge(
         &mut self,
-        health: &Health,
         is_downloading: bool,
         cx: &mut Context,
     ) -> Vec<(usize, MemberState)> {
         let (roster, now, mut deadline) = (cx.roster, cx.now, Deadline::after(cx.now));
         let reports = Reports::new(roster, |_| true);
-        self.take_over(health, &reports, cx);
+        self.take_over(&reports, cx);
         self.losses.follow(roster, now);
         let earlier = roster.members().iter().filter(|member| !member.takes_part());
         for member in earlier.filter(|it| self.losses.of(it.tag).is_ending(it, now)) {
             self.suspicions.carry_over(member);
             self.verdicts.carry_over(member);
         }
-        let facts = Facts { health, losses: &self.losses, reports, turn: self.turn };
+        let facts = Facts { losses: &self.losses, reports, turn: self.turn };
         self.verdicts.review(&facts, &Vec::from_iter(self.watch.members()), &mut deadline, cx);
         let changes = self.changes(cx);
         if !changes.is_empty() {
@@ -287,7 +279,7 @@ impl Liveness {
         if found.has_new_refusal {
             self.losses.on_killed(now);
         }
-        found.probes.into_iter().for_each(|member| self.losses.probe(member, health, cx));
+        found.probes.into_iter().for_each(|member| self.losses.probe(member, cx));
         found
             .failed
             .into_iter()
@@ -308,9 +300,9 @@ impl Liveness {
     }
 
     /// Takes over what peers have handed over.
-    fn take_over(&mut self, health: &Health, reports: &Reports, cx: &Context) {
+    fn take_over(&mut self, reports: &Reports, cx: &Context) {
         let now = cx.now;
-        for (member, taken) in self.transfer.take(health, reports, cx) {
+        for (member, taken) in self.transfer.take(reports, cx) {
             match taken {
                 Taken::Verdict => self.verdicts.add(member, None, now),
                 Taken::Suspicion(deadline) => self.suspicions.open(member, now).limit(deadline),

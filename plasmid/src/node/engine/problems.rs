@@ -1,6 +1,6 @@
 //! Tells the program the node's status, and explains what has gone wrong.
 
-use std::io::{self, ErrorKind};
+use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use crate::node::engine::io::{Action, Note, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::refusals;
-use crate::node::seeds::Seed;
 use crate::node::status::{self, Progress, Status};
 
 #[derive(Debug)]
 pub(super) struct Problems {
+    /// The problems other than those of discovery.
     current: status::Problems,
     /// The status that the program has, and the notes that it has yet to get.
     reported: Status,
@@ -48,49 +48,21 @@ impl Problems {
     /// Returns the report, if the status has changed or there are new notes.
     pub(super) fn report(
         &mut self,
-        progress: Progress,
-        has_ring: bool,
+        (progress, addresses, has_ring): (Progress, Vec<SocketAddr>, bool),
         discovery: &Discovery,
-        addresses: &[SocketAddr],
+        cx: &Context,
     ) -> Option<Action> {
-        let Problems { current, reported, .. } = self;
-        if !current.seeds.is_empty() {
-            discovery.found_machines().for_each(|at| drop(current.seeds.remove(&at.to_string())));
-        }
-        current.neighbours.take_if(|_| progress.has_met_peer);
-        let is_same = (&progress, &*current, addresses, has_ring)
-            == (&reported.progress, &reported.problems, &reported.addresses, reported.has_ring);
-        let status = (!is_same).then(|| {
-            *reported = Status {
-                progress,
-                problems: current.clone(),
-                addresses: addresses.to_vec(),
-                has_ring,
-            };
-            Box::new(reported.clone())
-        });
-        (!is_same || !self.notes.is_empty())
+        // A program that is alone learns of the local nodes that have refused it.
+        let ports = if progress.has_met_peer { Vec::new() } else { discovery.rejecting_ports() };
+        let explain = |it: &plasmid_core::Host| refusals::explain_neighbours(&ports, it.config());
+        let neighbours = if ports.is_empty() { None } else { cx.host.read(explain).ok() };
+        let problems =
+            status::Problems { seeds: discovery.problems(), neighbours, ..self.current.clone() };
+        let status = Status { progress, problems, addresses, has_ring };
+        let is_new = std::mem::replace(&mut self.reported, status) != self.reported;
+        let status = is_new.then(|| Box::new(self.reported.clone()));
+        (is_new || !self.notes.is_empty())
             .then(|| Action::Report(status, std::mem::take(&mut self.notes)))
-    }
-
-    /// Records the `problems` of a lookup. `has_seeds` is whether it has ever found any.
-    pub(super) fn on_looked_up(
-        &mut self,
-        seed: &Seed,
-        mut problems: Vec<String>,
-        has_seeds: bool,
-        discovery: &Discovery,
-    ) {
-        if !has_seeds && problems.is_empty() {
-            problems.push(format!("{seed} has given no address: write one on each line"));
-        }
-        self.current.seeds.remove(&seed.to_string());
-        if !problems.is_empty() {
-            self.current.seeds.insert(seed.to_string(), problems.join("; "));
-            self.log(problems.join("; "));
-        }
-        let names = discovery.seed_names();
-        self.current.seeds.retain(|seed, _| names.contains(seed));
     }
 
     pub(super) fn on_ring_failed(&mut self, error: &io::Error) {
@@ -115,9 +87,8 @@ impl Problems {
         Ok(note.map(|note| self.complain(note, cx.now)).is_some())
     }
 
-    pub(super) fn on_tick(&mut self, liveness: &Liveness, discovery: &Discovery, cx: &Context) {
+    pub(super) fn on_tick(&mut self, liveness: &Liveness, cx: &Context) {
         self.current.expire(cx.now);
-        self.list_neighbours(discovery, cx);
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
         let stalled = liveness.stalled(cx);
         let stalled = (!stalled.is_empty()).then(|| refusals::explain_stalled(&stalled));
@@ -133,90 +104,17 @@ impl Problems {
         }
     }
 
-    /// Tells a program that is alone about the local nodes that have refused it.
-    fn list_neighbours(&mut self, discovery: &Discovery, cx: &Context) {
-        let ports =
-            if self.reported.progress.has_met_peer { vec![] } else { discovery.rejecting_ports() };
-        let explain =
-            |host: &plasmid_core::Host| refusals::explain_neighbours(&ports, host.config());
-        self.current.neighbours = if ports.is_empty() { None } else { cx.host.read(explain).ok() };
-    }
-
-    /// Records the first round on a connection that this node has opened.
-    pub(super) fn on_answered(&mut self, link: &Link) {
-        self.current.seeds.remove(&link.address.to_string());
-    }
-
-    pub(super) fn on_call_failed(
-        &mut self,
-        address: SocketAddr,
-        error: &io::Error,
-        discovery: &Discovery,
-    ) {
-        if discovery.seeds().contains(address) {
-            let text = match error.kind() {
-                ErrorKind::ConnectionRefused => {
-                    "refuses connections: check that a node listens there"
-                }
-                ErrorKind::TimedOut => "cannot be reached: check that no firewall blocks the port",
-                _ => &format!("cannot be reached: {error}"),
-            };
-            self.fail_seed(address, text, discovery);
-        }
-    }
-
-    pub(super) fn on_closed(
-        &mut self,
-        link: &Link,
-        reason: CloseReason,
-        discovery: &Discovery,
-        cx: &Context,
-    ) {
-        let (address, seeds) = (link.address, discovery.seeds());
-        let refusal = |reason| refusals::explain(reason, address.ip());
+    pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &Context) {
+        let refusal = |reason| refusals::explain(reason, link.address.ip());
+        let is_scan = || refusals::is_scan(link.address.ip(), link.ends.local);
         let note = match (link.is_outbound(), reason) {
             (false, CloseReason::LacksSecret) => refusal(plasmid_core::Error::Unsealed),
-            (false, CloseReason::Refused(reason))
-                if !refusals::is_scan(address.ip(), link.ends.local) =>
-            {
-                refusal(reason)
-            }
+            (false, CloseReason::Refused(reason)) if !is_scan() => refusal(reason),
             (true, CloseReason::Parted { is_spare: false, .. }) if cx.links.linked().is_empty() => {
-                Some(refusals::explain_dismissed(address))
+                Some(refusals::explain_dismissed(link.address))
             }
             _ => None,
         };
         note.into_iter().for_each(|note| self.complain(note, cx.now));
-        let text = match reason {
-            _ if !link.is_outbound() || link.rounds() > 0 => return,
-            _ if !seeds.contains(address) => return self.list_neighbours(discovery, cx),
-            CloseReason::Disconnected if seeds.machine_of(address).is_some() => {
-                "has closed the connection, and no other port there leads to this cluster. If that \
-                 node should be a member, give both the same cluster name and the same secrets, \
-                 but different ids. Otherwise start a node of this cluster there"
-            }
-            CloseReason::Disconnected => {
-                "has closed the connection: give both nodes the same cluster name and the same \
-                 secrets, but different ids"
-            }
-            CloseReason::TimedOut => "does not answer: check that a node runs there",
-            CloseReason::Refused(plasmid_core::Error::Malformed(_)) => {
-                "does not answer like a node: check the port"
-            }
-            CloseReason::Refused(error) => &format!("has answered, but {error}"),
-            _ => return,
-        };
-        self.fail_seed(address, text, discovery);
-    }
-
-    /// Records a failed call of a seed. It is logged once no other port there is left to try.
-    fn fail_seed(&mut self, address: SocketAddr, text: &str, discovery: &Discovery) {
-        // Nodes often share one list of seeds, so a node can be its own seed.
-        if discovery.seeds().is_first_hope(address) && !self.reported.addresses.contains(&address) {
-            self.current.seeds.insert(address.to_string(), format!("{address} {text}"));
-        }
-        let seed = discovery.exhausted_seed(address);
-        let text = seed.and_then(|seed| self.current.seeds.get(&seed.to_string()).cloned());
-        text.into_iter().for_each(|text| self.log(text));
     }
 }

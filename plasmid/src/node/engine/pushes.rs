@@ -11,7 +11,6 @@ use plasmid_core::wire::ShortId;
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::context::{Command, Context, Urgency};
-use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, LinkId, Memory};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::layout::routes::{RING, Routes};
@@ -136,19 +135,16 @@ impl Pushes {
         &mut self,
         is_retry: bool,
         layout: &Layout,
-        health: &Health,
         cx: &mut Context,
     ) -> Result<Option<Arrival>, Error> {
         let Some(ring) = &mut self.ring else { return Ok(None) };
         let read = if is_retry { ring.retry(cx.host)? } else { ring.read(cx.host)? };
         self.bytes.0 += if is_retry { 0 } else { read.bytes as u64 };
-        if read.needs_round {
-            layout
-                .ring_readers()
-                .find(|it| !health.is_late(*it))
-                .into_iter()
-                .for_each(|it| repair(it, cx));
-        }
+        let timely = layout
+            .ring_readers()
+            .take_while(|_| read.needs_round)
+            .find(|it| !cx.health.is_late(*it));
+        timely.into_iter().for_each(|link| repair(link, cx));
         let has_shared_key = read.has_shared_change;
         let arrival =
             Arrival { source: Some(RING), link: None, has_shared_key, is_by_round: false };

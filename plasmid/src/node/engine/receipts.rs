@@ -19,7 +19,6 @@ use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
 use crate::node::engine::receipts::seeking::Plan;
-use crate::node::engine::storage::Storage;
 use crate::node::engine::times::{MOMENT, PROPAGATION};
 use crate::wait::goal::Goal;
 use crate::wait::quorum::{Peers, Quorum};
@@ -80,9 +79,9 @@ impl Receipts {
 
     /// Delays the next answer to a visitor that confirms its writes by rounds, as `doctor` and the
     /// commands of earlier releases do. If storing fails, the connection times out.
-    pub(super) fn on_round_message(&mut self, link: &Link, storage: &Storage, cx: &mut Context) {
-        if storage.has_disk() && link.is_for_confirmation() {
-            self.held.insert(link.id, storage.next_request());
+    pub(super) fn on_round_message(&mut self, link: &Link, cx: &mut Context) {
+        if cx.storage.has_disk() && link.is_for_confirmation() {
+            self.held.insert(link.id, cx.storage.next_request());
             cx.out.extend([Command::Store, Command::Hold(link.id, Hold::Store)]);
         }
     }
@@ -102,7 +101,6 @@ impl Receipts {
         link: &Link,
         question: Question,
         before: Position,
-        storage: &Storage,
         cx: &mut Context,
     ) {
         let Question { number, wants_round, wants_store, members, is_same, .. } = question;
@@ -116,7 +114,7 @@ impl Receipts {
         let goal = peers.map(|peers| Goal::new(Quorum { peers, ..Quorum::default() }));
         let writer = link.short;
         let witnessed = goal.map(|goal| cx.host.begin_wait(Goal { wants_store, writer, ..goal }));
-        let store = (wants_store && storage.has_disk()).then(|| storage.next_request());
+        let store = (wants_store && cx.storage.has_disk()).then(|| cx.storage.next_request());
         cx.out.extend(store.map(|_| Command::Store));
         let mut receipt = Receipt::default();
         (receipt.number, receipt.is_same) = (number, is_same);
@@ -157,19 +155,14 @@ impl Receipts {
     }
 
     /// Sends the answers that are ready, and asks for the receipts that are missing.
-    pub(super) fn poll(
-        &mut self,
-        layout: &Layout,
-        storage: &Storage,
-        cx: &mut Context,
-    ) -> Result<(), Error> {
+    pub(super) fn poll(&mut self, layout: &Layout, cx: &mut Context) -> Result<(), Error> {
         self.next_at = Duration::MAX;
         self.held.retain(|link, request| {
-            let is_stored = storage.result(*request) == Some(true);
+            let is_stored = cx.storage.result(*request) == Some(true);
             cx.ask_if(is_stored, Command::Release(*link, Hold::Store));
             !is_stored
         });
-        self.answer(storage, cx)?;
+        self.answer(cx)?;
         if !cx.host.waiters().is_any() && self.waits.is_empty() {
             return Ok(());
         }
@@ -195,9 +188,9 @@ impl Receipts {
     }
 
     /// Sends the receipts that are ready or have changed.
-    fn answer(&mut self, storage: &Storage, cx: &mut Context) -> Result<(), Error> {
+    fn answer(&mut self, cx: &mut Context) -> Result<(), Error> {
         for (id, open) in &mut self.questions {
-            let Some(is_stored) = open.store.map_or(Some(true), |it| storage.result(it)) else {
+            let Some(is_stored) = open.store.map_or(Some(true), |it| cx.storage.result(it)) else {
                 continue;
             };
             let mut receipt = open.receipt.clone();

@@ -8,10 +8,11 @@ use fastrand::Rng;
 
 use super::context::{Command, Context, Urgency};
 use super::health::Health;
-use super::io::{Action, Ends, LinkId};
+use super::io::{Action, Ends, LinkId, Now};
 use super::links::link::Sign;
 use super::links::{LinkEvent, Links};
 use super::rounds::Rounds;
+use super::storage::Storage;
 use super::times::{CALL, GIVE_UP, PROMPT, TICK};
 use crate::host::Host;
 use crate::node::card::Phase;
@@ -21,6 +22,8 @@ struct Bed {
     host: Host,
     links: Links,
     roster: super::membership::roster::Roster,
+    health: Health,
+    storage: Storage,
     out: VecDeque<Command>,
 }
 
@@ -33,13 +36,14 @@ impl Bed {
             let Some(Action::Connect(id, _)) = links.next_action() else { panic!("no call") };
             links.on_connected(id, Ends { local: remote, remote }, Duration::ZERO).expect("a host");
         }
-        Bed { host, links, roster: Default::default(), out: VecDeque::new() }
+        let (health, storage) = (Health::new(Rng::with_seed(1)), Storage::new(false, false));
+        Bed { host, links, roster: Default::default(), health, storage, out: VecDeque::new() }
     }
 
     fn at(&mut self, now: Duration) -> Context<'_> {
-        let Bed { host, links, roster, out } = self;
-        let phase = Phase::Starting;
-        Context { now, host, links, roster, phase, has_met_peer: false, is_brief: false, out }
+        let Bed { host, links, roster, health, storage, out } = self;
+        let (phase, has_met_peer, is_brief) = (Phase::Starting, false, false);
+        Context { now, host, links, roster, health, storage, phase, has_met_peer, is_brief, out }
     }
 
     fn start_rounds(&mut self, rounds: &mut Rounds, now: Duration) -> Vec<LinkId> {
@@ -64,14 +68,12 @@ fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
 #[test]
 fn a_relay_that_lags_gives_its_peers_more_time_and_says_so() {
     for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
-        let (mut bed, mut health) = (Bed::new(1), Health::new(Rng::with_seed(1)));
-        bed.links.start_round(1, Duration::ZERO);
-        let now = 3 * PROMPT;
-        health.on_tick(true, &bed.at(now));
-        health.on_wake(now - lag, now, &mut bed.at(now));
-        health.poll(std::iter::empty(), false, &mut bed.at(now));
+        let (Bed { mut links, mut health, roster, .. }, now) = (Bed::new(1), 3 * PROMPT);
+        links.start_round(1, Duration::ZERO);
+        health.on_tick(true, &roster, &links, now);
+        health.on_wake(now - lag, Now { uptime: now, wall: now });
+        health.poll(std::iter::empty(), false, &links, now);
         assert_eq!((health.is_late(1), health.local().is_impaired(now)), (is_late, !is_late));
-        assert_eq!(matches!(bed.out.pop_front(), Some(Command::ReadCards)), !is_late);
     }
 }
 

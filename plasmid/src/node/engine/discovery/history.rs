@@ -79,6 +79,11 @@ impl History {
         self.all.range(range).filter_map(|(address, it)| Some((*address, it.outcome?)))
     }
 
+    /// The addresses whose last attempt has had this outcome.
+    pub(super) fn with(&self, outcome: Outcome) -> impl Iterator<Item = SocketAddr> {
+        self.all.iter().filter(move |(_, it)| it.outcome == Some(outcome)).map(|(at, _)| *at)
+    }
+
     /// Whether the address has led to this node, or to another one of its cluster.
     pub(super) fn leads(&self, address: SocketAddr) -> bool {
         matches!(self.outcome(address), Some(Outcome::Answered | Outcome::Own))

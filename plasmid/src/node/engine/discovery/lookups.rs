@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use crate::node::engine::io::Found;
 use crate::node::engine::times::{SLOW_RETRY, TICK};
 use crate::node::seeds::Seed;
 
@@ -16,13 +17,12 @@ pub(crate) struct Lookups {
     /// The seeds that the program has given.
     given: Vec<Seed>,
     /// The names and files among them, and the names in those files.
-    sources: Vec<Source>,
+    sources: Vec<(Seed, Source)>,
 }
 
-/// A name or a file.
-#[derive(Debug)]
+/// The lookups of one name or one file.
+#[derive(Debug, Default)]
 struct Source {
-    seed: Seed,
     is_running: bool,
     started_at: Option<Duration>,
     /// The number of lookups that have ended.
@@ -31,6 +31,7 @@ struct Source {
     is_known: bool,
     /// The last result that was not empty. It is used if a later lookup fails.
     found: Vec<Seed>,
+    problem: Option<String>,
 }
 
 impl Source {
@@ -46,8 +47,8 @@ impl Lookups {
     /// Adds seeds, and makes their lookups due.
     pub(crate) fn add(&mut self, seeds: impl IntoIterator<Item = Seed>) {
         for seed in seeds {
-            match self.sources.iter_mut().find(|source| source.seed == seed) {
-                Some(source) => source.started_at = None,
+            match self.sources.iter_mut().find(|(known, _)| *known == seed) {
+                Some((_, source)) => source.started_at = None,
                 None if self.given.contains(&seed) => {}
                 None => self.given.push(seed),
             }
@@ -57,24 +58,15 @@ impl Lookups {
 
     /// The seeds that the program has given, and those that their lookups have found.
     fn all(&self) -> impl Iterator<Item = &Seed> {
-        self.given.iter().chain(self.sources.iter().flat_map(|source| &source.found))
+        self.given.iter().chain(self.sources.iter().flat_map(|(_, source)| &source.found))
     }
 
     fn update_sources(&mut self) {
-        let wanted = self.all().filter(|seed| seed.address().is_none());
-        let wanted: Vec<Seed> = wanted.cloned().collect();
-        self.sources.retain(|source| wanted.contains(&source.seed));
+        let wanted = Vec::from_iter(self.all().filter(|seed| seed.address().is_none()).cloned());
+        self.sources.retain(|(seed, _)| wanted.contains(seed));
         for seed in wanted {
-            if self.sources.iter().all(|source| source.seed != seed) {
-                let (is_running, started_at, found) = (false, None, Vec::new());
-                self.sources.push(Source {
-                    seed,
-                    is_running,
-                    started_at,
-                    lookups: 0,
-                    is_known: false,
-                    found,
-                });
+            if self.sources.iter().all(|(known, _)| *known != seed) {
+                self.sources.push((seed, Source::default()));
             }
         }
     }
@@ -85,9 +77,11 @@ impl Lookups {
         self.all().filter_map(Seed::address).filter(|address| seen.insert(*address)).collect()
     }
 
-    /// All seeds as text, as they appear in problems.
-    pub(crate) fn names(&self) -> Vec<String> {
-        self.all().map(ToString::to_string).collect()
+    /// What the last lookup of each name or file has found wrong.
+    pub(crate) fn problems(&self) -> impl Iterator<Item = (String, String)> {
+        self.sources
+            .iter()
+            .filter_map(|(seed, it)| it.problem.clone().map(|it| (seed.to_string(), it)))
     }
 
     /// Whether the program has given any seed.
@@ -97,7 +91,7 @@ impl Lookups {
 
     /// The names and files for which no lookup has given a definite answer.
     pub(crate) fn pending(&self) -> impl Iterator<Item = &Seed> {
-        self.sources.iter().filter(|source| !source.is_known).map(|source| &source.seed)
+        self.sources.iter().filter(|(_, source)| !source.is_known).map(|(seed, _)| seed)
     }
 
     pub(crate) fn is_done(&self) -> bool {
@@ -106,26 +100,25 @@ impl Lookups {
 
     /// Returns a seed whose lookup is due. `is_eager` is whether the node still seeks its cluster.
     pub(crate) fn start(&mut self, is_eager: bool, now: Duration) -> Option<Seed> {
-        let running = self.sources.iter().filter(|source| source.is_running).count();
-        let due = self.sources.iter_mut().filter(|source| source.is_due(is_eager, now));
-        let source =
-            due.min_by_key(|source| source.started_at).filter(|_| running < MAX_RUNNING)?;
+        let running = self.sources.iter().filter(|(_, it)| it.is_running).count();
+        let due = self.sources.iter_mut().filter(|(_, it)| it.is_due(is_eager, now));
+        let (seed, source) =
+            due.min_by_key(|it| it.1.started_at).filter(|_| running < MAX_RUNNING)?;
         (source.started_at, source.is_running) = (Some(now), true);
-        Some(source.seed.clone())
+        Some(seed.clone())
     }
 
-    /// Records the result of a lookup. Returns whether this or an earlier one has found seeds.
-    pub(crate) fn finish(&mut self, seed: &Seed, found: Vec<Seed>, is_definite: bool) -> bool {
-        let Some(source) = self.sources.iter_mut().find(|source| source.seed == *seed) else {
-            return !found.is_empty();
-        };
+    /// Records the result of a lookup. Returns its problem.
+    pub(crate) fn finish(&mut self, seed: &Seed, mut found: Found) -> Option<String> {
+        let (_, source) = self.sources.iter_mut().find(|(known, _)| known == seed)?;
         (source.is_running, source.lookups) = (false, source.lookups.saturating_add(1));
-        source.is_known |= is_definite;
-        if found.is_empty() {
-            return !source.found.is_empty();
+        source.is_known |= found.is_definite();
+        if !found.seeds.is_empty() {
+            source.found = found.seeds;
+        } else if source.found.is_empty() && found.problems.is_empty() {
+            found.problems.push(format!("{seed} has given no address: write one on each line"));
         }
-        source.found = found;
-        self.update_sources();
-        true
+        source.problem = (!found.problems.is_empty()).then(|| found.problems.join("; "));
+        source.problem.clone()
     }
 }

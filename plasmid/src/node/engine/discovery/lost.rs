@@ -19,9 +19,7 @@ const MAX_FORMER: usize = 1_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Lost {
-    /// The indices of the failed members in the roster, most recent first.
-    failed: Vec<usize>,
-    /// The addresses of evicted members, likewise. A live one can be evicted during a partition.
+    /// The addresses of evicted members, most recent first. A partition can evict a live one.
     evicted: Vec<SocketAddr>,
     /// The addresses of the members that an earlier process knew.
     stored: Vec<SocketAddr>,
@@ -29,14 +27,11 @@ pub(super) struct Lost {
 
 impl Lost {
     pub(super) const fn new(stored: Vec<SocketAddr>) -> Self {
-        Lost { failed: Vec::new(), evicted: Vec::new(), stored }
+        Lost { evicted: Vec::new(), stored }
     }
 
     pub(super) fn follow(&mut self, roster: &Roster) {
         let members = roster.members();
-        self.failed =
-            (0..members.len()).filter(|at| members[*at].state == MemberState::Failed).collect();
-        self.failed.sort_by_key(|at| Reverse(members[*at].state_at));
         let mut known = BTreeSet::from_iter(members.iter().flat_map(|it| &it.addresses).copied());
         let all = roster.evicted().iter().copied().chain(std::mem::take(&mut self.evicted));
         self.evicted = all.filter(|address| known.insert(*address)).take(MAX_FORMER).collect();
@@ -48,10 +43,6 @@ impl Lost {
         self.stored.clear();
     }
 
-    pub(super) fn failed<'a>(&'a self, roster: &'a Roster) -> impl Iterator<Item = &'a Member> {
-        self.failed.iter().filter_map(|index| roster.members().get(*index))
-    }
-
     pub(super) fn former(&self) -> impl Iterator<Item = SocketAddr> {
         self.evicted.iter().chain(&self.stored).copied()
     }
@@ -60,15 +51,6 @@ impl Lost {
     pub(super) fn to_store(&self, roster: &Roster) -> Vec<SocketAddr> {
         let members = roster.members().iter().flat_map(|member| &member.addresses).copied();
         members.chain(self.former()).take(MAX_FORMER).collect()
-    }
-
-    /// Returns an address of a failed member, or `None` to leave the attempt to other nodes. Recent
-    /// failures get most attempts, so old ones do not keep a partition from healing.
-    pub(super) fn next_failed(&self, roster: &Roster, rng: &mut Rng) -> Option<SocketAddr> {
-        let among = 2 << rng.u32(..=self.failed.len().checked_ilog2()?);
-        let member = self.failed(roster).nth(rng.usize(..self.failed.len().min(among)))?;
-        let is_turn = rng.usize(..=roster.up_count()) < CALLERS * self.failed.len();
-        rng.choice(&member.addresses).copied().filter(|_| is_turn)
     }
 
     /// Returns the least recently tried address of either the unreachable ones of `members`, or of
@@ -85,4 +67,22 @@ impl Lost {
         let former = history.least_recently_tried(self.former());
         if rng.bool() { lost.or(former) } else { former.or(lost) }
     }
+}
+
+/// The failed members, most recent first.
+pub(super) fn failed(roster: &Roster) -> Vec<&Member> {
+    let mut all =
+        Vec::from_iter(roster.members().iter().filter(|it| it.state == MemberState::Failed));
+    all.sort_by_key(|member| Reverse(member.state_at));
+    all
+}
+
+/// Returns an address of a failed member, or `None` to leave the attempt to other nodes. Recent
+/// failures get most attempts, so old ones do not keep a partition from healing.
+pub(super) fn next_failed(roster: &Roster, rng: &mut Rng) -> Option<SocketAddr> {
+    let failed = failed(roster);
+    let among = 2 << rng.u32(..=failed.len().checked_ilog2()?);
+    let member = failed[rng.usize(..failed.len().min(among))];
+    let is_turn = rng.usize(..=roster.up_count()) < CALLERS * failed.len();
+    rng.choice(&member.addresses).copied().filter(|_| is_turn)
 }

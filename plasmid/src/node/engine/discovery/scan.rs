@@ -6,11 +6,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddr};
-use std::time::Duration;
 
+use crate::node::engine::context::Context;
 use crate::node::engine::discovery::history::{History, Outcome};
-use crate::node::engine::links::Links;
 use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::times::PROMPT;
 
 /// The maximum number of calls at a time. Each takes a descriptor that the program may need.
 pub(super) const MAX_SCANNING: usize = 8;
@@ -39,31 +39,30 @@ impl Scan {
         self.ports.iter().copied()
     }
 
-    /// Whether a live member scans the same loopback interface. A node that does not own the
-    /// loopback address of its port must try that for the others.
-    fn is_sibling(&self, roster: &Roster) -> impl Fn(&Member) -> bool {
-        let is_plain =
-            roster.own().into_iter().flat_map(on_loopback).all(|at| !self.ports.contains(&at));
-        let position = roster.position();
-        move |member| is_plain && member.is_up() && member.position.is_beside(position)
+    pub(super) fn contains(&self, address: SocketAddr) -> bool {
+        self.ports.contains(&address)
+    }
+
+    /// Whether siblings scan the same loopback interface. A node that does not own the loopback
+    /// address of its port must try that for the others.
+    fn is_shared(&self, roster: &Roster) -> bool {
+        roster.own().into_iter().flat_map(on_loopback).all(|at| !self.contains(at))
     }
 
     /// Skips the ports of the live members.
     pub(super) fn follow(&mut self, roster: &Roster) {
-        let is_sibling = self.is_sibling(roster);
-        let local = roster.up().filter(|member| is_sibling(member)).flat_map(on_loopback);
-        let known =
-            roster.up().flat_map(|member| &member.addresses).copied().chain(local).collect();
-        drop(is_sibling);
-        self.known = known;
+        let is_shared = self.is_shared(roster);
+        let local = roster.siblings().filter(|_| is_shared).flat_map(on_loopback);
+        self.known = roster.up().flat_map(|it| &it.addresses).copied().chain(local).collect();
     }
 
     /// Whether a member that has answered scans loopback for this node.
-    pub(super) fn is_delegated(&self, links: &Links, roster: &Roster) -> bool {
+    pub(super) fn is_delegated(&self, cx: &Context) -> bool {
         let is_lower =
             |at: SocketAddr| at.ip() == Ipv4Addr::LOCALHOST && at.port() < self.delegates_below;
-        let lower = links.outbound().filter(|link| link.rounds() > 0 && is_lower(link.address));
-        lower.filter_map(|link| roster.with_id(link.peer()?)).any(|it| self.is_sibling(roster)(it))
+        let lower = cx.links.outbound().filter(|link| link.rounds() > 0 && is_lower(link.address));
+        let mut members = lower.filter_map(|link| cx.roster.with_id(link.peer()?));
+        members.any(|it| it.is_up() && it.is_sibling) && self.is_shared(cx.roster)
     }
 
     /// The sibling that scans for a closing node may end with it.
@@ -99,17 +98,15 @@ impl Scan {
         self.failures += 1;
     }
 
-    /// Whether another port can be tried. A call is stuck if it has begun by `stuck_by`. Each stuck
-    /// one allows one more, so the scan passes any number of frozen processes in a few steps.
-    pub(super) fn has_room(
-        &self,
-        links: &Links,
-        history: &History,
-        stuck_by: Option<Duration>,
-    ) -> bool {
-        let open = links.calls().chain(links.unanswered()).filter(|at| self.ports.contains(at));
-        let stuck = open.clone().filter(|at| Some(history.tried_at(*at)) <= stuck_by).count();
-        open.count() - stuck <= stuck + self.failures.min(MAX_SCANNING - 1)
+    /// Whether another port can be tried. Each call that is stuck allows one more, so the scan
+    /// passes any number of frozen processes in a few steps.
+    pub(super) fn has_room(&self, history: &History, cx: &Context) -> bool {
+        let calls = cx.links.calls().filter(|at| self.contains(*at));
+        let open = calls.clone().chain(cx.links.unanswered().filter(|at| self.contains(*at)));
+        let patience = PROMPT + 2 * cx.health.local().lag;
+        let stuck = open.clone().filter(|at| history.tried_at(*at) + patience <= cx.now).count();
+        calls.count() < if cx.is_brief { 1 } else { MAX_SCANNING }
+            && open.count() - stuck <= stuck + self.failures.min(MAX_SCANNING - 1)
     }
 }
 

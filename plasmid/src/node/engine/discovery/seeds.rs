@@ -1,17 +1,19 @@
-//! The addresses of the seeds, and which of them lead to the cluster.
+//! The addresses of the seeds, which of them lead to the cluster, and why the others do not.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::node::engine::discovery::history::{History, Outcome};
 use crate::node::engine::discovery::seed_ports;
+use crate::node::engine::links::link::CloseReason;
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{EAGER_RETRY, SLOW_RETRY};
 use crate::node::seeds::{ANY_PORT, first_address};
 
 #[derive(Debug, Default)]
-pub(crate) struct Seeds {
+pub(super) struct Seeds {
     /// The resolved seeds. One with [`ANY_PORT`] names a machine.
     given: Vec<SocketAddr>,
     /// The addresses among them, and on those machines, that live members publish.
@@ -20,6 +22,8 @@ pub(crate) struct Seeds {
     best: Vec<SocketAddr>,
     /// The further [ports to call](seed_ports) on the machines that lead nowhere so far.
     guesses: Vec<SocketAddr>,
+    /// What is wrong at the first address of each seed that leads nowhere.
+    problems: BTreeMap<SocketAddr, String>,
 }
 
 impl Seeds {
@@ -46,8 +50,11 @@ impl Seeds {
             best.push(lead.unwrap_or(first_address(seed)));
             if lead.is_none() {
                 guesses.extend(seed_ports::guesses(seed, |at| history.outcome(at)));
+            } else if seed.port() == ANY_PORT {
+                self.problems.remove(&first_address(seed));
             }
         }
+        self.problems.retain(|at, _| best.contains(at) && history.failures(*at) > 0);
         (self.best, self.guesses) = (best, guesses);
     }
 
@@ -67,12 +74,12 @@ impl Seeds {
     }
 
     /// The best address of each seed.
-    pub(crate) fn addresses(&self) -> impl Iterator<Item = SocketAddr> + Clone {
+    pub(super) fn addresses(&self) -> impl Iterator<Item = SocketAddr> + Clone {
         self.best.iter().copied()
     }
 
     /// Returns the machine among the seeds that has `address` as a default port.
-    pub(crate) fn machine_of(&self, address: SocketAddr) -> Option<SocketAddr> {
+    pub(super) fn machine_of(&self, address: SocketAddr) -> Option<SocketAddr> {
         let has = |seed: &SocketAddr| {
             seed.port() == ANY_PORT && seed_ports::all(*seed).contains(&address)
         };
@@ -80,7 +87,7 @@ impl Seeds {
     }
 
     /// Whether a seed names this address, or its machine.
-    pub(crate) fn contains(&self, address: SocketAddr) -> bool {
+    pub(super) fn contains(&self, address: SocketAddr) -> bool {
         self.given.contains(&address) || self.machine_of(address).is_some()
     }
 
@@ -89,30 +96,29 @@ impl Seeds {
         self.known.contains(&address)
     }
 
-    /// Whether this is the first address of a seed, and no other one leads to the cluster.
-    pub(crate) fn is_first_hope(&self, address: SocketAddr) -> bool {
-        self.best.contains(&address) && self.given.iter().any(|it| first_address(*it) == address)
-    }
-
     /// The guesses whose first call has no result yet.
     fn untried<'a>(&'a self, history: &'a History) -> impl Iterator<Item = SocketAddr> + 'a {
         self.guesses.iter().copied().filter(|at| history.outcome(*at).is_none())
     }
 
-    /// If the call of `address` was the last hope of a seed, returns that seed's first address.
-    pub(super) fn exhausted(&self, address: SocketAddr, history: &History) -> Option<SocketAddr> {
-        let seed = self.machine_of(address).map_or(address, first_address);
-        let is_open = self.untried(history).any(|at| at.ip() == seed.ip());
-        (!is_open && self.best.contains(&seed)).then_some(seed)
+    pub(super) fn problems(&self) -> impl Iterator<Item = (String, String)> {
+        self.problems.iter().map(|(address, text)| (address.to_string(), text.clone()))
     }
 
-    /// The first addresses of the machines that lead to the cluster.
-    pub(super) fn found<'a>(
-        &'a self,
-        history: &'a History,
-    ) -> impl Iterator<Item = SocketAddr> + 'a {
-        let machines = self.given.iter().copied().filter(|seed| seed.port() == ANY_PORT);
-        machines.filter(|seed| self.lead(*seed, history).is_some()).map(first_address)
+    /// Records why a call has failed. Returns the problem of its seed, if that was its last hope.
+    pub(super) fn on_failed(
+        &mut self,
+        address: SocketAddr,
+        text: &str,
+        history: &History,
+    ) -> Option<String> {
+        let seed = self.machine_of(address).map_or(address, first_address);
+        if self.given.iter().any(|it| first_address(*it) == address) {
+            self.problems.insert(address, format!("{address} {text}"));
+        }
+        self.update(history);
+        let is_open = self.untried(history).any(|at| at.ip() == seed.ip());
+        self.problems.get(&seed).filter(|_| !is_open).cloned()
     }
 
     /// Whether no seed is among the live members.
@@ -168,4 +174,35 @@ impl Seeds {
         let addresses = member.map_or(&[][..], |member| &member.addresses);
         self.addresses().any(|at| history.member(at) == Some(id) || addresses.contains(&at))
     }
+}
+
+pub(super) fn explain_call(error: &io::Error) -> String {
+    match error.kind() {
+        ErrorKind::ConnectionRefused => {
+            "refuses connections: check that a node listens there".into()
+        }
+        ErrorKind::TimedOut => "cannot be reached: check that no firewall blocks the port".into(),
+        _ => format!("cannot be reached: {error}"),
+    }
+}
+
+/// Explains a connection that has ended without a round. A seed without a port `is_machine`.
+pub(super) fn explain_close(reason: CloseReason, is_machine: bool) -> String {
+    let text = match reason {
+        CloseReason::TimedOut => "does not answer: check that a node runs there",
+        CloseReason::Refused(plasmid_core::Error::Malformed(_)) => {
+            "does not answer like a node: check the port"
+        }
+        CloseReason::Refused(error) => return format!("has answered, but {error}"),
+        _ if is_machine => {
+            "has closed the connection, and no other port there leads to this cluster. If that \
+             node should be a member, give both the same cluster name and the same secrets, but \
+             different ids. Otherwise start a node of this cluster there"
+        }
+        _ => {
+            "has closed the connection: give both nodes the same cluster name and the same \
+             secrets, but different ids"
+        }
+    };
+    text.to_owned()
 }

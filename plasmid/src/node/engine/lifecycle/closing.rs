@@ -19,12 +19,10 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
-use crate::node::engine::health::Health;
 use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::receipts::Receipts;
-use crate::node::engine::storage::Storage;
 use crate::node::engine::times::{GRACE, HAND_OVER};
 use crate::wait::goal::Goal;
 use crate::wait::quorum::Quorum;
@@ -36,10 +34,8 @@ const MAX_EXTENSIONS: u32 = 4;
 #[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     pub(crate) search: &'a Search,
-    pub(crate) health: &'a Health,
     pub(crate) discovery: &'a Discovery,
     pub(crate) receipts: &'a Receipts,
-    pub(crate) storage: &'a Storage,
     pub(crate) status: &'a crate::node::status::Status,
 }
 
@@ -71,11 +67,11 @@ impl Closing {
     }
 
     /// Handles a request to close. A further one can only shorten a time that the program has set.
-    pub(crate) fn begin(&mut self, timeout: Option<Duration>, storage: &Storage, cx: &mut Context) {
+    pub(crate) fn begin(&mut self, timeout: Option<Duration>, cx: &mut Context) {
         if self.has_begun() {
             self.timeout = self.timeout.map(|own| own.min(timeout.unwrap_or(HAND_OVER)));
         } else {
-            (self.store, self.timeout) = (Some(storage.next_request()), timeout);
+            (self.store, self.timeout) = (Some(cx.storage.next_request()), timeout);
             cx.ask(Command::Store);
         }
         self.next_at = Some(Duration::ZERO);
@@ -91,7 +87,7 @@ impl Closing {
         view: View<'_>,
         cx: &mut Context,
     ) -> Result<Option<Ending>, Error> {
-        let (host, View { search, storage, .. }) = (cx.host, view);
+        let (host, storage, search) = (cx.host, cx.storage, view.search);
         self.next_at = None;
         // Peers cannot get the last changes before they are stored.
         let Some(is_stored) = self.store.and_then(|it| storage.result(it)) else {
@@ -124,7 +120,7 @@ impl Closing {
         let peers = cx.links.iter().filter(|link| link.member().is_some());
         let is_asked = |link: &Link| unreceived > 0 || view.receipts.is_asking(link.id);
         let is_parting =
-            silent.is_none() && peers.clone().any(|it| !view.health.is_late(it.id) && is_asked(it));
+            silent.is_none() && peers.clone().any(|it| !cx.health.is_late(it.id) && is_asked(it));
         if is_parting {
             // The wait asks only the peers that stay.
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));

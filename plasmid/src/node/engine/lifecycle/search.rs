@@ -217,7 +217,7 @@ impl Search {
             let has_state = self.rounds.contains_key(&link.id) || is_settled(link, cx.roster);
             link.rounds() == 0 || is_searching && has_state
         };
-        if let Some(link) = is_searching.then(|| fetcher(cx.links, cx.roster)).flatten() {
+        if let Some(link) = is_searching.then(|| fetcher(cx)).flatten() {
             self.on_download(link, cx);
         } else if self.download.is_some_and(|id| !cx.links.get(id).is_some_and(goes_on)) {
             let held = cx.links.iter().filter(|link| link.is_held(Hold::Download));
@@ -239,24 +239,23 @@ impl Search {
         cx: &Context,
     ) -> Result<(Phase, String), Error> {
         // A node without seeds can be an empty script beside a cluster that it cannot find.
-        if self
-            .synced
-            .iter()
-            .any(|(id, phase)| *phase == Phase::Ready || discovery.is_seed(id, cx.roster))
-        {
+        let is_seed = |id| discovery.is_seed(id, cx.roster);
+        if self.synced.iter().any(|(id, phase)| *phase == Phase::Ready || is_seed(id)) {
             return Ok((Phase::Ready, String::new()));
         }
         let settled = if discovery.has_seeds() { Phase::Ready } else { Phase::Unseeded };
         let has_keys = cx.host.read(|host| host.view().shared_writes().next().is_some())?;
         let sender = self.part.as_ref().filter(|(at, _)| cx.now < *at + MAX_BREAK).map(|it| &it.1);
-        let is_linked = |member: &Member| cx.links.linked().contains(&member.id);
         // The cluster's state is on its way while a ready member has a connection.
         let is_overdue = self.started_at + MAX_SEARCH <= cx.now
             && (has_keys || discovery.has_answer_of_seed(cx))
             && sender.is_none()
-            && !cx.roster.up().any(|member| member.card.phase == Phase::Ready && is_linked(member));
+            && !cx
+                .roster
+                .up()
+                .any(|member| member.card.phase == Phase::Ready && cx.is_linked(member));
         let is_open = |it: &&Member| {
-            it.card.phase != Phase::Searched && (is_linked(it) || !discovery.is_refused_by(it))
+            it.card.phase != Phase::Searched && (cx.is_linked(it) || !discovery.is_refused_by(it))
         };
         let has_searched = |id: &Vec<u8>| {
             cx.roster.with_id(id).is_some_and(|it| it.is_up() && it.card.phase == Phase::Searched)
@@ -291,17 +290,10 @@ fn is_settled(link: &Link, roster: &Roster) -> bool {
 }
 
 /// The connection to the oldest sibling that fetches the state, if it is older than this node.
-fn fetcher<'a>(links: &'a Links, roster: &Roster) -> Option<&'a Link> {
-    let own = roster.own()?;
-    let members = links
-        .iter()
-        .filter(|it| it.notice.is_some())
-        .filter_map(|it| Some((roster.get(it.tag()?)?, it)));
-    let is_fetcher = |it: &Member| {
-        it.card.is_fetching && it.position.is_beside(own.position) && it.generation < own.generation
-    };
-    members
-        .filter(|(it, _)| is_fetcher(it))
-        .min_by_key(|(it, _)| it.generation)
-        .map(|(_, link)| link)
+fn fetcher<'a>(cx: &Context<'a>) -> Option<&'a Link> {
+    let (own, links) = (cx.roster.own()?, cx.links.iter().filter(|it| it.notice.is_some()));
+    let peers = links.filter_map(|link| Some((cx.roster.get(link.tag()?)?, link)));
+    let fetchers = peers.filter(|(it, _)| it.card.is_fetching && it.is_sibling);
+    let (oldest, link) = fetchers.min_by_key(|(it, _)| it.generation)?;
+    (oldest.generation < own.generation).then_some(link)
 }

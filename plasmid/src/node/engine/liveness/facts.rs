@@ -1,14 +1,13 @@
-//! What a judgement reads beside the roster.
+//! What a judgement reads beside its context.
 
 use std::time::Duration;
 
 use crate::node::card::tag::Tag;
-use crate::node::engine::health::Health;
+use crate::node::engine::context::Context;
 use crate::node::engine::liveness::cards::Reports;
 use crate::node::engine::liveness::losses::Losses;
 
 pub(super) struct Facts<'a> {
-    pub(super) health: &'a Health,
     pub(super) losses: &'a Losses,
     pub(super) reports: Reports,
     /// This node's place, from 0 to 1, when one of many nodes should act. Few have an early one.
@@ -17,8 +16,8 @@ pub(super) struct Facts<'a> {
 
 impl Facts<'_> {
     /// A member's last proof of life, unless it is older than `since`, or a loss has followed.
-    pub(super) fn proof(&self, member: Tag, since: Duration) -> Option<Duration> {
-        let heard_at = self.health.record(member).heard_at;
+    pub(super) fn proof(&self, member: Tag, since: Duration, cx: &Context) -> Option<Duration> {
+        let heard_at = cx.health.record(member).heard_at;
         heard_at.filter(|at| *at >= since && self.losses.of(member).loss.is_none())
     }
 }

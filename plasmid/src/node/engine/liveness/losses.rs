@@ -10,7 +10,6 @@ use std::time::Duration;
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
 use crate::node::engine::context::{Command, Context, Urgency};
-use crate::node::engine::health::Health;
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{GIVE_UP, PROMPT, RECENT, SILENCE};
@@ -133,12 +132,12 @@ impl Losses {
     /// that nobody hears: that one gives up on this node too.
     pub(super) fn on_closed(
         &mut self,
-        (link, reason): (&Link, CloseReason),
+        link: &Link,
+        reason: CloseReason,
         is_expected: bool,
-        health: &Health,
         cx: &mut Context,
     ) {
-        let (now, was_late) = (cx.now, health.is_late(link.id));
+        let (now, was_late) = (cx.now, cx.health.is_late(link.id));
         let called = cx.roster.at(link.address).filter(|_| link.is_outbound()).map(|it| it.tag);
         let is_old = link.received.is_some_and(|(first, _)| first + GIVE_UP / 2 <= now);
         if (reason == CloseReason::TimedOut || was_late || is_old) && !link.is_proven {
@@ -151,10 +150,10 @@ impl Losses {
             trouble.held_until = if was_late { now } else { trouble.held_until };
         }
         // A live peer closes a connection on which it has waited for too long.
-        let is_expected = is_expected || was_late || health.local().has_just_woken(now);
+        let is_expected = is_expected || was_late || cx.health.local().has_just_woken(now);
         let is_end = reason == CloseReason::Disconnected && link.can_ask() && !is_expected;
         let Some(member) = link.tag().filter(|_| is_end) else { return };
-        if has_timely_link(member, health, cx) {
+        if has_timely_link(member, cx) {
             // An earlier fault may have broken the other connections, which then stay open.
             self.path(member).trouble.broken_at = Some(now);
             cx.ask(Command::Ask(member));
@@ -168,7 +167,6 @@ impl Losses {
         &mut self,
         member: &Member,
         (address, time): (SocketAddr, Duration),
-        health: &Health,
         cx: &Context,
     ) {
         // On one machine, the time only shows how busy the processors are.
@@ -181,7 +179,7 @@ impl Losses {
         if member.is_up() && (is_direct || member.card.addresses.len() == 1) {
             trouble.refusal = Some((cx.now, if is_local { Duration::ZERO } else { time }));
         }
-        if member.is_up() && is_direct && !has_timely_link(member.tag, health, cx) {
+        if member.is_up() && is_direct && !has_timely_link(member.tag, cx) {
             trouble.note(Cause::Refused, cx.now);
             self.on_killed(cx.now);
         }
@@ -207,9 +205,9 @@ impl Losses {
     }
 
     /// Starts a round with a member, and calls it unless all its connections are timely.
-    pub(super) fn probe(&mut self, member: Tag, health: &Health, cx: &mut Context) {
+    pub(super) fn probe(&mut self, member: Tag, cx: &mut Context) {
         let own = cx.links.with(member);
-        if own.clone().next().is_none() || own.clone().any(|link| health.is_late(link.id)) {
+        if own.clone().next().is_none() || own.clone().any(|link| cx.health.is_late(link.id)) {
             for &address in cx.roster.get(member).into_iter().flat_map(|it| &it.addresses) {
                 if cx.links.unanswered().any(|other| other == address) {
                     self.on_accepted(member);
@@ -236,6 +234,6 @@ fn probe_link(link: &Link, cx: &mut Context) {
 }
 
 /// A late connection may have died in an earlier fault, and then stays open after a kill.
-fn has_timely_link(member: Tag, health: &Health, cx: &Context) -> bool {
-    cx.links.with(member).any(|link| !health.is_late(link.id))
+fn has_timely_link(member: Tag, cx: &Context) -> bool {
+    cx.links.with(member).any(|link| !cx.health.is_late(link.id))
 }

@@ -95,7 +95,7 @@ impl Suspicions {
             let machine = member.position.machine();
             let is_presumed = member.card.phase == Phase::Starting && fetching.contains(&machine)
                 || !member.takes_part()
-                    && now < member.heard_at.max(facts.health.local().resumed_at) + silence;
+                    && now < member.heard_at.max(cx.health.local().resumed_at) + silence;
             let (is_covered, reported) = (chain.covers(member), facts.reports.about(member));
             let is_vouched = vouched.contains(&member.incarnation);
             let mut suspicion = before.remove(&member.tag);
@@ -116,7 +116,7 @@ impl Suspicions {
             let Some(mut suspicion) = suspicion.or_else(new) else { continue };
             let evidence = Evidence {
                 member,
-                heard_at: facts.health.record(member.tag).heard_at,
+                heard_at: cx.health.record(member.tag).heard_at,
                 trouble: facts.losses.of(member.tag),
                 reported,
                 is_covered,

@@ -7,7 +7,6 @@ use std::time::Duration;
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
 use crate::node::engine::context::Context;
-use crate::node::engine::health::Health;
 use crate::node::engine::liveness::cards::{Chain, Reports};
 use crate::node::engine::liveness::suspicions::Suspicions;
 use crate::node::engine::liveness::verdicts::{Verdicts, WITNESSES};
@@ -57,7 +56,6 @@ impl Transfer {
     /// Returns what concerns the known members. Earlier releases show their verdicts on their cards.
     pub(super) fn take<'a>(
         &mut self,
-        health: &Health,
         reports: &Reports,
         cx: &Context<'a>,
     ) -> Vec<(&'a Member, Taken)> {
@@ -73,7 +71,7 @@ impl Transfer {
         let taken = Vec::from_iter(roster.up().filter_map(|member| {
             let is_lost = is_believed && reports.lost_lines(member) >= witnesses;
             let deadline = self.deadlines.remove(&member.incarnation).or(is_lost.then_some(now))?;
-            let heard_at = health.record(member.tag).heard_at;
+            let heard_at = cx.health.record(member.tag).heard_at;
             let is_covered = chain.covers(member) && reports.about(member) < Some(Cause::Closed);
             match (is_believed, deadline <= now) {
                 _ if heard_at.is_some_and(|at| now < at + MAX_PATIENCE) => None,

@@ -99,7 +99,7 @@ impl Verdicts {
             let is_reported = |it: &Verdict| it.report.or(reports.about(member)).is_some();
             !member.card.is_stopped && !self.get(member.tag).is_some_and(is_reported)
         });
-        let proof = |tag: Tag, since| Some((facts.proof(tag, since)?, tag));
+        let proof = |tag: Tag, since| Some((facts.proof(tag, since, cx)?, tag));
         let first_link = watched.iter().filter_map(|tag| proof(*tag, Duration::ZERO)).max();
         // The answers of a sibling say nothing about the network.
         let remote = cx.peers().filter(|it| chain.covers(it) && !it.is_sibling);

@@ -11,7 +11,7 @@ use std::time::Duration;
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, MAX_HEARD};
 use crate::node::engine::context::{Command, Context};
-use crate::node::engine::health::{Health, Interest};
+use crate::node::engine::health::Interest;
 use crate::node::engine::liveness::cards::{self, Chain};
 use crate::node::engine::liveness::facts::Facts;
 use crate::node::engine::liveness::losses::{self, Loss, Losses, Trouble};
@@ -79,7 +79,7 @@ impl Watch {
     /// Probes the members that are in trouble. Removes and returns those that are lost.
     pub(super) fn poll(
         &mut self,
-        (health, losses): (&Health, &mut Losses),
+        losses: &mut Losses,
         deadline: &mut Deadline,
         cx: &mut Context,
     ) -> Vec<(Tag, Cause)> {
@@ -87,13 +87,13 @@ impl Watch {
         for (all, takes_pings) in [(&mut self.watched, false), (&mut self.watchers, true)] {
             all.retain(|&tag, watched| {
                 let Trouble { loss, broken_at, .. } = losses.of(tag);
-                let owed = health.record(tag).owes_since(takes_pings);
+                let owed = cx.health.record(tag).owes_since(takes_pings);
                 let (probe_at, report_at, cause) = match (loss, owed) {
                     (Some(Loss { cause: Cause::Refused, at, .. }), _) => (None, at, Cause::Refused),
                     (Some(Loss { cause, at, .. }), _) => (Some(at), at + times::PROMPT, cause),
                     (None, Some(at)) => {
                         let (at, patience) = (at.max(watched.since), patience(tag, cx.roster));
-                        let late = health.patience(Some(tag)) + times::BURST;
+                        let late = cx.health.patience(Some(tag)) + times::BURST;
                         // A node with a short timeout must soon find somebody who hears it.
                         let early = (own < patience).then(|| at + own);
                         (broken_at.map(|at| at + late).or(early), at + patience, Cause::Silent)
@@ -102,7 +102,7 @@ impl Watch {
                 };
                 if probe_at > watched.probed_at && probe_at.is_some_and(|at| deadline.is_due(at)) {
                     watched.probed_at = Some(cx.now);
-                    losses.probe(tag, health, cx);
+                    losses.probe(tag, cx);
                     if loss.is_none() {
                         losses::sweep(cx);
                     }
@@ -124,7 +124,7 @@ impl Watch {
         cx: &mut Context<'a>,
     ) -> Chain<'a> {
         let (roster, mut chain) = (cx.roster, Chain::new(cx.roster));
-        if !deadline.is_due(facts.health.local().awake_at) {
+        if !deadline.is_due(cx.health.local().awake_at) {
             return chain;
         }
         self.watched.retain(|tag, _| roster.get(*tag).is_some_and(Member::is_up));
@@ -161,7 +161,7 @@ impl Watch {
             };
             let since = before.remove(&tag).unwrap_or(cx.now);
             let is_due = deadline.is_due(since + turns.mul_f64(facts.turn));
-            if is_due && facts.proof(tag, since).is_some() {
+            if is_due && facts.proof(tag, since, cx).is_some() {
                 self.watched.insert(tag, Watched { since: cx.now, probed_at: None });
                 chain.extend([tag], Member::is_up);
             } else {

@@ -12,7 +12,6 @@ use crate::node::card::Phase;
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::io::{Ends, ignore_nonfatal};
 use crate::node::engine::links::link::{CloseReason, Hold, Link};
-use crate::node::engine::storage::Storage;
 use crate::node::engine::times::{SILENCE, STUCK_CONFLICT, TICK};
 use crate::node::refusals;
 
@@ -69,12 +68,7 @@ impl Identity {
     ///
     /// A caller's Syn does not tell whether that process has left. The first answer to a call of
     /// this node does, so the caller must wait for that.
-    pub(crate) fn on_round_message(
-        &mut self,
-        link: &Link,
-        storage: &Storage,
-        cx: &mut Context,
-    ) -> Result<(), Error> {
+    pub(crate) fn on_round_message(&mut self, link: &Link, cx: &mut Context) -> Result<(), Error> {
         if !self.gives_way(cx) {
             return Ok(());
         }
@@ -82,7 +76,7 @@ impl Identity {
         let is_other = |generation: Option<u64>| generation.is_some_and(|it| it != own);
         // This is usual after a crash, so it is not logged.
         if is_other(link.delivery().held_generation) {
-            self.rename(storage, cx)?;
+            self.rename(cx)?;
         }
         let is_shown = !link.is_outbound() && is_other(link.delivery().shown_generation);
         let is_held = is_shown && self.may_be_taken(cx);
@@ -94,12 +88,7 @@ impl Identity {
     ///
     /// That node learns no reason. If it is new, it should be the one that changes its id. So this
     /// node calls back, and is refused in turn. Equal default ids imply equal ports.
-    pub(crate) fn on_twin(
-        &mut self,
-        ends: Ends,
-        storage: &Storage,
-        cx: &mut Context,
-    ) -> Result<(), Error> {
+    pub(crate) fn on_twin(&mut self, ends: Ends, cx: &mut Context) -> Result<(), Error> {
         if self.default.is_none() {
             let note = refusals::explain_duplicate_id(&self.current, Some(ends.remote.ip()));
             cx.ask(Command::Complain(note));
@@ -110,11 +99,11 @@ impl Identity {
             self.call_back_at = cx.now + TICK;
             cx.ask(Command::Redial((ends.remote.ip(), ends.local.port()).into()));
         }
-        self.on_tick(storage, cx)
+        self.on_tick(cx)
     }
 
     /// Handles a conflict with another process that uses this node's id.
-    pub(crate) fn on_tick(&mut self, storage: &Storage, cx: &mut Context) -> Result<(), Error> {
+    pub(crate) fn on_tick(&mut self, cx: &mut Context) -> Result<(), Error> {
         let (conflicts, should_rename) = cx.host.read(|it| (it.conflicts(), it.should_rename()))?;
         // `should_rename` selects one of the two nodes, but that node may have a fixed id. So the
         // other node also acts if the conflict persists.
@@ -127,7 +116,7 @@ impl Identity {
             return Ok(());
         };
         if (should_rename || is_stuck || is_new_twin)
-            && let Some(new) = self.rename(storage, cx)?
+            && let Some(new) = self.rename(cx)?
         {
             let (id, new) = (id.escape_ascii(), new.escape_ascii());
             let text = format!("another node has the id {id}: this one is {new} from now on");
@@ -138,22 +127,22 @@ impl Identity {
 
     /// Adds a random suffix to a default id, and returns the result. After a failure, the next tick
     /// tries again.
-    fn rename(&mut self, storage: &Storage, cx: &mut Context) -> Result<Option<Vec<u8>>, Error> {
+    fn rename(&mut self, cx: &mut Context) -> Result<Option<Vec<u8>>, Error> {
         let Some(id) = &self.default else { return Ok(None) };
         let new = [id, format!("-{:04x}", self.rng.u16(..)).as_bytes()].concat();
         let result = cx.host.lock().write(|host| host.rename(&new))?;
         if !ignore_nonfatal(result.map(|_| true).map_err(Error::from))? {
             return Ok(None);
         }
-        (self.default, self.renaming) = (None, Some(storage.next_request()));
+        (self.default, self.renaming) = (None, Some(cx.storage.next_request()));
         cx.ask(Command::Store);
         start_afresh(cx);
-        self.follow_id(storage, cx).map(|()| Some(new))
+        self.follow_id(cx).map(|()| Some(new))
     }
 
     /// Starts afresh if the host shows a new id, as one with a file does when it has stored it.
-    fn follow_id(&mut self, storage: &Storage, cx: &mut Context) -> Result<(), Error> {
-        self.renaming.take_if(|it| !storage.has_file() || storage.result(*it).is_some());
+    fn follow_id(&mut self, cx: &mut Context) -> Result<(), Error> {
+        self.renaming.take_if(|it| !cx.storage.has_file() || cx.storage.result(*it).is_some());
         if let Some(new) = cx.host.read(|it| (it.id() != self.current).then(|| it.id().to_vec()))? {
             self.current = new;
             start_afresh(cx);
@@ -162,8 +151,8 @@ impl Identity {
     }
 
     /// Sends the delayed answers once the node will keep its id.
-    pub(crate) fn poll(&mut self, storage: &Storage, cx: &mut Context) -> Result<(), Error> {
-        self.follow_id(storage, cx)?;
+    pub(crate) fn poll(&mut self, cx: &mut Context) -> Result<(), Error> {
+        self.follow_id(cx)?;
         let is_free = !self.may_be_taken(cx);
         let held = cx.links.iter().filter(|link| is_free && link.is_held(Hold::Id));
         cx.out.extend(held.map(|link| Command::Release(link.id, Hold::Id)));

@@ -81,7 +81,7 @@ impl Member {
         }
         self.heard_at = copy.last_heard().map_or(self.heard_at, |age| now.saturating_sub(age));
         self.is_heard = copy.last_heard().is_some();
-        if self.version == copy.max_version() && self.version > 0 {
+        if self.version == copy.max_version() {
             return false;
         }
         self.version = copy.max_version();
@@ -244,7 +244,8 @@ impl Roster {
             has_new |= known.is_none();
             let mut member = known.unwrap_or_else(|| {
                 let (tag, short, id) = (Tag::of(id, generation), view.short_id(id), id.to_vec());
-                Member { id, generation, short, tag, heard_at: now, revision, ..Member::default() }
+                let new = Member { id, generation, short, tag, revision, ..Member::default() };
+                Member { incarnation: tag, heard_at: now, ..new }
             });
             member.index = self.members.len();
             has_new |= member.update(copy, revision, now);
