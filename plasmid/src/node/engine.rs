@@ -535,6 +535,12 @@ impl Engine {
             Command::Release(id, hold) => self.links.release(id, hold, now),
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
+            Command::Probe(id) => {
+                cx.out.extend(cx.links.get(id).into_iter().flat_map(health::probe))
+            }
+            Command::Test(id, quiet) => {
+                cx.out.extend(cx.links.get(id).and_then(|link| health::test(link, quiet, now)))
+            }
             Command::Reroute { is_late } => self.layout.reroute(is_late, cx),
             Command::Round(id, urgency) => match cx.links.get(id).is_some_and(Link::is_outbound) {
                 true => self.rounds.request(id, urgency),

@@ -9,9 +9,7 @@ use crate::host::Host;
 use crate::node::card::Phase;
 pub(super) use crate::node::engine::context::command::{Command, Urgency};
 use crate::node::engine::health::Health;
-use crate::node::engine::io::LinkId;
 use crate::node::engine::links::Links;
-use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::storage::Storage;
 
@@ -48,12 +46,5 @@ impl<'a> Context<'a> {
 
     pub(super) fn ask_if(&mut self, is_needed: bool, command: Command) {
         self.out.extend(is_needed.then_some(command));
-    }
-
-    /// Pings a connection that has been quiet for `time`, so that health finds out if it is late.
-    pub(super) fn test(&mut self, id: LinkId, time: Duration) {
-        let is_quiet = |it: &Link| it.received.is_none_or(|(_, last)| last + time <= self.now);
-        let is_due = self.links.get(id).is_some_and(|link| is_quiet(link) && !link.is_waiting);
-        self.ask_if(is_due, Command::Ping(id));
     }
 }

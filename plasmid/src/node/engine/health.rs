@@ -1,5 +1,4 @@
-//! The one judge of how well each peer answers. It keeps a [`Record`] of each, and schedules the
-//! pings.
+//! The one judge of how well each peer answers. It keeps a [`Record`] of each, and sends all pings.
 //!
 //! 1. Liveness and the layout say from whom they want signs of life, and how often. A peer that has
 //!    been quiet for the shortest of these intervals *owes* one.
@@ -214,4 +213,16 @@ impl Health {
         }
         out
     }
+}
+
+/// A round brings the peer the reports about it. And a ping can pass where the state does not.
+pub(super) fn probe(link: &Link) -> impl Iterator<Item = Command> {
+    let ping = link.short.map(|_| Command::Ping(link.id));
+    [Command::Round(link.id, Urgency::Now)].into_iter().chain(ping)
+}
+
+/// Pings a connection that has been quiet for `time`.
+pub(super) fn test(link: &Link, time: Duration, now: Duration) -> Option<Command> {
+    let is_quiet = link.received.is_none_or(|(_, last)| last + time <= now);
+    (is_quiet && !link.is_waiting).then_some(Command::Ping(link.id))
 }

@@ -234,7 +234,8 @@ impl Layout {
     }
 
     fn test(&self, peers: impl IntoIterator<Item = ShortId>, quiet: Duration, cx: &mut Context) {
-        peers.into_iter().filter_map(|it| self.carrier(it)).for_each(|id| cx.test(id, quiet));
+        let links = peers.into_iter().filter_map(|peer| self.carrier(peer));
+        cx.out.extend(links.map(|id| Command::Test(id, quiet)));
     }
 
     const fn choose_now(&mut self) {

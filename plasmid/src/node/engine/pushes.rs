@@ -154,6 +154,5 @@ impl Pushes {
 
 /// The ping shows whether another peer must step in.
 fn repair(link: LinkId, cx: &mut Context) {
-    cx.ask(Command::Round(link, Urgency::Paced));
-    cx.test(link, Duration::ZERO);
+    cx.out.extend([Command::Round(link, Urgency::Paced), Command::Test(link, Duration::ZERO)]);
 }

@@ -168,22 +168,13 @@ impl Receipts {
         }
         let mut plan = Plan::default();
         for (goal, age) in self.open_goals(cx) {
-            let add = |host: &_, receipts: &_| {
-                plan.add(
-                    (host, receipts),
-                    (cx.links, cx.roster, layout),
-                    &self.asking,
-                    (&goal, age),
-                )
-            };
-            if cx.host.query(add)? {
+            if plan.add((&goal, age), (layout, &self.asking), cx)? {
                 self.next_at = self.next_at.min(cx.now + age.clamp(MOMENT, PROPAGATION));
             }
         }
-        let (wishes, wanted) = plan.into_parts();
-        cx.ask(Command::Want(wanted));
+        cx.ask(Command::Want(plan.wanted));
         let mut wishes =
-            wishes.into_iter().filter_map(|(id, wish)| Some((cx.links.get(id)?, wish)));
+            plan.wishes.into_iter().filter_map(|(id, it)| Some((cx.links.get(id)?, it)));
         wishes.try_for_each(|(link, wish)| self.question(link, wish, cx))
     }
 
@@ -198,13 +189,10 @@ impl Receipts {
             if let Some(goal) = open.witnessed.as_ref().map(WaitSeen::goal) {
                 receipt.members = cx.host.query(|host, receipts| {
                     let peers = receipts.iter().map(|it| it.0).filter(|it| goal.concerns(host, it));
-                    let verdict = |peer| {
-                        Some((
-                            host.view().short_id(peer),
-                            goal.verdict(host, receipts, peer)?.err(),
-                        ))
-                    };
-                    peers.filter_map(verdict).collect()
+                    let objection = |peer| Some(goal.verdict(host, receipts, peer)?.err());
+                    peers
+                        .filter_map(|it| Some((host.view().short_id(it), objection(it)?)))
+                        .collect()
                 })?;
             }
             if !open.is_sent || receipt != open.receipt {

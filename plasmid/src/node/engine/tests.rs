@@ -8,12 +8,13 @@ use fastrand::Rng;
 
 use super::context::{Command, Context, Urgency};
 use super::health::Health;
+use super::health::local::LocalHealth;
 use super::io::{Action, Ends, LinkId, Now};
 use super::links::link::Sign;
 use super::links::{LinkEvent, Links};
 use super::rounds::Rounds;
 use super::storage::Storage;
-use super::times::{CALL, GIVE_UP, PROMPT, TICK};
+use super::times::{CALL, GIVE_UP, PROMPT, TICK, WARM_UP};
 use crate::host::Host;
 use crate::node::card::Phase;
 
@@ -66,7 +67,7 @@ fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
 }
 
 #[test]
-fn a_relay_that_lags_gives_its_peers_more_time_and_says_so() {
+fn a_relay_that_lags_gives_its_peers_more_time_and_steps_back() {
     for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
         let (Bed { mut links, mut health, roster, .. }, now) = (Bed::new(1), 3 * PROMPT);
         links.start_round(1, Duration::ZERO);
@@ -74,6 +75,20 @@ fn a_relay_that_lags_gives_its_peers_more_time_and_says_so() {
         health.on_wake(now - lag, Now { uptime: now, wall: now });
         health.poll(std::iter::empty(), false, &links, now);
         assert_eq!((health.is_late(1), health.local().is_impaired(now)), (is_late, !is_late));
+    }
+}
+
+#[test]
+fn each_impaired_sibling_makes_a_relay_wait_longer_before_it_steps_back() {
+    for (siblings, term) in [(0, 1), (1, 4), (2, 60), (9, 60)] {
+        let mut local = LocalHealth::new(Rng::with_seed(1));
+        let steps_back = |tick: &u32| {
+            let now = WARM_UP + TICK * *tick;
+            local.on_tick(true, siblings, now);
+            local.on_wake(now - PROMPT, now, now);
+            local.is_impaired(now)
+        };
+        assert_eq!((1..100).find(steps_back), Some(term), "{siblings} siblings");
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use plasmid_core::Control;
 use plasmid_core::wire::ShortId;
@@ -35,9 +36,15 @@ pub(crate) enum Command {
     /// Keep connections with these members, whose receipts are needed.
     Want(BTreeSet<Vec<u8>>),
 
-    // For the other parts, one each.
+    // For health.
     /// Get a sign of life from this member.
     Ask(Tag),
+    /// Get one on this connection, with a round and a ping.
+    Probe(LinkId),
+    /// Ping this connection if it has been quiet for that long.
+    Test(LinkId, Duration),
+
+    // For the other parts, one each.
     /// The layout must choose again, because a connection has become late or timely.
     Reroute {
         is_late: bool,

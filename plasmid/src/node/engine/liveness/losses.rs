@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
-use crate::node::engine::context::{Command, Context, Urgency};
+use crate::node::engine::context::{Command, Context};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{GIVE_UP, PROMPT, RECENT, SILENCE};
@@ -216,21 +216,14 @@ impl Losses {
                 }
             }
         }
-        own.for_each(|link| probe_link(link, cx));
+        cx.out.extend(own.map(|link| Command::Probe(link.id)));
     }
 }
 
 /// Probes each idle connection, because a fault seldom hits only one.
 pub(super) fn sweep(cx: &mut Context) {
     let idle = cx.links.iter().filter(|it| it.can_ask() && it.tag().is_some() && !it.is_waiting);
-    idle.for_each(|link| probe_link(link, cx));
-    cx.ask(Command::Retry);
-}
-
-/// A round brings the peer the reports about it. And a ping can pass where the state does not.
-fn probe_link(link: &Link, cx: &mut Context) {
-    cx.ask(Command::Round(link.id, Urgency::Now));
-    cx.ask_if(link.short.is_some(), Command::Ping(link.id));
+    cx.out.extend(idle.map(|link| Command::Probe(link.id)).chain([Command::Retry]));
 }
 
 /// A late connection may have died in an earlier fault, and then stays open after a kill.

@@ -11,9 +11,10 @@ use std::time::Duration;
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, Objection};
 
+use crate::error::Error;
+use crate::node::engine::context::Context;
 use crate::node::engine::io::LinkId;
 use crate::node::engine::layout::Layout;
-use crate::node::engine::links::Links;
 use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::receipts::asking::{Asking, Wish};
@@ -25,9 +26,9 @@ use crate::wait::receipts::{Receipts, stays};
 /// The current needs of the waits.
 #[derive(Default)]
 pub(super) struct Plan {
-    wishes: BTreeMap<LinkId, Wish>,
+    pub(super) wishes: BTreeMap<LinkId, Wish>,
     /// The members to connect to, and to stay connected to.
-    wanted: BTreeSet<Vec<u8>>,
+    pub(super) wanted: BTreeSet<Vec<u8>>,
 }
 
 /// The confirmations of one kind that a goal lacks.
@@ -40,32 +41,34 @@ struct Need<'a> {
 }
 
 impl Plan {
-    pub(super) fn into_parts(self) -> (BTreeMap<LinkId, Wish>, BTreeSet<Vec<u8>>) {
-        (self.wishes, self.wanted)
-    }
-
     /// Adds what one goal of this age needs. Returns whether it is open.
     pub(super) fn add(
         &mut self,
-        (host, receipts): (&Host, &Receipts),
-        (links, roster, layout): (&Links, &Roster, &Layout),
-        asking: &BTreeMap<LinkId, Asking>,
         (goal, age): (&Goal, Duration),
-    ) -> bool {
-        let tally = goal.tally(host, receipts);
-        let needs = [(tally.missing(), None), (tally.missing_machines, Some(&tally.machines))];
-        for (count, machines) in needs.into_iter().filter(|(count, _)| *count > 0) {
-            let mut links = Vec::from_iter(confirming_links(links, layout));
-            // First those that were asked for this goal, and last those that owe an older answer.
-            links.sort_by_cached_key(|(link, _)| {
-                let has_push = link.short.is_some_and(|it| layout.routes().is_target(it));
-                let asked =
-                    asking.get(&link.id).map_or((0, false), |it| (it.ticket(), it.is_busy()));
-                (asked.0 < goal.ticket, asked.1, !has_push)
-            });
-            self.add_need((host, receipts), roster, &links, &Need { goal, age, count, machines });
-        }
-        !tally.is_met()
+        (layout, asking): (&Layout, &BTreeMap<LinkId, Asking>),
+        cx: &Context,
+    ) -> Result<bool, Error> {
+        let is_route = |it: &Link| it.short.is_none_or(|peer| layout.carrier(peer) == Some(it.id));
+        let links =
+            cx.links.iter().filter(|it| it.can_ask() && it.delivery().sends && is_route(it));
+        let links = links.filter_map(|link| Some((link, link.member()?)));
+        // First those that were asked for this goal, and last those that owe an older answer.
+        let order = |(link, _): &(&Link, _)| {
+            let has_push = link.short.is_some_and(|it| layout.routes().is_target(it));
+            let asked = asking.get(&link.id).map_or((0, false), |it| (it.ticket(), it.is_busy()));
+            (asked.0 < goal.ticket, asked.1, !has_push)
+        };
+        cx.host.query(|host, receipts| {
+            let tally = goal.tally(host, receipts);
+            let needs = [(tally.missing(), None), (tally.missing_machines, Some(&tally.machines))];
+            for (count, machines) in needs.into_iter().filter(|(count, _)| *count > 0) {
+                let (need, mut links) =
+                    (Need { goal, age, count, machines }, Vec::from_iter(links.clone()));
+                links.sort_by_cached_key(order);
+                self.add_need((host, receipts), cx.roster, &links, &need);
+            }
+            !tally.is_met()
+        })
     }
 
     fn add_need(
@@ -116,10 +119,8 @@ impl Plan {
             link.delivery().decided.ticket >= goal.ticket
                 && matches!(verdict, Some(Ok(()) | Err(Objection::CannotStore)))
         });
-        witnesses
-            .take(factor)
-            .filter(|_| !members.is_empty())
-            .for_each(|it| ask(it.0, members.clone()));
+        let witnesses = witnesses.take(if members.is_empty() { 0 } else { factor });
+        witnesses.for_each(|(link, _)| ask(link, members.clone()));
         let has_witness = links.iter().any(|(link, _)| link.short.is_some());
         let is_due = |id: &&[u8]| {
             let is_soon = machines.is_some() || is_sibling(id);
@@ -131,15 +132,4 @@ impl Plan {
         let peers = open.iter().filter(|(link, _)| link.is_outbound()).map(|(_, peer)| *peer);
         self.wanted.extend(peers.chain(unlinked).filter(is_due).map(Vec::from));
     }
-}
-
-/// The connections on which this node can make a member answer, with that member.
-fn confirming_links<'a>(
-    links: &'a Links,
-    layout: &Layout,
-) -> impl Iterator<Item = (&'a Link, &'a [u8])> {
-    let is_route =
-        move |link: &Link| link.short.is_none_or(|it| layout.carrier(it) == Some(link.id));
-    let links = links.iter().filter(move |it| it.can_ask() && it.delivery().sends && is_route(it));
-    links.filter_map(|link| Some((link, link.member()?)))
 }
