@@ -657,7 +657,7 @@ impl Engine {
             self.host.tick_at(wall)?;
         }
         self.links.dismiss_surplus(worth(&self.layout, &self.liveness), self.now);
-        if self.problems.notice_excess(context!(self))? {
+        if self.problems.notice_excess(&self.host, self.now)? {
             self.health.on_excess(self.now);
             self.membership.scan_now();
         }
@@ -711,7 +711,7 @@ impl Engine {
     fn report(&mut self) {
         let addresses = self.membership.card().map(|it| it.addresses.clone()).unwrap_or_default();
         let own = (self.search.progress(), addresses, self.pushes.invitation().is_some());
-        self.actions.extend(self.problems.report(own, &self.discovery, context!(self)));
+        self.actions.extend(self.problems.report(own, &self.discovery, &self.host));
     }
 
     /// Sends the latest changes to a peer, or to the ring.

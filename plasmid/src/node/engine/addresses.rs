@@ -52,7 +52,7 @@ impl Addresses {
 
     /// Only a complete round proves that members can reach the address of an inbound connection.
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
-        if link.member().is_some() && self.own.learned().is_empty() {
+        if link.member().is_some() && self.own.learned().next().is_none() {
             self.learn(link.ends.local.ip(), cx);
         }
     }
@@ -67,7 +67,7 @@ impl Addresses {
 
     /// Asks whether the machine still has the addresses that this node has learned.
     fn verify(&self, cx: &mut Context) {
-        cx.out.extend(self.own.learned().iter().map(|ip| Command::Act(Action::Verify(*ip))));
+        cx.out.extend(self.own.learned().map(|ip| Command::Act(Action::Verify(ip))));
     }
 
     /// Stops publishing an address, and replaces the connections that have used it.

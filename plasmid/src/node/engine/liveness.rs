@@ -162,8 +162,8 @@ impl Liveness {
             CloseReason::Own | CloseReason::Abandoned | CloseReason::Parted { .. } => {}
             _ => self.losses.on_closed(link, reason, is_long_silence, cx),
         }
-        if link.tag().is_some() || link.is_outbound() && cx.roster.at(link.address).next().is_some()
-        {
+        let has_called = link.is_outbound() && cx.roster.at(link.address).next().is_some();
+        if has_called || link.tag().is_some() {
             self.judge_soon(cx.now);
         }
         let Some((member, id)) = link.tag().zip(link.member()) else { return };
@@ -280,10 +280,9 @@ impl Liveness {
             self.losses.on_killed(now);
         }
         found.probes.into_iter().for_each(|member| self.losses.probe(member, cx));
-        found
-            .failed
-            .into_iter()
-            .for_each(|(member, report)| self.verdicts.add(member, report, now));
+        for (member, report) in found.failed {
+            self.verdicts.add(member, report, now);
+        }
         self.judge_at = deadline.next_at;
         self.changes(cx)
     }

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::error::Error;
+use crate::host::Host;
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::io::{Action, Note, Stored};
@@ -50,12 +51,12 @@ impl Problems {
         &mut self,
         (progress, addresses, has_ring): (Progress, Vec<SocketAddr>, bool),
         discovery: &Discovery,
-        cx: &Context,
+        host: &Host,
     ) -> Option<Action> {
         // A program that is alone learns of the local nodes that have refused it.
         let ports = if progress.has_met_peer { Vec::new() } else { discovery.rejecting_ports() };
         let explain = |it: &plasmid_core::Host| refusals::explain_neighbours(&ports, it.config());
-        let neighbours = if ports.is_empty() { None } else { cx.host.read(explain).ok() };
+        let neighbours = if ports.is_empty() { None } else { host.read(explain).ok() };
         let problems =
             status::Problems { seeds: discovery.problems(), neighbours, ..self.current.clone() };
         let status = Status { progress, problems, addresses, has_ring };
@@ -81,10 +82,10 @@ impl Problems {
     }
 
     /// Logs the limit that has last made the host skip an update. Returns whether there is one.
-    pub(super) fn notice_excess(&mut self, cx: &Context) -> Result<bool, Error> {
-        let excess = cx.host.lock().write(plasmid_core::Host::take_excess)?;
+    pub(super) fn notice_excess(&mut self, host: &Host, now: Duration) -> Result<bool, Error> {
+        let excess = host.lock().write(plasmid_core::Host::take_excess)?;
         let note = excess.map(|(limit, text)| Note { subject: limit.name().to_owned(), text });
-        Ok(note.map(|note| self.complain(note, cx.now)).is_some())
+        Ok(note.map(|note| self.complain(note, now)).is_some())
     }
 
     pub(super) fn on_tick(&mut self, liveness: &Liveness, cx: &Context) {

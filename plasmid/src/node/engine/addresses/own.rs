@@ -6,73 +6,56 @@ use crate::node::card::MAX_ADDRESSES;
 
 /// The addresses at which this node accepts connections.
 #[derive(Debug)]
-pub(crate) enum OwnAddresses {
-    /// The node does not listen.
-    None,
-    /// The address from the `advertise` option, or the single address that the node listens on.
-    Fixed(SocketAddr),
-    /// The node listens on a wildcard address. It learns its IP addresses from its connections, and
-    /// so notices when they change. `ips` is sorted newest first.
-    Learned { port: u16, ips: Vec<IpAddr>, accepts_ipv6: bool },
+pub(crate) struct OwnAddresses {
+    /// In order of preference.
+    all: Vec<SocketAddr>,
+    /// Set if the node listens on a wildcard address. It then learns its IP addresses from its
+    /// connections, and so notices when they change.
+    wildcard: Option<SocketAddr>,
 }
 
 impl OwnAddresses {
     /// An `advertised` wildcard address replaces only the port.
     pub(crate) fn new(listens_on: Option<SocketAddr>, advertised: Option<SocketAddr>) -> Self {
-        if let Some(address) = advertised.filter(|address| !address.ip().is_unspecified()) {
-            return OwnAddresses::Fixed(address);
-        }
-        let Some(mut address) = listens_on else { return OwnAddresses::None };
-        let port = advertised.unwrap_or(address).port();
-        if address.ip().is_unspecified() {
-            return OwnAddresses::Learned {
-                port,
-                ips: Vec::new(),
-                accepts_ipv6: address.is_ipv6(),
-            };
-        }
-        address.set_port(port);
-        OwnAddresses::Fixed(address)
+        let is_fixed = |address: &SocketAddr| !address.ip().is_unspecified();
+        let with_port = |mut address: SocketAddr| {
+            address.set_port(advertised.unwrap_or(address).port());
+            address
+        };
+        let address = advertised.filter(is_fixed).or(listens_on.map(with_port));
+        let wildcard = address.filter(|address| !is_fixed(address));
+        OwnAddresses { all: Vec::from_iter(address.filter(is_fixed)), wildcard }
     }
 
     /// Records the local IP address of a connection. Returns whether the list of addresses changed.
     pub(crate) fn learn(&mut self, ip: IpAddr) -> bool {
-        let OwnAddresses::Learned { ips, accepts_ipv6, .. } = self else { return false };
-        let ip = ip.to_canonical();
+        let Some(wildcard) = self.wildcard else { return false };
+        let (ip, port) = (ip.to_canonical(), wildcard.port());
         // Peers cannot connect to a link-local address, because they do not know its zone.
-        if matches!(ip, IpAddr::V6(ip) if !*accepts_ipv6 || ip.is_unicast_link_local()) {
+        if matches!(ip, IpAddr::V6(ip) if wildcard.is_ipv4() || ip.is_unicast_link_local()) {
             return false;
         }
-        if ips.contains(&ip) || ip.is_loopback() && !ips.is_empty() {
+        if self.learned().any(|known| known == ip || ip.is_loopback()) {
             return false;
         }
         // Drop any loopback address, which is useless to other machines.
-        ips.retain(|known| !known.is_loopback());
-        ips.insert(0, ip);
-        ips.truncate(MAX_ADDRESSES);
+        self.all.retain(|known| !known.ip().is_loopback());
+        self.all.insert(0, (ip, port).into());
+        self.all.truncate(MAX_ADDRESSES);
         true
     }
 
     /// The IP addresses that the node has learned. The machine can lose them.
-    pub(crate) fn learned(&self) -> &[IpAddr] {
-        if let OwnAddresses::Learned { ips, .. } = self { ips } else { &[] }
+    pub(crate) fn learned(&self) -> impl Iterator<Item = IpAddr> {
+        self.all.iter().filter(|_| self.wildcard.is_some()).map(SocketAddr::ip)
     }
 
     pub(crate) fn forget(&mut self, ip: IpAddr) {
-        if let OwnAddresses::Learned { ips, .. } = self {
-            ips.retain(|known| *known != ip);
-        }
+        self.all.retain(|known| known.ip() != ip);
     }
 
-    /// The addresses, in order of preference.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
-        match self {
-            OwnAddresses::None => Vec::new(),
-            OwnAddresses::Fixed(address) => vec![*address],
-            OwnAddresses::Learned { port, ips, .. } => {
-                ips.iter().map(|ip| (*ip, *port).into()).collect()
-            }
-        }
+        self.all.clone()
     }
 }
 
