@@ -22,7 +22,7 @@
 //! | [`execute`](Engine::execute) | the commands of the parts |
 //! | [`turn`](Engine::turn) | the time: each part looks at the others, and does what is due |
 //!
-//! A turn follows each deadline, and each event other than plain traffic.
+//! A turn follows each deadline, and each event of the links other than plain traffic.
 
 pub(crate) mod addresses;
 mod context;
@@ -160,6 +160,7 @@ macro_rules! context {
             host: &$engine.host,
             links: &$engine.links,
             roster: $engine.membership.roster(),
+            card: $engine.membership.card(),
             health: &$engine.health,
             storage: &$engine.storage,
             phase: $engine.search.phase(),
@@ -535,8 +536,8 @@ impl Engine {
             Command::Release(id, hold) => self.links.release(id, hold, now),
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
-            Command::Probe(id) => {
-                cx.out.extend(cx.links.get(id).into_iter().flat_map(health::probe))
+            Command::ProbeLink(id) => {
+                cx.out.extend(cx.links.get(id).into_iter().flat_map(health::probe_link))
             }
             Command::Test(id, quiet) => {
                 cx.out.extend(cx.links.get(id).and_then(|link| health::test(link, quiet, now)))
@@ -657,8 +658,7 @@ impl Engine {
             self.host.tick_at(wall)?;
         }
         self.links.dismiss_surplus(worth(&self.layout, &self.liveness), self.now);
-        if self.problems.notice_excess(&self.host, self.now)? {
-            self.health.on_excess(self.now);
+        if self.problems.notice_excess(&self.host, self.now)? && self.health.on_excess(self.now) {
             self.membership.scan_now();
         }
         let (routes, roster) = (self.layout.routes(), self.membership.roster());

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::host::Host;
-use crate::node::card::Phase;
+use crate::node::card::{Card, Phase};
 pub(super) use crate::node::engine::context::command::{Command, Urgency};
 use crate::node::engine::health::Health;
 use crate::node::engine::links::Links;
@@ -18,6 +18,8 @@ pub(super) struct Context<'a> {
     pub(super) host: &'a Host,
     pub(super) links: &'a Links,
     pub(super) roster: &'a Roster,
+    /// The card that this node has published. A visitor has none.
+    pub(super) card: Option<&'a Card>,
     pub(super) health: &'a Health,
     pub(super) storage: &'a Storage,
     pub(super) phase: Phase,

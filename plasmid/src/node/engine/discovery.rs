@@ -116,8 +116,8 @@ impl Discovery {
     }
 
     /// What is wrong with each seed.
-    pub(super) fn problems(&self) -> BTreeMap<String, String> {
-        self.lookups.problems().chain(self.seeds.problems()).collect()
+    pub(super) const fn problems(&self) -> &BTreeMap<String, String> {
+        self.seeds.problems()
     }
 
     pub(super) const fn has_remote_seed(&self) -> bool {
@@ -205,8 +205,10 @@ impl Discovery {
     }
 
     pub(super) fn on_looked_up(&mut self, seed: &Seed, found: Found, cx: &mut Context) {
-        cx.out.extend(self.lookups.finish(seed, found).map(Command::Log));
+        let problem = self.lookups.finish(seed, found);
+        cx.out.extend(problem.clone().map(Command::Log));
         self.on_join(Vec::new(), cx.roster);
+        self.seeds.on_looked_up(seed.to_string(), problem, self.lookups.names());
     }
 
     pub(super) const fn on_closing(&mut self) {
@@ -289,15 +291,8 @@ impl Discovery {
             _ => Outcome::Silent { is_accepted: false },
         };
         self.history.on_failed(address, outcome);
-        self.fail_seed(address, || seeds::explain_call(error), cx);
-    }
-
-    /// Nodes often share one list of seeds, so a node can be its own seed. That is no problem.
-    fn fail_seed(&mut self, address: SocketAddr, text: impl Fn() -> String, cx: &mut Context) {
-        if cx.roster.own().is_some_and(|own| own.card.addresses.contains(&address)) {
-            self.seeds.update(&self.history);
-        } else if self.seeds.contains(address) {
-            cx.out.extend(self.seeds.on_failed(address, &text(), &self.history).map(Command::Log));
+        if self.seeds.contains(address) {
+            self.seeds.on_failed(address, &seeds::explain_call(error), &self.history, cx);
         }
     }
 
@@ -314,7 +309,7 @@ impl Discovery {
         let others = cx.links.outbound().filter(|it| it.id != link.id && it.rounds() > 0);
         self.needed_at.extend(others.filter(|it| it.peer() == link.peer()).map(|it| (it.id, None)));
         self.history.on_answered(link.address, link.peer().unwrap_or_default());
-        self.seeds.update(&self.history);
+        self.seeds.on_answered(link.address, &self.history);
         self.has_remote_seed |= !link.ends.is_local() && self.seeds.contains(link.address);
     }
 
@@ -339,8 +334,10 @@ impl Discovery {
             // Find out whether the process has exited. One that keeps closing costs a call a tick.
             return self.redials.push((link.opened_at + TICK, address));
         }
-        let is_machine = self.seeds.machine_of(address).is_some();
-        self.fail_seed(address, || seeds::explain_close(reason, is_machine), cx);
+        if self.seeds.contains(address) {
+            let text = seeds::explain_close(reason, self.seeds.machine_of(address).is_some());
+            self.seeds.on_failed(address, &text, &self.history, cx);
+        }
         let failures = self.history.failures(address);
         let mut members = cx.roster.members().iter().filter(|it| it.addresses.contains(&address));
         if failures <= MAX_RETRIES && members.any(|it| self.history.has_answered(it)) {

@@ -116,9 +116,12 @@ impl Health {
         Some(pause)
     }
 
-    /// Records that a limit of this node has kept out an update that a peer holds.
-    pub(super) fn on_excess(&mut self, now: Duration) {
+    /// Records that a limit of this node has kept out an update that a peer holds. Returns whether
+    /// the card has yet to say so.
+    pub(super) fn on_excess(&mut self, now: Duration) -> bool {
+        let is_new = !self.local.is_impaired(now);
         self.local.impair(now);
+        is_new
     }
 
     pub(super) fn on_tick(
@@ -216,7 +219,7 @@ impl Health {
 }
 
 /// A round brings the peer the reports about it. And a ping can pass where the state does not.
-pub(super) fn probe(link: &Link) -> impl Iterator<Item = Command> {
+pub(super) fn probe_link(link: &Link) -> impl Iterator<Item = Command> {
     let ping = link.short.map(|_| Command::Ping(link.id));
     [Command::Round(link.id, Urgency::Now)].into_iter().chain(ping)
 }

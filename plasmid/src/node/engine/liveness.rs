@@ -160,11 +160,11 @@ impl Liveness {
                 self.on_refused((link.address, cx.now - link.opened_at), None, cx)
             }
             CloseReason::Own | CloseReason::Abandoned | CloseReason::Parted { .. } => {}
-            _ => self.losses.on_closed(link, reason, is_long_silence, cx),
-        }
-        let has_called = link.is_outbound() && cx.roster.at(link.address).next().is_some();
-        if has_called || link.tag().is_some() {
-            self.judge_soon(cx.now);
+            _ if link.tag().is_some() || cx.roster.at(link.address).next().is_some() => {
+                self.losses.on_closed(link, reason, is_long_silence, cx);
+                self.judge_soon(cx.now);
+            }
+            _ => {}
         }
         let Some((member, id)) = link.tag().zip(link.member()) else { return };
         // A peer that gives up a download may have left it to a sibling.
@@ -172,6 +172,7 @@ impl Liveness {
             matches!(reason, CloseReason::Parted { .. }) || link.is_proven && link.rounds() == 0;
         if is_parted && !cx.links.linked().contains(id) {
             self.watch.remove(member);
+            self.judge_soon(cx.now);
         }
         // If the member of a connection that has timed out is well, the fault may be here.
         let is_well = self.suspicions.get(member).is_none() && self.verdicts.get(member).is_none();

@@ -12,12 +12,11 @@ use crate::node::engine::io::{Action, Note, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::refusals;
-use crate::node::status::{self, Progress, Status};
+use crate::node::status::{Progress, Status};
 
 #[derive(Debug)]
 pub(super) struct Problems {
-    /// The problems other than those of discovery.
-    current: status::Problems,
+    current: Status,
     /// The status that the program has, and the notes that it has yet to get.
     reported: Status,
     notes: Vec<Note>,
@@ -25,7 +24,7 @@ pub(super) struct Problems {
 
 impl Problems {
     pub(super) fn new(status: Status) -> Self {
-        Problems { current: status.problems.clone(), reported: status, notes: Vec::new() }
+        Problems { current: status.clone(), reported: status, notes: Vec::new() }
     }
 
     pub(super) const fn reported(&self) -> &Status {
@@ -42,7 +41,7 @@ impl Problems {
 
     /// Logs an incident, and lists it as a problem for a while.
     pub(super) fn complain(&mut self, note: Note, now: Duration) {
-        self.current.incidents.insert(note.subject.clone(), (now, note.text.clone()));
+        self.current.problems.incidents.insert(note.subject.clone(), (now, note.text.clone()));
         self.log(note);
     }
 
@@ -56,11 +55,16 @@ impl Problems {
         // A program that is alone learns of the local nodes that have refused it.
         let ports = if progress.has_met_peer { Vec::new() } else { discovery.rejecting_ports() };
         let explain = |it: &plasmid_core::Host| refusals::explain_neighbours(&ports, it.config());
-        let neighbours = if ports.is_empty() { None } else { host.read(explain).ok() };
-        let problems =
-            status::Problems { seeds: discovery.problems(), neighbours, ..self.current.clone() };
-        let status = Status { progress, problems, addresses, has_ring };
-        let is_new = std::mem::replace(&mut self.reported, status) != self.reported;
+        let Problems { current, reported, .. } = self;
+        current.problems.neighbours = if ports.is_empty() { None } else { host.read(explain).ok() };
+        if current.problems.seeds != *discovery.problems() {
+            current.problems.seeds.clone_from(discovery.problems());
+        }
+        (current.progress, current.addresses, current.has_ring) = (progress, addresses, has_ring);
+        let is_new = current != reported;
+        if is_new {
+            reported.clone_from(current);
+        }
         let status = is_new.then(|| Box::new(self.reported.clone()));
         (is_new || !self.notes.is_empty())
             .then(|| Action::Report(status, std::mem::take(&mut self.notes)))
@@ -73,11 +77,11 @@ impl Problems {
     pub(super) fn on_stored(&mut self, result: Stored) {
         result.warnings.into_iter().for_each(|line| self.log(line));
         if let Some(problems) = result.data_problems {
-            if problems.is_empty() && !self.current.data_dir.is_empty() {
+            if problems.is_empty() && !self.current.problems.data_dir.is_empty() {
                 self.log("the data directory works again".to_owned());
             }
             problems.iter().for_each(|line| self.log(line.clone()));
-            self.current.data_dir = problems;
+            self.current.problems.data_dir = problems;
         }
     }
 
@@ -89,15 +93,16 @@ impl Problems {
     }
 
     pub(super) fn on_tick(&mut self, liveness: &Liveness, cx: &Context) {
-        self.current.expire(cx.now);
+        self.current.problems.expire(cx.now);
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
         let stalled = liveness.stalled(cx);
         let stalled = (!stalled.is_empty()).then(|| refusals::explain_stalled(&stalled));
         let zones = refusals::explain_zones(&cx.roster.zones_of_machine());
         let Problems { current, notes, .. } = self;
-        for (subject, old, new) in
-            [("stalled", &mut current.stalled, stalled), ("zone", &mut current.zones, zones)]
-        {
+        for (subject, old, new) in [
+            ("stalled", &mut current.problems.stalled, stalled),
+            ("zone", &mut current.problems.zones, zones),
+        ] {
             if *old != new {
                 old.clone_from(&new);
                 notes.extend(new.map(|text| Note { subject: subject.to_owned(), text }));

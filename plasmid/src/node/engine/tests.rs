@@ -43,8 +43,20 @@ impl Bed {
 
     fn at(&mut self, now: Duration) -> Context<'_> {
         let Bed { host, links, roster, health, storage, out } = self;
-        let (phase, has_met_peer, is_brief) = (Phase::Starting, false, false);
-        Context { now, host, links, roster, health, storage, phase, has_met_peer, is_brief, out }
+        let (card, phase, has_met_peer, is_brief) = (None, Phase::Starting, false, false);
+        Context {
+            now,
+            host,
+            links,
+            roster,
+            card,
+            health,
+            storage,
+            phase,
+            has_met_peer,
+            is_brief,
+            out,
+        }
     }
 
     fn start_rounds(&mut self, rounds: &mut Rounds, now: Duration) -> Vec<LinkId> {

@@ -29,7 +29,7 @@ pub(crate) enum Command {
     Close(LinkId, CloseReason),
 
     // For discovery.
-    /// Call this address now, unless a call is under way.
+    /// Call this address now, unless a call has just begun.
     Redial(SocketAddr),
     /// End the backoff of the addresses at which live members have answered before.
     Retry,
@@ -40,7 +40,7 @@ pub(crate) enum Command {
     /// Get a sign of life from this member.
     Ask(Tag),
     /// Get one on this connection, with a round and a ping.
-    Probe(LinkId),
+    ProbeLink(LinkId),
     /// Ping this connection if it has been quiet for that long.
     Test(LinkId, Duration),
 

@@ -31,7 +31,6 @@ struct Source {
     is_known: bool,
     /// The last result that was not empty. It is used if a later lookup fails.
     found: Vec<Seed>,
-    problem: Option<String>,
 }
 
 impl Source {
@@ -77,11 +76,9 @@ impl Lookups {
         self.all().filter_map(Seed::address).filter(|address| seen.insert(*address)).collect()
     }
 
-    /// What the last lookup of each name or file has found wrong.
-    pub(crate) fn problems(&self) -> impl Iterator<Item = (String, String)> {
-        self.sources
-            .iter()
-            .filter_map(|(seed, it)| it.problem.clone().map(|it| (seed.to_string(), it)))
+    /// All seeds as text, as they appear in problems.
+    pub(crate) fn names(&self) -> impl Iterator<Item = String> {
+        self.all().map(ToString::to_string)
     }
 
     /// Whether the program has given any seed.
@@ -118,7 +115,6 @@ impl Lookups {
         } else if source.found.is_empty() && found.problems.is_empty() {
             found.problems.push(format!("{seed} has given no address: write one on each line"));
         }
-        source.problem = (!found.problems.is_empty()).then(|| found.problems.join("; "));
-        source.problem.clone()
+        (!found.problems.is_empty()).then(|| found.problems.join("; "))
     }
 }

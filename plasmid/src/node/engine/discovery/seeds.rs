@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use crate::node::engine::context::{Command, Context};
 use crate::node::engine::discovery::history::{History, Outcome};
 use crate::node::engine::discovery::seed_ports;
 use crate::node::engine::links::link::CloseReason;
@@ -22,8 +23,8 @@ pub(super) struct Seeds {
     best: Vec<SocketAddr>,
     /// The further [ports to call](seed_ports) on the machines that lead nowhere so far.
     guesses: Vec<SocketAddr>,
-    /// What is wrong at the first address of each seed that leads nowhere.
-    problems: BTreeMap<SocketAddr, String>,
+    /// What is wrong with each name, each file, and the first address of each seed.
+    problems: BTreeMap<String, String>,
 }
 
 impl Seeds {
@@ -51,10 +52,9 @@ impl Seeds {
             if lead.is_none() {
                 guesses.extend(seed_ports::guesses(seed, |at| history.outcome(at)));
             } else if seed.port() == ANY_PORT {
-                self.problems.remove(&first_address(seed));
+                self.problems.remove(&first_address(seed).to_string());
             }
         }
-        self.problems.retain(|at, _| best.contains(at) && history.failures(*at) > 0);
         (self.best, self.guesses) = (best, guesses);
     }
 
@@ -101,24 +101,45 @@ impl Seeds {
         self.guesses.iter().copied().filter(|at| history.outcome(*at).is_none())
     }
 
-    pub(super) fn problems(&self) -> impl Iterator<Item = (String, String)> {
-        self.problems.iter().map(|(address, text)| (address.to_string(), text.clone()))
+    pub(super) const fn problems(&self) -> &BTreeMap<String, String> {
+        &self.problems
     }
 
-    /// Records why a call has failed. Returns the problem of its seed, if that was its last hope.
+    /// Records the `problem` of a lookup, and forgets those of all but the current `names`.
+    pub(super) fn on_looked_up(
+        &mut self,
+        name: String,
+        problem: Option<String>,
+        names: impl Iterator<Item = String>,
+    ) {
+        let names = BTreeSet::from_iter(names.chain(self.addresses().map(|it| it.to_string())));
+        self.problems.retain(|it, _| *it != name && names.contains(it));
+        self.problems.extend(problem.map(|text| (name, text)));
+    }
+
+    pub(super) fn on_answered(&mut self, address: SocketAddr, history: &History) {
+        self.problems.remove(&address.to_string());
+        self.update(history);
+    }
+
+    /// Records why a call has failed. The problem is logged once no other port is left to try.
     pub(super) fn on_failed(
         &mut self,
         address: SocketAddr,
         text: &str,
         history: &History,
-    ) -> Option<String> {
-        let seed = self.machine_of(address).map_or(address, first_address);
-        if self.given.iter().any(|it| first_address(*it) == address) {
-            self.problems.insert(address, format!("{address} {text}"));
+        cx: &mut Context,
+    ) {
+        // Nodes often share one list of seeds, so a node can be its own seed.
+        let is_own = cx.card.is_some_and(|card| card.addresses.contains(&address));
+        if !is_own && self.given.iter().any(|it| first_address(*it) == address) {
+            self.problems.insert(address.to_string(), format!("{address} {text}"));
         }
-        self.update(history);
-        let is_open = self.untried(history).any(|at| at.ip() == seed.ip());
-        self.problems.get(&seed).filter(|_| !is_open).cloned()
+        let machine = self.machine_of(address).inspect(|_| self.update(history));
+        let seed = machine.map_or(address, first_address);
+        if self.untried(history).all(|at| at.ip() != seed.ip()) {
+            cx.out.extend(self.problems.get(&seed.to_string()).cloned().map(Command::Log));
+        }
     }
 
     /// Whether no seed is among the live members.

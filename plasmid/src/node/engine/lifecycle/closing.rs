@@ -163,15 +163,12 @@ impl Closing {
         } else if is_saved {
             None
         } else if unreceived > 0 {
-            let what = if unreceived == 1 {
-                "a shared write".into()
-            } else {
-                format!("{unreceived} shared writes")
+            let what = match unreceived {
+                1 => "a shared write".to_owned(),
+                _ => format!("{unreceived} shared writes"),
             };
-            Some(format!(
-                "no other node is known to have received {what}: {}",
-                view.status.explain()
-            ))
+            let reason = view.status.explain();
+            Some(format!("no other node is known to have received {what}: {reason}"))
         } else {
             let text = "no member that stays is known to have the latest shared writes";
             silent

@@ -1,4 +1,4 @@
-//! Finds out whether a member's process has ended. Only this node's own connections count here.
+//! Finds out whether a member's process has ended.
 //!
 //! A killed process closes its connections, and its address then refuses a *probe*. Each of these
 //! two signs is a [`Loss`]. Any proof of life voids it.
@@ -77,7 +77,7 @@ struct Path {
 #[derive(Debug, Default)]
 pub(super) struct Losses {
     paths: BTreeMap<Tag, Path>,
-    /// The last time at which a refused call has shown the end of a process.
+    /// The last time at which this node has learned of a kill, from a call or from a report.
     killed_at: Option<Duration>,
 }
 
@@ -216,14 +216,14 @@ impl Losses {
                 }
             }
         }
-        cx.out.extend(own.map(|link| Command::Probe(link.id)));
+        cx.out.extend(own.map(|link| Command::ProbeLink(link.id)));
     }
 }
 
 /// Probes each idle connection, because a fault seldom hits only one.
 pub(super) fn sweep(cx: &mut Context) {
     let idle = cx.links.iter().filter(|it| it.can_ask() && it.tag().is_some() && !it.is_waiting);
-    cx.out.extend(idle.map(|link| Command::Probe(link.id)).chain([Command::Retry]));
+    cx.out.extend(idle.map(|link| Command::ProbeLink(link.id)).chain([Command::Retry]));
 }
 
 /// A late connection may have died in an earlier fault, and then stays open after a kill.

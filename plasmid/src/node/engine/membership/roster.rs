@@ -15,7 +15,7 @@ use crate::node::seeds::FIRST_PORT;
 
 #[derive(Debug, Default)]
 pub(crate) struct Member {
-    /// Its place among the [members](Roster::members).
+    /// Its place among the [members](Roster::members). It is out of range for this node's entry.
     pub(crate) index: usize,
     pub(crate) id: Vec<u8>,
     pub(crate) generation: u64,
@@ -247,7 +247,7 @@ impl Roster {
                 let new = Member { id, generation, short, tag, revision, ..Member::default() };
                 Member { incarnation: tag, heard_at: now, ..new }
             });
-            member.index = self.members.len();
+            member.index = if is_own { usize::MAX } else { self.members.len() };
             has_new |= member.update(copy, revision, now);
             if is_own { self.own = Some(member) } else { self.members.push(member) }
         }
