@@ -34,6 +34,11 @@ fn both_ends_stop_pushing_on_a_connection_that_one_has_found_dead() {
 }
 
 #[test]
+fn last_words_on_a_connection_from_before_a_partition_delay_no_verdict() {
+    search(draw_size(8518), 8518);
+}
+
+#[test]
 fn a_thousand_nodes_survive_the_search_too() {
     if is_deep(2) {
         with_seeds(1, |seed| search(1000, seed));

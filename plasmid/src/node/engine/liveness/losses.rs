@@ -159,6 +159,9 @@ impl Losses {
             cx.ask(Command::Ask(member));
         } else {
             self.on_lost(member, now);
+            // An older connection could still bring the last words of the process.
+            let older = cx.links.with(member).filter(|it| it.id < link.id);
+            cx.out.extend(older.map(|it| Command::Close(it.id, CloseReason::Abandoned)));
         }
     }
 
