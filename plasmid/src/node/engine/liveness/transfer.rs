@@ -53,7 +53,7 @@ impl Transfer {
         (self.is_new, self.expires_at) = (!cx.phase.is_settled(), cx.now + AFTER_CLOSED);
     }
 
-    /// Returns what concerns the known members. Earlier releases show their verdicts on their cards.
+    /// Returns what concerns the known members. Earlier releases show verdicts on their cards.
     pub(super) fn take<'a>(
         &mut self,
         reports: &Reports,
