@@ -115,7 +115,7 @@ impl Discovery {
         self.lookups.has_seeds()
     }
 
-    /// What is wrong with each seed.
+    /// The message about each failing seed.
     pub(super) const fn problems(&self) -> &BTreeMap<String, String> {
         self.seeds.problems()
     }

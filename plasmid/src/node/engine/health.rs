@@ -74,7 +74,7 @@ pub(super) struct Health {
 }
 
 impl Health {
-    pub(super) fn new(rng: Rng) -> Self {
+    pub(super) const fn new(rng: Rng) -> Self {
         let (records, late, local) = (BTreeMap::new(), BTreeSet::new(), LocalHealth::new(rng));
         Health { records, late, local, contact_at: None, next_at: Duration::MAX }
     }
@@ -218,6 +218,8 @@ impl Health {
     }
 }
 
+/// Asks for a round and a ping on a connection.
+///
 /// A round brings the peer the reports about it. And a ping can pass where the state does not.
 pub(super) fn probe_link(link: &Link) -> impl Iterator<Item = Command> {
     let ping = link.short.map(|_| Command::Ping(link.id));

@@ -54,12 +54,12 @@ impl<'a> Peer<'a> {
         self.link.notice.as_ref()
     }
 
-    /// Whether it is an earlier release, or a host without a node. These send no notice.
+    /// Whether the peer is an earlier release, or a host without a node. These send no notice.
     fn is_earlier(&self) -> bool {
         !self.link.has_controls()
     }
 
-    /// Whether the rules count it.
+    /// Whether the peer can be a relay or a bridge. Late peers and visitors cannot.
     const fn counts(&self) -> bool {
         !self.is_late && !self.link.is_visitor
     }

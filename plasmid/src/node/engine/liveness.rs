@@ -299,7 +299,7 @@ impl Liveness {
         }
     }
 
-    /// Takes over what peers have handed over.
+    /// Adopts the suspicions and verdicts that peers have sent.
     fn take_over(&mut self, reports: &Reports, cx: &Context) {
         let now = cx.now;
         for (member, taken) in self.transfer.take(reports, cx) {

@@ -7,7 +7,7 @@ use crate::node::card::MAX_ADDRESSES;
 /// The addresses at which this node accepts connections.
 #[derive(Debug)]
 pub(crate) struct OwnAddresses {
-    /// In order of preference.
+    /// The addresses, in order of preference.
     all: Vec<SocketAddr>,
     /// Set if the node listens on a wildcard address. It then learns its IP addresses from its
     /// connections, and so notices when they change.

@@ -39,7 +39,7 @@ pub(crate) enum Command {
     // For health.
     /// Get a sign of life from this member.
     Ask(Tag),
-    /// Get one on this connection, with a round and a ping.
+    /// Get a sign of life on this connection, with a round and a ping.
     ProbeLink(LinkId),
     /// Ping this connection if it has been quiet for that long.
     Test(LinkId, Duration),

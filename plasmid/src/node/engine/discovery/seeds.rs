@@ -23,7 +23,7 @@ pub(super) struct Seeds {
     best: Vec<SocketAddr>,
     /// The further [ports to call](seed_ports) on the machines that lead nowhere so far.
     guesses: Vec<SocketAddr>,
-    /// What is wrong with each name, each file, and the first address of each seed.
+    /// The message about each failing seed, by its name, its file or its first address.
     problems: BTreeMap<String, String>,
 }
 
@@ -207,7 +207,8 @@ pub(super) fn explain_call(error: &io::Error) -> String {
     }
 }
 
-/// Explains a connection that has ended without a round. A seed without a port `is_machine`.
+/// Says why a seed's connection has ended without a round. `is_machine` is set if the seed has no
+/// port.
 pub(super) fn explain_close(reason: CloseReason, is_machine: bool) -> String {
     let text = match reason {
         CloseReason::TimedOut => "does not answer: check that a node runs there",

@@ -15,7 +15,7 @@ use crate::node::engine::times::{
 /// The ticks for which a node relays before it steps back, by the number of its impaired siblings.
 const MIN_TERMS: [u32; 3] = [1, 4, 60];
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct LocalHealth {
     /// The sum of the recent delays. It halves with each tick.
     pub(crate) lag: Duration,
@@ -36,12 +36,22 @@ pub(crate) struct LocalHealth {
 }
 
 impl LocalHealth {
-    pub(crate) fn new(rng: Rng) -> Self {
-        let [sample_at, clock_offset] = [Duration::MAX; 2];
-        LocalHealth { min_term: 1, sample_at, clock_offset, rng, ..LocalHealth::default() }
+    pub(crate) const fn new(rng: Rng) -> Self {
+        LocalHealth {
+            lag: Duration::ZERO,
+            impaired_until: Duration::ZERO,
+            term: 0,
+            min_term: 1,
+            sample_at: Duration::MAX,
+            awake_at: Duration::ZERO,
+            resumed_at: Duration::ZERO,
+            clock_offset: Duration::MAX,
+            rng,
+        }
     }
 
-    /// The bytes that have waited during a pause may be those of a dead member.
+    /// Whether this node has read all that has waited during a pause. Those bytes may come from a
+    /// member that has died since.
     pub(crate) fn is_awake(&self, now: Duration) -> bool {
         now >= self.awake_at
     }

@@ -247,13 +247,11 @@ impl Search {
         let has_keys = cx.host.read(|host| host.view().shared_writes().next().is_some())?;
         let sender = self.part.as_ref().filter(|(at, _)| cx.now < *at + MAX_BREAK).map(|it| &it.1);
         // The cluster's state is on its way while a ready member has a connection.
+        let is_ready_peer = |it: &Member| it.card.phase == Phase::Ready && cx.is_linked(it);
         let is_overdue = self.started_at + MAX_SEARCH <= cx.now
             && (has_keys || discovery.has_answer_of_seed(cx))
             && sender.is_none()
-            && !cx
-                .roster
-                .up()
-                .any(|member| member.card.phase == Phase::Ready && cx.is_linked(member));
+            && !cx.roster.up().any(is_ready_peer);
         let is_open = |it: &&Member| {
             it.card.phase != Phase::Searched && (cx.is_linked(it) || !discovery.is_refused_by(it))
         };

@@ -1,4 +1,4 @@
-//! What a judgement reads beside its context.
+//! The losses and reports from which liveness judges the members.
 
 use std::time::Duration;
 

@@ -45,7 +45,8 @@ impl Trouble {
         self.loss.filter(|it| it.incarnation == Some(incarnation) && it.at + RECENT >= since)
     }
 
-    /// Whether the last updates of an earlier release can still arrive. They are no answers.
+    /// Whether the member is an earlier release that was lost a moment ago. Its last updates can
+    /// still arrive, and do not show that it lives.
     pub(super) fn is_ending(&self, member: &Member, now: Duration) -> bool {
         !member.takes_part() && self.loss.is_some_and(|loss| now < loss.at + RECENT / 2)
     }
@@ -63,7 +64,7 @@ impl Trouble {
     }
 }
 
-/// The way to one member.
+/// All that the calls and connections to one member have shown.
 #[derive(Debug, Default)]
 struct Path {
     linked_at: Duration,
@@ -229,6 +230,8 @@ pub(super) fn sweep(cx: &mut Context) {
     cx.out.extend(idle.map(|link| Command::ProbeLink(link.id)).chain([Command::Retry]));
 }
 
+/// Whether the member has a connection that is not late.
+///
 /// A late connection may have died in an earlier fault, and then stays open after a kill.
 fn has_timely_link(member: Tag, cx: &Context) -> bool {
     cx.links.with(member).any(|link| !cx.health.is_late(link.id))

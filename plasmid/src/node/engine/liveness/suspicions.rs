@@ -100,7 +100,7 @@ impl Suspicions {
             let is_vouched = vouched.contains(&member.incarnation);
             let mut suspicion = before.remove(&member.tag);
             if let Some(it) = &mut suspicion {
-                // Small messages can bring a deaf machine a report, and then its answer, any time.
+                // A machine that gets only small packets can still answer. That proves nothing.
                 if it.is_answer_stale(member, now) && hears_only_its_machine(member, roster) {
                     it.incarnation = member.incarnation;
                 }

@@ -13,7 +13,8 @@ use crate::node::engine::liveness::verdicts::{Verdicts, WITNESSES};
 use crate::node::engine::membership::roster::Member;
 use crate::node::engine::times::{AFTER_CLOSED, BURST, MAX_PATIENCE};
 
-/// Returns what this node hands over: each incarnation, with the milliseconds that it has left.
+/// Lists the failed and suspected incarnations for a peer, each with the milliseconds that it has
+/// left.
 pub(super) fn lines(
     suspicions: &Suspicions,
     verdicts: &Verdicts,
@@ -28,7 +29,7 @@ pub(super) fn lines(
     failed.chain(open).collect()
 }
 
-/// What a node takes over about a member.
+/// A peer's opinion of a member, in the form in which this node adopts it.
 pub(super) enum Taken {
     Verdict,
     /// A suspicion that ends by this time.
@@ -41,7 +42,7 @@ pub(super) enum Taken {
 pub(super) struct Transfer {
     /// The time of the verdict about each incarnation.
     deadlines: BTreeMap<Tag, Duration>,
-    /// Whether this node was new to the cluster when it got them, and so had no opinion.
+    /// Whether this node was new to the cluster when the lines arrived, and so had no opinion.
     is_new: bool,
     expires_at: Duration,
 }
@@ -53,7 +54,8 @@ impl Transfer {
         (self.is_new, self.expires_at) = (!cx.phase.is_settled(), cx.now + AFTER_CLOSED);
     }
 
-    /// Returns what concerns the known members. Earlier releases show verdicts on their cards.
+    /// Returns the peers' opinions of the members whose cards have arrived. Earlier releases send
+    /// none, so their verdicts come from their cards.
     pub(super) fn take<'a>(
         &mut self,
         reports: &Reports,

@@ -138,7 +138,7 @@ impl Roster {
         self.members.iter().filter(|member| member.is_up())
     }
 
-    /// Those of them that run on this node's machine.
+    /// The alive or suspect members on this node's machine.
     pub(crate) fn siblings(&self) -> impl Iterator<Item = &Member> {
         self.up().filter(|member| member.is_sibling)
     }
