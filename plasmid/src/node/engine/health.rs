@@ -74,7 +74,7 @@ pub(super) struct Health {
 }
 
 impl Health {
-    pub(super) const fn new(rng: Rng) -> Self {
+    pub(super) fn new(rng: Rng) -> Self {
         let (records, late, local) = (BTreeMap::new(), BTreeSet::new(), LocalHealth::new(rng));
         Health { records, late, local, contact_at: None, next_at: Duration::MAX }
     }
