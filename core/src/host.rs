@@ -18,6 +18,7 @@ pub(crate) mod changes;
 pub(crate) mod cursor;
 pub(crate) mod durable;
 mod generation;
+pub(crate) mod lag;
 mod learn;
 mod ledger;
 mod mark;
@@ -46,6 +47,7 @@ use crate::exchange::describe::Opening;
 use crate::exchange::terms::{Pushes, Terms};
 use crate::flow::Flow;
 use crate::host::durable::Durable;
+use crate::host::lag::Lag;
 use crate::host::peers::PeerRecords;
 use crate::host::read_ahead::ReadAhead;
 use crate::host::refused::RefusedMessages;
@@ -79,6 +81,7 @@ pub struct Host {
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
     pub(crate) outbox: Outbox,
+    pub(crate) lag: Lag,
     /// The section `unheard` of the message that is being applied.
     pub(crate) unheard: Vec<ShortId>,
     /// `None` while flow control is off.
@@ -182,6 +185,7 @@ impl Host {
             learned: 0,
             refused: RefusedMessages::default(),
             outbox: Outbox::default(),
+            lag: Lag::default(),
             unheard: Vec::new(),
             flow: None,
             scratch: Vec::new(),

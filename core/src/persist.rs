@@ -42,12 +42,15 @@
 //! [`Host::restore`]: crate::Host::restore
 
 mod checkpoint;
+mod lag;
 mod recovery;
 mod saving;
 mod shared_keys;
 mod snapshot;
 
 pub use checkpoint::{Checkpoint, StoredCopies};
+#[doc(hidden)]
+pub use lag::{catch_up, set_lagging, shared_due};
 pub use recovery::{Durability, Recovery};
 pub use saving::{
     Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,

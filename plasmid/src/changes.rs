@@ -52,7 +52,10 @@ impl Host {
             // released.
             return self.lock().try_write(|_| true, page)?.map_err(|_| Error::Forked);
         }
-        self.lock().write(page)
+        let mut writing = self.lock().begin_fresh_write()?;
+        let page = page(&mut writing.host);
+        self.lock().end_write(writing);
+        self.expect_siblings().map(|()| page)
     }
 
     /// Like [`changes`](Host::changes), but skips the pages in which `filter` selects nothing. So

@@ -34,6 +34,8 @@ use crate::wait::waiters::Waiters;
 #[derive(Clone)]
 pub struct Host {
     inner: Arc<Inner>,
+    /// Whether a read first takes in the writes of the node's siblings.
+    pulls: bool,
 }
 
 struct Inner {
@@ -133,7 +135,17 @@ impl Host {
             node_parts: NodeParts::default(),
             forks: forks(),
         };
-        Host { inner: Arc::new(inner) }
+        Host { inner: Arc::new(inner), pulls: true }
+    }
+
+    /// Returns a handle for the node's engine, which a flood of writes must not slow at each read.
+    #[cfg(feature = "node")]
+    pub(crate) fn without_pulls(self) -> Self {
+        Host { pulls: false, ..self }
+    }
+
+    pub(crate) const fn pulls(&self) -> bool {
+        self.pulls
     }
 
     /// Sets a key of the host's own map. Returns the version of this change.
@@ -281,6 +293,7 @@ impl Host {
             return self.with_store(|_, _| Ok(()));
         }
         self.report_lost_writes();
+        self.lock().set_siblings(None);
         let saved = self.node_parts().data_dir().map_or(Ok(()), |dir| dir.close(self.lock()));
         let result = self.with_store(Store::close).and(saved);
         self.lock().wake();

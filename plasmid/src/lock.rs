@@ -6,23 +6,78 @@
 //! The generic methods are compiled again for each of several hundred closures. So they call the
 //! closure in only one place, and their slow paths are not generic.
 
+use std::fmt::Debug;
+use std::ops::{Deref, DerefMut};
+use std::panic::RefUnwindSafe;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{
-    Arc, LockResult, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard,
-    TryLockError, Weak,
+    Arc, LockResult, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError,
 };
 use std::thread;
+use std::time::Duration;
 
 use plasmid_core::Host;
 
 use crate::error::Error;
-use crate::wait::event_loop::EventLoop;
+use crate::sys::{Bell, Flag, Sleep};
 use crate::wait::listeners::Listeners;
 
-/// A core host behind a fair read-write lock. Changes to the host wake its listeners.
+/// The other nodes of a machine, behind the memory that they share with a node's host.
+pub(crate) trait Siblings: Debug + Send + Sync + RefUnwindSafe {
+    /// Whether they have written something that the host lacks.
+    fn has_news(&self) -> bool;
+
+    /// Applies that to the host, which must not be locked.
+    fn pull(&self, lock: &Lock) -> Result<(), Error>;
+
+    /// Gives them the host's new changes. Returns the argument for [`wake`](Siblings::wake).
+    fn push(&self, host: &mut Host, is_about_members: bool) -> Option<Bell>;
+
+    fn wake(&self, bell: Bell);
+
+    /// Makes their next write ring the bell. Returns whether they have news already.
+    fn request_wakeup(&self) -> bool;
+
+    /// Blocks until they have news, `flag` is set, or `timeout` passes. `None` if it cannot.
+    fn sleep(&self, flag: &Flag, timeout: Option<Duration>) -> Option<Sleep>;
+}
+
+/// All that the lock guards.
+#[derive(Debug)]
+pub(crate) struct Guarded {
+    host: Host,
+    siblings: Option<Arc<dyn Siblings>>,
+}
+
+impl Guarded {
+    /// Whether the host lacks writes of its siblings.
+    #[inline]
+    pub(crate) fn is_behind(&self) -> bool {
+        self.siblings.as_ref().is_some_and(|siblings| siblings.has_news())
+    }
+}
+
+impl Deref for Guarded {
+    type Target = Host;
+
+    #[inline]
+    fn deref(&self) -> &Host {
+        &self.host
+    }
+}
+
+impl DerefMut for Guarded {
+    #[inline]
+    fn deref_mut(&mut self) -> &mut Host {
+        &mut self.host
+    }
+}
+
+/// A core host behind a fair read-write lock. Changes to the host go to its siblings, and wake its
+/// listeners.
 #[derive(Debug)]
 pub(crate) struct Lock {
-    host: RwLock<Host>,
+    host: RwLock<Guarded>,
     /// The number of threads that are waiting for the lock.
     waiting: AtomicUsize,
     /// Held by the first waiting thread until it has locked `host`, so that it cannot be overtaken.
@@ -31,50 +86,77 @@ pub(crate) struct Lock {
     pub(crate) changes: Listeners,
     /// Woken only by local writes.
     pub(crate) writes: Listeners,
-    /// The loop of the host's node, which readers and writers can run themselves.
-    pub(crate) event_loop: OnceLock<Weak<dyn EventLoop>>,
 }
 
 /// The host under the write lock. Pass it to [`Lock::end_write`], which wakes the listeners.
 pub(crate) struct Writing<'a> {
-    pub(crate) host: RwLockWriteGuard<'a, Host>,
-    /// The host's counts of changes and of local writes, when it was locked.
+    pub(crate) host: RwLockWriteGuard<'a, Guarded>,
+    /// The host's counts of changes, of local writes and of changes of members, when it was locked.
     changes: u64,
     writes: u64,
+    members: u64,
 }
 
 impl<'a> Writing<'a> {
     #[inline]
-    fn new(host: RwLockWriteGuard<'a, Host>) -> Self {
-        Writing { changes: host.change_count(), writes: host.written_count(), host }
+    fn new(host: RwLockWriteGuard<'a, Guarded>) -> Self {
+        let members = host.all_member_change_count();
+        Writing { changes: host.change_count(), writes: host.written_count(), members, host }
     }
 }
 
 impl Lock {
     pub(crate) const fn new(host: Host) -> Self {
         Lock {
-            host: RwLock::new(host),
+            host: RwLock::new(Guarded { host, siblings: None }),
             waiting: AtomicUsize::new(0),
             next: Mutex::new(()),
             changes: Listeners::new(),
             writes: Listeners::new(),
-            event_loop: OnceLock::new(),
         }
     }
 
-    /// The node's event loop, while it runs.
-    pub(crate) fn event_loop(&self) -> Option<Arc<dyn EventLoop>> {
-        self.event_loop.get()?.upgrade()
+    pub(crate) fn siblings(&self) -> Result<Option<Arc<dyn Siblings>>, Error> {
+        Ok(self.begin_read()?.siblings.clone())
+    }
+
+    /// Replaces the siblings, and wakes the readers that wait for the earlier ones.
+    pub(crate) fn set_siblings(&self, siblings: Option<Arc<dyn Siblings>>) {
+        let mut guarded = self.host.write().unwrap_or_else(PoisonError::into_inner);
+        let earlier = std::mem::replace(&mut guarded.siblings, siblings);
+        drop(guarded);
+        earlier.iter().for_each(|_| self.changes.wake());
+    }
+
+    /// Like [`begin_read`](Lock::begin_read), but the host has all writes that its siblings have
+    /// made before this call.
+    #[inline]
+    pub(crate) fn begin_fresh_read(&self) -> Result<RwLockReadGuard<'_, Guarded>, Error> {
+        let guarded = self.begin_read()?;
+        if !guarded.is_behind() {
+            return Ok(guarded);
+        }
+        self.pull(guarded.siblings.clone(), guarded)?;
+        self.begin_read()
+    }
+
+    /// Likewise for [`begin_write`](Lock::begin_write). A shared write then wins over theirs.
+    #[inline(always)]
+    pub(crate) fn begin_fresh_write(&self) -> Result<Writing<'_>, Error> {
+        let writing = self.begin_write()?;
+        if writing.host.is_behind() { self.pull_and_write(writing) } else { Ok(writing) }
     }
 
     #[inline(never)]
-    fn on_written(&self) {
-        // A push needs the lock again, and the caller must not wait for it.
-        if self.is_contended()
-            || !self.event_loop().is_some_and(|event_loop| event_loop.push_writes())
-        {
-            self.writes.wake();
-        }
+    fn pull_and_write(&self, writing: Writing<'_>) -> Result<Writing<'_>, Error> {
+        self.pull(writing.host.siblings.clone(), writing)?;
+        self.begin_write()
+    }
+
+    #[inline(never)]
+    fn pull(&self, siblings: Option<Arc<dyn Siblings>>, guard: impl Sized) -> Result<(), Error> {
+        drop(guard);
+        siblings.map_or(Ok(()), |siblings| siblings.pull(self))
     }
 
     /// Wakes all listeners unconditionally.
@@ -90,7 +172,7 @@ impl Lock {
 
     /// Takes the read lock.
     #[inline]
-    pub(crate) fn begin_read(&self) -> Result<RwLockReadGuard<'_, Host>, Error> {
+    pub(crate) fn begin_read(&self) -> Result<RwLockReadGuard<'_, Guarded>, Error> {
         // `try_read` fails if a writer holds the lock or is waiting for it.
         self.host.try_read().ok().map_or_else(|| self.wait_to_read(), Ok)
     }
@@ -117,14 +199,22 @@ impl Lock {
         }))
     }
 
-    /// Releases the write lock, and wakes the armed listeners if the host has changed.
+    /// Releases the write lock. If the host has changed, tells its siblings and armed listeners.
     #[inline(always)]
-    pub(crate) fn end_write(&self, Writing { host, changes, writes }: Writing<'_>) {
-        let is_news = host.change_count() != changes && self.changes.disarm();
+    pub(crate) fn end_write(&self, writing: Writing<'_>) {
+        let Writing { host, changes, writes, members } = writing;
+        if host.change_count() == changes {
+            return;
+        }
+        let is_news = self.changes.disarm();
         let is_written = host.written_count() != writes && self.writes.disarm();
-        drop(host);
+        if host.siblings.is_some() {
+            push(host, members)
+        } else {
+            drop(host)
+        }
         if is_written {
-            self.on_written();
+            self.writes.wake();
         }
         if is_news {
             self.changes.wake();
@@ -133,7 +223,7 @@ impl Lock {
 
     /// Takes the read lock, or returns `None` instead of blocking.
     #[inline]
-    pub(crate) fn try_begin_read(&self) -> Result<Option<RwLockReadGuard<'_, Host>>, Error> {
+    pub(crate) fn try_begin_read(&self) -> Result<Option<RwLockReadGuard<'_, Guarded>>, Error> {
         match self.host.try_read() {
             Ok(host) => Ok(Some(host)),
             Err(TryLockError::WouldBlock) => Ok(None),
@@ -145,7 +235,7 @@ impl Lock {
     /// returns `false`.
     pub(crate) fn try_write<R, W: FnOnce(&mut Host) -> R>(
         &self,
-        is_ready: impl FnOnce(&Host) -> bool,
+        is_ready: impl FnOnce(&Guarded) -> bool,
         work: W,
     ) -> Result<Result<R, W>, Error> {
         match self.host.try_write() {
@@ -156,12 +246,12 @@ impl Lock {
     }
 
     #[cold]
-    fn wait_to_read(&self) -> Result<RwLockReadGuard<'_, Host>, Error> {
+    fn wait_to_read(&self) -> Result<RwLockReadGuard<'_, Guarded>, Error> {
         self.wait(|| self.host.read())
     }
 
     #[cold]
-    fn wait_to_write(&self) -> Result<RwLockWriteGuard<'_, Host>, Error> {
+    fn wait_to_write(&self) -> Result<RwLockWriteGuard<'_, Guarded>, Error> {
         self.wait(|| self.host.write())
     }
 
@@ -187,4 +277,15 @@ impl Lock {
             thread::yield_now();
         }
     }
+}
+
+/// Gives the siblings the changes, and releases the lock. `members` is the count before them.
+#[inline(never)]
+fn push(mut guarded: RwLockWriteGuard<'_, Guarded>, members: u64) {
+    let Guarded { host, siblings: Some(siblings) } = &mut *guarded else { return };
+    let Some(bell) = siblings.push(host, host.all_member_change_count() != members) else { return };
+    // A woken reader often takes over the processor, so unlock first.
+    let siblings = siblings.clone();
+    drop(guarded);
+    siblings.wake(bell);
 }

@@ -7,6 +7,7 @@ mod engine;
 mod events;
 mod limits;
 mod mailbox;
+mod memory;
 mod metrics;
 pub(crate) mod net;
 mod network;
@@ -14,6 +15,7 @@ mod options;
 mod refusals;
 mod report;
 pub(crate) mod ring;
+mod ring_end;
 mod seeds;
 #[cfg(test)]
 mod simulation;

@@ -109,6 +109,8 @@ impl Host {
             // A forked child must not block: a lock that was held during the fork is never
             // released.
             self.lock().try_begin_read()?.ok_or(Error::Forked)?
+        } else if self.pulls() {
+            self.lock().begin_fresh_read()?
         } else {
             self.lock().begin_read()?
         };
@@ -126,8 +128,8 @@ impl Host {
         work: W,
     ) -> Result<Result<R, W>, Error> {
         Ok(match self.lock().try_begin_read()? {
-            Some(host) => Ok(work(&host)),
-            None => Err(work),
+            Some(host) if !host.is_behind() || self.is_inherited() => Ok(work(&host)),
+            _ => Err(work),
         })
     }
 }

@@ -8,7 +8,6 @@
 //! | `Flag`, which wakes a thread | `unix` | `windows` | `wasm` |
 //! | `files` and `fork` | `unix` | `portable` | `portable` |
 //! | `net` and `spawn`, for nodes | `unix` | `windows` | none |
-//! | `poll`, for nodes | Linux: `unix::epoll`. Others: `poll_alone` | `poll_alone` | none |
 //! | `memory`, for nodes | Linux: `unix::memory`. Others: `no_memory` | `no_memory` | none |
 //!
 //! A constant such as `HAS_FILES` states what a platform lacks. So all platforms compile the same
@@ -25,15 +24,10 @@ compile_error!("the feature `node` needs the sockets and threads of Unix or Wind
 mod native;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) mod no_memory;
-// Linux only tests this module.
-#[cfg(all(feature = "node", any(test, not(target_os = "linux"))))]
-#[cfg_attr(target_os = "linux", expect(dead_code, reason = "the tests use a part"))]
-pub(crate) mod poll_alone;
 #[cfg(not(unix))]
 mod portable;
 #[cfg(unix)]
 mod unix;
-#[cfg(feature = "node")]
 mod wakeup;
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 mod wasm;
@@ -44,20 +38,20 @@ mod windows;
 pub(crate) use self::native::*;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) use self::no_memory as memory;
-#[cfg(all(feature = "node", not(target_os = "linux")))]
-pub(crate) use self::poll_alone as poll;
 #[cfg(not(unix))]
 pub(crate) use self::portable::*;
-#[cfg(all(feature = "node", target_os = "linux"))]
-pub(crate) use self::unix::epoll as poll;
 #[cfg(unix)]
 pub(crate) use self::unix::*;
-#[cfg(feature = "node")]
-pub(crate) use self::wakeup::{Causes, MAX_READY, Ready, Sleep};
+pub(crate) use self::wakeup::{Bell, Sleep};
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 pub(crate) use self::wasm::*;
 #[cfg(not(any(unix, all(target_family = "wasm", target_os = "unknown"))))]
 pub(crate) use self::windows::*;
+
+/// Whether a socket reports new bytes only after a read has failed with `WouldBlock`. That is all
+/// that `mio` promises. On Windows, only such a failure asks for the next event.
+#[cfg(feature = "node")]
+pub(crate) const MUST_READ_UNTIL_BLOCKED: bool = !cfg!(target_os = "linux");
 
 /// The public items that only some platforms have.
 pub(crate) mod exports {

@@ -8,7 +8,6 @@
 //! [`receipts`]. A wait is a [`goal`], which is a query on that table.
 
 pub(crate) mod delivery;
-pub(crate) mod event_loop;
 pub(crate) mod goal;
 pub(crate) mod listeners;
 pub(crate) mod news;

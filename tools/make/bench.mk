@@ -1,7 +1,7 @@
 # Builds and runs the benchmarks. benches/README.md describes them.
 
-benchmarks := delivery keys places confirm node command chitchat original bindings wasm follow go \
-	page paper churn
+benchmarks := delivery workers keys places confirm node command chitchat original bindings wasm \
+	follow go page paper churn
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program = $(CARGO) run -q --release -p plasmid-benches --
 bench-prefix := $(CURDIR)/target/bench/prefix
@@ -34,6 +34,17 @@ bench/keys: bench/library
 	$(CXX) -std=c++17 -O2 -Wall -Wextra -Werror -pthread -o target/bench/keys \
 		benches/peers/c/keys.cpp $(bench-link)
 	$(bench-isolated) $(PYTHON) benches/keys.py target/bench/keys
+
+# PROCESSES="2 16" runs only these sizes. The variable LD_LIBRARY_PATH selects the library.
+bench/workers: bench/library target/bench/e15881b9/prefix
+	$(CC) -std=c11 -O2 -Wall -Wextra -Werror -Wl,--enable-new-dtags -o target/bench/workers \
+		benches/peers/c/workers.c $(bench-link)
+	$(bench-isolated) $(PYTHON) benches/workers.py target/bench/workers \
+		$(CURDIR)/target/bench/e15881b9/prefix/lib $(PROCESSES)
+
+target/bench/e15881b9/prefix:
+	mkdir -p $(@D) && git archive e15881b9 | tar -x -C $(@D)
+	env -u CARGO_TARGET_DIR $(MAKE) -s -C $(@D) library install PREFIX=$(CURDIR)/$@
 
 CHURN_SECONDS ?= 3600
 

@@ -11,6 +11,12 @@ impl Host {
         self.state.member_changes
     }
 
+    /// Like [`member_change_count`](Host::member_change_count), but counts this host too.
+    #[doc(hidden)]
+    pub const fn all_member_change_count(&self) -> u64 {
+        self.state.member_changes + self.state.own_member_changes
+    }
+
     /// Sets the member state of another participant. It appears in
     /// [`Participant::member_state`](crate::Participant::member_state) and in the change feed. It
     /// is local to this host: it is neither gossiped nor stored.

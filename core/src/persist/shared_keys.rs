@@ -60,15 +60,18 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
         return None;
     }
     let (from, to) = (position.0, SharedPosition::now(host));
-    let mut out = Vec::new();
-    for (short, _) in host.state.journal.between((from, to.0), 0, usize::MAX) {
-        if let Some(copy) = host.state.shared.get(short).filter(|copy| copy.version > 0) {
-            put_copy(&mut out, Held::Key(copy));
-        }
-    }
+    let changed = host.state.journal.between((from, to.0), 0, usize::MAX);
+    let mut out = records_of(host, changed.map(|(short, _)| short));
     put_ledger(&mut out, host.view(), Some(position.1));
     *position = to;
     Some(out)
+}
+
+/// Returns the records of those of these short ids that are shared keys.
+pub(super) fn records_of(host: &Host, shorts: impl Iterator<Item = ShortId>) -> Vec<u8> {
+    let (mut out, keys) = (Vec::new(), shorts.filter_map(|short| host.state.shared.get(short)));
+    keys.filter(|key| key.version > 0).for_each(|key| put_copy(&mut out, Held::Key(key)));
+    out
 }
 
 /// Adds the shared keys in `records` to the host, except where it has newer writes. Pass all

@@ -81,6 +81,8 @@ pub(crate) struct State {
     pub(crate) feed_ms: u64,
     /// The value of `Host::member_change_count`.
     pub(crate) member_changes: u64,
+    /// Likewise for this host's own card, status and generation.
+    pub(crate) own_member_changes: u64,
     /// The generation of a received eviction of this host, until `Host::learn` handles it.
     pub(crate) own_evicted: Option<u64>,
 }
@@ -132,6 +134,7 @@ impl State {
             journal,
             feed_ms: 0,
             member_changes: 0,
+            own_member_changes: 0,
             own_evicted: None,
         }
     }
@@ -163,6 +166,7 @@ impl State {
         if let OwnChange::Rename { id, .. } = change {
             self.prepare_rename(id);
         }
+        self.own_member_changes += u64::from(!matches!(change, OwnChange::Deadline { .. }));
         let View { own, expiry, hasher, .. } = &mut self.view;
         change.apply_to_expiry(expiry, own, hasher);
         self.change_own(|own, settings| change.apply(own, settings));
@@ -176,6 +180,8 @@ impl State {
         self.change_own(|own, settings| change::append(own, entry, settings));
         if let Body::Evict { participant, generation } = entry.body {
             self.evict(participant, generation);
+        } else if let Body::Card(_) = entry.body {
+            self.own_member_changes += 1;
         }
     }
 

@@ -6,7 +6,7 @@ use plasmid_core::persist;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::lock::Writing;
+use crate::lock::{Guarded, Writing};
 use crate::store::committer::Committer;
 use crate::store::open_store::Store;
 
@@ -29,7 +29,7 @@ impl Host {
         if has_storage {
             self.store_earlier_changes()?;
         }
-        let mut writing = self.lock().begin_write()?;
+        let mut writing = self.lock().begin_fresh_write()?;
         // Another thread may have closed the host since `check_open`.
         if self.is_closed() || !self.accepts_writes() {
             return Err(Error::Closed);
@@ -95,8 +95,9 @@ impl Host {
         if self.inner.committer().is_some_and(Committer::has_failure) {
             return Ok(Err(work));
         }
-        let is_ready = |host: &_| {
-            !self.is_closed() && self.accepts_writes() && persist::unsaved_len(host) < MAX_UNSAVED
+        let is_ready = |host: &Guarded| {
+            let is_open = !self.is_closed() && self.accepts_writes();
+            is_open && !host.is_behind() && persist::unsaved_len(host) < MAX_UNSAVED
         };
         self.inner.host.try_write(is_ready, work)
     }

@@ -15,7 +15,6 @@ use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose, Setup};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::look_up::seeds_file;
-use crate::node::net::shared_loop::SharedLoop;
 use crate::node::net::workers::Workers;
 use crate::node::net::{Driver, address_file};
 use crate::node::network::Network;
@@ -30,7 +29,6 @@ use crate::options::values::{Options, Values};
 use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
-use crate::sys::poll::CAN_LEND;
 use crate::sys::{memory, spawn, wall_clock};
 
 impl Node {
@@ -245,7 +243,7 @@ impl NodeBuilder {
     /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
         let (purpose, scope) = (self.purpose, self.scope.clone());
-        let (options, LaterOptions { data_dir, failure_timeout, place }) = self.resolve()?;
+        let (options, LaterOptions { data_dir, failure_timeout, mut place }) = self.resolve()?;
         let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
         if config.cluster.is_empty() {
             // Otherwise unrelated programs that omit the name would join one cluster.
@@ -281,6 +279,7 @@ impl NodeBuilder {
         let mut data_problems = Vec::new();
         if let Some(path) = &data_dir {
             let (dir, findings) = DataDir::open(path, host.lock())?;
+            place.directory = dir.identity().filter(|_| place.shares_memory);
             host.node_parts().data_dir.get_or_init(|| dir);
             notes.extend(findings.warnings.into_iter().chain(findings.problems.clone()));
             data_problems = findings.problems;
@@ -311,15 +310,10 @@ impl NodeBuilder {
             log::warn!(target: "plasmid", "{text}");
         }
         let workers = Workers::start(&host, news.clone(), has_file, path, allows_remote)?;
-        let driver = Driver::new(engine, mailbox.clone(), news.clone(), listener, workers);
-        let shared = driver.and_then(|driver| SharedLoop::new(driver, news));
-        let (shared, background) = shared.map_err(|_| Error::Descriptors)?;
-        let shared = Arc::new(shared);
-        if CAN_LEND {
-            host.lock().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
-        }
-        let parts = (host.clone(), mailbox.clone());
-        let thread = spawn("plasmid", move || shared.run(background, &parts.0, &parts.1));
+        let driver = Driver::new(engine, &host, mailbox.clone(), news, listener, workers);
+        let (driver, parts) =
+            (driver.map_err(|_| Error::Descriptors)?, (host.clone(), mailbox.clone()));
+        let thread = spawn("plasmid", move || super::net::thread::run(driver, &parts.0, &parts.1));
         let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));
         Ok(Node { host, mailbox, thread, allows_remote, first_addresses })
     }

@@ -38,6 +38,7 @@ mod problems;
 mod pushes;
 mod receipts;
 mod rounds;
+mod siblings;
 pub(crate) mod storage;
 #[cfg(test)]
 mod tests;
@@ -49,8 +50,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::Control;
 use plasmid_core::wire::ShortId;
+use plasmid_core::{Control, Invitation, persist};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -75,15 +76,14 @@ use crate::node::engine::problems::Problems;
 use crate::node::engine::pushes::Pushes;
 use crate::node::engine::receipts::Receipts;
 use crate::node::engine::rounds::Rounds;
+use crate::node::engine::siblings::Siblings;
 use crate::node::engine::storage::Storage;
 use crate::node::engine::times::{CALL, PROBE, TICK};
+use crate::node::memory::Memory;
 use crate::node::refusals;
 use crate::node::seeds::Seed;
 use crate::node::stats::Counts;
 use crate::node::status::Status;
-
-/// The number of a ring's readers that one thread wakes in some tens of microseconds.
-const FEW_READERS: usize = 20;
 
 /// Why a node joins its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,6 +134,7 @@ pub(crate) struct Engine {
     liveness: Liveness,
     layout: Layout,
     pushes: Pushes,
+    siblings: Siblings,
     rounds: Rounds,
     receipts: Receipts,
     search: Search,
@@ -184,6 +185,7 @@ impl Engine {
     /// Creates the engine, and publishes the first card of its node. This can wait for the disk.
     pub(crate) fn new(host: Host, setup: Setup, now: Now) -> Result<Self, Error> {
         let Setup { purpose, port, mut rng, .. } = setup;
+        let host = host.without_pulls();
         let (is_member, is_courier) = (purpose == Purpose::Member, purpose == Purpose::Delivery);
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
@@ -210,6 +212,7 @@ impl Engine {
             liveness,
             layout: Layout::default(),
             pushes: Pushes::default(),
+            siblings: Siblings::default(),
             rounds: Rounds::new(rng),
             receipts: Receipts::new(is_courier),
             search,
@@ -242,7 +245,7 @@ impl Engine {
             }
             // Bytes go through the host. A sibling's message can refer to its pushes in the ring.
             Event::Received(id, bytes) => {
-                if self.pushes.is_ring_short() {
+                if self.siblings.is_short() {
                     self.read_ring(false)?;
                 }
                 self.links.on_received(id, bytes, now)?;
@@ -260,10 +263,7 @@ impl Engine {
             Event::Closed(id) => self.links.on_closed(id, now),
             Event::AddressGone(ip) => self.addresses.on_gone(ip, context!(self)),
             Event::Borrowed(port) => self.addresses.on_borrowed(port, context!(self)),
-            Event::RingMapped(memory, invitation) => {
-                self.pushes.set_ring(&self.host, Some((memory, invitation)))?;
-                self.layout.on_ring(Some(invitation));
-            }
+            Event::RingMapped(memory, invitation) => self.set_ring(Some((memory, invitation)))?,
             Event::RingFailed(error) => {
                 self.problems.on_ring_failed(&error);
                 self.membership.on_ring_failed();
@@ -325,7 +325,7 @@ impl Engine {
 
     /// Like [`next_action`](Engine::next_action), but takes no turn. Each
     /// message is built just before it is sent, so the first peer does not wait for the others.
-    pub(crate) fn next_push(&mut self, now: Now) -> Result<Option<Action>, Error> {
+    fn next_push(&mut self, now: Now) -> Result<Option<Action>, Error> {
         self.now = now.uptime;
         loop {
             let action = self.links.next_action().or_else(|| self.actions.pop_front());
@@ -341,12 +341,6 @@ impl Engine {
         }
     }
 
-    /// Schedules the pushes of local writes.
-    pub(crate) fn notice_writes(&mut self, now: Now) -> Result<(), Error> {
-        self.now = now.uptime;
-        self.on_writes()
-    }
-
     /// The uptime at which the next action is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
         let own = [self.pushes.next_at(), self.receipts.next_at(), self.storage.next_at()];
@@ -357,18 +351,20 @@ impl Engine {
         let network = [self.links.next_at(), self.discovery.next_at(), self.rounds.next_at()];
         let peers = [self.health.next_at(), self.liveness.next_at(), self.layout.next_at()];
         let own = [self.membership.next_at(), self.closing.next_at(), self.problems.next_at()];
-        [network, peers, own].as_flattened().iter().copied().fold(self.turn_at, Duration::min)
+        let next = self.turn_at.min(self.siblings.next_at());
+        [network, peers, own].as_flattened().iter().copied().fold(next, Duration::min)
     }
 
-    /// Whether a write needs only one push, and no wait depends on it.
-    pub(crate) fn is_push_quick(&self) -> bool {
-        self.layout.routes().peers().len() == 1
-            && !self.closing.has_begun()
-            && !self.host.waiters().is_any()
+    /// Whether changes must leave on a connection. The driver then reports each local write, after
+    /// the number that this returns. Otherwise the ring alone carries them.
+    pub(crate) fn awaited_write(&self) -> Option<u64> {
+        let is_sending = !self.layout.routes().peers().is_empty() || self.rounds.follows_changes();
+        is_sending.then(|| self.pushes.written())
     }
 
-    pub(crate) const fn has_few_readers(&self) -> bool {
-        self.layout.siblings() <= FEW_READERS
+    /// Whether the driver must report each write of a sibling. Otherwise it looks when it wakes.
+    pub(crate) fn awaits_siblings(&self) -> bool {
+        self.awaited_write().is_some() || self.storage.has_dir() && !self.siblings.is_pooled()
     }
 
     /// The status as of the last [`Action::Report`].
@@ -377,13 +373,13 @@ impl Engine {
     }
 
     pub(crate) fn stats(&self) -> Counts {
-        let (mut network, (read, written)) = (self.links.stats(), self.pushes.ring_bytes());
-        network.bytes_in += read;
-        network.bytes_out += written;
+        let (mut network, ring) = (self.links.stats(), self.siblings.counts());
+        network.bytes_in += ring.bytes_in;
+        network.bytes_out += ring.bytes_out;
         let synced_at = self.membership.roster().members().first().map(|_| self.rounds.synced_at());
         let behind = self.now.saturating_sub(synced_at.unwrap_or(self.now));
         let dismissed = self.links.dismissed();
-        Counts { network, judgements: self.liveness.counts(), behind, dismissed }
+        Counts { network, judgements: self.liveness.counts(), ring, behind, dismissed }
     }
 
     /// Returns an id for a connection that the driver has accepted.
@@ -485,6 +481,7 @@ impl Engine {
                 self.search.on_round_done(link, cx);
                 self.rounds.on_round_done(link, cx.now);
                 self.receipts.on_round_done(link, cx);
+                self.siblings.on_round_done(link, cx);
                 self.read_ring(true)?;
             }
             Sign::Control(control, before) => match control {
@@ -507,7 +504,9 @@ impl Engine {
         self.pushes.on_arrival(arrival.source, self.layout.routes());
         self.layout.on_arrival(arrival, context!(self));
         if arrival.has_shared_key {
-            self.storage.on_shared_change();
+            if arrival.link.is_some() || !self.siblings.is_pooled() {
+                self.storage.on_shared_change();
+            }
             self.commands.extend(self.search.on_shared_key().then_some(Command::ReadCards));
         }
         self.rounds.on_change();
@@ -557,13 +556,15 @@ impl Engine {
             Command::Prefer(peer) => self.pushes.prefer(peer),
             Command::Ring(step) => {
                 if step == RingStep::Leave {
-                    self.pushes.set_ring(&self.host, None)?;
-                    self.layout.on_ring(None);
+                    self.set_ring(None)?;
                 }
                 self.actions.push_back(Action::Ring(step));
             }
             Command::ReadCards => self.membership.scan_now(),
-            Command::Store => self.storage.request(),
+            Command::Store => {
+                self.host.lock().write(persist::catch_up)?;
+                self.storage.request();
+            }
             Command::Log(text) => self.problems.log(text),
             Command::Complain(note) => self.problems.complain(note, now),
         }
@@ -591,6 +592,7 @@ impl Engine {
         if !self.identity.is_renaming() {
             self.search.poll(&self.discovery, self.membership.is_current()?, context!(self))?;
         }
+        self.siblings.poll(&self.layout, context!(self));
         self.on_writes()?;
         self.receipts.poll(&self.layout, context!(self))?;
         self.dispatch()?;
@@ -629,6 +631,7 @@ impl Engine {
         if is_news {
             self.discovery.follow(self.search.has_synced(), cx);
             self.layout.follow(cx.roster);
+            self.siblings.follow(&self.layout, cx)?;
             self.search.on_scanned(cx);
             self.host.wake_waiters();
         }
@@ -683,6 +686,7 @@ impl Engine {
             peers.into_iter().try_for_each(|peer| self.push(peer))?;
         }
         self.layout.poll(context!(self));
+        self.siblings.follow(&self.layout, context!(self))?;
         self.host.lock().write(|host| match self.layout.routes().last_stops() {
             Some(sources) => host.relay_all_but(sources),
             None => host.relay_nothing(),
@@ -710,15 +714,17 @@ impl Engine {
 
     fn report(&mut self) {
         let addresses = self.membership.card().map(|it| it.addresses.clone()).unwrap_or_default();
-        let own = (self.search.progress(), addresses, self.pushes.invitation().is_some());
+        let mut progress = self.search.progress();
+        if progress.is_settled && self.siblings.is_entering() {
+            progress.is_settled = false;
+            progress.waits_for = "a sibling has yet to share its memory".to_owned();
+        }
+        let own = (progress, addresses, self.siblings.invitation().is_some());
         self.actions.extend(self.problems.report(own, &self.discovery, &self.host));
     }
 
-    /// Sends the latest changes to a peer, or to the ring.
+    /// Sends the latest changes to a peer.
     fn push(&mut self, peer: ShortId) -> Result<(), Error> {
-        if peer == RING {
-            self.pushes.write_ring(&self.layout, context!(self))?;
-        }
         match self.layout.carrier(peer) {
             Some(id) => self.transmit(id),
             None => self.dispatch(),
@@ -744,13 +750,24 @@ impl Engine {
     }
 
     fn read_ring(&mut self, is_retry: bool) -> Result<(), Error> {
-        let arrival = self.pushes.read_ring(is_retry, &self.layout, context!(self))?;
-        arrival.map_or(Ok(()), |arrival| self.on_arrival(arrival))
+        let found = self.siblings.read(is_retry, &self.layout, context!(self))?;
+        let Some(has_shared_key) = found else { return Ok(()) };
+        self.on_arrival(Arrival {
+            source: Some(RING),
+            link: None,
+            has_shared_key,
+            is_by_round: false,
+        })
+    }
+
+    fn set_ring(&mut self, ring: Option<(Memory, Invitation)>) -> Result<(), Error> {
+        self.read_ring(false)?;
+        self.layout.on_ring(ring.as_ref().map(|(_, invitation)| *invitation));
+        self.siblings.set_ring(&self.host, ring)
     }
 
     /// Gives all peers the last writes, and ends.
     fn finish(&mut self, mut ending: Ending) -> Result<(), Error> {
-        self.push(RING)?;
         let links = Vec::from_iter(self.links.iter().map(|link| link.id));
         links.into_iter().try_for_each(|id| self.transmit(id))?;
         ending.warnings.splice(..0, self.host.take_warnings());

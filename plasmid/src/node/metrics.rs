@@ -99,6 +99,21 @@ const METRICS: &[Metric] = &[
         series: &[("peers", "", |s| s.network.peers)],
     },
     Metric {
+        name: "siblings_without_ring",
+        help: "The members on this machine with which this node shares no memory.",
+        label: "",
+        series: &[("siblings_without_ring", "", |s| s.engine.ring.outsiders)],
+    },
+    Metric {
+        name: "ring_misses_total",
+        help: "The times that a round had to bring writes to a sibling or to this node, by reason.",
+        label: "reason",
+        series: &[
+            ("ring_too_large", "too_large", |s| s.engine.ring.too_large),
+            ("ring_gaps", "gap", |s| s.engine.ring.gaps),
+        ],
+    },
+    Metric {
         name: "dismissed_connections_total",
         help: "The connections that this node has closed because it had too many.",
         label: "",

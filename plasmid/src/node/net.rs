@@ -5,37 +5,41 @@ pub(crate) mod address_file;
 pub(crate) mod close_on_fork;
 pub(crate) mod listen;
 mod listeners;
-mod loan;
 pub(crate) mod look_up;
 mod port;
-pub(crate) mod shared_loop;
 mod shared_memory;
 mod socket;
 pub(crate) mod storage;
+pub(crate) mod thread;
 pub(crate) mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use mio::Token;
 use mio::net::TcpStream;
+use mio::{Events, Poll, Token};
 
 use crate::error::Error;
+use crate::host::Host;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ending, Event, LinkId, Now};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::listeners::{LISTENER, Listeners};
-use crate::node::net::shared_memory::{BELL, DOOR, SharedMemory};
+use crate::node::net::shared_memory::{ALARM, BELL, DOOR, SharedMemory};
 use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
-use crate::sys::memory::Segment;
 use crate::sys::net::REFUSES_SLOWLY;
-use crate::sys::poll::{MUST_READ_UNTIL_BLOCKED, Sockets, Space};
-use crate::sys::{Causes, MAX_READY, Ready, wall_clock};
+use crate::sys::{MUST_READ_UNTIL_BLOCKED, wall_clock};
 use crate::wait::news::News;
+
+/// The token of [`Driver::news`].
+const FLAG: Token = Token(usize::MAX - 4);
+
+/// The maximum number of sockets in one turn.
+const MAX_READY: usize = 64;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
 const MAX_READS: usize = 16;
@@ -49,17 +53,15 @@ const BUFFER_BYTES: usize = 64 << 10;
 /// The event loop of a node, which owns all its sockets.
 pub(crate) struct Driver {
     engine: Engine,
+    host: Host,
     mailbox: Arc<Mailbox>,
     /// Wakes the loop after local writes, and when other threads have something for it.
     news: Arc<News>,
-    poll: Sockets,
+    poll: Poll,
     listeners: Listeners,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
     memory: SharedMemory,
-    /// The ring whose readers have yet to be woken. A woken reader often takes over the processor,
-    /// so that happens when the driver is unlocked.
-    bell: Option<Arc<Segment>>,
     workers: Workers,
     /// Set when the engine has finished.
     ending: Option<Ending>,
@@ -71,16 +73,6 @@ pub(crate) struct Driver {
     unread: BTreeSet<LinkId>,
     /// The connections to closed ports. They fail in the next turn, so a scan starves no socket.
     refused: BTreeSet<LinkId>,
-    /// Whether more sockets may be ready than the last poll could report.
-    has_more_events: bool,
-    /// The space for a read, which each turn reuses.
-    buffer: Vec<u8>,
-}
-
-impl fmt::Debug for Driver {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Driver").field("sockets", &self.sockets).finish_non_exhaustive()
-    }
 }
 
 impl Driver {
@@ -88,15 +80,18 @@ impl Driver {
     /// many open files.
     pub(crate) fn new(
         engine: Engine,
+        host: &Host,
         mailbox: Arc<Mailbox>,
         news: Arc<News>,
         listener: Option<std::net::TcpListener>,
         workers: Workers,
     ) -> io::Result<Self> {
-        let poll = Sockets::new()?;
+        let poll = Poll::new()?;
+        news.flag().register(poll.registry(), FLAG)?;
         let listeners = Listeners::new(listener, poll.registry())?;
         Ok(Driver {
             engine,
+            host: host.clone(),
             mailbox,
             news,
             poll,
@@ -104,89 +99,109 @@ impl Driver {
             started: Instant::now(),
             sockets: BTreeMap::new(),
             memory: SharedMemory::default(),
-            bell: None,
             workers,
             ending: None,
             has_backlog: false,
             must_retry_accept: false,
             unread: BTreeSet::new(),
             refused: BTreeSet::new(),
-            has_more_events: false,
-            buffer: vec![0; BUFFER_BYTES],
         })
     }
 
-    /// Handles everything that is ready or due, without blocking. Returns the time at which the
-    /// next turn is due.
+    /// Runs until the engine has finished. Then ends the sockets and the workers.
     ///
     /// # Errors
     ///
     /// Fails if the host is closed or has panicked.
-    fn turn(&mut self, causes: Causes) -> Result<Instant, Error> {
-        if causes.flag {
+    fn run(mut self) -> Result<Ending, Error> {
+        let (mut events, mut buffer) = (Events::with_capacity(MAX_READY), vec![0; BUFFER_BYTES]);
+        loop {
+            let has_writes = self.expect_writes()?;
+            let has_work = self.expect_siblings()? || has_writes || self.is_busy();
+            let due_at = if has_work { Duration::ZERO } else { self.engine.next_at() };
+            match self.poll.poll(&mut events, Some(due_at.saturating_sub(self.started.elapsed()))) {
+                Ok(()) => self.turn(&events, has_writes, &mut buffer)?,
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                // Any other error is a bug. Do not spin on it.
+                Err(_) => std::thread::sleep(Duration::from_millis(100)),
+            }
+            if let Some(ending) = self.ending.take() {
+                self.into_workers().finish();
+                return Ok(ending);
+            }
+        }
+    }
+
+    /// Asks for a wakeup at the next local write, if the engine needs one. Returns whether it has
+    /// yet to hear of some.
+    fn expect_writes(&self) -> Result<bool, Error> {
+        let (Some(known), lock) = (self.engine.awaited_write(), self.host.lock()) else {
+            return Ok(false);
+        };
+        lock.read(|host| {
+            let is_current = host.written_count() == known;
+            is_current.then(|| lock.writes.arm()).is_none()
+        })
+    }
+
+    /// Likewise for the writes of the siblings, which a reader can need too.
+    fn expect_siblings(&mut self) -> Result<bool, Error> {
+        let (is_wanted, heard) = (self.awaits_siblings(), &self.host.lock().changes.is_bell_heard);
+        let is_heard = heard.fetch_or(is_wanted, Ordering::SeqCst) || is_wanted;
+        if let Some(event) = self.memory.listen(is_heard, self.poll.registry()) {
+            self.report(event)?;
+        }
+        let siblings = if is_wanted { self.host.lock().siblings()? } else { None };
+        Ok(siblings.is_some_and(|siblings| siblings.request_wakeup()))
+    }
+
+    fn awaits_siblings(&self) -> bool {
+        self.engine.awaits_siblings() || self.host.lock().changes.needs_node()
+    }
+
+    /// Handles everything that is ready or due, without blocking.
+    fn turn(&mut self, events: &Events, has_writes: bool, buffer: &mut [u8]) -> Result<(), Error> {
+        let has = |token| events.iter().any(|event| event.token() == token);
+        // A busy reader is back before the next bell, so only a needless one ends the listening.
+        if has(BELL) && !self.awaits_siblings() {
+            self.host.lock().changes.is_bell_heard.store(false, Ordering::SeqCst);
+        }
+        let is_woken = has(FLAG) && self.news.flag().take();
+        self.report(Event::Rung)?;
+        if is_woken || has_writes {
             self.on_news()?;
         }
-        if causes.sockets || self.is_busy() {
-            let mut buffer = std::mem::take(&mut self.buffer);
-            self.serve_sockets(&mut buffer)?;
-            self.buffer = buffer;
+        for id in std::mem::take(&mut self.unread) {
+            self.read(id, buffer, true)?;
+        }
+        for event in events {
+            match event.token() {
+                FLAG | BELL | ALARM => {}
+                LISTENER => self.has_backlog = true,
+                DOOR => {
+                    if let Some(event) = self.memory.serve_door(self.poll.registry()) {
+                        self.report(event)?;
+                    }
+                }
+                Token(id) => self.on_ready(id, event, buffer)?,
+            }
         }
         self.accept()?;
         for _ in 0..self.refused.len() {
             let Some(id) = self.refused.pop_first() else { break };
             self.report(Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()))?;
         }
-        if self.engine.next_at() <= self.started.elapsed() {
-            self.perform_actions(self.now())?;
-        }
-        let is_due = self.is_busy() || self.ending.is_some();
-        Ok(self.started + if is_due { Duration::ZERO } else { self.engine.next_at() })
-    }
-
-    /// Like [`turn`](Driver::turn), but does nothing except for pushing the local writes.
-    fn push_writes(&mut self) -> Result<Instant, Error> {
-        let now = self.now();
-        self.engine.notice_writes(now)?;
-        while let Some(action) = self.engine.next_push(now)? {
-            if let Some(event) = self.perform(action) {
-                self.engine.handle(event, now)?;
-            }
-        }
-        Ok(self.started + self.engine.next_at())
+        self.report(Event::Drained)
     }
 
     /// Closes all sockets, and returns the threads that still run.
     fn into_workers(self) -> Workers {
-        self.bell.iter().for_each(|bell| bell.wake_readers());
         self.workers
     }
 
     /// Whether work is left over that no socket will report again.
     fn is_busy(&self) -> bool {
-        let has_links = !self.unread.is_empty() || !self.refused.is_empty();
-        self.has_backlog || self.has_more_events || has_links
-    }
-
-    fn serve_sockets(&mut self, buffer: &mut [u8]) -> Result<(), Error> {
-        for id in std::mem::take(&mut self.unread) {
-            self.read(id, buffer, true)?;
-        }
-        let mut space = Space::new();
-        self.has_more_events = false;
-        for (count, ready) in (1..).zip(self.poll.take_ready(&mut space)) {
-            self.has_more_events = count == MAX_READY;
-            match ready.token {
-                LISTENER => self.has_backlog = true,
-                BELL => self.report(Event::Rung)?,
-                DOOR => {
-                    if let Some(event) = self.memory.serve_door(self.poll.registry()) {
-                        self.report(event)?;
-                    }
-                }
-                Token(id) => self.on_ready(id, ready, buffer)?,
-            }
-        }
-        self.report(Event::Drained)
+        self.has_backlog || !self.unread.is_empty() || !self.refused.is_empty()
     }
 
     fn now(&self) -> Now {
@@ -218,10 +233,6 @@ impl Driver {
                 Ok(false) => Some(Event::Blocked(id)),
                 Err(_) => Some(Event::Closed(id)),
             },
-            Action::WakeReaders => {
-                self.bell = self.memory.bell();
-                None
-            }
             Action::Ring(step) => self.memory.perform(step, self.poll.registry()),
             Action::Connect(id, address) if REFUSES_SLOWLY && port::is_closed(address) => {
                 self.refused.insert(id);
@@ -270,7 +281,6 @@ impl Driver {
 
     /// Handles a wakeup from another thread.
     fn on_news(&mut self) -> Result<(), Error> {
-        self.news.rearm()?;
         self.report(Event::Woken)?;
         for request in self.mailbox.take_requests() {
             self.report(Event::Requested(request))?;
@@ -285,7 +295,7 @@ impl Driver {
     fn on_ready(
         &mut self,
         id: LinkId,
-        Ready { is_readable, may_have_ended, .. }: Ready,
+        event: &mio::event::Event,
         buffer: &mut [u8],
     ) -> Result<(), Error> {
         let Some(socket) = self.sockets.get_mut(&id) else { return Ok(()) };
@@ -305,8 +315,9 @@ impl Driver {
                 Err(_) => return self.report(Event::Closed(id)),
             }
         }
+        let may_have_ended = event.is_read_closed() || event.is_error();
         // Where a blocked read asks for the next event, a needless one would cause a busy loop.
-        if MUST_READ_UNTIL_BLOCKED && !is_readable && !may_have_ended {
+        if MUST_READ_UNTIL_BLOCKED && !event.is_readable() && !may_have_ended {
             return Ok(());
         }
         self.read(id, buffer, may_have_ended)

@@ -1,13 +1,17 @@
 //! A ring of messages in shared memory, which all nodes of a machine write and read.
 //!
 //! ```text
-//! memory := <reserved> <newest> <word>*
+//! memory := <reserved> <newest> <requested> <woken> <word>*
 //! record := <previous> <writer> <length in bytes> <word>*
 //! ```
 //!
 //! A position counts the words since the ring was created, from 1. A writer reserves positions,
 //! fills them, and then makes its record the newest. A reader follows the records back to the last
 //! one that it has seen. Nobody waits, so a process can freeze or die at any step.
+//!
+//! A reader that wants a wakeup adds 1 to `requested`, and then looks once more. A writer rings if
+//! `woken` differs from that, and makes them equal only afterwards. So the next writer rings for
+//! one that has died in between.
 //!
 //! All contents are a valid state. A reader that finds no way back reports a loss, and continues
 //! with the next record. A writer that was frozen for a whole lap damages newer records, so each
@@ -17,27 +21,29 @@ use std::ops::{Deref, Range};
 #[cfg(not(loom))]
 use std::sync::atomic;
 
-use atomic::Ordering::{Acquire, Relaxed, Release};
+use atomic::Ordering::{AcqRel, Acquire, Relaxed, Release, SeqCst};
 use atomic::{AtomicU64, fence};
 #[cfg(loom)]
 use loom::sync::atomic;
 
-/// The indices of the last reserved position, of that of the newest record, and of the records.
+/// The indices of the words of the header, and of the records.
 const RESERVED: usize = 0;
 const NEWEST: usize = 1;
-const RECORDS: usize = 2;
+const REQUESTED: usize = 2;
+const WOKEN: usize = 3;
+const RECORDS: usize = 4;
 
 /// The number of words that precede the message in a record.
 const HEAD: u64 = 3;
 
-/// One node's access to a ring.
+/// One node's access to a ring. Any threads can write, but only one at a time can read.
 pub struct Ring<M> {
     /// The memory is all zeros at first.
     memory: M,
     /// A random number that marks the records of this node.
     writer: u64,
     /// The position of the newest record at the last read.
-    seen: u64,
+    seen: AtomicU64,
 }
 
 /// A private copy of the messages that other nodes have written since the last read.
@@ -48,6 +54,8 @@ pub struct Batch {
     messages: Vec<Range<usize>>,
     /// Whether earlier messages may be missing.
     pub has_loss: bool,
+    /// The position of the newest record.
+    end: u64,
 }
 
 impl Batch {
@@ -60,13 +68,19 @@ impl Batch {
 impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     /// Starts to read after the newest record.
     pub fn new(memory: M, writer: u64) -> Self {
-        Ring { seen: memory[NEWEST].load(Acquire), memory, writer }
+        Ring { seen: AtomicU64::new(memory[NEWEST].load(Acquire)), memory, writer }
     }
 
-    /// Adds a message. One that is larger than the ring is a loss for the readers.
-    pub fn write(&self, message: &[u8]) {
+    pub(crate) const fn memory(&self) -> &M {
+        &self.memory
+    }
+
+    /// Adds a message. One that is larger than the ring is a loss for the readers. Returns whether
+    /// it completes a quarter of the ring, after which all readers should catch up.
+    pub fn write(&self, message: &[u8]) -> bool {
         let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
-        let at = self.memory[RESERVED].fetch_add(HEAD + len.div_ceil(8), Relaxed).wrapping_add(1);
+        let words = HEAD + len.div_ceil(8);
+        let at = self.memory[RESERVED].fetch_add(words, Relaxed).wrapping_add(1);
         // The stores of the last lap must precede these.
         let mut previous = newest.load(Acquire);
         // A reader that sees any of these stores must also see the reservation.
@@ -80,17 +94,59 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
             previous = other;
             self.store(at, [previous].into_iter());
         }
+        // A node that has read everything else need not read its own record.
+        let _ = self.seen.compare_exchange(previous, at, AcqRel, Relaxed);
+        let quarter = self.capacity().div_ceil(4);
+        at % quarter + words >= quarter
+    }
+
+    /// Returns the number of requests for a wakeup, unless all are answered. Call this after a
+    /// write, wake the readers, and then call [`on_woken`](Ring::on_woken).
+    pub fn requests(&self) -> Option<u64> {
+        // Either this writer sees a request, or that reader sees the record.
+        fence(SeqCst);
+        let requested = self.memory[REQUESTED].load(Acquire);
+        (self.memory[WOKEN].load(Relaxed) != requested).then_some(requested)
+    }
+
+    /// Records that a wakeup has followed this many requests.
+    pub fn on_woken(&self, requests: u64) {
+        self.memory[WOKEN].store(requests, Relaxed);
+    }
+
+    /// Asks for a wakeup at the next write. Returns whether there are news already.
+    pub fn request_wakeup(&self) -> bool {
+        self.memory[REQUESTED].fetch_add(1, Release);
+        fence(SeqCst);
+        self.has_news()
+    }
+
+    /// Whether another node has written since the last read.
+    #[inline]
+    pub fn has_news(&self) -> bool {
+        self.memory[NEWEST].load(Relaxed) != self.seen.load(Acquire)
     }
 
     /// The bytes that all nodes have written since the last read, roughly.
     pub fn unread(&self) -> u64 {
-        self.memory[NEWEST].load(Relaxed).abs_diff(self.seen).saturating_mul(8)
+        self.memory[NEWEST].load(Relaxed).abs_diff(self.seen.load(Relaxed)).saturating_mul(8)
     }
 
     /// Returns what is new, or `None` if nobody has written. It copies at most one lap.
-    pub fn read(&mut self) -> Option<Batch> {
-        let mut at = self.memory[NEWEST].load(Acquire);
-        let seen = Some(std::mem::replace(&mut self.seen, at)).filter(|seen| *seen != at)?;
+    pub fn read(&self) -> Option<Batch> {
+        self.peek().inspect(|batch| self.advance(batch))
+    }
+
+    /// Marks a batch as read. Until then, the other threads of the node still find news.
+    pub fn advance(&self, batch: &Batch) {
+        self.seen.store(batch.end, Release);
+    }
+
+    /// Like [`read`](Ring::read), but leaves the [`advance`](Ring::advance) to the caller.
+    pub fn peek(&self) -> Option<Batch> {
+        let seen = self.seen.load(Acquire);
+        let end = Some(self.memory[NEWEST].load(Acquire)).filter(|end| *end != seen)?;
+        let mut at = end;
         let (mut batch, mut left) = (Batch::default(), self.capacity());
         let reserved = self.memory[RESERVED].load(Relaxed);
         batch.bytes.reserve(8 * reserved.wrapping_sub(seen).min(left) as usize);
@@ -99,7 +155,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         {
             at = previous;
         }
-        Some(Batch { has_loss: at != seen, ..batch })
+        Some(Batch { has_loss: at != seen, end, ..batch })
     }
 
     /// Adds the record at a position to `batch`, and subtracts its words from `left`. Returns the

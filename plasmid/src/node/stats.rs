@@ -28,11 +28,25 @@ pub(crate) struct Judgements {
     pub(crate) refuted: u64,
 }
 
+/// What has gone through the ring, and what has not.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct RingCounts {
+    pub(crate) bytes_in: u64,
+    pub(crate) bytes_out: u64,
+    /// The times that a change of this node has fitted into no push.
+    pub(crate) too_large: u64,
+    /// The times that this node has lacked records, and has needed a round.
+    pub(crate) gaps: u64,
+    /// The live members of this machine with which this node can share no memory.
+    pub(crate) outsiders: u64,
+}
+
 /// All that the engine counts. Programs build [`Stats`] themselves, so it cannot get fields.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     pub(crate) network: Stats,
     pub(crate) judgements: Judgements,
+    pub(crate) ring: RingCounts,
     /// The time since the last complete round with a member, if there is any.
     pub(crate) behind: Duration,
     /// The connections that the node has closed because it was full.

@@ -1,8 +1,11 @@
 //! The data directory, in which any number of processes keep the shared keys.
 //!
-//! Each process appends to a file of its own, which it locks, and which has all keys that it knows.
-//! So no process ever waits for another. A new process reads all files. A file without a lock is
-//! that of a process that has ended. Whoever finds one merges it into its own, and then deletes it.
+//! Each process appends to a file of its own, which it locks. So no process ever waits for another.
+//! A new process reads all files. A file without a lock is that of a process that has ended.
+//! Whoever finds one merges it into its own, and then deletes it.
+//!
+//! A file starts with all keys that its process knows. It can then [lag](persist::set_lagging),
+//! and leave the writes of siblings to their own files.
 //!
 //! A write only appends. Whatever waits for the disk runs beside the writes, in
 //! [`maintain`](DataDir::maintain).
@@ -16,6 +19,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use plasmid_core::persist;
 use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
@@ -72,6 +76,15 @@ impl DataDir {
         Ok((dir, merge.findings))
     }
 
+    /// A number that only the processes of this directory have.
+    #[cfg(feature = "node")]
+    pub(crate) fn identity(&self) -> Option<u64> {
+        let [device, inode] = files::identity(&fs::metadata(&self.place.path).ok()?)?;
+        // A later directory can get the inode of a deleted one.
+        let path = cluster_hash(self.place.path.as_os_str().as_encoded_bytes());
+        Some(cluster_hash([device, inode, path].map(u64::to_be_bytes).as_flattened()))
+    }
+
     /// Writes the shared keys that have changed. They then survive the end of the process. This
     /// waits for the disk only if an error has made a new file necessary.
     pub(crate) fn save(&self, host: &Lock) -> Result<(), Error> {
@@ -101,6 +114,7 @@ impl DataDir {
             merge.add(path, false, host)?;
         }
         if merge.has_orphans() {
+            host.write(persist::catch_up)?;
             merge.remove_orphans(&self.sync(&turn, host)?);
         }
         Ok(merge.findings)
@@ -117,7 +131,9 @@ impl DataDir {
 
     /// Like [`save`](DataDir::save), but returns `false` instead of creating a new file.
     pub(crate) fn append(&self, host: &Lock) -> Result<bool, Error> {
-        self.own().as_mut().map_or(Ok(false), |own| own.append(&self.place, host))
+        let mut own = self.own();
+        let due = host.write(persist::shared_due)?;
+        own.as_mut().map_or(Ok(false), |own| own.append(due, &self.place, host))
     }
 
     fn save_in_turn(&self, turn: &Turn, host: &Lock) -> Result<(), Error> {

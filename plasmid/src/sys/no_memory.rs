@@ -2,8 +2,15 @@
 
 use std::io;
 use std::sync::atomic::AtomicU64;
+use std::time::Duration;
 
 use mio::{Registry, Token};
+
+#[cfg(unix)]
+use crate::sys::unix::Flag;
+use crate::sys::wakeup::{Bell, Sleep};
+#[cfg(not(unix))]
+use crate::sys::windows::Flag;
 
 pub(crate) const IS_AVAILABLE: bool = false;
 
@@ -27,7 +34,20 @@ impl Segment {
 
     pub(crate) fn leave(&self, _: &Registry) {}
 
-    pub(crate) fn wake_readers(&self) {}
+    pub(crate) fn listen(&self, _: &Registry, _: Option<Token>) -> io::Result<()> {
+        match *self {}
+    }
+
+    pub(crate) fn ring(&self, _: Bell) {}
+
+    pub(crate) fn sleep(
+        &self,
+        _: &Flag,
+        _: Option<Duration>,
+        _: impl FnOnce() -> bool,
+    ) -> Option<Sleep> {
+        match *self {}
+    }
 }
 
 #[derive(Debug)]

@@ -1,7 +1,5 @@
 //! Linux, macOS and the other Unix systems.
 
-#[cfg(all(feature = "node", target_os = "linux"))]
-pub(crate) mod epoll;
 pub(crate) mod files;
 mod flag;
 pub(crate) mod fork;

@@ -1,35 +1,25 @@
-//! The reasons why a thread that waits for a node's sockets wakes up.
+//! The ways in which the processes of a machine wake each other.
 
-/// The maximum number of sockets that one poll reports.
-pub(crate) const MAX_READY: usize = 64;
-
-/// A socket that has become readable or writable.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Ready {
-    pub(crate) token: mio::Token,
-    pub(crate) is_readable: bool,
-    pub(crate) may_have_ended: bool,
-}
-
-/// The reasons why a node's background thread has woken up, besides a deadline.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Causes {
-    /// Whether the thread's flag may be set.
-    pub(crate) flag: bool,
-    /// Whether a socket may be ready.
-    pub(crate) sockets: bool,
-}
-
-/// The reason why a reader that has borrowed a node's sockets has woken up.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(
-    not(target_os = "linux"),
-    expect(dead_code, reason = "no reader can borrow the sockets")
+#![cfg_attr(
+    not(all(feature = "node", target_os = "linux")),
+    allow(dead_code, reason = "only nodes on Linux share memory")
 )]
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Bell {
+    /// Wakes those who wait for changes. It answers their requests up to this number.
+    Waiters(u64),
+    /// Wakes the threads of all nodes.
+    Alarm,
+}
+
+/// The reason why a reader has woken up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sleep {
     /// The reader's flag is set, or the time has passed.
     Over,
-    SocketIsReady,
+    /// A sibling has written.
+    Rung,
     /// A signal handler has run in this thread.
     Interrupted,
 }

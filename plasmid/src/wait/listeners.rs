@@ -1,6 +1,6 @@
 //! Wakes waiting readers at the first change after a reader has caught up with the change feed.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, Weak};
 
 use crate::wait::waker::Waker;
@@ -12,11 +12,37 @@ pub(crate) struct Listeners {
     /// flag and needs no system call.
     is_armed: AtomicBool,
     wakers: Mutex<Vec<Weak<Waker>>>,
+    /// The number of listeners that do not hear the bell of the host's siblings themselves.
+    dependents: AtomicUsize,
+    /// Whether the node's thread hears it, and so can stand in for those.
+    pub(crate) is_bell_heard: AtomicBool,
 }
 
 impl Listeners {
     pub(crate) const fn new() -> Self {
-        Listeners { is_armed: AtomicBool::new(false), wakers: Mutex::new(Vec::new()) }
+        Listeners {
+            is_armed: AtomicBool::new(false),
+            wakers: Mutex::new(Vec::new()),
+            dependents: AtomicUsize::new(0),
+            is_bell_heard: AtomicBool::new(false),
+        }
+    }
+
+    pub(crate) fn add_dependent(&self) {
+        self.dependents.fetch_add(1, Ordering::SeqCst);
+    }
+
+    pub(crate) fn remove_dependent(&self) {
+        self.dependents.fetch_sub(1, Ordering::SeqCst);
+    }
+
+    pub(crate) fn is_armed(&self) -> bool {
+        self.is_armed.load(Ordering::SeqCst)
+    }
+
+    /// Whether some listener relies on the node's thread for the next change of a sibling.
+    pub(crate) fn needs_node(&self) -> bool {
+        self.is_armed() && self.dependents.load(Ordering::SeqCst) > 0
     }
 
     /// Adds a listener. It is removed after the waker is dropped.
@@ -27,7 +53,7 @@ impl Listeners {
     /// Makes the next change wake the listeners. The caller must hold the host's lock, so that no
     /// change is missed.
     pub(crate) fn arm(&self) {
-        self.is_armed.store(true, Ordering::Relaxed);
+        self.is_armed.store(true, Ordering::SeqCst);
     }
 
     /// Clears the armed flag, and returns whether it was set. The caller must hold the host's write

@@ -1,14 +1,14 @@
 //! Notifications that a host has unread changes.
 
 use std::future::poll_fn;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::{self, Poll};
 use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::sys::Instant;
-use crate::wait::event_loop::Outcome;
+use crate::sys::{Instant, Sleep};
 use crate::wait::listeners::Listeners;
 use crate::wait::waker::Waker;
 
@@ -64,7 +64,22 @@ impl Host {
         listeners.add(Arc::downgrade(&waker));
         // Start signalled, so that the caller reads the existing state.
         waker.wake();
-        Ok(News { host: self.clone(), waker, end: OnceLock::new() })
+        Ok(News { host: self.clone(), waker, end: OnceLock::new(), is_polled: false.into() })
+    }
+
+    /// Makes the node's thread pull the next change of a sibling, if a listener relies on that.
+    pub(crate) fn expect_siblings(&self) -> Result<(), Error> {
+        let lock = self.lock();
+        if lock.changes.needs_node()
+            && let Some(siblings) = lock.siblings()?
+        {
+            if !lock.changes.is_bell_heard.load(Ordering::SeqCst) {
+                lock.writes.wake();
+            } else if siblings.request_wakeup() {
+                siblings.pull(lock)?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -86,6 +101,8 @@ pub struct News {
     waker: Arc<Waker>,
     /// The error that a wait has returned. It stays, although a closing node signals its end later.
     end: OnceLock<Error>,
+    /// Whether an event loop or a task has ever waited for this handle.
+    is_polled: AtomicBool,
 }
 
 impl News {
@@ -136,47 +153,68 @@ impl News {
     /// waking must neither block nor use the host.
     #[doc(hidden)]
     pub fn wake_when_signalled(&self, task: &task::Waker) {
+        self.on_polled();
         self.waker.wake_when_set(task);
+    }
+
+    /// An event loop does not tell when it sleeps, and hears only the flag.
+    fn on_polled(&self) {
+        if !self.is_polled.swap(true, Ordering::SeqCst) {
+            let lock = self.host.lock();
+            lock.changes.add_dependent();
+            if lock.changes.is_armed() && !self.host.is_inherited() {
+                lock.writes.wake();
+            }
+        }
     }
 
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        // A forked child must not touch the sockets of its parent.
-        let can_run = || timeout != Some(Duration::ZERO) && self.host.check_open().is_ok();
-        while let Some(event_loop) = self.host.lock().event_loop().filter(|_| can_run()) {
-            match event_loop.run_until(&self.waker, end) {
-                Outcome::Woken => return Ok(true),
-                Outcome::Interrupted if until_signal => return Ok(false),
-                Outcome::Interrupted => {}
-                Outcome::Other => break,
+        let left = || end.map(|end| end.saturating_duration_since(Instant::now()));
+        let lock = self.host.lock();
+        // A forked child must not consume its parent's wakeups.
+        self.host.check_process()?;
+        while let Some(siblings) =
+            self.host.check_open().and_then(|()| lock.siblings()).ok().flatten()
+        {
+            let pull = || self.waker.catch(|| drop(siblings.pull(lock)));
+            if siblings.has_news() && pull() || self.take()? {
+                return Ok(true);
+            } else if left() == Some(Duration::ZERO) {
+                return Ok(false);
+            }
+            match siblings.sleep(&self.waker.flag, left()) {
+                Some(Sleep::Interrupted) if until_signal => return Ok(false),
+                Some(Sleep::Over | Sleep::Interrupted) => {}
+                Some(Sleep::Rung) if pull() => return Ok(true),
+                Some(Sleep::Rung) if lock.changes.is_armed() => {}
+                // Nobody follows the changes, so they must not wake this thread.
+                Some(Sleep::Rung) | None => break,
             }
         }
-        let left = end.map(|end| end.saturating_duration_since(Instant::now()));
-        self.waker.wait(left, until_signal, || {
-            // A forked child shares the pipe, and must not consume its parent's wakeups.
-            self.host.check_process()?;
-            // In this order, so that the last changes are signalled before the end.
-            let (open, is_news) = (self.host.check_open(), self.waker.take());
-            self.end.get().cloned().map_or(Ok(()), Err)?;
-            if !is_news {
-                open.map_err(|error| self.end.get_or_init(|| error).clone())?;
-            }
-            Ok(is_news)
-        })
+        if self.take()? {
+            return Ok(true);
+        } else if left() == Some(Duration::ZERO) {
+            return Ok(false);
+        }
+        lock.changes.add_dependent();
+        // A host that has panicked reports that in every other call.
+        let _ = self.host.expect_siblings();
+        let result = self.waker.wait(left(), until_signal, || self.take());
+        lock.changes.remove_dependent();
+        result
     }
 
-    /// Discards pending wakeups, and requests one for the next local write.
-    #[cfg(feature = "node")]
-    pub(crate) fn rearm(&self) -> Result<(), Error> {
-        self.waker.take();
-        self.arm()
-    }
-
-    /// Requests a wakeup for the next local write. Fails in a forked child.
-    #[cfg(feature = "node")]
-    pub(crate) fn arm(&self) -> Result<(), Error> {
+    /// Resets this handle, and returns whether it was signalled.
+    fn take(&self) -> Result<bool, Error> {
         self.host.check_process()?;
-        self.host.lock().read(|_| self.host.lock().writes.arm())
+        // In this order, so that the last changes are signalled before the end.
+        let (open, is_news) = (self.host.check_open(), self.waker.take());
+        self.end.get().cloned().map_or(Ok(()), Err)?;
+        if !is_news {
+            open.map_err(|error| self.end.get_or_init(|| error).clone())?;
+        }
+        Ok(is_news)
     }
 
     /// The flag that is set while this `News` is signalled.
@@ -194,9 +232,18 @@ impl News {
     }
 }
 
+impl Drop for News {
+    fn drop(&mut self) {
+        if *self.is_polled.get_mut() {
+            self.host.lock().changes.remove_dependent();
+        }
+    }
+}
+
 #[cfg(unix)]
 impl std::os::fd::AsFd for News {
     fn as_fd(&self) -> std::os::fd::BorrowedFd<'_> {
+        self.on_polled();
         self.waker.flag.descriptor()
     }
 }
@@ -204,7 +251,7 @@ impl std::os::fd::AsFd for News {
 #[cfg(unix)]
 impl std::os::fd::AsRawFd for News {
     fn as_raw_fd(&self) -> std::os::fd::RawFd {
-        self.waker.flag.descriptor().as_raw_fd()
+        std::os::fd::AsFd::as_fd(self).as_raw_fd()
     }
 }
 

@@ -122,10 +122,11 @@ impl Receipts {
         }
     }
 
-    /// Records that the host's latest shared change has come from `peer`.
+    /// Records that `peer` has brought the host's shared change with this number.
     #[cfg(feature = "node")]
-    pub(crate) fn note_source(&mut self, host: &Host, peer: &[u8]) {
-        self.entry(host, peer).brought = host.shared_change_count();
+    pub(crate) fn note_source(&mut self, host: &Host, peer: &[u8], change: u64) {
+        let receipt = self.entry(host, peer);
+        receipt.brought = receipt.brought.max(change);
     }
 
     fn entry(&mut self, host: &Host, peer: &[u8]) -> &mut Receipt {

@@ -7,8 +7,6 @@ use plasmid_core::Status;
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
-use crate::sys::Instant;
-use crate::wait::event_loop::Outcome;
 use crate::wait::goal::{Goal, Tally};
 use crate::wait::objection::{exceeded, explain};
 use crate::wait::quorum::Quorum;
@@ -200,19 +198,7 @@ impl WaitSeen {
             return is_done();
         }
         let waker = self.waiter.waker()?;
-        let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        while let Some(event_loop) = self.host.lock().event_loop() {
-            if is_done()? {
-                return Ok(true);
-            }
-            match event_loop.run_until(waker, end) {
-                Outcome::Interrupted if until_signal => return Ok(false),
-                Outcome::Woken | Outcome::Interrupted => {}
-                Outcome::Other => break,
-            }
-        }
-        let left = end.map(|end| end.saturating_duration_since(Instant::now()));
-        waker.wait(left, until_signal, || {
+        waker.wait(timeout, until_signal, || {
             self.host.check_process()?;
             waker.take();
             is_done()

@@ -70,7 +70,6 @@ impl Waker {
 
     /// Runs `work`, and returns whether the waker was woken meanwhile. Such a wakeup does not set
     /// the flag, which saves two system calls.
-    #[cfg(feature = "node")]
     pub(crate) fn catch(&self, work: impl FnOnce()) -> bool {
         self.catcher.store(CATCHING, Ordering::SeqCst);
         work();

@@ -18,7 +18,7 @@ const MAX_LEN: usize = 90;
 /// * After damage and one read, that holds again.
 pub fn run(pick: &mut Choices, steps: usize) {
     let memory: Arc<[AtomicU64]> = (0..WORDS).map(|_| AtomicU64::new(0)).collect();
-    let [writer, mut reader] = [1, 2].map(|number| Ring::new(memory.clone(), number));
+    let [writer, reader] = [1, 2].map(|number| Ring::new(memory.clone(), number));
     let (mut sent, mut words, mut is_damaged) = (Vec::new(), 0, false);
     for _ in 0..steps {
         match pick.u8(..8) {
@@ -26,7 +26,7 @@ pub fn run(pick: &mut Choices, steps: usize) {
             0 => {
                 let near = memory[0].load(Ordering::Relaxed).wrapping_sub(pick.u64(..100));
                 let word = [pick.u64(..100), near, u64::MAX, pick.u64(..)][pick.usize(..4)];
-                let at = if pick.bool() { pick.usize(..2) } else { pick.usize(..WORDS) };
+                let at = if pick.bool() { pick.usize(..4) } else { pick.usize(..WORDS) };
                 memory[at].store(word, Ordering::Relaxed);
                 is_damaged = true;
             }
@@ -36,7 +36,7 @@ pub fn run(pick: &mut Choices, steps: usize) {
                 assert!(got.iter().map(|it| 24 + it.len()).sum::<usize>() <= 8 * WORDS);
                 if !is_damaged {
                     assert!(sent.ends_with(&got) && (batch.has_loss || got == sent));
-                    assert_eq!(batch.has_loss, words > WORDS - 2);
+                    assert_eq!(batch.has_loss, words > WORDS - 4);
                 }
                 // A forged position can equal that of a later record, or make the count overflow.
                 let [reserved, newest] = [0, 1].map(|at| memory[at].load(Ordering::Relaxed));

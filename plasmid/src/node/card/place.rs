@@ -6,6 +6,8 @@
 //! gateway                        the option `gateway`
 //! open                           a member on another machine has called the node
 //! memory                         the node can push through shared memory
+//! ring 2                         its ring has the format of this release
+//! directory 90c1f3a27be6d584     all nodes that share a data directory have this number
 //! ```
 
 use std::fmt::Write as _;
@@ -28,6 +30,9 @@ pub struct Place {
     pub(crate) is_preferred: bool,
     pub(crate) is_open: bool,
     pub(crate) shares_memory: bool,
+    /// Whether the node shares memory only with those of its own, earlier release.
+    pub(crate) has_earlier_ring: bool,
+    pub(crate) directory: Option<u64>,
 }
 
 impl Place {
@@ -57,7 +62,9 @@ impl Place {
             ["zone", name] if is_zone(name) => self.zone = Some(name.to_owned()),
             ["gateway"] => self.is_preferred = true,
             ["open"] => self.is_open = true,
-            ["memory"] => self.shares_memory = true,
+            ["memory"] => self.has_earlier_ring = true,
+            ["ring", "2"] => (self.shares_memory, self.has_earlier_ring) = (true, false),
+            ["directory", digits] => self.directory = u64::from_str_radix(digits, 16).ok(),
             _ => {}
         }
     }
@@ -72,7 +79,11 @@ impl Place {
         }
         text.extend(self.is_preferred.then_some("gateway\n"));
         text.extend(self.is_open.then_some("open\n"));
-        text.extend(self.shares_memory.then_some("memory\n"));
+        text.extend((self.shares_memory || self.has_earlier_ring).then_some("memory\n"));
+        text.extend(self.shares_memory.then_some("ring 2\n"));
+        if let Some(directory) = self.directory {
+            let _ = writeln!(text, "directory {directory:016x}");
+        }
     }
 }
 

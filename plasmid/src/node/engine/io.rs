@@ -2,16 +2,15 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::ops::{Deref, Range};
-use std::sync::atomic::AtomicU64;
+use std::ops::Range;
 use std::time::Duration;
 
 use plasmid_core::Invitation;
 
 use crate::error::Error;
+use crate::node::memory::Memory;
 use crate::node::seeds::Seed;
 use crate::node::status::Status;
-use crate::sys::memory::Mapping;
 
 /// Ignores the errors after which the host can still gossip: it has left, or its file has failed.
 /// The node must keep running, so that peers receive the host's last changes.
@@ -28,29 +27,6 @@ pub(crate) type LinkId = usize;
 /// The operating system probes a connection that is idle for this long. Some firewalls
 /// forget one after 30 s.
 pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(25);
-
-/// The size of the shared memory of a machine. It holds eight of the longest pushes.
-pub(crate) const RING_BYTES: usize = 2 << 20;
-
-/// The memory of a ring.
-pub(crate) enum Memory {
-    Mapped(Mapping),
-    #[cfg(test)]
-    Simulated(std::sync::Arc<[AtomicU64]>),
-}
-
-impl Deref for Memory {
-    type Target = [AtomicU64];
-
-    #[inline]
-    fn deref(&self) -> &[AtomicU64] {
-        match self {
-            Memory::Mapped(words) => words,
-            #[cfg(test)]
-            Memory::Simulated(words) => words,
-        }
-    }
-}
 
 /// A change of the ring that a node uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -174,7 +150,7 @@ pub(crate) enum Event<'a> {
     /// The program has written to the host, or has called `wait_seen`.
     Woken,
     Received(LinkId, &'a [u8]),
-    /// A node has written to the ring.
+    /// The driver has woken up, and siblings may have written to the ring.
     Rung,
     /// A [`RingStep`] has brought new memory, which replaces any other.
     RingMapped(Memory, Invitation),
@@ -209,8 +185,6 @@ pub(crate) enum Event<'a> {
 pub(crate) enum Action {
     /// Write these bytes, which are whole frames.
     Send(LinkId, Vec<u8>),
-    /// Make all nodes that have the ring see [`Event::Rung`].
-    WakeReaders,
     Ring(RingStep),
     Connect(LinkId, SocketAddr),
     /// Close a connection, or abandon an attempt. The driver reports no more events about it.

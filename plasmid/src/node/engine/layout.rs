@@ -27,7 +27,7 @@ use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::health::Interest;
 use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::Plan;
-use crate::node::engine::layout::routes::{RING, Routes};
+use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::links::link::{Link, Sign};
 use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::position::MACHINE;
@@ -144,9 +144,13 @@ impl Layout {
         self.routes.is_target(peer) || self.routes.earlier.contains(&peer)
     }
 
-    /// The number of members with which this node can share memory.
-    pub(super) const fn siblings(&self) -> usize {
-        self.plan.siblings
+    /// Whether this node's relay lets it use a ring. One on this machine must share it.
+    pub(super) fn allows_ring(&self) -> bool {
+        self.local_relay().is_none_or(|relay| self.plan.shares_memory(relay))
+    }
+
+    fn local_relay(&self) -> Option<ShortId> {
+        self.routes.relay.filter(|relay| self.plan.distance(*relay) == MACHINE)
     }
 
     /// The relays that this node guards.
@@ -205,6 +209,10 @@ impl Layout {
 
     pub(super) fn on_notice(&mut self, notice: &Notice, cx: &mut Context) {
         self.choose_soon(cx.now);
+        if notice.invitation.is_some() && self.routes.readers().next().is_none() {
+            // A new node is not ready before it shares the ring.
+            self.choose_now();
+        }
         self.test(self.routes.relay.filter(|_| notice.is_warning), Duration::ZERO, cx);
     }
 
@@ -244,7 +252,7 @@ impl Layout {
 
     /// Records news without which the routes still reach everybody, if there are any.
     fn choose_soon(&mut self, now: Duration) {
-        let delay = if self.routes.peers.is_empty() { Duration::ZERO } else { 2 * BURST };
+        let delay = if self.routes.count() == 0 { Duration::ZERO } else { 2 * BURST };
         self.choose_at.get_or_insert(now + delay);
     }
 
@@ -381,15 +389,14 @@ impl Layout {
         let mut peers =
             Vec::from_iter(used.map(|(it, _)| *it).filter(|it| !routes.reads_ring(*it)));
         peers.sort_by_cached_key(|short| (self.plan.distance(*short), relay == Some(*short)));
-        peers.splice(..0, self.invitation.map(|_| RING));
         Routes { peers, ..routes }
     }
 
     /// Rule 6. A node without a ring takes any, so that a new gateway does not bring a new one.
     fn find_ring_step(&self, peers: &Peers<'_>) -> Option<RingStep> {
         let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
-        let relay = self.routes.relay.filter(|relay| self.plan.distance(*relay) == MACHINE);
-        if siblings().next().is_none() || relay.is_some_and(|it| !self.plan.shares_memory(it)) {
+        let relay = self.local_relay();
+        if !self.allows_ring() {
             return self.invitation.map(|_| RingStep::Leave);
         }
         let offer = relay.and_then(|relay| peers[&relay].invitation());

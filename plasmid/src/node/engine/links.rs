@@ -469,7 +469,7 @@ fn note_source(host: &Host, link: &Link, before: Position) -> Result<bool, Error
         let own = core.shared_write_count() - before.writes;
         let is_received = core.shared_change_count() - before.changes > own;
         if let Some(peer) = link.peer().filter(|_| is_received) {
-            host.receipts().note_source(core, peer);
+            host.receipts().note_source(core, peer, core.shared_change_count());
         }
         is_received
     })

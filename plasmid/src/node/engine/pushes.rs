@@ -1,21 +1,11 @@
-//! Decides which peer gets its push next, and owns this node's end of the ring.
-
-mod ring_link;
+//! Decides which peer gets its push next.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plasmid_core::Invitation;
 use plasmid_core::wire::ShortId;
 
-use crate::error::Error;
-use crate::host::Host;
-use crate::node::engine::context::{Command, Context, Urgency};
-use crate::node::engine::io::{Action, LinkId, Memory};
-use crate::node::engine::layout::Layout;
-use crate::node::engine::layout::routes::{RING, Routes};
-use crate::node::engine::links::Arrival;
-use crate::node::engine::pushes::ring_link::RingLink;
+use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::times::CONFIRMERS_FIRST;
 
 #[derive(Default)]
@@ -31,23 +21,11 @@ pub(super) struct Pushes {
     has_arrivals: bool,
     /// The host's count of local writes when it was last checked.
     written: u64,
-    ring: Option<RingLink>,
-    /// The bytes that this node has read from rings, and has written to them.
-    bytes: (u64, u64),
 }
 
 impl Pushes {
-    pub(super) fn invitation(&self) -> Option<Invitation> {
-        self.ring.as_ref().map(RingLink::invitation)
-    }
-
-    /// Whether the ring has a few pushes at most. A backlog would keep a node from its connections.
-    pub(super) fn is_ring_short(&self) -> bool {
-        self.ring.as_ref().is_some_and(|ring| !ring.has_backlog())
-    }
-
-    pub(super) const fn ring_bytes(&self) -> (u64, u64) {
-        self.bytes
+    pub(super) const fn written(&self) -> u64 {
+        self.written
     }
 
     pub(super) fn next_at(&self) -> Duration {
@@ -102,57 +80,8 @@ impl Pushes {
         self.has_arrivals || !self.due.is_empty() || !self.later.is_empty()
     }
 
-    /// Returns the next peer that is due for a push, or [`RING`].
+    /// Returns the next peer that is due for a push.
     pub(super) fn next_peer(&mut self, now: Duration) -> Option<ShortId> {
         self.due.pop().or_else(|| Some((self.next_at() < now).then(|| self.later.pop_first())??.1))
     }
-
-    pub(super) fn set_ring(
-        &mut self,
-        host: &Host,
-        ring: Option<(Memory, Invitation)>,
-    ) -> Result<(), Error> {
-        self.ring = ring.map(|(memory, it)| RingLink::new(host, memory, it)).transpose()?;
-        Ok(())
-    }
-
-    pub(super) fn write_ring(&mut self, layout: &Layout, cx: &mut Context) -> Result<(), Error> {
-        let Some(ring) = &mut self.ring else { return Ok(()) };
-        let pushed = ring.push(cx.host, |source| layout.routes().carries(source, RING))?;
-        self.bytes.1 += pushed.bytes as u64;
-        cx.ask_if(pushed.bytes > 0, Command::Act(Action::WakeReaders));
-        if pushed.has_more {
-            self.defer(RING, cx.now);
-        }
-        if pushed.needs_rounds {
-            layout.ring_readers().for_each(|link| repair(link, cx));
-        }
-        Ok(())
-    }
-
-    /// Applies the new pushes in the ring. With `is_retry`, applies those that wait for a round.
-    pub(super) fn read_ring(
-        &mut self,
-        is_retry: bool,
-        layout: &Layout,
-        cx: &mut Context,
-    ) -> Result<Option<Arrival>, Error> {
-        let Some(ring) = &mut self.ring else { return Ok(None) };
-        let read = if is_retry { ring.retry(cx.host)? } else { ring.read(cx.host)? };
-        self.bytes.0 += if is_retry { 0 } else { read.bytes as u64 };
-        let timely = layout
-            .ring_readers()
-            .take_while(|_| read.needs_round)
-            .find(|it| !cx.health.is_late(*it));
-        timely.into_iter().for_each(|link| repair(link, cx));
-        let has_shared_key = read.has_shared_change;
-        let arrival =
-            Arrival { source: Some(RING), link: None, has_shared_key, is_by_round: false };
-        Ok((read.bytes > 0).then_some(arrival))
-    }
-}
-
-/// The ping shows whether another peer must step in.
-fn repair(link: LinkId, cx: &mut Context) {
-    cx.out.extend([Command::Round(link, Urgency::Paced), Command::Test(link, Duration::ZERO)]);
 }

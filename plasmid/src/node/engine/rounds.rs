@@ -84,6 +84,11 @@ impl Rounds {
         }
     }
 
+    /// Whether a change would start a round.
+    pub(super) const fn follows_changes(&self) -> bool {
+        !self.pushless.is_empty()
+    }
+
     /// Schedules a round on every connection that carries no pushes.
     #[inline]
     pub(super) fn on_change(&mut self) {

@@ -1,7 +1,7 @@
 //! Decides when a node writes to its state file and to its data directory.
 //!
 //! Both are synced once a tick. Received shared keys are appended to the data directory at once,
-//! but a burst of them only once in a moment.
+//! but a burst of them only once in a moment. Those that a sibling has stored wait for the sync.
 //! Whoever must know that the state is stored makes a numbered request.
 
 use std::net::SocketAddr;
@@ -69,6 +69,10 @@ impl Storage {
     /// Whether the host has a state file. If so, its ticks can block, and are part of each sync.
     pub(super) const fn has_file(&self) -> bool {
         self.has_file
+    }
+
+    pub(super) const fn has_dir(&self) -> bool {
+        self.has_dir
     }
 
     pub(super) const fn has_disk(&self) -> bool {

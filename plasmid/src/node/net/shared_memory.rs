@@ -9,10 +9,12 @@ use std::sync::Arc;
 use mio::{Registry, Token};
 use plasmid_core::Invitation;
 
-use crate::node::engine::io::{Event, Memory, RING_BYTES, RingStep};
+use crate::node::engine::io::{Event, RingStep};
+use crate::node::memory::{Memory, RING_BYTES};
 use crate::sys::memory::{Door, Segment, is_temporary};
 
 pub(super) const BELL: Token = Token(usize::MAX - 2);
+pub(super) const ALARM: Token = Token(usize::MAX - 1);
 pub(super) const DOOR: Token = Token(usize::MAX - 3);
 
 /// The maximum number of datagrams in a turn, so that a stranger cannot starve the connections.
@@ -26,6 +28,8 @@ pub(super) struct SharedMemory {
     current: Option<(Arc<Segment>, Invitation)>,
     /// The ring for which this node has asked.
     wanted: Option<u64>,
+    /// Whether the poll has the bell. It always has the alarm.
+    is_listening: bool,
 }
 
 impl SharedMemory {
@@ -41,8 +45,11 @@ impl SharedMemory {
         result.unwrap_or_else(failure)
     }
 
-    pub(super) fn bell(&self) -> Option<Arc<Segment>> {
-        self.current.as_ref().map(|(segment, _)| segment.clone())
+    /// Sets whether the bell makes the poll report [`BELL`].
+    pub(super) fn listen(&mut self, is_wanted: bool, poll: &Registry) -> Option<Event<'static>> {
+        let (segment, _) = self.current.as_ref().filter(|_| self.is_listening != is_wanted)?;
+        self.is_listening = is_wanted;
+        segment.listen(poll, is_wanted.then_some(BELL)).err().map(Event::RingFailed)
     }
 
     /// Answers the requests at the door. Returns an event if the wanted memory has come.
@@ -82,14 +89,14 @@ impl SharedMemory {
         poll: &Registry,
     ) -> io::Result<Event<'static>> {
         let invitation = Invitation::new(ring, self.door(poll)?.1, getrandom::u64()?);
-        let memory = segment.enter(RING_BYTES, poll, BELL)?;
+        let memory = segment.enter(RING_BYTES, poll, ALARM)?;
         self.leave(poll);
-        self.current = Some((Arc::new(segment), invitation));
-        Ok(Event::RingMapped(Memory::Mapped(memory), invitation))
+        let (segment, _) = self.current.insert((Arc::new(segment), invitation));
+        Ok(Event::RingMapped(Memory::Mapped(memory, segment.clone()), invitation))
     }
 
     fn leave(&mut self, poll: &Registry) {
-        self.wanted = None;
+        (self.wanted, self.is_listening) = (None, false);
         self.current.take().into_iter().for_each(|(segment, _)| segment.leave(poll));
     }
 

@@ -118,6 +118,7 @@ impl Cluster {
     pub(super) fn follow(&mut self) {
         (0..self.nodes.len()).for_each(|at| self.read_changes(at));
         self.record = Record { is_following: true, ..Record::default() };
+        (0..self.nodes.len()).for_each(|at| self.ring_bells(at));
     }
 
     /// Lets a node write one of its own keys now.

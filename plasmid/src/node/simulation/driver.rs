@@ -204,6 +204,7 @@ impl Cluster {
 
     fn receive(&mut self, socket: Socket) {
         let Some((segment, at, id)) = self.deliver(socket) else { return };
+        self.begin_turn(at);
         match (segment, id) {
             (Segment::Open(ends), _) => {
                 let id = self.process(at).engine.new_id();
@@ -215,12 +216,13 @@ impl Cluster {
             (Segment::Close, Some(id)) => self.handle(at, Event::Closed(id)),
             (_, None) => {}
         }
-        self.begin_turn(at);
         self.perform_actions(at);
     }
 
+    /// A driver that wakes up first looks at the ring.
     fn begin_turn(&mut self, at: usize) {
         if !std::mem::replace(&mut self.process(at).is_draining, true) {
+            self.call(at, |engine, now| engine.handle(Event::Rung, now)).expect("an open host");
             self.schedule_task(TURN, at, Task::Drained);
         }
     }
@@ -244,6 +246,7 @@ impl Cluster {
 
     /// Passes the program's requests to the engine.
     pub(super) fn wake(&mut self, at: usize) {
+        self.begin_turn(at);
         self.handle(at, Event::Woken);
         for request in self.process(at).mailbox.take_requests() {
             self.handle(at, Event::Requested(request));
@@ -261,17 +264,20 @@ impl Cluster {
                 }
             }
             let process = self.process(at);
-            let counts = process.host.read(|host| (host.change_count(), host.written_count()));
-            let counts = counts.expect("an open host");
-            let before = std::mem::replace(&mut process.counts, counts);
-            if counts.0 != before.0 && self.record.is_following {
+            let counts = process.host.lock().read(|it| (it.change_count(), it.written_count()));
+            let (changes, writes) = counts.expect("an open host");
+            let is_awaited = process.engine.awaited_write().is_some_and(|known| known != writes);
+            if std::mem::replace(&mut process.changes, changes) != changes
+                && self.record.is_following
+            {
                 self.read_changes(at);
             }
-            if counts.1 == before.1 {
+            if !is_awaited {
                 break;
             }
             self.handle(at, Event::Woken);
         }
+        self.ring_bells(at);
         self.check_wait(at);
         let (earliest, process) = (self.now + Duration::from_micros(1), self.process(at));
         process.mailbox.set_stats(process.engine.stats());
@@ -295,7 +301,6 @@ impl Cluster {
                     self.handle(at, Event::Blocked(id));
                 }
             }
-            Action::WakeReaders => self.wake_readers(at),
             Action::Ring(step) => {
                 if let Some(event) = self.take_ring_step(at, step) {
                     self.handle(at, event);
@@ -339,6 +344,7 @@ impl Cluster {
             Action::Finish(ending) => {
                 // A full disk fails here, as it does for the program.
                 let _ = self.process(at).host.close();
+                self.ring_bells(at);
                 self.nodes[at].append();
                 self.nodes[at].ending = Some((ending, self.now));
                 self.exit(at);

@@ -6,10 +6,12 @@ use std::sync::atomic::AtomicU64;
 
 use plasmid_core::Invitation;
 
-use crate::node::engine::io::{Event, Memory, RING_BYTES, RingStep};
+use crate::node::engine::io::{Event, RingStep};
+use crate::node::memory::{Memory, RING_BYTES};
 use crate::node::simulation::cluster::Task;
 use crate::node::simulation::process::SharedRing;
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::Bell;
 
 impl Cluster {
     pub(super) fn ring(&self, at: usize) -> Option<&SharedRing> {
@@ -50,19 +52,37 @@ impl Cluster {
     pub(super) fn enter_ring(&mut self, at: usize, ring: SharedRing) -> Event<'static> {
         let (number, memory) = (ring.0, Arc::clone(&ring.1));
         self.set_ring(at, Some(ring));
-        Event::RingMapped(Memory::Simulated(memory), Invitation::new(number, at as u64, 0))
+        let bells = self.nodes[at].process.as_ref().expect("a running node").bells.0.clone();
+        Event::RingMapped(Memory::Simulated(memory, bells), Invitation::new(number, at as u64, 0))
     }
 
-    pub(super) fn wake_readers(&mut self, writer: usize) {
-        let (first, number) =
-            (writer - writer % self.per_machine, self.ring(writer).map(|it| it.0));
-        for at in (first..self.nodes.len()).take(self.per_machine).filter(|at| *at != writer) {
-            if let Some(process) = &mut self.nodes[at].process
-                && process.ring.as_ref().is_some_and(|ring| Some(ring.0) == number)
-                && !std::mem::replace(&mut process.is_rung, true)
-            {
-                self.schedule_task(self.network.delay, at, Task::Bell);
+    /// Whether the node's engine or its program waits for the writes of its siblings.
+    fn is_listening(&self, at: usize) -> bool {
+        let process = self.nodes[at].process.as_ref();
+        process.is_some_and(|it| self.record.is_following || it.engine.awaits_siblings())
+    }
+
+    /// Delivers the bells that a node has rung, and lets it ask for its own next wakeup.
+    pub(super) fn ring_bells(&mut self, writer: usize) {
+        let Some(process) = &self.nodes[writer].process else { return };
+        let bells = Vec::from_iter(process.bells.1.try_iter());
+        let siblings = process.host.lock().siblings().expect("a host");
+        if self.is_listening(writer) && siblings.is_some_and(|it| it.request_wakeup()) {
+            self.rouse(writer);
+        }
+        let number = self.ring(writer).map(|it| it.0).filter(|_| !bells.is_empty());
+        for at in self.on_machine(self.nodes[writer].machine).filter(|_| number.is_some()) {
+            let hears = bells.contains(&Bell::Alarm) || at != writer && self.is_listening(at);
+            if hears && self.ring(at).map(|it| it.0) == number {
+                self.rouse(at);
             }
+        }
+    }
+
+    fn rouse(&mut self, at: usize) {
+        let process = self.nodes[at].process.as_mut().expect("a running node");
+        if !std::mem::replace(&mut process.is_rung, true) {
+            self.schedule_task(self.network.delay, at, Task::Bell);
         }
     }
 }

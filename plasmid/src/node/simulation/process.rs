@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::AtomicU64;
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -20,6 +21,7 @@ use crate::node::mailbox::Mailbox;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
 use crate::store::durable_state::DurableState;
+use crate::sys::Bell;
 use crate::wait::seen::WaitSeen;
 
 /// The parts of a node that outlive its processes.
@@ -81,10 +83,12 @@ pub(super) struct Process {
     pub(super) sockets: BTreeMap<LinkId, Option<Socket>>,
     pub(super) borrowed_port: Option<u16>,
     pub(super) ring: Option<SharedRing>,
+    /// The bells that the process has rung, until they are delivered.
+    pub(super) bells: (Sender<Bell>, Receiver<Bell>),
     /// Whether the process has yet to notice the bell of its ring.
     pub(super) is_rung: bool,
-    /// The host's counts of changes and of local writes, when they were last looked at.
-    pub(super) counts: (u64, u64),
+    /// The host's count of changes, when it was last looked at.
+    pub(super) changes: u64,
     /// The cursor of the program that follows the host's changes.
     pub(super) cursor: Option<Vec<u8>>,
     /// The program's wait for a shared key to be confirmed.
@@ -152,8 +156,9 @@ impl Node {
             sockets: BTreeMap::new(),
             borrowed_port: None,
             ring: None,
+            bells: channel(),
             is_rung: false,
-            counts: (0, 0),
+            changes: 0,
             cursor: None,
             wait: None,
         });

@@ -31,6 +31,86 @@ fn write(cluster: &mut Cluster, nodes: &[usize]) -> (Duration, usize) {
     (cluster.latency(100), (cluster.record.copies + 100) / 200)
 }
 
+/// Whether a node has taken in all of the ring, without a read of its program.
+fn has_pulled(cluster: &Cluster, at: usize) -> bool {
+    !cluster.host(at).expect("a running node").lock().begin_read().expect("a host").is_behind()
+}
+
+#[test]
+fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_ready() {
+    with_seeds(10, |seed| {
+        let mut cluster = Cluster::switched_off(2, 5, seed);
+        (cluster.network.delay, cluster.nodes[3].place.is_preferred) = (MS, seed % 2 == 0);
+        let spread = [1, 30, 300][seed as usize % 3];
+        let starts = Vec::from_iter((0..10).map(|_| cluster.rng.u32(..spread)));
+        let mut written = Vec::<(usize, String)>::new();
+        for step in 0..500 {
+            (0..10).filter(|at| starts[*at] == step).for_each(|at| cluster.start(at));
+            cluster.advance(MS);
+            let mut ready = cluster.running();
+            ready.retain(|at| cluster.answer(*at).is_some());
+            let Some(&writer) = ready.get(cluster.rng.usize(..10)) else { continue };
+            let key = step.to_string();
+            cluster.host(writer).expect("a node").set(&key, "own").expect("an open host");
+            cluster.set_flag(writer, &key);
+            written.push((writer, key));
+            for &reader in &ready {
+                let host = cluster.host(reader).expect("a node");
+                for (writer, key) in written.iter().filter(|(at, _)| at / 5 == reader / 5) {
+                    let own = host.get_from(&cluster.nodes[*writer].id, key).expect("a host");
+                    assert!(own.is_some() && cluster.has_flag(reader, key), "{reader}: {key}");
+                }
+            }
+        }
+        assert!(written.len() > 50, "{}", written.len());
+    });
+}
+
+#[test]
+fn the_later_write_of_a_machine_wins_within_one_millisecond_and_outlives_its_writer() {
+    let mut cluster = machine(3, 1, |_| {});
+    for number in 0..50 {
+        let host = |at: usize| cluster.host(at % 3).expect("a running node");
+        host(number).shared().set("key", number.to_string()).expect("an open host");
+        assert_eq!(host(number + 2).shared().get("key"), Ok(Some(number.to_string().into())));
+    }
+    cluster.write_flag(1, "last", 8);
+    [0, 1].into_iter().for_each(|at| cluster.exit(at));
+    cluster.advance(20 * SECOND);
+    assert!(cluster.has_flag(2, "last"));
+}
+
+#[test]
+fn a_write_wakes_only_the_gateway_and_only_if_there_are_other_machines() {
+    for machines in [1, 2] {
+        let mut cluster = Cluster::switched_off(machines, 4, 1);
+        cluster.network.delay = MS;
+        (0..4 * machines).for_each(|at| cluster.start(at));
+        let mut cluster = cluster.settle();
+        let mut woken = [0; 4];
+        for _ in 0..100 {
+            cluster.set_flag(3, "key");
+            cluster.advance(3 * MS);
+            (0..3).for_each(|at| woken[at] += usize::from(has_pulled(&cluster, at)));
+        }
+        let always = woken.iter().filter(|count| **count > 90).count();
+        assert!(always < machines && woken.iter().sum::<usize>() < 100 * always + 10, "{woken:?}");
+        assert_eq!(cluster.problem(), None);
+    }
+}
+
+#[test]
+fn a_worker_that_never_reads_is_not_overtaken() {
+    let mut cluster = machine(3, 1, |_| {});
+    for _ in 0..500 {
+        cluster.write_flag(1, "key", 50_000);
+        cluster.perform_actions(1);
+        cluster.advance(MS / 2);
+    }
+    cluster.advance(2 * SECOND);
+    assert!((0..3).all(|at| cluster.mailbox(at).stats().ring.gaps == 0));
+}
+
 #[test]
 fn a_write_reaches_any_number_of_siblings_in_one_hop_and_over_no_connection() {
     for count in [2, 6, 40] {
@@ -62,6 +142,7 @@ fn nodes_without_shared_memory_get_each_push_once() {
     let rings = Vec::from_iter((0..6).filter(|at| cluster.ring(*at).is_some()));
     let (longest, copies) = write(&mut cluster, &[0, 1, 2, 3, 4, 5]);
     assert!(rings == [1, 2, 4, 5] && longest < 3 * MS && copies == 2, "{longest:?} {copies}");
+    assert_eq!([1, 3].map(|at| cluster.mailbox(at).stats().ring.outsiders), [2, 5]);
 }
 
 #[test]
@@ -79,6 +160,7 @@ fn an_overtaken_reader_catches_up_with_a_busy_writer_and_then_needs_no_rounds() 
         cluster.follow();
         cluster.advance(SECOND + 310 * MS);
         assert!(cluster.latency(100) <= MS && cluster.rounds() < rounds + 10);
+        assert!(cluster.mailbox(frozen).stats().ring.gaps > 0);
         assert_eq!(cluster.problem(), None);
     }
 }
@@ -92,8 +174,7 @@ fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
             cluster.perform_actions(0);
         }
         cluster.handle(1, Event::Received(usize::MAX, &[]));
-        assert_eq!(cluster.has_flag(1, key), is_read);
-        cluster.advance(2 * MS);
+        assert_eq!(has_pulled(&cluster, 1), is_read);
         assert!(cluster.has_flag(1, key));
     }
 }
@@ -106,6 +187,7 @@ fn a_value_that_fits_into_no_push_arrives_at_once_by_rounds() {
         cluster.perform_actions(writer);
         cluster.advance(60 * MS);
         assert_eq!(cluster.problem(), None);
+        assert!(cluster.mailbox(writer).stats().ring.too_large > 0);
     }
     assert_eq!(write(&mut cluster, &Vec::from_iter(0..40)), (MS, 0));
 }
@@ -119,9 +201,9 @@ fn damaged_memory_loses_nothing_and_works_again() {
         cluster.schedule_writes(&[0, 1, 2, 3], 1_000, 1);
         for _ in 0..100 {
             cluster.advance(10 * MS);
-            let newest = 2 + memory[1].load(Ordering::Relaxed) as usize % (memory.len() - 2);
-            let at = [0, 1, (newest + cluster.rng.usize(..12)) % memory.len()];
-            memory[at[cluster.rng.usize(..3)]].store(cluster.rng.u64(..), Ordering::Relaxed);
+            let newest = 4 + memory[1].load(Ordering::Relaxed) as usize % (memory.len() - 4);
+            let at = [0, 1, 2, 3, (newest + cluster.rng.usize(..12)) % memory.len()];
+            memory[at[cluster.rng.usize(..5)]].store(cluster.rng.u64(..), Ordering::Relaxed);
         }
         assert!(cluster.run_until(3 * SECOND, has_converged), "{:?}", cluster.problem());
         assert_eq!(cluster.record.accusations, []);

@@ -147,3 +147,8 @@ pub(crate) fn open_without_blocking(path: &Path) -> io::Result<File> {
 pub(crate) const fn create_pipe(_: &Path) -> Option<io::Result<()>> {
     None
 }
+
+#[cfg(feature = "node")]
+pub(crate) const fn identity(_: &Metadata) -> Option<[u64; 2]> {
+    None
+}

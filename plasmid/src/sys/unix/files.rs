@@ -211,3 +211,9 @@ pub(crate) fn open_without_blocking(path: &Path) -> io::Result<File> {
 pub(crate) fn create_pipe(path: &Path) -> Option<io::Result<()>> {
     Some(nix::unistd::mkfifo(path, nix::sys::stat::Mode::S_IRWXU).map_err(io::Error::from))
 }
+
+/// Numbers that tell a file from all others of this machine.
+#[cfg(feature = "node")]
+pub(crate) fn identity(file: &Metadata) -> Option<[u64; 2]> {
+    Some([file.dev(), file.ino()])
+}

@@ -18,6 +18,8 @@ pub(crate) struct Mapping {
 
 // SAFETY: The mapping belongs to the process, not to a thread, and holds only atomics.
 unsafe impl Send for Mapping {}
+// SAFETY: Likewise.
+unsafe impl Sync for Mapping {}
 
 impl Mapping {
     /// Fails unless the file has this size for good. An access beyond its end would be fatal.

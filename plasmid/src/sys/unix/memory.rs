@@ -6,11 +6,14 @@
 use std::io::{self, IoSlice, IoSliceMut};
 use std::mem::MaybeUninit;
 use std::os::fd::{AsFd as _, AsRawFd as _, OwnedFd};
+use std::sync::OnceLock;
+use std::time::Duration;
 
 use mio::unix::SourceFd;
 use mio::{Interest, Registry, Token};
 use nix::sys::resource::{Resource, getrlimit};
-use rustix::event::{EventfdFlags, eventfd};
+use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
+use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fs::{MemfdFlags, SealFlags, fcntl_add_seals, ftruncate, memfd_create};
 use rustix::io::Errno;
 use rustix::net::{
@@ -18,8 +21,10 @@ use rustix::net::{
     SendAncillaryMessage, SendFlags, SocketAddrUnix, SocketFlags, SocketType,
 };
 
+use super::flag::Flag;
 use super::fork::Registration;
 pub(crate) use super::mapping::Mapping;
+use crate::sys::wakeup::{Bell, Sleep};
 
 pub(crate) const IS_AVAILABLE: bool = true;
 
@@ -28,16 +33,19 @@ pub(crate) fn is_temporary(error: &io::Error) -> bool {
     matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
 }
 
-/// The space for the two descriptors of a [`Segment`] in a datagram.
-const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(2));
+/// The space for the three descriptors of a [`Segment`] in a datagram.
+const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(3));
 
-/// The shared memory, and the *bell* that wakes all its readers.
+/// The shared memory, and its two [bells](Bell).
 #[derive(Debug)]
 pub(crate) struct Segment {
-    _closed_on_fork: [Registration; 2],
+    _closed_on_fork: [Registration; 3],
     file: OwnedFd,
-    /// Nobody reads this counter. Each write is a new edge for every poll that has it.
+    /// Nobody reads these counters. Each write is a new edge for every poll that has them.
     bell: OwnedFd,
+    alarm: OwnedFd,
+    /// The poll in which the readers of this process wait for the bell, once one has done so.
+    readers: OnceLock<Option<(Registration, OwnedFd)>>,
 }
 
 impl Segment {
@@ -49,28 +57,72 @@ impl Segment {
         let file = memfd_create("plasmid", MemfdFlags::CLOEXEC | MemfdFlags::ALLOW_SEALING)?;
         ftruncate(&file, bytes as u64)?;
         fcntl_add_seals(&file, SealFlags::SHRINK | SealFlags::GROW | SealFlags::SEAL)?;
-        Ok(Segment::new(file, eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?))
+        let counter = || eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK);
+        Ok(Segment::new(file, counter()?, counter()?))
     }
 
-    fn new(file: OwnedFd, bell: OwnedFd) -> Self {
-        Segment { _closed_on_fork: [&file, &bell].map(Registration::new), file, bell }
+    fn new(file: OwnedFd, bell: OwnedFd, alarm: OwnedFd) -> Self {
+        let _closed_on_fork = [&file, &bell, &alarm].map(Registration::new);
+        Segment { _closed_on_fork, file, bell, alarm, readers: OnceLock::new() }
     }
 
-    /// Maps the memory, and lets the bell make the poll of `registry` report `token`.
+    /// Maps the memory, and lets the alarm make the poll of `registry` report `token`.
     pub(crate) fn enter(&self, bytes: usize, poll: &Registry, token: Token) -> io::Result<Mapping> {
         let mapping = Mapping::new(self.file.as_fd(), bytes)?;
-        poll.register(&mut SourceFd(&self.bell.as_raw_fd()), token, Interest::READABLE)?;
+        poll.register(&mut SourceFd(&self.alarm.as_raw_fd()), token, Interest::READABLE)?;
         Ok(mapping)
     }
 
-    /// Closing alone would leave the bell in the poll, because other processes keep it open.
-    pub(crate) fn leave(&self, poll: &Registry) {
-        let _ = poll.deregister(&mut SourceFd(&self.bell.as_raw_fd()));
+    /// Lets the bell make the poll report `token`, or ends that.
+    pub(crate) fn listen(&self, poll: &Registry, token: Option<Token>) -> io::Result<()> {
+        let bell = &mut SourceFd(&self.bell.as_raw_fd());
+        match token {
+            Some(token) => poll.register(bell, token, Interest::READABLE),
+            None => poll.deregister(bell),
+        }
     }
 
-    pub(crate) fn wake_readers(&self) {
+    /// Closing alone would leave the bells in the poll, because other processes keep them open.
+    pub(crate) fn leave(&self, poll: &Registry) {
+        let _ = self.listen(poll, None);
+        let _ = poll.deregister(&mut SourceFd(&self.alarm.as_raw_fd()));
+    }
+
+    pub(crate) fn ring(&self, bell: Bell) {
+        let counter = if bell == Bell::Alarm { &self.alarm } else { &self.bell };
         // This fails only after 2^64 calls.
-        let _ = rustix::io::write(&self.bell, &1_u64.to_ne_bytes());
+        let _ = rustix::io::write(counter, &1_u64.to_ne_bytes());
+    }
+
+    /// Forgets the earlier rings of the bell, and asks `has_news`. If that says no, blocks until
+    /// the bell rings, `flag` is set, or `timeout` passes. Returns `None` if the process lacks a
+    /// descriptor for that.
+    pub(crate) fn sleep(
+        &self,
+        flag: &Flag,
+        timeout: Option<Duration>,
+        has_news: impl FnOnce() -> bool,
+    ) -> Option<Sleep> {
+        let (_, readers) = self.readers.get_or_init(|| self.new_poll().ok()).as_ref()?;
+        let _ = epoll::wait(readers, &mut [MaybeUninit::uninit()], Some(&Timespec::default()));
+        if has_news() {
+            return Some(Sleep::Rung);
+        }
+        // `epoll_wait` would fail after `SIGCONT`, as if a handler had run.
+        let flag = flag.descriptor();
+        let mut all = [PollFd::new(&flag, PollFlags::IN), PollFd::new(readers, PollFlags::IN)];
+        let timeout = timeout.and_then(|time| Timespec::try_from(time).ok());
+        Some(match (poll(&mut all, timeout.as_ref()), all.map(|one| !one.revents().is_empty())) {
+            (Err(Errno::INTR), _) => Sleep::Interrupted,
+            (_, [false, true]) => Sleep::Rung,
+            _ => Sleep::Over,
+        })
+    }
+
+    fn new_poll(&self) -> io::Result<(Registration, OwnedFd)> {
+        let poll = epoll::create(CreateFlags::CLOEXEC)?;
+        epoll::add(&poll, &self.bell, EventData::new_u64(0), EventFlags::IN | EventFlags::ET)?;
+        Ok((Registration::new(&poll), poll))
     }
 }
 
@@ -102,7 +154,7 @@ impl Door {
         numbers: [u64; 2],
         segment: Option<&Segment>,
     ) -> io::Result<()> {
-        let descriptors = segment.map(|it| [it.file.as_fd(), it.bell.as_fd()]);
+        let descriptors = segment.map(|it| [it.file.as_fd(), it.bell.as_fd(), it.alarm.as_fd()]);
         let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
         let mut control = SendAncillaryBuffer::new(&mut space);
         if let Some(descriptors) = &descriptors {
@@ -127,7 +179,7 @@ impl Door {
         rustix::net::recvmsg(&self.socket, parts, &mut control, RecvFlags::CMSG_CLOEXEC).ok()?;
         let segment = control.drain().find_map(|message| match message {
             RecvAncillaryMessage::ScmRights(mut all) => {
-                Some(Segment::new(all.next()?, all.next()?))
+                Some(Segment::new(all.next()?, all.next()?, all.next()?))
             }
             _ => None,
         });

@@ -42,6 +42,7 @@ struct Rank {
 struct Seat {
     rank: Rank,
     position: Position,
+    shares_memory: bool,
 }
 
 #[derive(Debug, Default)]
@@ -55,8 +56,6 @@ pub(super) struct Plan {
     pub(super) relays: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
     pub(super) group: Vec<ShortId>,
-    /// The number of members with which this node can share memory.
-    pub(super) siblings: usize,
     has_earlier_node: bool,
 }
 
@@ -70,7 +69,7 @@ impl Plan {
             short,
             ..Rank::default()
         };
-        let visitor = Seat { rank: visitor, position: roster.position() };
+        let visitor = Seat { rank: visitor, position: roster.position(), shares_memory: false };
         let seats = seats(roster);
         let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
         let has_earlier_node = roster.up().any(Member::is_earlier_node);
@@ -79,7 +78,6 @@ impl Plan {
         }
         *self = Plan { seats, own, has_earlier_node, ..Plan::default() };
         self.order_relays();
-        self.siblings = self.others().filter(|member| self.shares_memory(*member)).count();
         true
     }
 
@@ -164,9 +162,9 @@ impl Plan {
     /// Whether this node and a member can use one ring.
     pub(super) fn shares_memory(&self, member: ShortId) -> bool {
         let can_share = |(seat, _): &(Seat, _)| {
-            !seat.rank.lacks_memory && seat.position.is_beside(self.own.position)
+            seat.shares_memory && seat.position.is_beside(self.own.position)
         };
-        !self.own.rank.lacks_memory && self.others.get(&member).is_some_and(can_share)
+        self.own.shares_memory && self.others.get(&member).is_some_and(can_share)
     }
 
     /// The members of the group with which this node wants direct pushes. Siblings need none if
@@ -201,7 +199,12 @@ impl Seat {
 fn seats(roster: &Roster) -> Vec<Seat> {
     let members = roster.successors().chain(roster.own());
     let live = members.filter(|it| it.is_up() && it.takes_part() && !it.card.is_stopped);
-    let mut seats = Vec::from_iter(live.map(|it| Seat { rank: rank(it), position: it.position }));
+    let seat = |it: &Member| Seat {
+        rank: rank(it),
+        position: it.position,
+        shares_memory: it.card.place.shares_memory,
+    };
+    let mut seats = Vec::from_iter(live.map(seat));
     seats.sort_by_key(|seat| seat.position);
     seats
 }
@@ -215,7 +218,8 @@ fn rank(member: &Member) -> Rank {
         Some(_) => Reach::Unproven,
     };
     let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
-    let lacks_memory = !card.place.shares_memory;
+    // All releases must rank alike.
+    let lacks_memory = !card.place.shares_memory && !card.place.has_earlier_ring;
     let (is_impaired, generation, short) = (card.is_impaired, *generation, *short);
     Rank { is_starting, reach, is_impaired, is_ordinary, lacks_memory, generation, short }
 }

@@ -6,7 +6,8 @@
 //! | a push of a client | all targets that are no direct peers of that client |
 //! | this node, or anywhere else | all targets: the relay, the direct peers and the clients |
 //!
-//! One push into the ring reaches all its readers. The ring gets changes from all other sources.
+//! The readers of this node's ring get no pushes on their connections. A change from the ring
+//! counts as one of this node.
 //!
 //! A host passes on only what is new to it, so a cycle costs one copy and no more.
 
@@ -15,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Broadcast, Source};
 
-/// The ring in shared memory, as a source and as a target.
+/// The ring in shared memory, as a source.
 pub(crate) const RING: ShortId = Broadcast::PEER;
 
 #[derive(Debug, Default)]
@@ -30,7 +31,7 @@ pub(crate) struct Routes {
     pub(super) earlier: BTreeSet<ShortId>,
     /// The peers that read this node's ring, if it has one.
     pub(super) on_ring: Option<BTreeSet<ShortId>>,
-    /// The ring, and those of these peers that do not read it, with the nearest first.
+    /// Those of these peers that do not read the ring, with the nearest first.
     pub(super) peers: Vec<ShortId>,
 }
 
@@ -42,9 +43,6 @@ impl Routes {
         };
         if from == to || self.reads_ring(to) {
             false
-        } else if to == RING {
-            // A round between readers brings what was too large, which the clients then lack too.
-            !self.reads_ring(from) || !source.is_push && !self.clients.is_empty()
         } else if self.clients.contains_key(&from) {
             // Either end of a broken connection can be the first to notice.
             self.is_target(to) && !(source.is_push && lists(from, to) && lists(to, from))
@@ -57,6 +55,21 @@ impl Routes {
 
     pub(super) fn reads_ring(&self, peer: ShortId) -> bool {
         self.on_ring.as_ref().is_some_and(|all| all.contains(&peer))
+    }
+
+    /// The peers whose changes stay out of the ring. Those of its readers are in there already.
+    /// But a gateway can get some that its clients lack too, such as those from before an entry.
+    pub(crate) fn skipped_by_ring(&self) -> BTreeSet<ShortId> {
+        self.on_ring.clone().filter(|_| self.clients.is_empty()).unwrap_or_default()
+    }
+
+    pub(crate) fn has_relay_in_ring(&self) -> bool {
+        self.relay.is_some_and(|relay| self.reads_ring(relay))
+    }
+
+    /// The number of ways on which changes leave this node. The ring is one.
+    pub(super) fn count(&self) -> usize {
+        self.peers.len() + usize::from(self.on_ring.is_some())
     }
 
     /// The targets that get their pushes through the ring, with the relay first.
@@ -84,7 +97,7 @@ impl Routes {
     /// Whether the changes from this peer go to any other.
     pub(crate) fn passes_on(&self, peer: ShortId) -> bool {
         if peer == RING {
-            return self.peers.len() > 1;
+            return !self.peers.is_empty();
         }
         let feeds_ring = self.on_ring.is_some() && !self.reads_ring(peer);
         feeds_ring || !self.clients.is_empty() || !self.is_above(peer)
@@ -93,12 +106,12 @@ impl Routes {
     /// The sources whose changes go no further, or `None` if that holds for all.
     pub(crate) fn last_stops(&self) -> Option<BTreeSet<ShortId>> {
         let stops = self.above().chain([RING]).filter(|peer| !self.passes_on(*peer));
-        (!self.peers.is_empty()).then(|| stops.collect())
+        (self.count() > 0).then(|| stops.collect())
     }
 
     /// Whether any client needs this node to reach another peer.
     pub(crate) fn is_relaying(&self) -> bool {
-        self.clients.values().any(|direct| direct.len() + 1 < self.peers.len())
+        self.clients.values().any(|direct| direct.len() + 1 < self.count())
     }
 
     /// The peers that get any pushes, with the nearest first.

@@ -7,6 +7,7 @@ use mio::{Events, Poll};
 
 use super::*;
 use crate::skip::skip;
+use crate::sys::Bell;
 use crate::sys::memory::IS_AVAILABLE;
 
 struct Process(SharedMemory, Poll);
@@ -30,10 +31,16 @@ impl Process {
         self.serve().map(|(memory, _)| memory)
     }
 
-    fn hears_bell(&mut self) -> bool {
+    /// Rings both bells, and returns whether `other` hears each.
+    fn ring(&self, other: &mut Process) -> [bool; 2] {
+        let (segment, _) = self.0.current.as_ref().expect("a ring");
         let mut events = Events::with_capacity(4);
-        self.1.poll(&mut events, Some(Duration::ZERO)).expect("a poll");
-        events.iter().any(|event| event.token() == BELL)
+        other.1.poll(&mut events, Some(Duration::ZERO)).expect("a poll");
+        [(Bell::Waiters(0), BELL), (Bell::Alarm, ALARM)].map(|(bell, token)| {
+            segment.ring(bell);
+            other.1.poll(&mut events, Some(Duration::ZERO)).expect("a poll");
+            events.iter().any(|event| event.token() == token)
+        })
     }
 }
 
@@ -43,7 +50,7 @@ fn mapped(event: Option<Event<'_>>) -> Option<(Memory, Invitation)> {
 }
 
 #[test]
-fn siblings_share_the_words_and_the_bell_until_they_leave() {
+fn siblings_share_the_words_and_the_bells_until_they_leave() {
     if !IS_AVAILABLE {
         return skip("this system shares no memory");
     }
@@ -52,13 +59,12 @@ fn siblings_share_the_words_and_the_bell_until_they_leave() {
     let copy = guest.join(&mut owner, invitation).expect("the same memory");
     memory[RING_BYTES / 8 - 1].store(7, Relaxed);
     assert_eq!(copy[RING_BYTES / 8 - 1].load(Relaxed), 7);
-    for _ in 0..2 {
-        owner.0.bell().expect("a ring").wake_readers();
-        assert!(guest.hears_bell() && !guest.hears_bell());
+    for is_listening in [false, true, true, false, true] {
+        assert!(guest.0.listen(is_listening, guest.1.registry()).is_none());
+        assert_eq!(owner.ring(&mut guest), [is_listening, true]);
     }
     guest.step(RingStep::Leave);
-    owner.0.bell().expect("a ring").wake_readers();
-    assert!(!guest.hears_bell());
+    assert_eq!(owner.ring(&mut guest), [false, false]);
 }
 
 #[test]

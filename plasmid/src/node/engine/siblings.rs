@@ -1,0 +1,173 @@
+//! Keeps this node's end of the ring in use, and has rounds bring what the ring has not.
+//!
+//! A node that enters a ring lacks the earlier records. So a new node tells its program that it is
+//! ready only after a round with its relay that has begun when both were in the ring.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use plasmid_core::{Invitation, persist};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::lock::Siblings as _;
+use crate::node::engine::context::{Command, Context, Urgency};
+use crate::node::engine::io::LinkId;
+use crate::node::engine::layout::Layout;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::times::{CALL, PROMPT};
+use crate::node::memory::Memory;
+use crate::node::ring_end::RingEnd;
+use crate::node::stats::RingCounts;
+
+/// How far a new node is from reading all writes of its machine.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Entry {
+    #[default]
+    Searching,
+    /// The search has ended at the first time. The node waits for the ring until the second.
+    Waiting(Duration, Duration),
+    Done,
+}
+
+#[derive(Default)]
+pub(super) struct Siblings {
+    ring: Option<(Arc<RingEnd>, Invitation)>,
+    entry: Entry,
+    /// The connection for the rounds of the entry, and the number that must yet end.
+    rounds: Option<(LinkId, u8)>,
+    /// Whether all siblings in the ring store their writes in this node's data directory.
+    is_pooled: bool,
+    is_lagging: bool,
+    counts: RingCounts,
+}
+
+impl Siblings {
+    pub(super) fn invitation(&self) -> Option<Invitation> {
+        self.ring.as_ref().map(|(_, invitation)| *invitation)
+    }
+
+    pub(super) const fn counts(&self) -> RingCounts {
+        self.counts
+    }
+
+    pub(super) fn is_entering(&self) -> bool {
+        self.entry != Entry::Done
+    }
+
+    pub(super) const fn is_pooled(&self) -> bool {
+        self.is_pooled
+    }
+
+    /// Whether the ring has a few pushes at most. A backlog would keep a node from its connections.
+    pub(super) fn is_short(&self) -> bool {
+        self.ring.as_ref().is_some_and(|(ring, _)| !ring.has_backlog())
+    }
+
+    pub(super) const fn next_at(&self) -> Duration {
+        if let Entry::Waiting(_, until) = self.entry { until } else { Duration::MAX }
+    }
+
+    pub(super) fn set_ring(
+        &mut self,
+        host: &Host,
+        ring: Option<(Memory, Invitation)>,
+    ) -> Result<(), Error> {
+        let open = |(memory, it): (_, Invitation)| {
+            host.lock().write(|host| (Arc::new(RingEnd::new(host, memory, it.door)), it))
+        };
+        (self.ring, self.rounds) = (ring.map(open).transpose()?, None);
+        host.lock().set_siblings(self.ring.as_ref().map(|(ring, _)| ring.clone() as _));
+        Ok(())
+    }
+
+    /// Pulls from the ring, and handles what any thread has found there. With `is_retry`, applies
+    /// the pushes that wait for a round. Returns `None` without changes, and otherwise whether
+    /// any is of a shared key.
+    pub(super) fn read(
+        &mut self,
+        is_retry: bool,
+        layout: &Layout,
+        cx: &mut Context,
+    ) -> Result<Option<bool>, Error> {
+        let (Some((ring, _)), Ok(())) = (&self.ring, cx.host.check_open()) else { return Ok(None) };
+        if is_retry { ring.retry(cx.host.lock()) } else { ring.pull(cx.host.lock()) }?;
+        let (pulled, pushed) = ring.take_findings();
+        let is_news = pulled.bytes > 0 || is_retry;
+        let has_shared_key = !pulled.sources.is_empty();
+        if has_shared_key {
+            cx.host.read(|host| {
+                let (mut receipts, sources) = (cx.host.receipts(), pulled.sources.iter());
+                sources.for_each(|(peer, count)| receipts.note_source(host, peer, *count));
+            })?;
+        }
+        self.counts.bytes_in += pulled.bytes as u64;
+        self.counts.bytes_out += pushed.bytes as u64;
+        self.counts.too_large += u64::from(pushed.needs_rounds);
+        self.counts.gaps += u64::from(pulled.needs_round && self.entry == Entry::Done);
+        let readers = || layout.ring_readers();
+        let timely =
+            readers().take_while(|_| pulled.needs_round).find(|it| !cx.health.is_late(*it));
+        for link in readers().take_while(|_| pushed.needs_rounds).chain(timely) {
+            // The ping shows whether another peer must step in.
+            cx.out.extend([
+                Command::Round(link, Urgency::Paced),
+                Command::Test(link, Duration::ZERO),
+            ]);
+        }
+        Ok(is_news.then_some(has_shared_key))
+    }
+
+    pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
+        if let Some((_, left @ 1..)) = self.rounds.as_mut().filter(|(id, _)| *id == link.id) {
+            *left -= 1;
+            cx.ask_if(*left > 0, Command::Round(link.id, Urgency::Paced));
+        }
+    }
+
+    /// Follows the members and the routes.
+    pub(super) fn follow(&mut self, layout: &Layout, cx: &Context) -> Result<(), Error> {
+        self.ring.iter().for_each(|(ring, _)| ring.skip(layout.routes().skipped_by_ring()));
+        let (own, places) = (cx.card.map(|it| &it.place), cx.roster.siblings());
+        let (sharing, others) = places.map(|it| &it.card.place).partition::<Vec<_>, _>(|it| {
+            it.shares_memory && own.is_some_and(|it| it.shares_memory)
+        });
+        self.counts.outsiders = own.map_or(0, |_| others.len() as u64);
+        let directory = own.and_then(|own| own.directory);
+        self.is_pooled = directory.is_some() && sharing.iter().all(|it| it.directory == directory);
+        // The gateway's file stays complete, and so keeps the record of the replaced values.
+        let is_lagging = self.is_pooled && layout.routes().has_relay_in_ring();
+        if std::mem::replace(&mut self.is_lagging, is_lagging) != is_lagging {
+            cx.host.lock().write(|host| persist::set_lagging(host, is_lagging))?;
+        }
+        Ok(())
+    }
+
+    /// Takes the next step of the entry.
+    pub(super) fn poll(&mut self, layout: &Layout, cx: &mut Context) {
+        if !self.is_entering() {
+            return;
+        }
+        let link = layout.ring_readers().next().and_then(|id| cx.links.get(id));
+        if let Some(link) = link.filter(|it| self.rounds.is_none_or(|(id, _)| id != it.id)) {
+            // One round may be under way. A peer that starts them may have begun the next one.
+            let left = if link.is_outbound() { 1 + u8::from(link.is_in_round()) } else { 3 };
+            self.rounds = Some((link.id, left));
+            cx.ask(Command::Round(link.id, Urgency::Paced));
+        }
+        if !cx.phase.is_settled() {
+            return self.entry = Entry::Searching;
+        }
+        let since = if let Entry::Waiting(since, _) = self.entry { since } else { cx.now };
+        let siblings = cx.roster.siblings().take_while(|_| layout.allows_ring());
+        let siblings =
+            siblings.filter(|it| it.card.place.shares_memory && it.card.phase.is_settled());
+        // A sibling that has never answered may be frozen.
+        let patience = siblings.map(|it| if cx.is_linked(it) { CALL } else { PROMPT }).max();
+        let is_in_ring = link.is_some() && self.rounds.is_some_and(|(_, left)| left == 0);
+        let can_share = cx.card.is_some_and(|it| it.place.shares_memory);
+        let until = patience.map(|it| since + it).filter(|at| cx.now < *at);
+        let until = until.filter(|_| can_share && !is_in_ring);
+        self.entry = until.map_or(Entry::Done, |until| Entry::Waiting(since, until));
+    }
+}

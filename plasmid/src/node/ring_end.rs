@@ -1,0 +1,208 @@
+//! One node's end of a [ring](crate::node::ring). Any thread of the process uses it: a write
+//! pushes into the ring, and a read pulls from it. The engine only collects the [`Findings`].
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Broadcast, Host, Source};
+
+use crate::error::Error;
+use crate::lock::{Lock, Siblings};
+use crate::node::memory::{Memory, RING_BYTES};
+use crate::node::ring::Ring;
+use crate::sys::{Bell, Flag, Sleep};
+
+/// A pull releases the host's lock after about this many bytes.
+const BYTES_PER_LOCK: usize = 16 << 10;
+
+pub(crate) struct RingEnd {
+    ring: Ring<Memory>,
+    /// Locked before the host, for a whole pull. So a second reader waits for its result.
+    reader: Mutex<Reader>,
+    /// Locked after the host.
+    writer: Mutex<Writer>,
+}
+
+#[derive(Default)]
+struct Reader {
+    /// The pushes that follow a gap, and their size. A round closes the gap, but ends before the
+    /// latest of them. Without them, a busy writer's next push would follow a gap again.
+    held: (Vec<Vec<u8>>, usize),
+    pulled: Pulled,
+}
+
+struct Writer {
+    broadcast: Broadcast,
+    /// The peers whose changes stay out of the ring.
+    skipped: BTreeSet<ShortId>,
+    pushed: Pushed,
+}
+
+/// What has happened since the engine has last asked.
+pub(crate) type Findings = (Pulled, Pushed);
+
+#[derive(Default)]
+pub(crate) struct Pulled {
+    pub(crate) bytes: usize,
+    /// The writers of shared changes, each with the host's count after its last one.
+    pub(crate) sources: BTreeMap<Vec<u8>, u64>,
+    /// Whether this node lacks some change that was in the ring.
+    pub(crate) needs_round: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Pushed {
+    pub(crate) bytes: usize,
+    /// Whether some change fits into no push.
+    pub(crate) needs_rounds: bool,
+}
+
+impl RingEnd {
+    /// Starts after all changes of the host and of the ring. `writer` marks this node's records.
+    pub(crate) fn new(host: &mut Host, memory: Memory, writer: u64) -> Self {
+        let (ring, broadcast) = (Ring::new(memory, writer), Broadcast::new(host));
+        let writer = Writer { broadcast, skipped: BTreeSet::new(), pushed: Pushed::default() };
+        RingEnd { ring, reader: Mutex::default(), writer: writer.into() }
+    }
+
+    pub(crate) fn skip(&self, peers: BTreeSet<ShortId>) {
+        locked(&self.writer).skipped = peers;
+    }
+
+    /// Whether a pull would take long.
+    pub(crate) fn has_backlog(&self) -> bool {
+        self.ring.unread() > RING_BYTES as u64 / 32
+    }
+
+    pub(crate) fn take_findings(&self) -> Findings {
+        let pulled = std::mem::take(&mut locked(&self.reader).pulled);
+        (pulled, std::mem::take(&mut locked(&self.writer).pushed))
+    }
+
+    /// Tries the held pushes for the last time, because a round is complete.
+    pub(crate) fn retry(&self, lock: &Lock) -> Result<(), Error> {
+        let Reader { held, pulled } = &mut *locked(&self.reader);
+        let (held, _) = std::mem::take(held);
+        pulled.needs_round |= !apply(lock, held.iter().map(Vec::as_slice), pulled)?.is_empty();
+        Ok(())
+    }
+}
+
+impl Siblings for RingEnd {
+    fn has_news(&self) -> bool {
+        self.ring.has_news()
+    }
+
+    fn pull(&self, lock: &Lock) -> Result<(), Error> {
+        let Reader { held, pulled } = &mut *locked(&self.reader);
+        let Some(batch) = self.ring.peek() else { return Ok(()) };
+        let failed = apply(lock, batch.messages(), pulled)?;
+        self.ring.advance(&batch);
+        pulled.bytes += batch.messages().map(<[u8]>::len).sum::<usize>();
+        let mut is_lacking = batch.has_loss;
+        for push in failed {
+            if held.1 > RING_BYTES {
+                *held = Default::default();
+            }
+            is_lacking |= held.0.is_empty();
+            held.0.push(push.to_vec());
+            held.1 += push.len() + size_of::<Vec<u8>>();
+        }
+        if is_lacking && !std::mem::replace(&mut pulled.needs_round, true) {
+            lock.writes.wake();
+        }
+        Ok(())
+    }
+
+    fn push(&self, host: &mut Host, is_about_members: bool) -> Option<Bell> {
+        let Writer { broadcast, skipped, pushed } = &mut *locked(&self.writer);
+        let wants = |it: Source| it.host != Broadcast::PEER && !skipped.contains(&it.host);
+        let (before, mut is_urgent) = (pushed.bytes, false);
+        while broadcast.has_changes(host) {
+            if let Some(push) = broadcast.next(host, wants) {
+                is_urgent |= self.ring.write(&push) || is_about_members;
+                pushed.bytes += push.len();
+            }
+            if broadcast.take_need_for_rounds(host) {
+                // The alarm wakes this node's engine too.
+                is_urgent |= !std::mem::replace(&mut pushed.needs_rounds, true);
+            }
+        }
+        let requests = || self.ring.requests().map(Bell::Waiters);
+        is_urgent.then_some(Bell::Alarm).or_else(|| requests().filter(|_| pushed.bytes > before))
+    }
+
+    fn wake(&self, bell: Bell) {
+        let requests = match bell {
+            Bell::Waiters(requests) => Some(requests),
+            Bell::Alarm => self.ring.requests(),
+        };
+        if let Some(requests) = requests {
+            self.ring.memory().ring(Bell::Waiters(requests));
+            self.ring.on_woken(requests);
+        }
+        if bell == Bell::Alarm {
+            self.ring.memory().ring(bell);
+        }
+    }
+
+    fn request_wakeup(&self) -> bool {
+        self.ring.request_wakeup()
+    }
+
+    fn sleep(&self, flag: &Flag, timeout: Option<Duration>) -> Option<Sleep> {
+        self.ring.memory().sleep(flag, timeout, || self.request_wakeup())
+    }
+}
+
+impl fmt::Debug for RingEnd {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RingEnd").finish_non_exhaustive()
+    }
+}
+
+/// A panic here also poisons the host's lock, which fails all later calls.
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Validates and applies pushes. Returns those for which that has failed.
+fn apply<'a>(
+    lock: &Lock,
+    pushes: impl Iterator<Item = &'a [u8]>,
+    pulled: &mut Pulled,
+) -> Result<Vec<&'a [u8]>, Error> {
+    let (mut pushes, mut failed) = (pushes.peekable(), Vec::new());
+    while pushes.peek().is_some() {
+        lock.write(|host| {
+            let (mut terms, mut len) = (Broadcast::terms(host), 0);
+            while let Some(push) = pushes.next_if(|_| len < BYTES_PER_LOCK) {
+                len += push.len();
+                let (plain, before) = (terms.unpack(push), host.shared_change_count());
+                let plain = plain.unwrap_or_default();
+                let message = terms.decode(&plain);
+                if !message.as_ref().is_ok_and(|message| Broadcast::apply(host, message)) {
+                    failed.push(push);
+                }
+                if let (Ok(message), after) = (&message, host.shared_change_count())
+                    && after != before
+                {
+                    pulled.note_source(message.sender.id, after);
+                }
+            }
+        })?;
+    }
+    Ok(failed)
+}
+
+impl Pulled {
+    fn note_source(&mut self, writer: &[u8], count: u64) {
+        match self.sources.get_mut(writer) {
+            Some(last) => *last = count,
+            None => drop(self.sources.insert(writer.to_vec(), count)),
+        }
+    }
+}
