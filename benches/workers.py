@@ -68,10 +68,11 @@ with subprocess.Popen(["redis-server", "--save", ""], stdout=subprocess.DEVNULL)
     finally:
         server.kill()
 
-print("\n| writes a second | bytes on disk, 8 workers by 1 | earlier | target |\n" + "|---" * 4 + "|")
+print("\n| writes a second | disk, 8 workers by 1 | earlier | target |\n" + "|---" * 4 + "|")
 for rate in "100", "10000":
     ratios = []
     for library in "", sys.argv[2]:
         one, many = (run("shared", n, "data_dir", library, ("0", rate)) for n in (1, 8))
         ratios.append(many[f"{rate} disk"] / one[f"{rate} disk"])
-    print(f"| {rate} | {ratios[0]:.2f} | {ratios[1]:.2f} | 2: {'met' if ratios[0] <= 2 else 'MISSED'} |")
+    outcome = "met" if ratios[0] <= 2 else "MISSED"
+    print(f"| {rate} | {ratios[0]:.2f} | {ratios[1]:.2f} | 2: {outcome} |")

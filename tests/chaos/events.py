@@ -176,6 +176,13 @@ class Delivery(Event):
 
 
 @dataclass
+class SiblingReads(Event):
+    """The siblings that read a write as soon as it had returned, lacked it, and counted no gap."""
+
+    lacking: list[int]
+
+
+@dataclass
 class Detection(Event):
     """The controller has waited for the process to tell healthy members from silent ones."""
 

@@ -9,7 +9,7 @@ from functools import partial
 
 from checkers.agreement import disagreements
 from cluster import Cluster, each
-from events import Confirmation, Delivery, Detection, Dump
+from events import Confirmation, Delivery, Detection, Dump, SiblingReads
 from process import Process
 from values import MAX_SHORT_TTL_MS
 
@@ -45,6 +45,21 @@ def delivery(cluster: Cluster) -> None:
         cluster.record(Delivery(missed, process=writer.number))
         if missed:
             return
+
+
+def sibling_reads(cluster: Cluster, rng: random.Random) -> None:
+    """Let a process write, and its siblings read at once, whatever has hit the other ones."""
+    plan, settled = cluster.plan, [one for one in cluster.undisturbed() if one.settled_id]
+    if plan.old or plan.no_ring or plan.limit or not settled:
+        return
+    writer = rng.choice(settled)
+    ring = [one for one in settled if one.slot.machine is writer.slot.machine]
+    before = [one.call("ring_state") for one in ring]
+    probe = writer.call("probe", probe_key(writer))
+    missed = lacking(ring, [probe])
+    if missed and not cluster.poll(partial(lacking, ring, [probe]), lambda numbers: not numbers):
+        is_excused = None in before or before != [one.call("ring_state") for one in ring]
+        cluster.record(SiblingReads([] if is_excused else missed, process=writer.number))
 
 
 def lacking(processes: list[Process], probes: list[tuple | None]) -> list[int]:

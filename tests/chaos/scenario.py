@@ -49,6 +49,7 @@ def run_episode(cluster: Cluster, faults: list[Fault], rng: Random) -> None:
         observe.confirmation(cluster, rng)
         observe.detection(cluster)
         observe.delivery(cluster)
+        observe.sibling_reads(cluster, rng)
     cluster.start(cluster.layout.slots)
 
 

@@ -180,6 +180,7 @@ FLAWS = {
     "undetected: a killed member": lambda s: s.set(e.Detection, still_alive=["c"]),
     "revived: a killed member": lambda s: s.add(change(100, "recover", "c")),
     "stale: a write stays away": lambda s: s.set(e.Delivery, lacking=[2]),
+    "stale: a sibling's read": lambda s: s.add(e.SiblingReads([2], at=59, process=1)),
     "hang: no answer": lambda s: s.add(e.Hung("no answer", at=400)),
     "hang: a late timeout": lambda s: s.add(e.Waited(100, 1, 1, False, at=120, process=1)),
     "hang: a slow close": lambda s: s.add(e.Closed(400, at=430, process=1)),

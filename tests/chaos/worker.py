@@ -137,6 +137,11 @@ class Worker(logging.Handler):
         held = self.node.get(key, participant=owner) if owner else self.node.shared.get(key)
         return held == value
 
+    def ring_state(self) -> int | None:
+        """Return the number of gaps that the node has found in its ring, if it has one."""
+        has_ring = self.node.report()["shared_memory"]
+        return self.node.stats()["ring_gaps"] if has_ring else None
+
     def confirm_and_die(self, key: str, peers: int) -> None:
         self.probe(key)
         self.work.wait_seen(peers, timeout=1)

@@ -6,13 +6,14 @@
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <plasmid.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -110,6 +111,10 @@ static const char *get(int key) {
   return (const char *)value;
 }
 
+static void tell(int index, Kind kind, int number) {
+  check(write(orders[index][1], &(Order){kind, number}, sizeof(Order)) > 0, "an order");
+}
+
 static int ascending(const void *a, const void *b) {
   return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
 }
@@ -120,7 +125,8 @@ static double obey(Order order) {
   int count = 0;
   switch (order.kind) {
   case REST:
-    for (; !host && !redis && count < 20 * SECONDS; drain_ring()) sleep_until(start + ++count / 20.);
+    for (; !host && !redis && count < 20 * SECONDS; drain_ring())
+      sleep_until(start + ++count / 20.);
     sleep_until(start + SECONDS);
     return 0;
   case WRITE:
@@ -136,7 +142,7 @@ static double obey(Order order) {
     }
     qsort(times, READS, sizeof *times, ascending);
     return times[READS * 99 / 100];
-  case SET: return set(0, order.number), 0;
+  case SET: return usleep(300), set(0, order.number), tell(0, GET, 0), 0;
   case GET: return atoi(get(0));
   default:
     while (count % 100 || now() < start + 0.3)
@@ -189,17 +195,13 @@ static void work(int index, char **args) {
   _exit(0);
 }
 
-static void tell(int index, Kind kind, int number) {
-  check(write(orders[index][1], &(Order){kind, number}, sizeof(Order)) > 0, "an order");
-}
-
 static Answer hear(int index) {
   Answer answer;
   check(read(answers[index][0], &answer, sizeof answer) > 0, "a worker");
   return answer;
 }
 
-static Answer ask(int index, Kind kind, int number) { return tell(index, kind, number), hear(index); }
+static Answer ask(int index, Kind kind) { return tell(index, kind, 0), hear(index); }
 
 /* One worker writes at a rate, while the others do `kind`. Prints their means. */
 static void measure(const char *name, int count, int writer, int rate, Kind kind) {
@@ -225,7 +227,7 @@ int main(int argc, char **args) {
   for (int index = 0; index < count; index++) {
     check(!pipe(orders[index]) && !pipe(answers[index]), "a pipe");
     if (!fork()) {
-      for (int other = 0; other <= index; other++) close(orders[other][1]);
+      prctl(PR_SET_PDEATHSIG, SIGKILL);
       work(index, args);
     }
     close(answers[index][1]);
@@ -236,14 +238,15 @@ int main(int argc, char **args) {
     if (!strcmp(*name, "stale")) {
       int stale = 0;
       for (int number = 1; number <= READS; number++) {
-        ask(writer, SET, number);
-        stale += ask(count - 1 - number % count, GET, 0).figure != number;
+        tell(writer, SET, number);
+        hear(writer);
+        stale += hear(0).figure != number;
       }
       printf("\"stale\": %g, ", 100. * stale / READS);
     } else if (!strcmp(*name, "hot")) {
-      printf("\"hot\": %g, ", 1e6 * ask(0, LOOP_GET, 0).figure);
+      printf("\"hot\": %g, ", 1e6 * ask(0, LOOP_GET).figure);
     } else if (!strcmp(*name, "loop")) {
-      printf("\"loop\": %g, ", 1e6 * ask(writer, LOOP_SET, 0).figure);
+      printf("\"loop\": %g, ", 1e6 * ask(writer, LOOP_SET).figure);
     } else if (!strcmp(*name, "reading")) {
       measure(*name, count, writer, 10000, READ);
     } else {
@@ -251,7 +254,5 @@ int main(int argc, char **args) {
     }
   }
   printf("\"processes\": %d}\n", count);
-  for (int index = 0; index < count; index++) close(orders[index][1]);
-  while (wait(NULL) > 0) continue;
   return 0;
 }

@@ -31,9 +31,6 @@ fn target(setup: Setup) -> Option<Target> {
     let both = |median, p99| vec![("median", median), ("p99", p99)];
     let limits = match setup.language {
         Language::Python | Language::JavaScript => vec![("median", 1.0)],
-        Language::Rust if setup.processes >= 50 && setup.writers == setup.processes => {
-            both(0.6, 1.5)
-        }
         Language::Rust => both(0.9, 1.5),
     };
     let plain = Setup { is_shared: false, has_secret: false, listeners: None, ..setup };

@@ -31,6 +31,7 @@ impl Broadcast {
 
     /// Builds a push with the next changes from the sources that `wants` accepts.
     pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
+        self.0.follow_generation(host);
         self.0.next(host, stream_terms(), false, wants)
     }
 

@@ -244,6 +244,12 @@ impl Pusher {
         self.peer_relay.as_deref()
     }
 
+    /// Lets the pushes carry a new generation from its start, in place of a round.
+    pub(crate) fn follow_generation(&mut self, host: &Host) {
+        let start = (host.state.own().generation, 0);
+        self.sent.iter_mut().for_each(|sent| sent.own = sent.own.max(start));
+    }
+
     /// Records the host's current state. Every round that starts later covers it.
     pub(crate) fn observe(&mut self, host: &Host) {
         self.latest = Mark::of(host);

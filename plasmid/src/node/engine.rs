@@ -592,7 +592,12 @@ impl Engine {
         if !self.identity.is_renaming() {
             self.search.poll(&self.discovery, self.membership.is_current()?, context!(self))?;
         }
-        self.siblings.poll(&self.layout, context!(self));
+        if self.siblings.is_entering() {
+            let (is_current, cx) = (self.membership.is_current()?, context!(self));
+            let is_looking = !is_current || self.discovery.has_pending_port(true, cx);
+            cx.ask_if(!is_current && cx.phase.is_settled(), Command::ReadCards);
+            self.siblings.poll(is_looking, &self.layout, cx);
+        }
         self.on_writes()?;
         self.receipts.poll(&self.layout, context!(self))?;
         self.dispatch()?;

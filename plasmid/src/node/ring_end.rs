@@ -121,15 +121,13 @@ impl Siblings for RingEnd {
         let Writer { broadcast, skipped, pushed } = &mut *locked(&self.writer);
         let wants = |it: Source| it.host != Broadcast::PEER && !skipped.contains(&it.host);
         let (before, mut is_urgent) = (pushed.bytes, false);
-        while broadcast.has_changes(host) {
-            if let Some(push) = broadcast.next(host, wants) {
-                is_urgent |= self.ring.write(&push) || is_about_members;
-                pushed.bytes += push.len();
-            }
-            if broadcast.take_need_for_rounds(host) {
-                // The alarm wakes this node's engine too.
-                is_urgent |= !std::mem::replace(&mut pushed.needs_rounds, true);
-            }
+        while let Some(push) = broadcast.next(host, wants) {
+            is_urgent |= self.ring.write(&push) || is_about_members;
+            pushed.bytes += push.len();
+        }
+        if broadcast.take_need_for_rounds(host) {
+            // The alarm wakes this node's engine too.
+            is_urgent |= !std::mem::replace(&mut pushed.needs_rounds, true);
         }
         let requests = || self.ring.requests().map(Bell::Waiters);
         is_urgent.then_some(Bell::Alarm).or_else(|| requests().filter(|_| pushed.bytes > before))

@@ -39,6 +39,8 @@ pub(crate) struct Tally {
     pub(crate) machines: BTreeSet<Vec<u8>>,
     /// The number of further ones that it needs.
     pub(crate) missing_machines: usize,
+    /// Whether it needs a member of this machine, and one can still confirm.
+    pub(crate) lacks_sibling: bool,
     /// Whether the goal needs all members, and the node may not know them yet.
     pub(crate) is_searching: bool,
     pub(crate) objections: Vec<(Vec<u8>, Objection)>,
@@ -53,7 +55,10 @@ impl Tally {
     }
 
     pub(crate) const fn is_met(&self) -> bool {
-        self.missing() == 0 && self.missing_machines == 0 && !self.is_searching
+        self.missing() == 0
+            && self.missing_machines == 0
+            && !self.lacks_sibling
+            && !self.is_searching
     }
 
     pub(crate) fn is_refused(&self) -> bool {
@@ -129,6 +134,13 @@ impl Goal {
             Peers::Members(_) => everybody().max(1),
         };
         tally.is_searching = self.quorum.peers == Peers::All && receipts.is_searching;
+        if self.wants_store && self.quorum.peers == Peers::Some {
+            // One sibling puts the write into the ring, so the next read on this machine has it.
+            let members = Self::live_members(host).into_iter().map(|member| member.id());
+            let siblings = members.filter(|peer| receipts.is_sibling(host, peer));
+            let verdicts = Vec::from_iter(siblings.map(|peer| self.verdict(host, receipts, peer)));
+            tally.lacks_sibling = !verdicts.is_empty() && verdicts.iter().all(Option::is_none);
+        }
         let open_machines = self.tally_machines(host, receipts, &mut tally);
         // A full disk does not keep the others from storing, so their answers still matter.
         tally.has_failed = match tally.is_refused() {

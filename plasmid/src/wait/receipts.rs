@@ -151,9 +151,13 @@ impl Receipts {
 
     /// Returns the machine on the card of a peer, unless it is this one.
     pub(crate) fn other_machine<'a>(&self, host: &'a Host, peer: &[u8]) -> Option<&'a [u8]> {
-        let mut lines = host.participant(peer)?.card()?.split(|byte| *byte == b'\n');
-        let machine = lines.find_map(|line| line.strip_prefix(b"machine "))?;
+        let machine = machine_of(host, peer)?;
         (machine != self.machine.as_ref()?.as_bytes()).then_some(machine)
+    }
+
+    /// Whether the card of a peer names this machine.
+    pub(crate) fn is_sibling(&self, host: &Host, peer: &[u8]) -> bool {
+        self.machine.as_ref().is_some_and(|own| machine_of(host, peer) == Some(own.as_bytes()))
     }
 
     /// Iterates over the peers that have a receipt, whether it still counts or not.
@@ -180,6 +184,11 @@ impl Receipts {
         (changes > 0 || writes > 0)
             && !staying.any(|one| one.holds.changes >= changes && one.holds.writes >= writes)
     }
+}
+
+fn machine_of<'a>(host: &'a Host, peer: &[u8]) -> Option<&'a [u8]> {
+    let mut lines = host.participant(peer)?.card()?.split(|byte| *byte == b'\n');
+    lines.find_map(|line| line.strip_prefix(b"machine "))
 }
 
 /// Whether the peer still runs in this generation, as far as the host knows. One that has left or

@@ -1,6 +1,6 @@
 """Promises about the states of members, and about the delivery between healthy ones."""
 
-from events import Delivery, Detection, MemberChange
+from events import Delivery, Detection, MemberChange, SiblingReads
 from history import History, Life
 
 from checkers.common import Violations
@@ -60,3 +60,6 @@ def stale(history: History) -> Violations:
     for delivery in history.of(Delivery):
         if delivery.lacking:
             yield delivery, f"has made writes that do not reach the processes {delivery.lacking}"
+    for reads in history.of(SiblingReads):
+        if reads.lacking:
+            yield reads, f"has made a write that the next reads of {reads.lacking} do not see"

@@ -15,6 +15,7 @@ const MAX_LEN: usize = 90;
 ///
 /// * A read copies no more than the memory holds, whatever its contents are.
 /// * Without damage, a reader gets the newest messages of the others, and knows if it lacks any.
+/// * A wakeup that has begun before a request does not answer it.
 /// * After damage and one read, that holds again.
 pub fn run(pick: &mut Choices, steps: usize) {
     let memory: Arc<[AtomicU64]> = (0..WORDS).map(|_| AtomicU64::new(0)).collect();
@@ -40,14 +41,26 @@ pub fn run(pick: &mut Choices, steps: usize) {
                 }
                 // A forged position can equal that of a later record, or make the count overflow.
                 let [reserved, newest] = [0, 1].map(|at| memory[at].load(Ordering::Relaxed));
+                writer.requests().into_iter().for_each(|requests| writer.on_woken(requests));
                 (sent, words, is_damaged) =
                     (Vec::new(), 0, newest > reserved || reserved > 1 << 63);
+            }
+            4 => {
+                let earlier = writer.requests();
+                let has_news = reader.request_wakeup();
+                assert!(is_damaged || has_news != sent.is_empty());
+                earlier.into_iter().for_each(|requests| writer.on_woken(requests));
+                assert!(is_damaged || writer.requests().is_some());
+                writer.requests().into_iter().for_each(|requests| writer.on_woken(requests));
+                assert_eq!(writer.requests(), None);
             }
             kind => {
                 let message = pick.bytes(MAX_LEN);
                 words += 3 + message.len().div_ceil(8);
                 if kind == 3 { &reader } else { &writer }.write(&message);
                 sent.extend((kind != 3).then_some(message));
+                // A node skips its own records, while it has read all others.
+                words *= usize::from(!sent.is_empty());
             }
         }
     }

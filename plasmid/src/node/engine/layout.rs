@@ -146,7 +146,9 @@ impl Layout {
 
     /// Whether this node's relay lets it use a ring. One on this machine must share it.
     pub(super) fn allows_ring(&self) -> bool {
-        self.local_relay().is_none_or(|relay| self.plan.shares_memory(relay))
+        // A relay without a better rank only stands in for a moment.
+        let relay = self.local_relay().filter(|relay| self.plan.preference(*relay).is_some());
+        relay.is_none_or(|relay| self.plan.shares_memory(relay))
     }
 
     fn local_relay(&self) -> Option<ShortId> {
@@ -399,7 +401,8 @@ impl Layout {
         if !self.allows_ring() {
             return self.invitation.map(|_| RingStep::Leave);
         }
-        let offer = relay.and_then(|relay| peers[&relay].invitation());
+        let sharing = relay.filter(|relay| self.plan.shares_memory(*relay));
+        let offer = sharing.and_then(|relay| peers[&relay].invitation());
         if let Some(own) = self.invitation {
             return offer.filter(|offer| offer.ring != own.ring).map(RingStep::Join);
         }

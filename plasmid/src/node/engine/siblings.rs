@@ -143,11 +143,8 @@ impl Siblings {
         Ok(())
     }
 
-    /// Takes the next step of the entry.
-    pub(super) fn poll(&mut self, layout: &Layout, cx: &mut Context) {
-        if !self.is_entering() {
-            return;
-        }
+    /// Takes the next step of the entry. With `is_looking`, the node may yet find a sibling.
+    pub(super) fn poll(&mut self, is_looking: bool, layout: &Layout, cx: &mut Context) {
         let link = layout.ring_readers().next().and_then(|id| cx.links.get(id));
         if let Some(link) = link.filter(|it| self.rounds.is_none_or(|(id, _)| id != it.id)) {
             // One round may be under way. A peer that starts them may have begun the next one.
@@ -160,10 +157,10 @@ impl Siblings {
         }
         let since = if let Entry::Waiting(since, _) = self.entry { since } else { cx.now };
         let siblings = cx.roster.siblings().take_while(|_| layout.allows_ring());
-        let siblings =
-            siblings.filter(|it| it.card.place.shares_memory && it.card.phase.is_settled());
+        let siblings = siblings.filter(|it| it.card.place.shares_memory);
         // A sibling that has never answered may be frozen.
-        let patience = siblings.map(|it| if cx.is_linked(it) { CALL } else { PROMPT }).max();
+        let patience = siblings.map(|it| if cx.is_linked(it) { CALL } else { PROMPT });
+        let patience = patience.chain(is_looking.then_some(PROMPT)).max();
         let is_in_ring = link.is_some() && self.rounds.is_some_and(|(_, left)| left == 0);
         let can_share = cx.card.is_some_and(|it| it.place.shares_memory);
         let until = patience.map(|it| since + it).filter(|at| cx.now < *at);

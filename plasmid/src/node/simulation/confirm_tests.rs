@@ -55,6 +55,24 @@ fn refusal((result, _): Outcome) -> String {
 }
 
 #[test]
+fn the_command_waits_for_a_member_of_its_own_machine() {
+    let mut cluster = Cluster::switched_off(2, 4, 1);
+    (0..7).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    let node = &mut cluster.nodes[7];
+    node.id = [Host::VISITOR_PREFIX, b"command"].concat();
+    (node.purpose, node.port) = (Purpose::Delivery, None);
+    cluster.start(7);
+    cluster.advance(SECOND / 50);
+    // The members of the other machine answer first.
+    (4..7).for_each(|at| cluster.pause(at, 2 * SECOND));
+    cluster.write_flag(7, "key", 8);
+    let seen = cluster.host(7).expect("a node").begin_wait_stored(false).expect("a host");
+    assert!(cluster.wait(7, ("key", seen), 5 * SECOND).0.is_ok());
+    assert!((4..7).all(|at| cluster.has_flag(at, "key")));
+}
+
+#[test]
 fn a_confirmation_takes_one_round_trip_however_often_it_is_needed() {
     for members in [3, 20] {
         let mut cluster = cluster(members, |_| {});

@@ -58,7 +58,10 @@ fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_rea
                 let host = cluster.host(reader).expect("a node");
                 for (writer, key) in written.iter().filter(|(at, _)| at / 5 == reader / 5) {
                     let own = host.get_from(&cluster.nodes[*writer].id, key).expect("a host");
-                    assert!(own.is_some() && cluster.has_flag(reader, key), "{reader}: {key}");
+                    assert!(
+                        own.is_some() && cluster.has_flag(reader, key),
+                        "{writer} to {reader}: {key} at {step}, {starts:?}"
+                    );
                 }
             }
         }
@@ -74,6 +77,9 @@ fn the_later_write_of_a_machine_wins_within_one_millisecond_and_outlives_its_wri
         host(number).shared().set("key", number.to_string()).expect("an open host");
         assert_eq!(host(number + 2).shared().get("key"), Ok(Some(number.to_string().into())));
     }
+    let (writer, id) = (cluster.host(1).expect("a running node"), &cluster.nodes[1].id);
+    writer.renew().and_then(|_| writer.set("own", "renewed")).expect("an open host");
+    assert_eq!(cluster.host(2).expect("a node").get_from(id, "own"), Ok(Some(b"renewed".into())));
     cluster.write_flag(1, "last", 8);
     [0, 1].into_iter().for_each(|at| cluster.exit(at));
     cluster.advance(20 * SECOND);

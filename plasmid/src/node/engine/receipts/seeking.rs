@@ -36,8 +36,16 @@ struct Need<'a> {
     goal: &'a Goal,
     age: Duration,
     count: usize,
-    /// If set, they must come from machines other than this one and these.
-    machines: Option<&'a BTreeSet<Vec<u8>>>,
+    from: Origin<'a>,
+}
+
+/// The machines from which confirmations must come.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin<'a> {
+    Anywhere,
+    Here,
+    /// Neither this one nor these.
+    Beyond(&'a BTreeSet<Vec<u8>>),
 }
 
 impl Plan {
@@ -60,10 +68,14 @@ impl Plan {
         };
         cx.host.query(|host, receipts| {
             let tally = goal.tally(host, receipts);
-            let needs = [(tally.missing(), None), (tally.missing_machines, Some(&tally.machines))];
-            for (count, machines) in needs.into_iter().filter(|(count, _)| *count > 0) {
+            let needs = [
+                (tally.missing(), Origin::Anywhere),
+                (tally.lacks_sibling.into(), Origin::Here),
+                (tally.missing_machines, Origin::Beyond(&tally.machines)),
+            ];
+            for (count, from) in needs.into_iter().filter(|(count, _)| *count > 0) {
                 let (need, mut links) =
-                    (Need { goal, age, count, machines }, Vec::from_iter(links.clone()));
+                    (Need { goal, age, count, from }, Vec::from_iter(links.clone()));
                 links.sort_by_cached_key(order);
                 self.add_need((host, receipts), cx.roster, &links, &need);
             }
@@ -78,12 +90,15 @@ impl Plan {
         links: &[(&Link, &[u8])],
         need: &Need<'_>,
     ) {
-        let Need { goal, age, count, machines } = *need;
+        let Need { goal, age, count, from } = *need;
         let factor = 1 << (age.as_millis() / MOMENT.as_millis()).min(16);
         let width = count.saturating_mul(factor);
-        let helps = |peer: &[u8]| {
-            let machine = || receipts.other_machine(host, peer);
-            machines.is_none_or(|counted| machine().is_some_and(|it| !counted.contains(it)))
+        let helps = |peer: &[u8]| match from {
+            Origin::Anywhere => true,
+            Origin::Here => receipts.is_sibling(host, peer),
+            Origin::Beyond(counted) => {
+                receipts.other_machine(host, peer).is_some_and(|it| !counted.contains(it))
+            }
         };
         let is_sibling = |id: &[u8]| roster.with_id(id).is_some_and(|it| it.is_sibling);
         let mut ask = |link: &Link, members| {
@@ -123,7 +138,7 @@ impl Plan {
         witnesses.for_each(|(link, _)| ask(link, members.clone()));
         let has_witness = links.iter().any(|(link, _)| link.short.is_some());
         let is_due = |id: &&[u8]| {
-            let is_soon = machines.is_some() || is_sibling(id);
+            let is_soon = from != Origin::Anywhere || is_sibling(id);
             !has_witness || age >= if is_soon { MOMENT } else { PROPAGATION }
         };
         if age >= 2 * PROPAGATION {
