@@ -13,6 +13,8 @@ use crate::push::section::Features;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
+const MAX_REPEATED_BYTES: usize = 64 << 10;
+
 /// The pushes of one host to all readers.
 #[derive(Debug)]
 pub struct Broadcast(Pusher);
@@ -21,11 +23,15 @@ impl Broadcast {
     /// Stands for the writer and for all readers, wherever a peer is named.
     pub const PEER: ShortId = 0;
 
-    /// Starts after all changes so far.
+    /// Starts after all changes so far. A small own map goes out whole with the first push, so a
+    /// reader can apply that without a round.
     pub fn new(host: &mut Host) -> Self {
         let mut pusher = Pusher::new(host);
         pusher.on_features(pusher.offer);
         pusher.on_round_completed();
+        if host.view().own_bytes() <= MAX_REPEATED_BYTES {
+            pusher.repeat_own();
+        }
         Broadcast(pusher)
     }
 

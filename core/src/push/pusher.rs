@@ -244,6 +244,11 @@ impl Pusher {
         self.peer_relay.as_deref()
     }
 
+    /// Lets the next push carry the host's own map from its start.
+    pub(crate) fn repeat_own(&mut self) {
+        self.sent.iter_mut().for_each(|sent| sent.own.1 = 0);
+    }
+
     /// Lets the pushes carry a new generation from its start, in place of a round.
     pub(crate) fn follow_generation(&mut self, host: &Host) {
         let start = (host.state.own().generation, 0);

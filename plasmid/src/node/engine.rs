@@ -594,7 +594,8 @@ impl Engine {
         }
         if self.siblings.is_entering() {
             let (is_current, cx) = (self.membership.is_current()?, context!(self));
-            let is_looking = !is_current || self.discovery.has_pending_port(true, cx);
+            let is_calling = cx.links.unanswered().any(|it| it.ip().is_loopback());
+            let is_looking = !is_current || is_calling || self.discovery.has_pending_port(true, cx);
             cx.ask_if(!is_current && cx.phase.is_settled(), Command::ReadCards);
             self.siblings.poll(is_looking, &self.layout, cx);
         }

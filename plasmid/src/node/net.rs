@@ -21,6 +21,7 @@ use std::time::{Duration, Instant};
 
 use mio::net::TcpStream;
 use mio::{Events, Poll, Token};
+use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
 use crate::host::Host;
@@ -86,7 +87,7 @@ impl Driver {
         listener: Option<std::net::TcpListener>,
         workers: Workers,
     ) -> io::Result<Self> {
-        let poll = Poll::new()?;
+        let (poll, cluster) = (Poll::new()?, host.read(|it| cluster_hash(&it.config().cluster)));
         news.flag().register(poll.registry(), FLAG)?;
         let listeners = Listeners::new(listener, poll.registry())?;
         Ok(Driver {
@@ -98,7 +99,7 @@ impl Driver {
             listeners,
             started: Instant::now(),
             sockets: BTreeMap::new(),
-            memory: SharedMemory::default(),
+            memory: SharedMemory::new(cluster.map_err(io::Error::other)?),
             workers,
             ending: None,
             has_backlog: false,

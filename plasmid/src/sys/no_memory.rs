@@ -24,7 +24,7 @@ pub(crate) fn is_temporary(_: &io::Error) -> bool {
 pub(crate) enum Segment {}
 
 impl Segment {
-    pub(crate) fn create(_: usize) -> io::Result<Self> {
+    pub(crate) fn create(_: usize, _: u64) -> io::Result<Option<Self>> {
         Err(io::ErrorKind::Unsupported.into())
     }
 

@@ -31,7 +31,10 @@ pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(25);
 /// A change of the ring that a node uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RingStep {
-    Create,
+    /// Unless it `is_forced`, this does nothing while the machine has a ring of this cluster.
+    Create {
+        is_forced: bool,
+    },
     /// Ask a sibling for its ring. There may be no answer.
     Join(Invitation),
     Leave,

@@ -32,7 +32,7 @@ use crate::node::engine::links::link::{Link, Sign};
 use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::position::MACHINE;
 use crate::node::engine::membership::roster::Roster;
-use crate::node::engine::times::{BURST, GUARD, PROPAGATION, QUIET};
+use crate::node::engine::times::{BURST, GUARD, PROPAGATION, QUIET, TICK};
 
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
@@ -108,9 +108,10 @@ pub(super) struct Layout {
     guarded: BTreeSet<ShortId>,
     /// The peers whose relays are late.
     warned: BTreeSet<ShortId>,
-    /// This node's invitation to its ring, and the step towards the right ring.
+    /// This node's invitation to its ring, and the step towards the right ring with its time.
     invitation: Option<Invitation>,
     ring_step: Option<RingStep>,
+    ring_step_at: Duration,
     /// The times of the next choice, and of the bridges that are missing.
     choose_at: Option<Duration>,
     bridge_at: Option<Duration>,
@@ -178,9 +179,14 @@ impl Layout {
         self.choose_now();
     }
 
-    /// Repeats the step towards the right ring, because a request for the memory can get lost.
+    /// Repeats the step towards the right ring, because a request for the memory can get lost. A
+    /// ring that nobody offers belongs to a stranger or to a frozen node.
     pub(super) fn on_tick(&self, cx: &mut Context) {
-        cx.out.extend(self.ring_step.map(Command::Ring));
+        let is_forced = self.ring_step_at + TICK / 2 <= cx.now;
+        cx.out.extend(self.ring_step.map(|step| match step {
+            RingStep::Create { .. } => Command::Ring(RingStep::Create { is_forced }),
+            step => Command::Ring(step),
+        }));
     }
 
     pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, cx: &mut Context) {
@@ -274,7 +280,10 @@ impl Layout {
         }
         let rounds = rounds.into_iter().filter_map(|peer| self.carrier(peer));
         cx.out.extend(rounds.map(|id| Command::Round(id, Urgency::Paced)));
-        cx.out.extend(self.ring_step.filter(|step| Some(*step) != ring_step).map(Command::Ring));
+        if self.ring_step != ring_step {
+            self.ring_step_at = cx.now;
+            cx.out.extend(self.ring_step.map(Command::Ring));
+        }
     }
 
     /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
@@ -409,7 +418,10 @@ impl Layout {
         let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
         let is_gateway =
             relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some());
-        offer.or_else(any).map(RingStep::Join).or(is_gateway.then_some(RingStep::Create))
+        offer
+            .or_else(any)
+            .map(RingStep::Join)
+            .or(is_gateway.then_some(RingStep::Create { is_forced: false }))
     }
 
     /// Returns the relays that this node guards (rule 5). In a group, the next in line guards

@@ -22,6 +22,8 @@ const MAX_DATAGRAMS: usize = 1024;
 
 #[derive(Debug, Default)]
 pub(super) struct SharedMemory {
+    /// The hash of the cluster's name.
+    cluster: u64,
     /// This node's door, and its name.
     door: Option<(Door, u64)>,
     /// The memory in use, and this node's invitation to it.
@@ -33,9 +35,13 @@ pub(super) struct SharedMemory {
 }
 
 impl SharedMemory {
+    pub(super) fn new(cluster: u64) -> Self {
+        SharedMemory { cluster, ..SharedMemory::default() }
+    }
+
     pub(super) fn perform(&mut self, step: RingStep, poll: &Registry) -> Option<Event<'static>> {
         let result = match step {
-            RingStep::Create => self.create(poll).map(Some),
+            RingStep::Create { is_forced } => self.create(is_forced, poll),
             RingStep::Join(invitation) => self.ask(invitation, poll).map(|()| None),
             RingStep::Leave => {
                 self.leave(poll);
@@ -72,8 +78,13 @@ impl SharedMemory {
         self.enter(segment, ring, poll).map_or_else(failure, Some)
     }
 
-    fn create(&mut self, poll: &Registry) -> io::Result<Event<'static>> {
-        self.enter(Segment::create(RING_BYTES)?, getrandom::u64()?, poll)
+    /// With two rings, some nodes would have to move, and would miss writes meanwhile.
+    fn create(&mut self, is_forced: bool, poll: &Registry) -> io::Result<Option<Event<'static>>> {
+        let segment = match Segment::create(RING_BYTES, self.cluster)? {
+            None if is_forced => Segment::create(RING_BYTES, getrandom::u64()?)?,
+            segment => segment,
+        };
+        segment.map(|segment| self.enter(segment, getrandom::u64()?, poll)).transpose()
     }
 
     fn ask(&mut self, invitation: Invitation, poll: &Registry) -> io::Result<()> {

@@ -29,7 +29,9 @@ impl Cluster {
             _ if self.nodes[at].is_confined => {
                 return Some(Event::RingFailed(ErrorKind::PermissionDenied.into()));
             }
-            RingStep::Create => {
+            RingStep::Create { is_forced: false }
+                if self.on_machine(self.nodes[at].machine).any(|it| self.ring(it).is_some()) => {}
+            RingStep::Create { .. } => {
                 let memory = (0..RING_BYTES / 8).map(|_| AtomicU64::new(0)).collect();
                 let number = self.next_number();
                 return Some(self.enter_ring(at, (number, memory)));

@@ -38,7 +38,7 @@ fn has_pulled(cluster: &Cluster, at: usize) -> bool {
 
 #[test]
 fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_ready() {
-    with_seeds(10, |seed| {
+    with_seeds(30, |seed| {
         let mut cluster = Cluster::switched_off(2, 5, seed);
         (cluster.network.delay, cluster.nodes[3].place.is_preferred) = (MS, seed % 2 == 0);
         let spread = [1, 30, 300][seed as usize % 3];

@@ -33,23 +33,33 @@ pub(crate) fn is_temporary(error: &io::Error) -> bool {
     matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
 }
 
-/// The space for the three descriptors of a [`Segment`] in a datagram.
-const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(3));
+/// The space for the four descriptors of a [`Segment`] in a datagram.
+const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(4));
 
 /// The shared memory, and its two [bells](Bell).
 #[derive(Debug)]
 pub(crate) struct Segment {
-    _closed_on_fork: [Registration; 3],
+    _closed_on_fork: [Registration; 4],
     file: OwnedFd,
     /// Nobody reads these counters. Each write is a new edge for every poll that has them.
     bell: OwnedFd,
     alarm: OwnedFd,
+    /// A socket that keeps its name taken while any process has the memory.
+    claim: OwnedFd,
     /// The poll in which the readers of this process wait for the bell, once one has done so.
     readers: OnceLock<Option<(Registration, OwnedFd)>>,
 }
 
 impl Segment {
-    pub(crate) fn create(bytes: usize) -> io::Result<Self> {
+    /// Returns `None` while the machine has a segment with this name.
+    pub(crate) fn create(bytes: usize, name: u64) -> io::Result<Option<Self>> {
+        // A stream socket that does not listen receives nothing.
+        let flags = SocketFlags::CLOEXEC;
+        let claim = rustix::net::socket_with(AddressFamily::UNIX, SocketType::STREAM, flags, None)?;
+        match rustix::net::bind(&claim, &address(name)?) {
+            Err(Errno::ADDRINUSE) => return Ok(None),
+            result => result?,
+        }
         // A larger file would get the process killed.
         if usize::try_from(getrlimit(Resource::RLIMIT_FSIZE)?.0).is_ok_and(|limit| limit < bytes) {
             return Err(io::ErrorKind::FileTooLarge.into());
@@ -58,12 +68,13 @@ impl Segment {
         ftruncate(&file, bytes as u64)?;
         fcntl_add_seals(&file, SealFlags::SHRINK | SealFlags::GROW | SealFlags::SEAL)?;
         let counter = || eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK);
-        Ok(Segment::new(file, counter()?, counter()?))
+        Ok(Some(Segment::new([file, counter()?, counter()?, claim])))
     }
 
-    fn new(file: OwnedFd, bell: OwnedFd, alarm: OwnedFd) -> Self {
-        let _closed_on_fork = [&file, &bell, &alarm].map(Registration::new);
-        Segment { _closed_on_fork, file, bell, alarm, readers: OnceLock::new() }
+    fn new(descriptors: [OwnedFd; 4]) -> Self {
+        let _closed_on_fork = descriptors.each_ref().map(Registration::new);
+        let [file, bell, alarm, claim] = descriptors;
+        Segment { _closed_on_fork, file, bell, alarm, claim, readers: OnceLock::new() }
     }
 
     /// Maps the memory, and lets the alarm make the poll of `registry` report `token`.
@@ -154,7 +165,8 @@ impl Door {
         numbers: [u64; 2],
         segment: Option<&Segment>,
     ) -> io::Result<()> {
-        let descriptors = segment.map(|it| [it.file.as_fd(), it.bell.as_fd(), it.alarm.as_fd()]);
+        let descriptors =
+            segment.map(|it| [&it.file, &it.bell, &it.alarm, &it.claim].map(OwnedFd::as_fd));
         let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
         let mut control = SendAncillaryBuffer::new(&mut space);
         if let Some(descriptors) = &descriptors {
@@ -179,7 +191,7 @@ impl Door {
         rustix::net::recvmsg(&self.socket, parts, &mut control, RecvFlags::CMSG_CLOEXEC).ok()?;
         let segment = control.drain().find_map(|message| match message {
             RecvAncillaryMessage::ScmRights(mut all) => {
-                Some(Segment::new(all.next()?, all.next()?, all.next()?))
+                Some(Segment::new([all.next()?, all.next()?, all.next()?, all.next()?]))
             }
             _ => None,
         });

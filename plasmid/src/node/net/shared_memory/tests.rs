@@ -55,7 +55,7 @@ fn siblings_share_the_words_and_the_bells_until_they_leave() {
         return skip("this system shares no memory");
     }
     let (mut owner, mut guest) = (Process::new(), Process::new());
-    let (memory, invitation) = owner.step(RingStep::Create).expect("memory");
+    let (memory, invitation) = owner.step(RingStep::Create { is_forced: true }).expect("memory");
     let copy = guest.join(&mut owner, invitation).expect("the same memory");
     memory[RING_BYTES / 8 - 1].store(7, Relaxed);
     assert_eq!(copy[RING_BYTES / 8 - 1].load(Relaxed), 7);
@@ -73,8 +73,26 @@ fn both_ends_need_the_numbers_of_the_invitation() {
         return skip("this system shares no memory");
     }
     let (mut owner, mut guest) = (Process::new(), Process::new());
-    let Invitation { ring, door, password, .. } = owner.step(RingStep::Create).expect("memory").1;
+    let Invitation { ring, door, password, .. } =
+        owner.step(RingStep::Create { is_forced: true }).expect("memory").1;
     assert!(guest.join(&mut owner, Invitation::new(ring, door, !password)).is_none());
     assert!(guest.join(&mut owner, Invitation::new(!ring, door, password)).is_none());
     assert!(guest.join(&mut owner, Invitation::new(ring, door, password)).is_some());
+}
+
+#[test]
+fn a_machine_gets_a_second_ring_of_a_cluster_only_by_force_or_after_the_last_user() {
+    if !IS_AVAILABLE {
+        return skip("this system shares no memory");
+    }
+    let start =
+        || Process(SharedMemory::new(std::process::id().into()), Poll::new().expect("a poll"));
+    let ([mut owner, mut guest, mut other], create) =
+        ([start(), start(), start()], |is_forced| RingStep::Create { is_forced });
+    let invitation = owner.step(create(false)).expect("memory").1;
+    assert!(guest.join(&mut owner, invitation).is_some());
+    drop(owner);
+    assert!(other.step(create(false)).is_none() && other.step(create(true)).is_some());
+    drop(guest);
+    assert!(start().step(create(false)).is_some());
 }
