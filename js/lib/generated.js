@@ -104,6 +104,9 @@
  * @property {number} sharedKeys
  * @property {number} memoryBytes
  * @property {number} peers
+ * @property {number} siblingsWithoutRing
+ * @property {number} ringTooLarge
+ * @property {number} ringGaps
  * @property {number} dismissedConnections
  * @property {number} problems
  * @property {number} rounds
