@@ -132,7 +132,8 @@ impl Siblings {
         let (sharing, others) = places.map(|it| &it.card.place).partition::<Vec<_>, _>(|it| {
             it.shares_memory && own.is_some_and(|it| it.shares_memory)
         });
-        self.counts.outsiders = own.map_or(0, |_| others.len() as u64);
+        let outsiders = others.len() + if layout.allows_ring() { 0 } else { sharing.len() };
+        self.counts.outsiders = own.map_or(0, |_| outsiders as u64);
         let directory = own.and_then(|own| own.directory);
         self.is_pooled = directory.is_some() && sharing.iter().all(|it| it.directory == directory);
         // The gateway's file stays complete, and so keeps the record of the replaced values.

@@ -180,7 +180,8 @@ fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
             cluster.perform_actions(0);
         }
         cluster.handle(1, Event::Received(usize::MAX, &[]));
-        assert_eq!(has_pulled(&cluster, 1), is_read);
+        let has_key = |host: &plasmid_core::Host| host.view().get_shared(key.as_bytes()).is_some();
+        assert_eq!(cluster.host(1).expect("a running node").lock().read(has_key), Ok(is_read));
         assert!(cluster.has_flag(1, key));
     }
 }
