@@ -66,7 +66,7 @@ fn write_and_ring(ring: &Ring<Arc<[AtomicU64]>>, bell: &AtomicU64, dies: bool) {
 fn a_reader_that_asks_for_a_wakeup_has_the_news_or_gets_the_bell() {
     for dies in [false, true] {
         loom::model(move || {
-            let ([a, b, reader], bell) = (ends(2), Arc::new(AtomicU64::new(0)));
+            let ([a, b, mut reader], bell) = (ends(2), Arc::new(AtomicU64::new(0)));
             let ringing = bell.clone();
             let writing = thread::spawn(move || {
                 write_and_ring(&a, &ringing, dies);

@@ -75,9 +75,14 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         &self.memory
     }
 
-    /// Adds a message. One that is larger than the ring is a loss for the readers. Returns whether
-    /// it completes a quarter of the ring, after which all readers should catch up.
-    pub fn write(&self, message: &[u8]) -> bool {
+    /// Adds a message. One that is larger than the ring is a loss for the readers.
+    pub fn write(&self, message: &[u8]) {
+        self.append(message);
+    }
+
+    /// Like [`write`](Ring::write), but returns whether the message completes a quarter of the
+    /// ring. All readers should then catch up.
+    pub(crate) fn append(&self, message: &[u8]) -> bool {
         let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
         let words = HEAD + len.div_ceil(8);
         let at = self.memory[RESERVED].fetch_add(words, Relaxed).wrapping_add(1);
@@ -133,7 +138,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     }
 
     /// Returns what is new, or `None` if nobody has written. It copies at most one lap.
-    pub fn read(&self) -> Option<Batch> {
+    pub fn read(&mut self) -> Option<Batch> {
         self.peek().inspect(|batch| self.advance(batch))
     }
 

@@ -122,7 +122,7 @@ impl Siblings for RingEnd {
         let wants = |it: Source| it.host != Broadcast::PEER && !skipped.contains(&it.host);
         let (before, mut is_urgent) = (pushed.bytes, false);
         while let Some(push) = broadcast.next(host, wants) {
-            is_urgent |= self.ring.write(&push) || is_about_members;
+            is_urgent |= self.ring.append(&push) || is_about_members;
             pushed.bytes += push.len();
         }
         if broadcast.take_need_for_rounds(host) {

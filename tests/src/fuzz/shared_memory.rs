@@ -19,7 +19,7 @@ const MAX_LEN: usize = 90;
 /// * After damage and one read, that holds again.
 pub fn run(pick: &mut Choices, steps: usize) {
     let memory: Arc<[AtomicU64]> = (0..WORDS).map(|_| AtomicU64::new(0)).collect();
-    let [writer, reader] = [1, 2].map(|number| Ring::new(memory.clone(), number));
+    let [writer, mut reader] = [1, 2].map(|number| Ring::new(memory.clone(), number));
     let (mut sent, mut words, mut is_damaged) = (Vec::new(), 0, false);
     for _ in 0..steps {
         match pick.u8(..8) {

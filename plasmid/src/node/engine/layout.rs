@@ -407,7 +407,7 @@ impl Layout {
     fn find_ring_step(&self, peers: &Peers<'_>) -> Option<RingStep> {
         let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
         let relay = self.local_relay();
-        if !self.allows_ring() {
+        if !self.plan.has_sharer || !self.allows_ring() {
             return self.invitation.map(|_| RingStep::Leave);
         }
         let sharing = relay.filter(|relay| self.plan.shares_memory(*relay));

@@ -35,8 +35,8 @@ fn siblings_share_memory_which_a_secret_seals() -> Result<(), Error> {
         }
         wait_until(|| is_in_memory(name) == secret.is_none());
         assert!(!has_ring(&without));
-        [a, b, without].iter().try_for_each(Node::close)?;
-        wait_until(|| !is_in_memory(name));
+        a.close()?;
+        wait_until(|| !has_ring(&b));
     }
     Ok(())
 }

@@ -57,6 +57,8 @@ pub(super) struct Plan {
     /// The other members of the one group of which this node is a member, but not the gateway.
     pub(super) group: Vec<ShortId>,
     has_earlier_node: bool,
+    /// Whether a sibling may read a ring. One that has failed may only be frozen.
+    pub(super) has_sharer: bool,
 }
 
 impl Plan {
@@ -73,10 +75,13 @@ impl Plan {
         let seats = seats(roster);
         let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
         let has_earlier_node = roster.up().any(Member::is_earlier_node);
-        if (&seats, own, has_earlier_node) == (&self.seats, self.own, self.has_earlier_node) {
+        let mut siblings = roster.members().iter().filter(|it| it.is_sibling);
+        let has_sharer = siblings.any(|it| it.card.place.shares_memory && !it.card.is_stopped);
+        let before = (&self.seats, self.own, self.has_earlier_node, self.has_sharer);
+        if (&seats, own, has_earlier_node, has_sharer) == before {
             return false;
         }
-        *self = Plan { seats, own, has_earlier_node, ..Plan::default() };
+        *self = Plan { seats, own, has_earlier_node, has_sharer, ..Plan::default() };
         self.order_relays();
         true
     }
