@@ -145,6 +145,8 @@ impl Goal {
         // A full disk does not keep the others from storing, so their answers still matter.
         tally.has_failed = match tally.is_refused() {
             _ if tally.objections.is_empty() || tally.is_met() => false,
+            // The command fails at any refusal, and a member that refuses cannot be its witness.
+            true if self.wants_store && self.quorum.peers == Peers::Some => true,
             true => unanswered() < tally.missing() || open_machines < tally.missing_machines,
             false => unanswered() == 0,
         };
