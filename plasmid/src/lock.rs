@@ -42,7 +42,7 @@ pub(crate) trait Siblings: Debug + Send + Sync + RefUnwindSafe {
     fn sleep(&self, flag: &Flag, timeout: Option<Duration>) -> Option<Sleep>;
 }
 
-/// All that the lock guards.
+/// The host and its siblings, which one lock guards.
 #[derive(Debug)]
 pub(crate) struct Guarded {
     host: Host,

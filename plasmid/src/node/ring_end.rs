@@ -41,7 +41,7 @@ struct Writer {
     pushed: Pushed,
 }
 
-/// What has happened since the engine has last asked.
+/// The results of the pulls and pushes since the engine has last taken them.
 pub(crate) type Findings = (Pulled, Pushed);
 
 #[derive(Default)]

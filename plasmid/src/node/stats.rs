@@ -28,7 +28,7 @@ pub(crate) struct Judgements {
     pub(crate) refuted: u64,
 }
 
-/// What has gone through the ring, and what has not.
+/// The traffic of a node's ring, and the exceptions to fresh reads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RingCounts {
     pub(crate) bytes_in: u64,

@@ -2,7 +2,7 @@
 //!
 //! Each process appends to a file of its own, which it locks. So no process ever waits for another.
 //! A new process reads all files. A file without a lock is that of a process that has ended.
-//! Whoever finds one merges it into its own, and then deletes it.
+//! The process that finds such a file merges it into its own, and then deletes it.
 //!
 //! A file starts with all keys that its process knows. It can then [lag](persist::set_lagging),
 //! and leave the writes of siblings to their own files.

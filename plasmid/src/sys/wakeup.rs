@@ -7,7 +7,7 @@
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bell {
-    /// Wakes those who wait for changes. It answers their requests up to this number.
+    /// Wakes the waiting readers. It answers their requests up to this number.
     Waiters(u64),
     /// Wakes the threads of all nodes.
     Alarm,

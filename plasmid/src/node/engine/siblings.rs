@@ -20,7 +20,7 @@ use crate::node::memory::Memory;
 use crate::node::ring_end::RingEnd;
 use crate::node::stats::RingCounts;
 
-/// How far a new node is from reading all writes of its machine.
+/// The stages of a new node's entry into the ring.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Entry {
     #[default]
