@@ -5,13 +5,17 @@ use alloc::vec::Vec;
 
 use crate::exchange::apply::Applied;
 use crate::exchange::terms::{Pushes, StreamTerms, Terms};
-use crate::frame::MAX_STREAM_MESSAGE;
+use crate::frame::MAX_LONG_MESSAGE;
 use crate::host::Host;
 use crate::push::outbox::Source;
 use crate::push::pusher::Pusher;
 use crate::push::section::Features;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
+
+/// A push has space for the largest key and value that the default limits allow. No round could
+/// bring them once their writer is killed.
+const SHARE_BYTES: usize = (1 << 20) + (4 << 10);
 
 const MAX_REPEATED_BYTES: usize = 64 << 10;
 
@@ -27,6 +31,7 @@ impl Broadcast {
     /// reader can apply that without a round.
     pub fn new(host: &mut Host) -> Self {
         let mut pusher = Pusher::new(host);
+        pusher.share.bytes = SHARE_BYTES;
         pusher.on_features(pusher.offer);
         pusher.on_round_completed();
         if host.view().own_bytes() <= MAX_REPEATED_BYTES {
@@ -39,6 +44,13 @@ impl Broadcast {
     pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
         self.0.follow_generation(host);
         self.0.next(host, stream_terms(), false, wants)
+    }
+
+    /// Returns the shared key whose write is the only change for the next push. A later push of
+    /// this host with that key makes this one needless.
+    #[inline]
+    pub fn sole_key(&self, host: &Host) -> Option<ShortId> {
+        self.0.sole_item(host).filter(|short| host.view().at(*short).is_none())
     }
 
     /// Whether changes are left for another push.
@@ -87,7 +99,7 @@ fn stream_terms() -> StreamTerms {
         expected: None,
         pushes: Pushes::Agreed,
         offer: Features::default(),
-        message_bytes: (MAX_STREAM_MESSAGE, MAX_STREAM_MESSAGE),
+        message_bytes: (MAX_LONG_MESSAGE, MAX_LONG_MESSAGE),
         asked: None,
         progress: None,
         is_pull: false,

@@ -83,6 +83,8 @@ pub struct Pusher {
     relay: Relay,
     peer_relay: Relay,
     message_bytes: usize,
+    /// The space in a push, which is [`SHARE`] on a stream.
+    pub(super) share: Quota,
 }
 
 impl Pusher {
@@ -105,6 +107,7 @@ impl Pusher {
             relay: None,
             peer_relay: None,
             message_bytes: MAX_STREAM_MESSAGE,
+            share: SHARE,
         }
     }
 
@@ -219,6 +222,13 @@ impl Pusher {
         self.sent.is_some_and(|sent| sent != Mark::of(host))
     }
 
+    /// Returns the shared key or the copy, if one change of it is all that is left to push.
+    pub(crate) fn sole_item(&self, host: &Host) -> Option<ShortId> {
+        let sent =
+            self.sent.filter(|it| Mark { outbox: it.outbox + 1, ..*it } == Mark::of(host))?;
+        Some(host.outbox.since(sent.outbox)?.next()?.short)
+    }
+
     /// Passes over all changes so far, except those of the host's own map.
     pub fn skip(&mut self, host: &Host) {
         self.sent.iter_mut().for_each(|sent| sent.outbox = host.outbox.end());
@@ -319,9 +329,9 @@ impl Pusher {
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
             let result = out.section(tag::DELTA, usize::MAX, 200, |out, _| {
                 if wants(Source::own(view.own_short())) {
-                    put_own(out, view, &mut sent.own)?;
+                    put_own(out, view, &mut sent.own, self.share)?;
                 }
-                put_outbox(out, view, outbox, &mut sent.outbox, wants)
+                put_outbox(out, view, outbox, &mut sent.outbox, self.share, wants)
             });
             if result.is_err() {
                 (self.sent, self.needs_round) = (None, true);
@@ -372,7 +382,12 @@ impl Pusher {
 }
 
 /// Appends the updates of the host's own map after `sent`, and advances `sent`.
-fn put_own(out: &mut Vec<u8>, view: &View, sent: &mut (u64, u64)) -> Result<(), NeedsRound> {
+fn put_own(
+    out: &mut Vec<u8>,
+    view: &View,
+    sent: &mut (u64, u64),
+    mut free: Quota,
+) -> Result<(), NeedsRound> {
     let own = view.own();
     if sent.0 != own.generation {
         return Err(NeedsRound);
@@ -380,7 +395,7 @@ fn put_own(out: &mut Vec<u8>, view: &View, sent: &mut (u64, u64)) -> Result<(), 
     let Some(missing) = Missing::after(view.own_short(), own, sent.1) else {
         return Ok(());
     };
-    *sent = match missing.put(out, &mut { SHARE }) {
+    *sent = match missing.put(out, &mut free) {
         Fit::All => own.reached(),
         // After a missed compaction, only the peer can tell how much of the keep list it needs.
         Fit::Part { to } if sent.1 >= own.gc_version => (own.generation, to),
@@ -395,9 +410,10 @@ fn put_outbox(
     view: &View,
     outbox: &Outbox,
     position: &mut u64,
+    mut free: Quota,
     wants: impl Fn(Source) -> bool,
 ) -> Result<(), NeedsRound> {
-    let (start, mut free) = (out.len(), SHARE);
+    let start = out.len();
     // For each copy, the lowest version after which this push has its updates.
     let mut written = BTreeMap::new();
     for Item { short, source, version } in outbox.since(*position).ok_or(NeedsRound)? {

@@ -8,8 +8,8 @@ use std::time::Duration;
 use crate::sys::memory::{Mapping, Segment};
 use crate::sys::{Bell, Flag, Sleep};
 
-/// The size of the shared memory of a machine. It holds eight of the longest pushes.
-pub(crate) const RING_BYTES: usize = 2 << 20;
+/// The size of the shared memory of a machine. It holds three of the largest values.
+pub(crate) const RING_BYTES: usize = 4 << 20;
 
 pub(crate) enum Memory {
     Mapped(Mapping, Arc<Segment>),

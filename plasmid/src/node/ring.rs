@@ -2,12 +2,15 @@
 //!
 //! ```text
 //! memory := <reserved> <newest> <requested> <woken> <word>*
-//! record := <previous> <writer> <length in bytes> <word>*
+//! record := <previous> <writer> <length in bytes> [<subject>] <word>*
 //! ```
 //!
 //! A position counts the words since the ring was created, from 1. A writer reserves positions,
 //! fills them, and then makes its record the newest. A reader follows the records back to the last
 //! one that it has seen. Nobody waits, so a process can freeze or die at any step.
+//!
+//! A message with a *subject* replaces its writer's earlier ones with that subject. A reader skips
+//! those, so a hot key costs it one message however long it has slept.
 //!
 //! A reader that wants a wakeup adds 1 to `requested`, and then looks once more. A writer rings if
 //! `woken` differs from that, and makes them equal only afterwards. So the next writer rings for
@@ -17,6 +20,7 @@
 //! with the next record. A writer that was frozen for a whole lap damages newer records, so each
 //! message needs a checksum of its own.
 
+use std::collections::HashSet;
 use std::ops::{Deref, Range};
 #[cfg(not(loom))]
 use std::sync::atomic;
@@ -36,6 +40,9 @@ const RECORDS: usize = 4;
 /// The number of words that precede the message in a record.
 const HEAD: u64 = 3;
 
+/// This bit of the length says that a subject follows.
+const HAS_SUBJECT: u64 = 1 << 63;
+
 /// One node's access to a ring. Any threads can write, but only one at a time can read.
 pub struct Ring<M> {
     /// The memory is all zeros at first.
@@ -52,6 +59,8 @@ pub struct Batch {
     bytes: Vec<u8>,
     /// The newest comes first.
     messages: Vec<Range<usize>>,
+    /// The subjects of the messages, each mixed with its writer.
+    subjects: HashSet<u64>,
     /// Whether earlier messages may be missing.
     pub has_loss: bool,
     /// The position of the newest record.
@@ -77,14 +86,15 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
 
     /// Adds a message. One that is larger than the ring is a loss for the readers.
     pub fn write(&self, message: &[u8]) {
-        self.append(message);
+        self.append(message, None);
     }
 
     /// Like [`write`](Ring::write), but returns whether the message completes a quarter of the
     /// ring. All readers should then catch up.
-    pub(crate) fn append(&self, message: &[u8]) -> bool {
+    pub fn append(&self, message: &[u8], subject: Option<u64>) -> bool {
         let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
-        let words = HEAD + len.div_ceil(8);
+        let len = len | subject.map_or(0, |_| HAS_SUBJECT);
+        let words = words_of(len);
         let at = self.memory[RESERVED].fetch_add(words, Relaxed).wrapping_add(1);
         // The stores of the last lap must precede these.
         let mut previous = newest.load(Acquire);
@@ -94,7 +104,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         let last = rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte));
         let body = whole.iter().map(|bytes| u64::from_le_bytes(*bytes));
         let body = body.chain((!rest.is_empty()).then_some(last));
-        self.store(at, [previous, self.writer, len].into_iter().chain(body));
+        self.store(at, [previous, self.writer, len].into_iter().chain(subject).chain(body));
         while let Err(other) = newest.compare_exchange(previous, at, Release, Relaxed) {
             previous = other;
             self.store(at, [previous].into_iter());
@@ -168,16 +178,18 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     fn copy(&self, at: u64, left: &mut u64, batch: &mut Batch) -> Option<u64> {
         let mut words = self.words_from(at).map(|word| word.load(Relaxed));
         let (previous, writer, len) = (words.next()?, words.next()?, words.next()?);
-        *left = left.checked_sub(HEAD + len.div_ceil(8))?;
-        let (start, len) = (batch.bytes.len(), usize::try_from(len).ok()?);
-        if writer != self.writer {
+        *left = left.checked_sub(words_of(len))?;
+        let is_replaced = len >= HAS_SUBJECT && !batch.subjects.insert(words.next()? ^ writer);
+        let is_wanted = writer != self.writer && !is_replaced;
+        let (start, len) = (batch.bytes.len(), usize::try_from(len % HAS_SUBJECT).ok()?);
+        if is_wanted {
             batch.bytes.resize(start + len.next_multiple_of(8), 0);
             let targets = batch.bytes[start..].as_chunks_mut().0.iter_mut();
             targets.zip(words).for_each(|(bytes, word)| *bytes = word.to_le_bytes());
         }
         fence(Acquire);
         let is_intact = self.memory[RESERVED].load(Relaxed).wrapping_sub(at) < self.capacity();
-        batch.messages.extend((is_intact && writer != self.writer).then_some(start..start + len));
+        batch.messages.extend((is_intact && is_wanted).then_some(start..start + len));
         is_intact.then_some(previous)
     }
 
@@ -194,4 +206,9 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     fn capacity(&self) -> u64 {
         (self.memory.len() - RECORDS) as u64
     }
+}
+
+/// The size of a record, given its word with the length.
+const fn words_of(len: u64) -> u64 {
+    HEAD + len / HAS_SUBJECT + (len % HAS_SUBJECT).div_ceil(8)
 }

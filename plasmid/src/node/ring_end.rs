@@ -74,7 +74,7 @@ impl RingEnd {
 
     /// Whether a pull would take long.
     pub(crate) fn has_backlog(&self) -> bool {
-        self.ring.unread() > RING_BYTES as u64 / 32
+        self.ring.unread() > 4 * BYTES_PER_LOCK as u64
     }
 
     pub(crate) fn take_findings(&self) -> Findings {
@@ -121,8 +121,10 @@ impl Siblings for RingEnd {
         let Writer { broadcast, skipped, pushed } = &mut *locked(&self.writer);
         let wants = |it: Source| it.host != Broadcast::PEER && !skipped.contains(&it.host);
         let (before, mut is_urgent) = (pushed.bytes, false);
-        while let Some(push) = broadcast.next(host, wants) {
-            is_urgent |= self.ring.append(&push) || is_about_members;
+        while let subject = broadcast.sole_key(host)
+            && let Some(push) = broadcast.next(host, wants)
+        {
+            is_urgent |= self.ring.append(&push, subject) || is_about_members;
             pushed.bytes += push.len();
         }
         if broadcast.take_need_for_rounds(host) {

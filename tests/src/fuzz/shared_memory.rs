@@ -15,11 +15,12 @@ const MAX_LEN: usize = 90;
 ///
 /// * A read copies no more than the memory holds, whatever its contents are.
 /// * Without damage, a reader gets the newest messages of the others, and knows if it lacks any.
+///   Of those with one subject, it gets only the last.
 /// * A wakeup that has begun before a request does not answer it.
 /// * After damage and one read, that holds again.
 pub fn run(pick: &mut Choices, steps: usize) {
     let memory: Arc<[AtomicU64]> = (0..WORDS).map(|_| AtomicU64::new(0)).collect();
-    let [writer, mut reader] = [1, 2].map(|number| Ring::new(memory.clone(), number));
+    let [writer, mut reader] = [1 << 8, 2 << 8].map(|number| Ring::new(memory.clone(), number));
     let (mut sent, mut words, mut is_damaged) = (Vec::new(), 0, false);
     for _ in 0..steps {
         match pick.u8(..8) {
@@ -36,6 +37,7 @@ pub fn run(pick: &mut Choices, steps: usize) {
                 let got = Vec::from_iter(batch.messages().map(<[u8]>::to_vec));
                 assert!(got.iter().map(|it| 24 + it.len()).sum::<usize>() <= 8 * WORDS);
                 if !is_damaged {
+                    let sent = Vec::from_iter(sent.into_iter().map(|(_, message)| message));
                     assert!(sent.ends_with(&got) && (batch.has_loss || got == sent));
                     assert_eq!(batch.has_loss, words > WORDS - 4);
                 }
@@ -55,10 +57,11 @@ pub fn run(pick: &mut Choices, steps: usize) {
                 assert_eq!(writer.requests(), None);
             }
             kind => {
-                let message = pick.bytes(MAX_LEN);
-                words += 3 + message.len().div_ceil(8);
-                if kind == 3 { &reader } else { &writer }.write(&message);
-                sent.extend((kind != 3).then_some(message));
+                let (message, subject) = (pick.bytes(MAX_LEN), pick.u64(..4).checked_sub(2));
+                words += 3 + usize::from(subject.is_some()) + message.len().div_ceil(8);
+                if kind == 3 { &reader } else { &writer }.append(&message, subject);
+                sent.retain(|(earlier, _)| kind == 3 || subject.is_none() || *earlier != subject);
+                sent.extend((kind != 3).then_some((subject, message)));
                 // A node skips its own records, while it has read all others.
                 words *= usize::from(!sent.is_empty());
             }

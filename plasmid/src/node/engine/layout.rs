@@ -40,6 +40,9 @@ const MAX_CANDIDATES: usize = 8;
 /// When many nodes start together, each is a tree. Bridges between all would flood the machine.
 const MAX_BRIDGES: usize = 3;
 
+/// The step of a node that has waited in vain for the ring of a sibling.
+const FORCED: RingStep = RingStep::Create { is_forced: true };
+
 /// A peer, as its connection shows it.
 #[derive(Clone, Copy, Debug)]
 struct Peer<'a> {
@@ -182,9 +185,9 @@ impl Layout {
     /// Repeats the step towards the right ring, because a request for the memory can get lost. A
     /// ring that nobody offers belongs to a stranger or to a frozen node.
     pub(super) fn on_tick(&self, cx: &mut Context) {
-        let is_forced = self.ring_step_at + TICK / 2 <= cx.now;
-        cx.out.extend(self.ring_step.map(|step| match step {
-            RingStep::Create { .. } => Command::Ring(RingStep::Create { is_forced }),
+        let step = self.ring_step.filter(|_| self.ring_step_at + TICK / 2 <= cx.now);
+        cx.out.extend(step.map(|step| match step {
+            RingStep::Create { .. } => Command::Ring(FORCED),
             step => Command::Ring(step),
         }));
     }
@@ -282,7 +285,7 @@ impl Layout {
         cx.out.extend(rounds.map(|id| Command::Round(id, Urgency::Paced)));
         if self.ring_step != ring_step {
             self.ring_step_at = cx.now;
-            cx.out.extend(self.ring_step.map(Command::Ring));
+            cx.out.extend(self.ring_step.filter(|step| *step != FORCED).map(Command::Ring));
         }
     }
 
@@ -404,6 +407,9 @@ impl Layout {
     }
 
     /// Rule 6. A node without a ring takes any, so that a new gateway does not bring a new one.
+    ///
+    /// Only the eldest sibling can have been ready alone. It creates the ring, and so misses no
+    /// write there. If it is frozen, the gateway steps in.
     fn find_ring_step(&self, peers: &Peers<'_>) -> Option<RingStep> {
         let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
         let relay = self.local_relay();
@@ -418,10 +424,9 @@ impl Layout {
         let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
         let is_gateway =
             relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some());
-        offer
-            .or_else(any)
-            .map(RingStep::Join)
-            .or(is_gateway.then_some(RingStep::Create { is_forced: false }))
+        let is_first = self.plan.is_eldest() && siblings().next().is_some();
+        let create = RingStep::Create { is_forced: !is_first };
+        offer.or_else(any).map(RingStep::Join).or((is_first || is_gateway).then_some(create))
     }
 
     /// Returns the relays that this node guards (rule 5). In a group, the next in line guards

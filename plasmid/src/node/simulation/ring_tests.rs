@@ -70,6 +70,21 @@ fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_rea
 }
 
 #[test]
+fn a_node_that_was_ready_alone_is_in_the_ring_before_its_new_siblings() {
+    let mut cluster = Cluster::switched_off(2, 3, 1);
+    (cluster.network.delay, cluster.nodes[2].place.is_preferred) = (MS, true);
+    [0, 3].into_iter().for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    cluster.pause(0, 450 * MS);
+    [1, 2].into_iter().for_each(|at| cluster.start(at));
+    while cluster.answer(1).is_none() {
+        cluster.advance(MS);
+    }
+    cluster.set_flag(1, "key");
+    assert!(cluster.has_flag(0, "key"));
+}
+
+#[test]
 fn the_later_write_of_a_machine_wins_within_one_millisecond_and_outlives_its_writer() {
     let mut cluster = machine(3, 1, |_| {});
     for number in 0..50 {
@@ -84,6 +99,18 @@ fn the_later_write_of_a_machine_wins_within_one_millisecond_and_outlives_its_wri
     [0, 1].into_iter().for_each(|at| cluster.exit(at));
     cluster.advance(20 * SECOND);
     assert!(cluster.has_flag(2, "last"));
+}
+
+#[test]
+fn the_largest_value_outlives_a_writer_that_is_killed_at_once() {
+    let mut cluster = machine(3, 1, |_| {});
+    let (key, value) = ("k".repeat(1024), vec![7; 1 << 20]);
+    let writer = cluster.host(1).expect("a running node");
+    writer.set(&key, &value).and_then(|_| writer.shared().set("key", &value)).expect("a host");
+    cluster.exit(1);
+    let (reader, id) = (cluster.host(2).expect("a running node"), &cluster.nodes[1].id);
+    assert!(reader.get_from(id, &key) == Ok(Some(value.clone())));
+    assert!(reader.shared().get("key") == Ok(Some(value)));
 }
 
 #[test]
@@ -158,7 +185,7 @@ fn an_overtaken_reader_catches_up_with_a_busy_writer_and_then_needs_no_rounds() 
         cluster.pause(frozen, SECOND / 2);
         cluster.schedule_writes(&[2], 10_000, 2);
         for n in 0..400 {
-            cluster.write_flag(2, &(n % 10).to_string(), 10_000);
+            cluster.write_flag(2, &(n % 10).to_string(), 20_000);
             cluster.advance(MS);
         }
         cluster.advance(300 * MS);
@@ -187,12 +214,14 @@ fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
 }
 
 #[test]
-fn a_value_that_fits_into_no_push_arrives_at_once_by_rounds() {
+fn a_batch_that_fits_into_no_push_arrives_at_once_by_rounds() {
     let mut cluster = machine(40, 1, |_| {});
     for writer in [0, 39] {
-        cluster.write_flag(writer, &writer.to_string(), 200_000);
+        let (mut batch, value) = (plasmid_core::Batch::new(), vec![7; 600_000]);
+        batch.set(b"a", &value).set(b"b", &value);
+        cluster.host(writer).expect("a running node").commit(&batch).expect("an open host");
         cluster.perform_actions(writer);
-        cluster.advance(60 * MS);
+        cluster.advance(100 * MS);
         assert_eq!(cluster.problem(), None);
         assert!(cluster.mailbox(writer).stats().ring.too_large > 0);
     }

@@ -172,6 +172,14 @@ impl Plan {
         self.own.shares_memory && self.others.get(&member).is_some_and(can_share)
     }
 
+    /// Whether this node has started before all others with which it can use one ring. A starting
+    /// node cannot tell.
+    pub(super) fn is_eldest(&self) -> bool {
+        let mut sharers = self.others.iter().filter(|(short, _)| self.shares_memory(**short));
+        let Rank { is_starting, generation, .. } = self.own.rank;
+        !is_starting && sharers.all(|(_, (seat, _))| seat.rank.generation >= generation)
+    }
+
     /// The members of the group with which this node wants direct pushes. Siblings need none if
     /// one of them can use a ring, because their relay serves the other.
     pub(super) fn mesh(&self) -> impl Iterator<Item = ShortId> {
