@@ -636,7 +636,7 @@ impl Engine {
         let cx = context!(self);
         if is_news {
             self.discovery.follow(self.search.has_synced(), cx);
-            self.layout.follow(cx.roster);
+            self.layout.follow(cx);
             self.siblings.follow(&self.layout, cx)?;
             self.search.on_scanned(cx);
             self.host.wake_waiters();

@@ -31,7 +31,6 @@ use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::links::link::{Link, Sign};
 use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::position::MACHINE;
-use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::times::{BURST, GUARD, PROPAGATION, QUIET, TICK};
 
 /// The number of better members that a node tries to call, before it makes do with its peers.
@@ -171,8 +170,8 @@ impl Layout {
     }
 
     /// Follows the cards and the states of the members.
-    pub(super) fn follow(&mut self, roster: &Roster) {
-        if self.plan.update(roster, roster.short()) {
+    pub(super) fn follow(&mut self, cx: &Context) {
+        if self.plan.update(cx.roster, cx.phase.is_settled()) {
             self.choose_now();
         }
     }
@@ -424,7 +423,7 @@ impl Layout {
         let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
         let is_gateway =
             relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some());
-        let is_first = self.plan.is_eldest() && siblings().next().is_some();
+        let is_first = self.plan.is_eldest && siblings().next().is_some();
         let create = RingStep::Create { is_forced: !is_first };
         offer.or_else(any).map(RingStep::Join).or((is_first || is_gateway).then_some(create))
     }

@@ -59,11 +59,14 @@ pub(super) struct Plan {
     has_earlier_node: bool,
     /// Whether a sibling may read a ring. One that has failed may only be frozen.
     pub(super) has_sharer: bool,
+    /// Whether this node has started before all live ones among them. A starting node cannot tell.
+    pub(super) is_eldest: bool,
 }
 
 impl Plan {
     /// Follows the roster. Returns whether the plan has changed.
-    pub(super) fn update(&mut self, roster: &Roster, short: ShortId) -> bool {
+    pub(super) fn update(&mut self, roster: &Roster, is_settled: bool) -> bool {
+        let short = roster.short();
         let visitor = Rank {
             is_starting: true,
             lacks_memory: true,
@@ -75,13 +78,17 @@ impl Plan {
         let seats = seats(roster);
         let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
         let has_earlier_node = roster.up().any(Member::is_earlier_node);
-        let mut siblings = roster.members().iter().filter(|it| it.is_sibling);
-        let has_sharer = siblings.any(|it| it.card.place.shares_memory && !it.card.is_stopped);
-        let before = (&self.seats, self.own, self.has_earlier_node, self.has_sharer);
-        if (&seats, own, has_earlier_node, has_sharer) == before {
+        let siblings = roster.members().iter().filter(|it| it.is_sibling && !it.card.is_stopped);
+        let mut sharers = siblings.filter(|it| it.card.place.shares_memory).peekable();
+        let has_sharer = sharers.peek().is_some();
+        let is_eldest =
+            is_settled && !sharers.any(|it| it.is_up() && it.generation < own.rank.generation);
+        let flags = [has_earlier_node, has_sharer, is_eldest];
+        let before = [self.has_earlier_node, self.has_sharer, self.is_eldest];
+        if (&seats, own, flags) == (&self.seats, self.own, before) {
             return false;
         }
-        *self = Plan { seats, own, has_earlier_node, has_sharer, ..Plan::default() };
+        *self = Plan { seats, own, has_earlier_node, has_sharer, is_eldest, ..Plan::default() };
         self.order_relays();
         true
     }
@@ -170,14 +177,6 @@ impl Plan {
             seat.shares_memory && seat.position.is_beside(self.own.position)
         };
         self.own.shares_memory && self.others.get(&member).is_some_and(can_share)
-    }
-
-    /// Whether this node has started before all others with which it can use one ring. A starting
-    /// node cannot tell.
-    pub(super) fn is_eldest(&self) -> bool {
-        let mut sharers = self.others.iter().filter(|(short, _)| self.shares_memory(**short));
-        let Rank { is_starting, generation, .. } = self.own.rank;
-        !is_starting && sharers.all(|(_, (seat, _))| seat.rank.generation >= generation)
     }
 
     /// The members of the group with which this node wants direct pushes. Siblings need none if
