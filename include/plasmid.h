@@ -1657,6 +1657,93 @@ PLASMID_API void plasmid_diffs_free(plasmid_diffs *diffs);
 PLASMID_API void plasmid_live_free(plasmid_live *live);
 
 /*
+ * ---- Messages -----------------------------------------------------------------------------------
+ *
+ * A reader gets each message once, in the order of its sender. Where some may be missing, it gets a
+ * gap that names the sender. docs/messages.md has the rules.
+ */
+
+/** A reader of messages, for one thread at a time. It can outlive its host. */
+typedef struct plasmid_messages plasmid_messages;
+
+/** The sender has sent this topic and value. */
+#define PLASMID_MESSAGE 1
+
+/** Messages of the sender may be missing here, of any topic. */
+#define PLASMID_GAP 2
+
+/** A message or a gap. The slices stay valid until the next call on their reader. */
+typedef struct {
+  /** The id of the member that has sent it. */
+  plasmid_slice sender;
+  /** The topic. It is absent in a gap. */
+  plasmid_slice topic;
+  /** The value. It is absent in a gap. */
+  plasmid_slice value;
+  /** `PLASMID_MESSAGE` or `PLASMID_GAP`. */
+  uint32_t kind;
+} plasmid_message;
+
+/**
+ * Send a message to the readers of all members, including this one. This never waits for a peer.
+ *
+ * Returns `PLASMID_LIMIT` if the topic exceeds `key_bytes`, or if the topic, the value and 192
+ * more bytes exceed `value_bytes`. Other errors: as for `plasmid_host_set`.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_host_broadcast(plasmid_host *host,
+                                      const void *topic,
+                                      size_t topic_len,
+                                      const void *value,
+                                      size_t value_len);
+
+/**
+ * Like `plasmid_host_broadcast`, but only the readers of one member get the message. All other
+ * members carry it, so it is no secret from them.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the host knows no such member.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_host_send(plasmid_host *host,
+                                 const void *member,
+                                 size_t member_len,
+                                 const void *topic,
+                                 size_t topic_len,
+                                 const void *value,
+                                 size_t value_len);
+
+/**
+ * Create a reader of the messages that are sent from now on, and whose topics have a prefix. Free
+ * `*messages` with `plasmid_messages_free`.
+ *
+ * The host queues up to 32 MiB for the reader. Beyond that, the oldest messages become gaps.
+ */
+PLASMID_API
+plasmid_status plasmid_host_messages(const plasmid_host *host,
+                                     const void *prefix,
+                                     size_t prefix_len,
+                                     plasmid_messages **messages);
+
+/**
+ * Wait for the next message or gap, for at most `timeout_ms`. `UINT64_MAX` means no timeout.
+ * Signals do not end the wait. After each signal of a `plasmid_news`, an event loop calls this
+ * with a timeout of 0 until it returns `PLASMID_TIMED_OUT`.
+ *
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: there is no message.
+ * - `PLASMID_CLOSED`: the host is closed, and the reader has had its last message.
+ */
+PLASMID_API
+plasmid_status plasmid_messages_next(plasmid_messages *messages,
+                                     uint64_t timeout_ms,
+                                     plasmid_message *message);
+
+/** Free a reader of messages, and its queue. NULL is allowed. */
+PLASMID_API void plasmid_messages_free(plasmid_messages *messages);
+
+/*
  * ---- Participants -------------------------------------------------------------------------------
  *
  * Functions that query a participant also accept the host's own id.

@@ -908,6 +908,36 @@ class Live {
   detail::Owned<plasmid_live, plasmid_live_free> handle_;
 };
 
+/// A message from a member, or a gap in its messages.
+struct Message {
+  /// Whether messages of the sender may be missing here, of any topic.
+  bool is_gap;
+  /// The id of the sender, the topic and the value. A gap has only a sender.
+  std::string sender, topic, value;
+};
+
+/// A reader of messages, for one thread: `while (auto message = messages.next()) ...`
+class Messages {
+ public:
+  /// Wait for the next message or gap. It ends like Diffs::next. After each signal of a News, an
+  /// event loop calls `next(0ms)` until that returns std::nullopt.
+  [[nodiscard]] std::optional<Message> next(
+      std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    plasmid_message it;
+    const auto status = plasmid_messages_next(handle_.get(), detail::ms(timeout), &it);
+    if (status == PLASMID_TIMED_OUT || (status == PLASMID_CLOSED && !timeout)) return std::nullopt;
+    detail::check(status, handle_.get());
+    using detail::string;
+    return Message{it.kind == PLASMID_GAP, string(it.sender), string(it.topic), string(it.value)};
+  }
+
+ private:
+  friend class Host;
+  explicit Messages(plasmid_messages* handle) noexcept : handle_(handle) {}
+
+  detail::Owned<plasmid_messages, plasmid_messages_free> handle_;
+};
+
 /// A set of changes that are committed atomically, so readers see either all of them or none:
 /// `host.batch().set("x", "1").delete_key("y").commit();`
 ///
@@ -1566,6 +1596,28 @@ class Host {
 
   /// Create a view of the own keys with a prefix, of all members that are alive.
   [[nodiscard]] Live live(View prefix) const { return Live(plasmid_host_live, handle(), prefix); }
+
+  /// Send a message to the readers of all members, including this one. This never waits for a
+  /// peer. The topic, the value and 192 more bytes must fit into the limit `value_bytes`.
+  void broadcast(View topic, View value) {
+    check(plasmid_host_broadcast(handle(), topic.data(), topic.size(), value.data(), value.size()));
+  }
+
+  /// Like broadcast(), but only the readers of one member get the message. All other members carry
+  /// it, so it is no secret from them. Throws PLASMID_NOT_FOUND for an unknown member.
+  void send(View member, View topic, View value) {
+    check(plasmid_host_send(handle(), member.data(), member.size(), topic.data(), topic.size(),
+                            value.data(), value.size()));
+  }
+
+  /// Create a reader of the messages that are sent from now on, and whose topics have a prefix.
+  [[nodiscard]] Messages messages(View prefix) const {
+    plasmid_messages* made = nullptr;
+    const auto status = plasmid_host_messages(handle(), prefix.data(), prefix.size(), &made);
+    Messages reader(made);
+    check(status);
+    return reader;
+  }
 
   /// Create a notifier, to wait for changes to this host without polling.
   [[nodiscard]] News news() const {

@@ -73,6 +73,23 @@ pub(crate) enum Command {
     },
     /// Print a line for each change, or run a command for it
     Watch(Watch),
+    /// Send a message to all members, and wait until members have confirmed it
+    #[command(allow_negative_numbers = true)]
+    Broadcast(Outgoing),
+    /// Send a message to one member, and wait until members have confirmed it
+    #[command(allow_negative_numbers = true)]
+    Send {
+        /// The id of the member
+        #[arg(value_name = "ID")]
+        member: OsString,
+        #[command(flatten)]
+        message: Outgoing,
+    },
+    /// Print a line for each broadcast, and for each gap
+    Messages {
+        /// Only the topics that start with this
+        prefix: Option<OsString>,
+    },
     /// List the members with their states, addresses, machines and zones
     Members {
         /// Only the members in this state
@@ -146,6 +163,16 @@ pub(crate) struct Quorum {
     /// Wait until members on this many other machines have confirmed
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     pub(crate) machines: u64,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Outgoing {
+    /// The topic
+    pub(crate) topic: OsString,
+    /// The value, or - for the exact bytes of standard input
+    pub(crate) value: OsString,
+    #[command(flatten)]
+    pub(crate) quorum: Quorum,
 }
 
 #[derive(Args, Debug)]

@@ -1,7 +1,7 @@
 //! Tells flags from the keys and values that start with a hyphen.
 
 use clap::error::{ContextKind, ContextValue};
-use clap::{ArgMatches, Command};
+use clap::{Arg, ArgMatches, Command};
 
 const TIP: &str = "if this is a key or a value, write '--' before it, and all flags before that";
 
@@ -14,8 +14,9 @@ pub(crate) fn matches(program: Command) -> ArgMatches {
         [b'-', rest @ ..] => !is_number(rest),
         _ => false,
     });
-    let program = program.mut_subcommand("set", |set| {
-        set.mut_arg("value", |value| value.allow_hyphen_values(has_single_hyphen))
+    let program = ["set", "broadcast", "send"].iter().fold(program, |program, name| {
+        let allow = |value: Arg| value.allow_hyphen_values(has_single_hyphen);
+        program.mut_subcommand(name, |command| command.mut_arg("value", allow))
     });
     program.try_get_matches().unwrap_or_else(|mut error| {
         // The tip of clap quotes only a part of the argument: `-- -5` for -5px.

@@ -33,7 +33,7 @@ use plasmid::NodeBuilder;
 use plasmid::core::Scope;
 
 use crate::args::{Command, Program};
-use crate::commands::{bulk, doctor, inspect, members, read, watch, write};
+use crate::commands::{bulk, doctor, inspect, members, messages, read, watch, write};
 use crate::complete::complete_view;
 use crate::failure::{Code, Failure, Result};
 use crate::output::{Output, tell};
@@ -100,6 +100,18 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
         }
         Command::Watch(args) => {
             watch::run(out, || Visit::join(settings()?, timeout, NodeBuilder::visitor), &args)
+        }
+        Command::Broadcast(message) => {
+            let confirmed = messages::send(messages::join(settings()?, timeout)?, None, &message)?;
+            write::report(out, "Sent", confirmed)
+        }
+        Command::Send { member, message } => {
+            let (visit, id) = (messages::join(settings()?, timeout)?, member.as_encoded_bytes());
+            write::report(out, "Sent", messages::send(visit, Some(id), &message)?)
+        }
+        Command::Messages { prefix } => {
+            let visit = Visit::join(settings()?, timeout, NodeBuilder::visitor)?;
+            messages::print_all(out, &visit, bytes(&prefix).unwrap_or_default())
         }
         Command::Members { state } => members::list(out, &join(only(&[]))?, state.as_deref()),
         Command::Evict { member, quorum } => {

@@ -166,6 +166,9 @@ impl Limit {
 /// The rule that a truncated message breaks.
 pub(crate) const BAD_CHECKSUM: &str = "the checksum does not match";
 
+pub(crate) const RESERVED_KEY: &str =
+    "keys of 12 bytes that start with a zero byte and `plasmid` carry messages: use another key";
+
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -174,6 +177,7 @@ impl fmt::Display for Error {
                 "malformed message: {BAD_CHECKSUM}, so it is truncated or damaged: the sender's \
                  budget must fit into the receiver's buffer"
             ),
+            Error::Malformed(RESERVED_KEY) => f.write_str(RESERVED_KEY),
             Error::Malformed(rule) => write!(f, "malformed message: {rule}"),
             Error::Foreign => f.write_str(
                 "the data comes from another cluster: use the same cluster name on both hosts",

@@ -8,6 +8,8 @@ mod write;
 
 mod shared;
 
+mod messages;
+
 mod compact;
 mod tick;
 
@@ -28,6 +30,7 @@ mod read_ahead;
 pub(crate) mod refused;
 mod secrets;
 mod sent;
+mod slots;
 mod stamp;
 mod visitors;
 
@@ -52,9 +55,9 @@ use crate::host::peers::PeerRecords;
 use crate::host::read_ahead::ReadAhead;
 use crate::host::refused::RefusedMessages;
 use crate::host::sent::SentVersions;
+use crate::host::slots::Slots;
 use crate::push::outbox::Outbox;
 use crate::replica::copies::copy::Replica;
-use crate::replica::copies::member_state::MemberState;
 use crate::replica::copies::participant::Participant;
 use crate::replica::copies::status::Status;
 use crate::replica::state::State;
@@ -86,6 +89,10 @@ pub struct Host {
     pub(crate) unheard: Vec<ShortId>,
     /// `None` while flow control is off.
     flow: Option<Box<Flow>>,
+    /// `None` unless the host has sent messages.
+    slots: Option<Box<Slots>>,
+    /// Whether the host has looked for messages in the state with which it has started.
+    has_adopted_messages: bool,
     /// The buffer in which the host encodes its own entries.
     pub(crate) scratch: Vec<u8>,
     /// The changes on their way to the store. `None` if the host has no file.
@@ -188,6 +195,8 @@ impl Host {
             lag: Lag::default(),
             unheard: Vec::new(),
             flow: None,
+            slots: None,
+            has_adopted_messages: false,
             scratch: Vec::new(),
             durable: None,
         };
@@ -253,12 +262,7 @@ impl Host {
 
     /// The number of other participants that are present, and not marked as failed or stopped.
     pub fn others_alive(&self) -> usize {
-        let is_alive = |copy: &Replica| {
-            let state = copy.extras.member_state;
-            copy.status == Status::Present
-                && matches!(state, MemberState::Alive | MemberState::Suspect)
-        };
-        self.state.others().filter(|(_, copy)| is_alive(copy)).count()
+        self.state.others().filter(|(_, copy)| copy.is_running()).count()
     }
 
     /// Iterates over the version of this host's map that each present peer has acknowledged, with 0

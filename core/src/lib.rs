@@ -93,6 +93,8 @@ pub use push::{control::Control, pusher::Pusher};
 pub use replica::copies::member_state::MemberState;
 pub use replica::copies::participant::Participant;
 pub use replica::copies::status::Status;
+pub use replica::messages::message::{Message, MessageKind};
+pub use replica::messages::queues::ReaderId;
 pub use replica::shared::refusal::Refusal;
 #[doc(hidden)]
 pub use replica::shared::write::SharedWrite;

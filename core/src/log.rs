@@ -27,6 +27,7 @@ use crate::log::store::{EntryStore, find_in};
 use crate::log::subject::{Subject, Update};
 use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
+use crate::wire::envelope::is_reserved;
 
 /// The stored entries of one participant. A large log is copy-on-write, so cloning it is cheap.
 #[derive(Clone, Debug, Default)]
@@ -243,9 +244,14 @@ impl Log {
         found
     }
 
+    /// All stored changes of keys in version order, without the messages.
+    pub(crate) fn updates(&self) -> impl Iterator<Item = Update<'_>> {
+        self.after(0).flat_map(Update::all).filter(|update| !is_reserved(update.key))
+    }
+
     /// The newest value of every key that has one, sorted by key.
     pub(crate) fn newest(&self) -> Vec<Update<'_>> {
-        let mut found: Vec<Update<'_>> = self.after(0).flat_map(Update::all).collect();
+        let mut found: Vec<Update<'_>> = self.updates().collect();
         // The newest change of each key comes first, and `dedup_by` removes the others.
         found.sort_unstable_by(|a, b| a.key.cmp(b.key).then(b.version.cmp(&a.version)));
         found.dedup_by(|next, kept| next.key == kept.key);

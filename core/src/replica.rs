@@ -6,10 +6,12 @@
 
 pub(crate) mod clock;
 pub(crate) mod copies;
+mod delivery;
 pub(crate) mod excess;
 pub(crate) mod fragments;
 pub(crate) mod held;
 pub(crate) mod journal;
+pub(crate) mod messages;
 pub(crate) mod shared;
 pub(crate) mod state;
 pub(crate) mod stored;

@@ -27,6 +27,7 @@ pub(crate) mod delta;
 pub(crate) mod digest;
 pub(crate) mod entries;
 pub(crate) mod entry;
+pub(crate) mod envelope;
 pub(crate) mod keep;
 pub(crate) mod ledger;
 pub(crate) mod lines;

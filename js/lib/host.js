@@ -15,6 +15,7 @@ const { emitChanges } = require('./events.js')
 const { Handle } = require('./handle.js')
 const { Live } = require('./live.js')
 const { Maps } = require('./maps.js')
+const { readMessages } = require('./messages.js')
 const { native, toBuffer } = require('./native.js')
 const { openHost, restoreHost } = require('./options.js')
 const { HostPromises } = require('./promises.js')
@@ -311,6 +312,40 @@ class Host extends Maps {
    */
   live(prefix) {
     return new Live(this.#handle, prefix, false)
+  }
+
+  /**
+   * Send a message to the readers of all members, including this one. This never waits for a peer.
+   * The topic, the value and 192 more bytes must fit into the limit `valueBytes`.
+   * @param {Word} topic
+   * @param {import('./encoding.js').Input<E>} value
+   */
+  broadcast(topic, value) {
+    const bytes = encode(value, this.#handle.encoding)
+    native.broadcast(this.#handle.forChange(), encodeName(topic, 'topic'), bytes)
+  }
+
+  /**
+   * Like `broadcast`, but only the readers of one member get the message. All other members carry
+   * it, so it is no secret from them. Throws if the host knows no such member.
+   * @param {Word} member
+   * @param {Word} topic
+   * @param {import('./encoding.js').Input<E>} value
+   */
+  send(member, topic, value) {
+    const [id, bytes] = [encodeName(member, 'member'), encode(value, this.#handle.encoding)]
+    native.send(this.#handle.forChange(), id, encodeName(topic, 'topic'), bytes)
+  }
+
+  /**
+   * Iterate with `for await` over the messages that are sent after this call, until the host is
+   * closed. Each comes once, in the order of its sender. The host queues up to 32 MiB of them.
+   * @param {Word} [prefix] Only the topics that start with this.
+   * @param {{ signal?: AbortSignal }} [options]
+   * @returns {import('./reader.js').Reader<import('./messages.js').Message<E>>}
+   */
+  messages(prefix = '', options = {}) {
+    return readMessages(this.#handle, prefix, options)
   }
 
   /**

@@ -42,6 +42,10 @@ const { Exchange, GossipStream } = require('./streams.js')
  * @template {Encoding} [E='utf8']
  * @typedef {import('./live.js').LiveEntry<E>} LiveEntry
  */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./messages.js').Message<E>} Message
+ */
 /** @typedef {import('./generated.js').Stats} Stats */
 /**
  * @template {Encoding} [E='utf8']

@@ -12,15 +12,18 @@ const { native } = require('./native.js')
 class Reader {
   #handle
   #items
+  #free
   #isStopped = false
 
   /**
    * @param {import('./handle.js').Handle} handle
    * @param {() => Iterable<T>} read Returns the next items, or none if there are none now.
    * @param {AbortSignal} [signal]
+   * @param {() => void} [free] Runs when the reader stops early. It can run several times.
    */
-  constructor(handle, read, signal) {
+  constructor(handle, read, signal, free = () => {}) {
     this.#handle = handle
+    this.#free = free
     this.#items = this.#follow(read, checkSignal(signal))
   }
 
@@ -31,7 +34,7 @@ class Reader {
    */
   async *#follow(read, signal) {
     while (!this.#isStopped) {
-      throwIfAborted(signal)
+      this.#check(signal)
       // Check before reading. In the opposite order, a node's thread could write and close between
       // the read and the check, and that last change would be lost.
       const isOpen = native.isOpen(this.#handle.host)
@@ -39,7 +42,7 @@ class Reader {
       for (const item of read()) {
         hasRead = true
         yield item
-        throwIfAborted(signal)
+        this.#check(signal)
       }
       // Yield to the event loop between pages.
       if (hasRead) await setImmediate()
@@ -48,8 +51,15 @@ class Reader {
     }
   }
 
+  /** @param {AbortSignal} [signal] */
+  #check(signal) {
+    if (signal?.aborted) this.#free()
+    throwIfAborted(signal)
+  }
+
   #stop() {
     this.#isStopped = true
+    this.#free()
     this.#handle.news.wake()
   }
 

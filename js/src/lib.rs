@@ -19,6 +19,7 @@ mod handle;
 mod host;
 mod hot;
 mod live;
+mod messages;
 #[cfg(not(target_family = "wasm"))]
 mod node;
 mod options;

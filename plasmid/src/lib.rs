@@ -49,6 +49,7 @@ mod stream;
 
 mod changes;
 mod live;
+mod messages;
 mod publish;
 mod wait;
 mod watch;
@@ -76,9 +77,9 @@ pub mod deprecated;
 
 pub use plasmid_core::{
     self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, Limit, Limits,
-    LocalState, MAX_CURSOR_BYTES, MAX_ID_BYTES, MIN_BUDGET, MemberState, Mode, Ordering, Origin,
-    Participant, Process, Refusal, RefusedMessages, Rounds, Secret, SecretError, Status, Update,
-    View,
+    LocalState, MAX_CURSOR_BYTES, MAX_ID_BYTES, MIN_BUDGET, MemberState, Message, MessageKind,
+    Mode, Ordering, Origin, Participant, Process, Refusal, RefusedMessages, Rounds, Secret,
+    SecretError, Status, Update, View,
 };
 
 pub use crate::changes::Changes;
@@ -88,6 +89,7 @@ pub use crate::host::Host;
 pub use crate::live::Live;
 pub use crate::live::diff::{Diff, LiveEntry};
 pub use crate::live::diffs::Diffs;
+pub use crate::messages::Messages;
 #[cfg(feature = "node")]
 pub use crate::node::builder::NodeBuilder;
 #[cfg(feature = "node")]

@@ -18,6 +18,7 @@ mod green;
 mod host;
 mod json;
 mod live;
+mod messages;
 mod news;
 mod node;
 mod node_log;
@@ -48,6 +49,8 @@ mod _native {
     use crate::host::Host;
     #[pymodule_export]
     use crate::live::{Diffs, Live};
+    #[pymodule_export]
+    use crate::messages::Messages;
     #[pymodule_export]
     use crate::news::News;
     #[pymodule_export]

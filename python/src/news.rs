@@ -30,6 +30,11 @@ impl News {
         News::of(host.get().host.clone())
     }
 
+    /// End the current or the next wait.
+    fn wake(&self) {
+        self.news.wake();
+    }
+
     /// Wait until the host has new changes. Returns False if the timeout expires first.
     #[pyo3(signature = (timeout=None))]
     fn wait(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {

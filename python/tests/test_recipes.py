@@ -133,34 +133,10 @@ def test_an_invalidation_during_a_load_drops_its_result(start: Start) -> None:
     assert worker("it.entries") == {}
 
 
-def test_a_cache_that_is_paused_beyond_the_ttl_drops_the_entry(start: Start) -> None:
-    writer, reader = start("cache.Cache(ttl_ms=50)"), start("cache.Cache()")
+def test_a_cache_drops_everything_after_a_gap(start: Start) -> None:
+    killed, reader = start("cache.Cache()"), start("cache.Cache()")
     assert cached(reader, "k", "old") == "old"
-    reader.pause()
-    writer("it.invalidate('k')")
-    wait_until(lambda: writer("len(it.node.shared)") == 0)
-    reader.resume()
-    wait_until(lambda: cached(reader, "k", "new") == "new")
-
-
-def test_a_cache_whose_thread_starts_late_drops_the_entry(start: Start) -> None:
-    writer = start("cache.Cache(ttl_ms=50)")
-    reader = start("type('Late', (cache.Cache,), {'follow': lambda _: None})()")
-    assert cached(reader, "k", "old") == "old"
-    writer("it.invalidate('k'), it.node.wait_seen()")
-    wait_until(lambda: reader("len(it.node.shared)") == 0)
-    reader("cache.threading.Thread(target=cache.Cache.follow, args=[it], daemon=True).start()")
-    wait_until(lambda: cached(reader, "k", "new") == "new")
-
-
-@pytest.mark.deep
-def test_a_cache_that_misses_a_burst_drops_everything(start: Start) -> None:
-    writer, reader = start("cache.Cache()"), start("cache.Cache()")
-    assert cached(reader, "k", "old") == "old"
-    reader.pause()
-    writer("any(it.invalidate(str(number)) for number in range(100_000))")
-    reader.resume()
-    # Nobody has invalidated this key, so only a reset drops it.
+    killed.kill()
     wait_until(lambda: cached(reader, "k", "new") == "new")
 
 

@@ -355,6 +355,21 @@ void live_views() {
   CHECK(a.shared().live("work").entries().at(0).value == "shared");
 }
 
+void messages() {
+  plasmid::Host a("a"), b("b");
+  auto messages = a.messages("chat/");
+  a.broadcast("chat/1", "to all");
+  run_round(a, b);
+  b.send("a", "chat/2", "to one");
+  run_round(a, b);
+  a.evict("b");
+  a.close();
+  CHECK(messages.next().value().value == "to all");
+  const auto direct = messages.next().value();
+  CHECK(!direct.is_gap && direct.sender == "b" && direct.topic == "chat/2");
+  CHECK(messages.next().value().is_gap && !messages.next());
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -370,6 +385,7 @@ int main(int argc, char** argv) {
   shared_changes();
   shared_errors();
   live_views();
+  messages();
   durable(argc > 1 ? argv[1] : ".");
   return 0;
 }

@@ -84,6 +84,28 @@ class BadDiff(Event):
 
 
 @dataclass
+class Listening(Event):
+    """The process has started its reader of messages."""
+
+
+@dataclass
+class Said(Event):
+    """A broadcast has returned. It has begun at `at`, when the node had this id."""
+
+    id: str
+    number: int
+
+
+@dataclass
+class Heard(Event):
+    """The reader has got a message of the process `writer`, or a gap if that is 0."""
+
+    sender: str
+    writer: int
+    number: int
+
+
+@dataclass
 class MemberChange(Event):
     kind: str
     member: str

@@ -84,6 +84,9 @@ class Story:
             *write(15, 2, {KEY: "second"}),
             read(16, 1, KEY, "second"),
             *checkpoint(20, [1, 2, 3], "second"),
+            e.Listening(at=0.5, process=1),
+            e.Said("b", 1, at=30, process=2),
+            e.Heard("b", 2, 1, at=31, process=1),
             *write(50, 3, {KEY: "third"}),
             e.Waited(51, 1, 2, True, at=52, process=3),
             e.Confirmation(2, 2, at=53, process=3),
@@ -172,6 +175,8 @@ FLAWS = {
     "invented: a read": lambda s: s.add(read(17, 3, KEY, "damaged")),
     "invented: a refused write": lambda s: s.end_with("huge"),
     "torn: half a batch": lambda s: s.last(e.BatchRead).keys.popitem(),
+    "disordered: twice": lambda s: s.add(e.Heard("b", 2, 1, at=32, process=1)),
+    "unheard: the last message": lambda s: s.add(e.Said("b", 2, at=40, process=2)),
     "accused: a healthy member": lambda s: s.add(change(100, "fail", "b")),
     "accused: for good": lambda s: s.set(e.Detection, still_failed=["b"]),
     "accused: long after a fault": lambda s: s.add(
@@ -203,6 +208,7 @@ FLAWS = {
 
 # Each of these makes a flaw legitimate.
 EXCUSES = [
+    ("unheard: the last message", lambda s: s.add(e.Heard("b", 0, 0, at=45, process=1))),
     ("accused: a healthy member", lambda s: s.remove(e.Calm, 2)),
     ("accused: a healthy member", lambda s: s.add(e.Disturbed("partition", ["b"], at=90))),
     ("hang: a late timeout", lambda s: s.remove(e.Calm, 1)),

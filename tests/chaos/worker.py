@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from ballast import BALLAST, Ballast
+from chat import Chat
 from events import WORKLOAD, Closed, Crashed, Logged, Ready, Recorder, Started, StoreFailed
 from mirrors import FeedMirror, ViewMirror
 from pulse import record_calm
@@ -57,6 +58,11 @@ class Worker(logging.Handler):
         self.ballast = Ballast(node, options.get("secrets", []))
         # The steps, and how often each runs in a second.
         rates = {work.shared_step: 4, work.own_step: 1.5, work.wait_step: 0.5, work.read_step: 2}
+        # The last release has no messages, but it carries them.
+        if hasattr(node, "messages"):
+            chat = Chat(node, self.record)
+            self.start(chat.listen)
+            rates[chat.say_step] = 2
         self.gates = [threading.Lock() for _ in rates]
         for gate, (step, rate) in zip(self.gates, rates.items(), strict=True):
             self.start(self.repeat, step, rate, gate)

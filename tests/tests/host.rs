@@ -5,6 +5,7 @@ mod expired;
 mod feed;
 mod flow;
 mod marks;
+mod messages;
 mod node_time;
 mod rename;
 mod rounds;

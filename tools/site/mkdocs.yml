@@ -27,6 +27,7 @@ nav:
       - docs/c.md
       - docs/cluster.md
       - docs/keys.md
+      - docs/messages.md
       - docs/lifecycle.md
       - docs/recipes.md
       - docs/deploy.md

@@ -11,7 +11,7 @@ use crate::confirm::{Writes, confirm};
 use crate::entries::Entry;
 use crate::failure::{Code, Failure, Result};
 use crate::input::{self, STDIN};
-use crate::limits::Bounds;
+use crate::limits::{Bound, Bounds};
 use crate::output::Output;
 use crate::text::{count, quoted};
 use crate::visit::Visit;
@@ -25,13 +25,7 @@ pub(crate) fn set(
     quorum: Quorum,
 ) -> Result<usize> {
     let bounds = Bounds::of(visit)?;
-    let value = if value == STDIN {
-        let limit = &bounds.value_bytes;
-        let too_large = || Failure::usage(format!("the input is too large: {}", limit.rule));
-        input::read(Path::new(STDIN), limit.max)?.ok_or_else(too_large)?
-    } else {
-        value.as_encoded_bytes().to_vec()
-    };
+    let value = read_value(value, &bounds.value_bytes)?;
     let ttl_ms = ttl.map(|ttl| ttl.as_millis() as u64);
     let entries = [Entry { key: key.to_vec(), value, ttl_ms }];
     if let Some((_, cause)) = visit.host().read(|it| bounds.first_excess(it.view(), &entries))? {
@@ -39,6 +33,15 @@ pub(crate) fn set(
     }
     let version = visit.host().change(|host| host.set_shared(key, &entries[0].value, ttl))?;
     confirm(visit, &Writes::from([(key.to_vec(), version.map_err(Failure::usage)?)]), quorum)
+}
+
+/// The bytes of an argument, or of standard input if the argument says so.
+pub(crate) fn read_value(value: &OsStr, limit: &Bound) -> Result<Vec<u8>> {
+    if value != STDIN {
+        return Ok(value.as_encoded_bytes().to_vec());
+    }
+    let too_large = || Failure::usage(format!("the input is too large: {}", limit.rule));
+    input::read(Path::new(STDIN), limit.max)?.ok_or_else(too_large)
 }
 
 /// Deletes a key. Returns the number of members that have confirmed it.

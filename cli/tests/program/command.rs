@@ -8,6 +8,7 @@ mod imports;
 mod inspect;
 mod keys;
 mod members;
+mod messages;
 mod pipes;
 mod storage;
 #[cfg(unix)]

@@ -24,6 +24,7 @@ use crate::wire::bounds::EVICTED;
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entries::Entries;
 use crate::wire::entry::{Body, Entry};
+use crate::wire::envelope::is_reserved;
 use crate::wire::keep::CatchUp;
 use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
@@ -171,10 +172,9 @@ fn try_apply(
     if is_new {
         state.insert(short, Replica::new(updates.id, updates.generation));
     }
-    let (mut evicted, mut has_card) = (Vec::new(), false);
+    let mut found = Found::default();
     let outcome = state.change(short, |copy, settings, others| {
-        let (evicted, has_card) = (&mut evicted, &mut has_card);
-        let mut target = Target { copy, before: max_version, settings, others, evicted, has_card };
+        let mut target = Target { copy, before: max_version, settings, others, found: &mut found };
         let outcome = target.apply(updates, catch_up);
         // New updates are evidence that the participant is alive.
         let has_advanced = outcome == Outcome::Complete && updates.to > max_version && !is_new;
@@ -183,7 +183,10 @@ fn try_apply(
         }
         outcome
     });
-    state.member_changes += u64::from(has_card);
+    state.member_changes += u64::from(found.has_card);
+    if found.concerns_readers {
+        state.deliver(short, max_version);
+    }
     let is_empty = |copy: &Replica| copy.max_version == 0 && copy.extras.partial.is_none();
     let outcome = outcome.unwrap_or(Outcome::Skipped);
     if is_new && state.at(short).is_some_and(is_empty) {
@@ -196,7 +199,7 @@ fn try_apply(
     {
         state.forget_participant(silent);
     }
-    for (participant, generation) in evicted {
+    for (participant, generation) in found.evicted {
         if !state.is_too_far_ahead(generation) {
             state.follow_eviction(&participant, generation);
         }
@@ -276,10 +279,17 @@ struct Target<'a> {
     before: u64,
     settings: Settings<'a>,
     others: &'a OtherUsage,
-    /// The participants that the updates evict, and their generations.
-    evicted: &'a mut Vec<(Box<[u8]>, u64)>,
-    /// Set if the updates contain a card.
-    has_card: &'a mut bool,
+    found: &'a mut Found,
+}
+
+/// What the updates contain, beside keys.
+#[derive(Default)]
+struct Found {
+    /// The participants that they evict, and their generations.
+    evicted: Vec<(Box<[u8]>, u64)>,
+    has_card: bool,
+    /// Whether they have a reserved key or a `Leave`, which the readers of messages must hear of.
+    concerns_readers: bool,
 }
 
 impl Target<'_> {
@@ -328,7 +338,9 @@ impl Target<'_> {
         }
         // Fast path: if all entries fit together, skip the capacity check for each one.
         let is_simple = |entry: &Entry<'_>| match entry.body {
-            Body::One(op) => has_space && config.limits.check_op(op).is_ok(),
+            Body::One(op) => {
+                has_space && !is_reserved(op.key) && config.limits.check_op(op).is_ok()
+            }
             _ => false,
         };
         for entry in entries {
@@ -348,15 +360,19 @@ impl Target<'_> {
         let limits = &self.settings.config.limits;
         entry.ops().try_for_each(|op| limits.check_op(op))?;
         self.make_space(entry)?;
-        let Target { copy, settings, evicted, has_card, .. } = self;
+        let Target { copy, settings, found, .. } = self;
         match entry.body {
-            Body::Leave => copy.depart(Status::Left),
+            Body::Leave => {
+                copy.depart(Status::Left, settings.hasher);
+                found.concerns_readers = true;
+            }
             Body::Evict { participant, generation } => {
-                evicted.push((participant.into(), generation));
+                found.evicted.push((participant.into(), generation));
             }
             Body::Compact { up_to } => copy.schedule_compaction(up_to),
-            Body::Card(_) => **has_card = true,
-            Body::One(_) | Body::Batch(_) => {}
+            Body::Card(_) => found.has_card = true,
+            Body::One(op) => found.concerns_readers |= is_reserved(op.key),
+            Body::Batch(_) => {}
         }
         copy.log.append(entry, settings.config.state.history, settings.hasher);
         copy.advance_to(entry.version);

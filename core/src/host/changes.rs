@@ -20,6 +20,7 @@ use crate::replica::shared::key::SharedKey;
 use crate::replica::state::State;
 use crate::wire::digest::Range;
 use crate::wire::entry::Entry;
+use crate::wire::envelope::is_reserved;
 use crate::wire::short::ShortId;
 
 /// The number of copies that one page examines for a reader that the journal has left behind.
@@ -370,7 +371,7 @@ impl<'a> Page<'a, '_> {
         let origin = Origin { version: entry.version, ..origin(copy) };
         for op in entry.ops() {
             let is_newest = || copy.log.is_current(entry, op.key, &self.state.hasher);
-            let is_reported = op.value.is_some() || !is_whole;
+            let is_reported = (op.value.is_some() || !is_whole) && !is_reserved(op.key);
             if is_reported && self.has_prefix(op.key) && is_newest() {
                 self.list.push(match op.value {
                     Some(value) => Change::Set { origin, key: op.key, value },

@@ -166,7 +166,8 @@ impl Host {
         let waits_for_compaction =
             catch_up.is_some_and(|line| line.catch_up.compacted_to > own.gc_version);
         let waits = copy.horizon > own.max_version || waits_for_compaction;
-        own.status == Status::Present && waits || self.has_wrong_checksum(copy)
+        // Hosts keep different parts of the messages of a sender that has left.
+        own.status == Status::Present && (waits || self.has_wrong_checksum(copy))
     }
 
     /// Returns whether the checksum of a peer's copy differs from that of this host's map at the

@@ -33,7 +33,8 @@ impl Host {
     /// back, the host's clock continues from where it was. If it jumps ahead, values expire
     /// earlier. So call this only after the time of the machine is set.
     ///
-    /// The host frees the values of expired shared keys. It also deletes its own expired values
+    /// The host frees old messages, and the values of expired shared keys.
+    /// It also deletes its own expired values
     /// ([`set_expiring`](Host::set_expiring)), removes old tombstones
     /// ([`Config::tombstone_age`](crate::Config::tombstone_age)), and evicts
     /// participants that have been silent for too long
@@ -75,6 +76,7 @@ impl Host {
             Some(_) => {}
         }
         self.delete_expired(now_ms);
+        self.expire_messages();
         self.compact_old_tombstones(now_ms);
         self.evict_silent(now_ms);
     }

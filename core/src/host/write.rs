@@ -5,12 +5,13 @@ use core::time::Duration;
 
 use crate::batch::Batch;
 use crate::config::millis;
-use crate::error::{Error, Limit};
+use crate::error::{Error, Limit, RESERVED_KEY};
 use crate::host::Host;
 use crate::replica::copies::change::OwnChange;
 use crate::replica::copies::status::Status;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::entry::{self, Entry, MAX_CARD_BYTES, Op};
+use crate::wire::envelope::is_reserved;
 
 impl Host {
     /// Sets a key of the host's own map. Returns the version of this change, which is one more than
@@ -112,6 +113,8 @@ impl Host {
             return Ok(self.own().max_version);
         }
         self.check_writable()?;
+        // Without the marker, the readers report a gap.
+        let _ = self.mark_last_message();
         let version = self.next_version()?;
         let (own, short) = (self.own(), self.state.own_short());
         let generation = self.state.remembered_generation(own.generation, short);
@@ -189,6 +192,9 @@ impl Host {
         self.check_writable()?;
         for op in ops {
             self.config().limits.check_op(*op)?;
+            if is_reserved(op.key) {
+                return Err(Error::Malformed(RESERVED_KEY));
+            }
         }
         let own = self.own();
         let has_value = |key: &[u8]| {
@@ -203,7 +209,7 @@ impl Host {
         self.write_all(ops)
     }
 
-    fn write_all(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
+    pub(super) fn write_all(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
         if ops.is_empty() {
             return Ok(self.own().max_version);
         }

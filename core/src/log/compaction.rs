@@ -9,6 +9,7 @@ use crate::log::store::EntryStore;
 use crate::log::subject::{Subject, survives_compaction};
 use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
+use crate::wire::envelope::is_reserved;
 
 impl Log {
     /// Returns whether a compaction up to `up_to` would remove anything.
@@ -56,7 +57,9 @@ impl Log {
             removed.push(entry.version);
             let is_tombstone = |op: Op<'_>| {
                 let subject = Subject::Key(op.key);
-                op.value.is_none() && self.is_newest(subject, entry.version, hasher)
+                op.value.is_none()
+                    && !is_reserved(op.key)
+                    && self.is_newest(subject, entry.version, hasher)
             };
             if entry.ops().any(is_tombstone) {
                 deleted = entry.version;

@@ -141,8 +141,8 @@ impl Index {
         let (at, relation) = self.set_newest(&tally.batches, subject, hasher)?;
         let held = self.start(at)..self.start(at + 1);
         let len = held.len();
-        if relation == Relation::SingleSet {
-            if tally.supersede_value(&self.bytes[held], history) {
+        if let (Relation::SingleSet, Subject::Key(key)) = (relation, subject) {
+            if tally.supersede_value(key, &self.bytes[held], history) {
                 self.superseded += len;
             } else {
                 self.remove(at);

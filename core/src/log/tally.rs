@@ -4,11 +4,12 @@ use crate::log::batches::{Batches, Superseded};
 use crate::log::checksum::Checksum;
 use crate::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
+use crate::wire::envelope::is_reserved;
 
 /// The running totals of a log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
-    /// The number of keys that have a value.
+    /// The number of keys that have a value, without those that carry messages.
     pub(crate) keys: u32,
     /// The number of bytes that a full compaction would free: those of replaced entries and of
     /// tombstones.
@@ -40,7 +41,9 @@ impl Tally {
             }
             Body::Evict { .. } => 0,
         };
-        self.keys += values;
+        if !matches!(entry.body, Body::One(op) if is_reserved(op.key)) {
+            self.keys += values;
+        }
         if values == 0 {
             self.dead += entry.bytes.len() as u32;
         } else if let Some(checksum) = &mut self.checksum {
@@ -48,11 +51,11 @@ impl Tally {
         }
     }
 
-    /// Updates the totals after the encoded `Set` entry `set` was replaced. Returns whether that
-    /// entry stays in the log.
+    /// Updates the totals after the encoded `Set` entry `set` of `key` was replaced. Returns whether
+    /// that entry stays in the log.
     #[inline]
-    pub(crate) fn supersede_value(&mut self, set: &[u8], history: bool) -> bool {
-        self.keys -= 1;
+    pub(crate) fn supersede_value(&mut self, key: &[u8], set: &[u8], history: bool) -> bool {
+        self.keys -= u32::from(!is_reserved(key));
         if let Some(checksum) = &mut self.checksum {
             checksum.remove_entry(set);
         }
@@ -87,7 +90,7 @@ impl Tally {
                 self.batches.supersede(older, key)
             }
             Body::One(op) if op.value.is_some() => {
-                return self.supersede_value(older.bytes, history);
+                return self.supersede_value(key, older.bytes, history);
             }
             _ => Superseded::default(),
         };

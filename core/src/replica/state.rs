@@ -15,6 +15,7 @@ use crate::replica::copies::table::Table;
 use crate::replica::excess::Excess;
 use crate::replica::fragments::PartialUpdate;
 use crate::replica::journal::{CopyState, Journal};
+use crate::replica::messages::Inbox;
 use crate::replica::shared::key_store::KeyStore;
 use crate::replica::shared::ledger::{Ledger, OwnWrites};
 use crate::replica::shared::losses::Losses;
@@ -77,6 +78,7 @@ pub(crate) struct State {
     /// The number of shared sets and deletes that this process has made or received.
     pub(crate) shared_changes: u64,
     pub(crate) journal: Journal,
+    pub(crate) inbox: Inbox,
     /// The time up to which the journal contains the expiries of shared keys.
     pub(crate) feed_ms: u64,
     /// The value of `Host::member_change_count`.
@@ -132,6 +134,7 @@ impl State {
             shared_writes: 0,
             shared_changes: 0,
             journal,
+            inbox: Inbox::default(),
             feed_ms: 0,
             member_changes: 0,
             own_member_changes: 0,
@@ -225,8 +228,11 @@ impl State {
         others.cost -= copy.cost();
         others.fragment_bytes -= partial_cost(copy).unwrap_or(0);
         let (numbers_before, status, generation) = (copy.numbers(), copy.status, copy.generation);
-        let was_unfinished = copy.is_unfinished();
+        let (was_unfinished, was_running) = (copy.is_unfinished(), copy.is_running());
         let result = change(copy, settings, &others);
+        if was_running && copy.has_broken_off(generation) {
+            self.inbox.on_broken_off(short, &copy.id);
+        }
 
         self.others_cost = others.cost;
         self.others_cost += copy.cost();
@@ -289,6 +295,7 @@ impl State {
             return self.remove_key(short);
         };
         self.forget_former(short);
+        self.inbox.forget(short);
         self.others_cost -= copy.cost();
         self.fragment_bytes -= copy.extras.partial.as_ref().map_or(0, |partial| partial.memory());
         self.add_partial(short, None, false);
@@ -317,11 +324,11 @@ impl State {
         if copy.is_none() {
             self.insert(short, Replica::new(id, generation));
         }
-        self.change(short, |copy, _, _| {
+        self.change(short, |copy, settings, _| {
             if copy.generation < generation {
                 copy.restart(generation);
             }
-            copy.depart(Status::Evicted);
+            copy.depart(Status::Evicted, settings.hasher);
             copy.max_version = 0;
         });
         self.forget_former(short);

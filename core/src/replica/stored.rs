@@ -138,8 +138,12 @@ impl Replica {
         });
         varint::put(out, suspects.clone().count() as u64);
         suspects.for_each(|version| varint::put(out, version));
-        varint::put(out, self.log.len() as u64);
-        self.log.after(0).copy(self.log.len(), out);
+        // The last messages of a participant that has left stay out.
+        let has_left = self.status == Status::Left;
+        let entries = self.log.after(if has_left { self.max_version.saturating_sub(1) } else { 0 });
+        let len = if has_left { entries.len() } else { self.log.len() };
+        varint::put(out, len as u64);
+        entries.copy(len, out);
     }
 
     /// Reads all fields after the generation.

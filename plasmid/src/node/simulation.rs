@@ -23,6 +23,7 @@ mod layout_tests;
 mod liveness_tests;
 mod member_tests;
 mod memory;
+mod message_tests;
 mod network;
 mod overload_tests;
 mod place_tests;

@@ -133,7 +133,7 @@ impl Goal {
             Peers::All => everybody(),
             Peers::Members(_) => everybody().max(1),
         };
-        tally.is_searching = self.quorum.peers == Peers::All && receipts.is_searching;
+        tally.is_searching = self.quorum.peers == Peers::All && host.is_searching();
         if self.wants_store && self.quorum.peers == Peers::Some {
             // One sibling puts the write into the ring, so the next read on this machine has it.
             let members = Self::live_members(host).into_iter().map(|member| member.id());

@@ -71,8 +71,6 @@ pub(crate) struct Receipts {
     orphaned: u64,
     /// The machine of this host's node, as on its card.
     pub(crate) machine: Option<String>,
-    /// Whether that node is not ready yet.
-    pub(crate) is_searching: bool,
 }
 
 impl Receipts {

@@ -14,6 +14,7 @@ Processes with the same cluster name find each other. `Node` explains how to con
 - `SharedMap` is the type of `node.shared`, a map that every node may write.
 - `Changes` is the iterator of `node.changes()`. It yields each `Change` to `for` or `async for`.
 - `Live` and `LiveMembers` are the views that `node.shared.live()` and `node.live()` return.
+- `Messages` is the iterator of `node.messages()`. It yields each `Message` and each `Gap`.
 - `new_secret` generates the secret of a cluster: `Node("shop", secrets=[secret])`.
 - `plasmid.errors` has the exceptions. Their base class is `plasmid.Error`.
 
@@ -48,6 +49,9 @@ from ._live import Diffs as Diffs
 from ._live import Live as Live
 from ._live import LiveMembers as LiveMembers
 from ._member import Member as Member
+from ._messages import Gap as Gap
+from ._messages import Message as Message
+from ._messages import Messages as Messages
 from ._native import Batch as Batch
 from ._native import DurableState as DurableState
 from ._native import Exchange as Exchange

@@ -23,6 +23,7 @@ from ._change import Change, T
 from ._changes import Changes
 from ._live import Live, LiveMembers
 from ._member import Member
+from ._messages import Messages
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
 _Key: TypeAlias = Buffer | str | int
@@ -45,6 +46,7 @@ __all__ = [
     "Stream",
     "_Diffs",
     "_Live",
+    "_Messages",
     "_News",
     "_Receipt",
     "_Watch",
@@ -294,6 +296,14 @@ class Node(Generic[T]):
     def get(self, key: _Key, default: T, *, participant: _Key | None = None) -> T: ...
     @overload
     def get(self, key: _Key, default: _D, *, participant: _Key | None = None) -> T | _D: ...
+    def broadcast(self, topic: _Key, value: _Value | T) -> None:
+        """Send a message to the readers of all members, as `plasmid.Host.broadcast` does."""
+    def send(self, member: _Key, topic: _Key, value: _Value | T) -> None:
+        """Send a message to the readers of one member, as `plasmid.Host.send` does."""
+    def messages(self, prefix: _Key | None = None, *, timeout: float | None = None) -> Messages[T]:
+        """Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
+        and whose topics have a prefix.
+        """
     def live(self, prefix: _Key) -> LiveMembers[T]:
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.
@@ -890,6 +900,23 @@ class Host(Generic[T]):
         """Return a `dict` from participant id to the newest value of `key`, for all participants
         that have this key.
         """
+    def broadcast(self, topic: _Key, value: _Value | T) -> None:
+        """Send a message to the readers of all members, including this one: see `messages`. This
+        never waits for a peer.
+
+        Raises `LimitError` if the topic exceeds `key_bytes`, or if the topic, the value and 192
+        more bytes exceed `value_bytes`. Also raises the errors of `set`.
+        """
+    def send(self, member: _Key, topic: _Key, value: _Value | T) -> None:
+        """Like `broadcast`, but only the readers of one member get the message. All other members
+        carry it, so it is no secret from them.
+
+        Raises `UnknownParticipantError` if the host knows no such member.
+        """
+    def messages(self, prefix: _Key | None = None, *, timeout: float | None = None) -> Messages[T]:
+        """Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
+        and whose topics have a prefix.
+        """
     def live(self, prefix: _Key) -> LiveMembers[T]:
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.
@@ -1393,6 +1420,7 @@ class Exchange:
 
 @final
 class _News:
+    def wake(self) -> None: ...
     def __new__(cls, host: Host[Any]) -> _News: ...
     def wait(self, timeout: float | None = None) -> bool: ...
     if sys.platform == "win32":
@@ -1431,3 +1459,8 @@ class _Live:
 @final
 class _Diffs:
     def take(self) -> list[dict[Any, Any]]: ...
+
+@final
+class _Messages:
+    def take(self) -> list[Any]: ...
+    def close(self) -> None: ...

@@ -2,7 +2,7 @@
 
 from history import History
 
-from checkers import agreement, durability, members, processes, reads
+from checkers import agreement, durability, members, messages, processes, reads
 
 CHECKERS = [
     agreement.diverged,
@@ -16,6 +16,8 @@ CHECKERS = [
     reads.older,
     reads.invented,
     reads.torn,
+    messages.disordered,
+    messages.unheard,
     members.accused,
     members.undetected,
     members.revived,

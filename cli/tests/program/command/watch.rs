@@ -1,15 +1,15 @@
 //! `watch`.
 
 use std::io::{BufRead as _, BufReader, Read};
-use std::process::Child;
+use std::process::{Child, Command};
 use std::sync::mpsc::{Receiver, channel};
 
 use crate::command::cluster::{Cluster, PATIENCE, eventually};
 
 /// A running watch, with the lines of its output and of its messages.
-struct Watcher {
+pub(super) struct Watcher {
     child: Child,
-    out: Receiver<String>,
+    pub(super) out: Receiver<String>,
     error: Receiver<String>,
 }
 
@@ -22,7 +22,11 @@ fn lines(pipe: Option<impl Read + Send + 'static>) -> Receiver<String> {
 
 impl Watcher {
     fn start(cluster: &Cluster, arguments: &[&str]) -> Watcher {
-        let mut child = cluster.command(&["watch"]).args(arguments).spawn().expect("a start");
+        Watcher::of(cluster.command(&[&["watch"], arguments].concat()))
+    }
+
+    pub(super) fn of(mut command: Command) -> Watcher {
+        let mut child = command.spawn().expect("a start");
         Watcher { out: lines(child.stdout.take()), error: lines(child.stderr.take()), child }
     }
 

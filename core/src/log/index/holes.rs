@@ -6,6 +6,7 @@ use crate::log::index::position_set::PositionSet;
 use crate::log::index::{HOLE, Index, KeyHasher, OLDER_REMOVED, Row, Slot, hash};
 use crate::log::scan::entry_at;
 use crate::log::subject::{Subject, survives_compaction};
+use crate::wire::envelope::is_reserved;
 
 impl Index {
     /// The total size of fully replaced entries, in bytes.
@@ -54,18 +55,19 @@ impl Index {
     }
 
     /// Removes the dead entry at position `at`. The log must have no batches. Returns the entry's
-    /// version if it was the current tombstone of its key.
+    /// version if it was the current tombstone of a key that readers see.
     pub(crate) fn remove_dead(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
         let Index { bytes, slots, newest, .. } = self;
         let entry = entry_at(bytes, slots[at].start as usize);
-        let (version, len, op) = (entry.version, entry.bytes.len(), entry.ops().next());
+        let (version, len) = (entry.version, entry.bytes.len());
+        let is_visible = entry.ops().any(|op| !is_reserved(op.key));
         let is_its_row = |held: &Row| held.slot as usize == at;
         let row = Subject::of(&entry).and_then(|subject| {
             newest.find_entry(Row::spread(hash(subject, hasher)), is_its_row).ok()
         });
         let is_newest = row.map(|row| row.remove()).is_some();
         self.superseded -= if is_newest { 0 } else { len };
-        let is_tombstone = is_newest && op.is_some();
+        let is_tombstone = is_newest && is_visible;
         self.remove(at);
         self.dead.remove(at);
         is_tombstone.then_some(version)

@@ -42,6 +42,7 @@ use crate::replica::copies::extras::MissedCompaction;
 use crate::replica::copies::suspects::Suspects;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::entry::{Entry, Op};
+use crate::wire::envelope::is_reserved;
 use crate::wire::keep::{CatchUp, KeepList};
 
 /// Applies rules 1 and 2 to a delta, for a copy with the given `max_version` and `catch_up` state.
@@ -161,7 +162,7 @@ impl Replica {
         let is_visible = |entry: &Entry<'_>| {
             let is_newest =
                 |op: Op<'_>| self.log.is_newest(Subject::Key(op.key), entry.version, hasher);
-            entry.ops().any(is_newest)
+            entry.ops().filter(|op| !is_reserved(op.key)).any(is_newest)
         };
         let mut dropped = self.log.after(0).filter(|entry| suspects.contains(entry.version));
         // Dropping the newest entry of a key deletes the key without a tombstone, so the change

@@ -56,7 +56,7 @@ impl OwnChange<'_> {
                 let first = own.first_generation();
                 own.generation = *generation;
                 if own.status != *status {
-                    own.depart(*status);
+                    own.depart(*status, settings.hasher);
                 } else {
                     own.extras.change(|extras| extras.first_generation = Some(first));
                 }

@@ -10,10 +10,12 @@ use crate::log::memory::Size;
 use crate::log::subject::Subject;
 use crate::replica::copies::extras::LazyExtras;
 use crate::replica::copies::id::Id;
+use crate::replica::copies::member_state::MemberState;
 use crate::replica::copies::status::Status;
 use crate::sketch::Numbers;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
+use crate::wire::envelope::{Envelope, MARKER, is_reserved};
 use crate::wire::keep::CatchUp;
 
 /// The approximate memory of a copy without its entries, in bytes: the struct, and its records in
@@ -146,14 +148,38 @@ impl Replica {
         }
     }
 
-    /// Records that the participant left or was evicted. Its generation and version are kept, and
-    /// everything else is dropped.
-    pub(crate) fn depart(&mut self, status: Status) {
-        self.status = status;
-        self.gc_version = 0;
-        self.horizon = 0;
-        self.log = Log::default();
+    /// Records that the participant left or was evicted. Its generation and version are kept. The
+    /// messages of one that has left stay too, because other hosts may still lack them.
+    pub(crate) fn depart(&mut self, status: Status, hasher: &KeyHasher) {
+        if status == Status::Left && self.is_sender(hasher) {
+            self.log.retain(hasher, |entry| Envelope::of(entry).is_some());
+        } else {
+            self.log = Log::default();
+        }
+        (self.status, self.gc_version, self.horizon) = (status, 0, 0);
         self.extras = LazyExtras::default();
+    }
+
+    /// Whether the participant is present, and not marked as failed or stopped.
+    pub(crate) fn is_running(&self) -> bool {
+        self.status == Status::Present
+            && matches!(self.extras.member_state, MemberState::Alive | MemberState::Suspect)
+    }
+
+    /// Whether the process that ran in `generation` has failed, or was evicted or replaced.
+    pub(crate) fn has_broken_off(&self, generation: u64) -> bool {
+        self.generation != generation
+            || self.status == Status::Evicted
+            || self.extras.member_state == MemberState::Failed
+    }
+
+    /// Whether the participant has ever sent a message.
+    pub(crate) fn is_sender(&self, hasher: &KeyHasher) -> bool {
+        self.log.get(&MARKER, hasher).is_some()
+    }
+
+    pub(crate) fn has_messages(&self) -> bool {
+        self.log.after(0).any(|entry| Envelope::of(&entry).is_some_and(|it| it.content.is_some()))
     }
 
     /// Records that the owner compacted up to `up_to`. The copy is compacted later, once it has
@@ -240,6 +266,7 @@ impl Replica {
             let older = self.log.get(op.key, hasher);
             let had_value = older.is_some_and(|older| older.value.is_some());
             match op.value {
+                _ if is_reserved(op.key) => {}
                 Some(_) => keys += u64::from(!had_value),
                 None => keys -= u64::from(had_value),
             }

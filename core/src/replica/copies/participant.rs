@@ -78,7 +78,7 @@ impl<'a> Participant<'a> {
     /// Iterates over all stored changes in version order. The changes of a batch have the same
     /// version.
     pub fn updates(&self) -> impl Iterator<Item = Update<'a>> + use<'a> {
-        self.copy.log.after(0).flat_map(Update::all)
+        self.copy.log.updates()
     }
 
     /// The number of keys that have a value.

@@ -146,7 +146,10 @@ impl Membership {
     /// Announces the end. A node that `has_file` may resume, and any other one leaves.
     pub(super) fn depart(&mut self, has_file: bool) -> Result<(), Error> {
         ignore_nonfatal(match self.card.clone() {
-            Some(card) if has_file => self.write(Card { is_stopped: true, ..card }),
+            Some(card) if has_file => {
+                let _ = self.host.lock().write(plasmid_core::Host::mark_last_message)?;
+                self.write(Card { is_stopped: true, ..card })
+            }
             _ => self.host.lock().write(|host| host.leave().map(drop).map_err(Error::from))?,
         })
     }

@@ -1,7 +1,8 @@
 //! Decides how long a closing node waits for its peers, and warns of writes that may be lost.
 //!
 //! It first has its own last changes stored, and then waits for receipts like `wait_seen`. If it
-//! has written shared keys, one must come from another machine. It is done when enough peers have
+//! has written shared keys or messages, one must come from another machine.
+//! It is done when enough peers have
 //! answered or none is left. Otherwise it gives up after:
 //!
 //! | The node | Time |
@@ -126,8 +127,9 @@ impl Closing {
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));
         }
         // The first peer can be another new node, with which the writes would soon end.
-        let is_looking = !search.is_over() && (!search.is_joined() || unreceived > 0);
-        let is_at_risk = unreceived > 0 || is_last_holder || missing_machines > 0;
+        let has_cargo = unreceived > 0 || host.read(plasmid_core::Host::has_messages)?;
+        let is_looking = !search.is_over() && (!search.is_joined() || has_cargo);
+        let is_at_risk = has_cargo || is_last_holder || missing_machines > 0;
         let has_keys =
             host.read(|it| it.participant(it.id()).is_some_and(|own| !own.is_empty()))?;
         let is_sent = peers.clone().any(|link| link.short.is_some() && link.can_send());
@@ -183,7 +185,8 @@ impl Closing {
 
 /// The machine of a closing node may end with it, so its writes should leave that.
 fn begin_wait(host: &Host) -> Result<WaitSeen, Error> {
-    let machines = host.read(|host| usize::from(host.unexpired_write_count() > 0))?;
+    let machines =
+        host.read(|it| usize::from(it.unexpired_write_count() > 0 || it.has_messages()))?;
     Ok(host.begin_wait(Goal::new(Quorum { machines, is_modest: true, ..Quorum::default() })))
 }
 

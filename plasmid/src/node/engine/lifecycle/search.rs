@@ -55,7 +55,7 @@ pub(crate) struct Search {
 impl Search {
     pub(crate) fn new(host: &Host) -> Result<Self, Error> {
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
-        host.receipts().is_searching = true;
+        host.lock().write(|host| host.set_searching(true))?;
         let progress = Progress { has_state, ..Progress::default() };
         Ok(Search { phase: Phase::Starting, progress, ..Search::default() })
     }
@@ -115,7 +115,8 @@ impl Search {
 
     fn set_phase(&mut self, phase: Phase, cx: &mut Context) {
         self.phase = phase;
-        cx.host.receipts().is_searching = !phase.is_settled();
+        // A host that has panicked ends the node at its next use.
+        let _ = cx.host.lock().write(|host| host.set_searching(!phase.is_settled()));
         cx.ask(Command::ReadCards);
     }
 

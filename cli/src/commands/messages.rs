@@ -1,0 +1,76 @@
+//! `plasmid broadcast`, `plasmid send` and `plasmid messages`.
+
+use std::time::Duration;
+
+use plasmid::{Message, MessageKind, Settings};
+
+use crate::args::Outgoing;
+use crate::commands::write::read_value;
+use crate::confirm::{Writes, confirm};
+use crate::failure::{Failure, Result};
+use crate::limits::Bounds;
+use crate::output::Output;
+use crate::text::{self, quoted};
+use crate::visit::Visit;
+
+/// The bytes that a message takes beside its topic and its value.
+const OVERHEAD: usize = 192;
+
+/// Joins as a member without a port or a file. A visitor has no log, and so cannot send.
+pub(crate) fn join(mut settings: Settings, timeout: Duration) -> Result<Visit> {
+    ["id", "advertise", "path", "relaxed", "data_dir"].iter().for_each(|it| settings.unset(it));
+    settings.set_text("listen", "none")?;
+    Visit::join(settings, timeout, |node| node)
+}
+
+/// Sends a message to one member or to all, and leaves. Returns the number of members that have it.
+pub(crate) fn send(visit: Visit, member: Option<&[u8]>, message: &Outgoing) -> Result<usize> {
+    let result = post(&visit, member, message);
+    visit.end();
+    result
+}
+
+fn post(visit: &Visit, member: Option<&[u8]>, message: &Outgoing) -> Result<usize> {
+    let (host, limit) = (visit.host(), Bounds::of(visit)?.value_bytes);
+    let (topic, value) = (message.topic.as_encoded_bytes(), read_value(&message.value, &limit)?);
+    let len = topic.len() + value.len() + OVERHEAD;
+    if len as u64 > limit.max {
+        return Err(Failure::usage(format!("the message needs {len} bytes, but {}", limit.rule)));
+    }
+    match member {
+        None => host.broadcast(topic, value),
+        Some(id) if visit.live_members()?.iter().any(|it| it.id == id) => {
+            host.send(id, topic, value)
+        }
+        Some(id) => return Err(Failure::usage(format!("there is no live member {}", quoted(id)))),
+    }
+    .map_err(Failure::usage)?;
+    confirm(visit, &Writes::new(), message.quorum)
+}
+
+/// Prints each message and each gap, until the process is ended.
+pub(crate) fn print_all(out: &mut Output, visit: &Visit, prefix: &[u8]) -> Result {
+    let mut messages = visit.host().messages(prefix)?;
+    while let Some(message) = messages.next() {
+        print(out, &message?)?;
+        if messages.buffered() == 0 {
+            out.flush()?;
+        }
+    }
+    Ok(())
+}
+
+fn print(out: &mut Output, message: &Message) -> Result {
+    let fields = [
+        ("kind", message.kind().name().as_bytes()),
+        ("sender", message.sender()),
+        ("topic", message.topic()),
+        ("value", message.value()),
+    ];
+    let fields = fields.into_iter().take(if message.kind() == MessageKind::Gap { 2 } else { 4 });
+    if out.is_json {
+        out.json(&text::object(fields))
+    } else {
+        out.fields(&Vec::from_iter(fields.map(|(_, bytes)| bytes)))
+    }
+}

@@ -1,0 +1,34 @@
+//! `broadcast`, `send` and `messages`.
+
+use crate::command::cluster::{Cluster, PATIENCE, eventually};
+use crate::command::watch::Watcher;
+
+#[test]
+fn each_command_delivers_its_message_and_leaves() {
+    let cluster = Cluster::of(2);
+    let mut readers = [0, 1].map(|at| cluster.nodes[at].host().messages("").expect("a reader"));
+    cluster.run("send m1 topic -5px").ok();
+    cluster.feed("broadcast topic - --all", b"a\nb").ok();
+    let mut next = |at: usize| readers[at].next_timeout(PATIENCE).expect("a host").expect("news");
+    let mut values = [0, 1, 1].map(|at| next(at).value().to_vec());
+    values[1..].sort();
+    assert_eq!(values, [&b"a\nb"[..], b"-5px", b"a\nb"]);
+    eventually("the senders have left", || cluster.nodes[0].members().expect("a node").len() == 2);
+
+    cluster.run("send nobody topic value").fails(2, "there is no live member 'nobody'");
+    cluster.feed("broadcast topic -", &vec![0; 1 << 20]).fails(2, "the limit value_bytes is");
+}
+
+#[test]
+fn messages_prints_each_broadcast_with_the_prefix() {
+    let cluster = Cluster::of(1);
+    let watcher = Watcher::of(cluster.command(&["messages", "chat/"]));
+    let mut first = None;
+    eventually("the command has started", || {
+        cluster.host().broadcast("other", "unseen").expect("a message");
+        cluster.host().broadcast("chat/1", "a\nb").expect("a message");
+        first = watcher.out.try_recv().ok();
+        first.is_some()
+    });
+    assert_eq!(first.as_deref(), Some("message\tm0\tchat/1\ta\\nb"));
+}

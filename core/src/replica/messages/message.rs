@@ -1,0 +1,74 @@
+//! A message or a gap, as a reader gets it.
+
+use alloc::sync::Arc;
+use core::fmt;
+
+/// The kind of a [`Message`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum MessageKind {
+    /// The sender has sent this topic and value.
+    Message,
+    /// Messages of the sender may be missing here, of any topic. A gap has no topic and no value.
+    Gap,
+}
+
+impl MessageKind {
+    /// The name of the kind: `message` or `gap`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            MessageKind::Message => "message",
+            MessageKind::Gap => "gap",
+        }
+    }
+}
+
+/// A message from a member, or a gap in its messages. A clone shares the bytes.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Message {
+    kind: MessageKind,
+    /// The sender, the topic and the value.
+    bytes: Arc<[u8]>,
+    topic_at: usize,
+    value_at: usize,
+}
+
+impl Message {
+    pub(super) fn new(kind: MessageKind, sender: &[u8], topic: &[u8], value: &[u8]) -> Self {
+        let (topic_at, value_at) = (sender.len(), sender.len() + topic.len());
+        Message { kind, bytes: [sender, topic, value].concat().into(), topic_at, value_at }
+    }
+
+    /// Whether this is a message or a gap.
+    pub const fn kind(&self) -> MessageKind {
+        self.kind
+    }
+
+    /// The id of the member that has sent it.
+    pub fn sender(&self) -> &[u8] {
+        &self.bytes[..self.topic_at]
+    }
+
+    /// The topic, which is empty in a gap.
+    pub fn topic(&self) -> &[u8] {
+        &self.bytes[self.topic_at..self.value_at]
+    }
+
+    /// The value, which is empty in a gap.
+    pub fn value(&self) -> &[u8] {
+        &self.bytes[self.value_at..]
+    }
+
+    /// The bytes that it takes in a queue, roughly.
+    pub(super) fn memory(&self) -> usize {
+        self.bytes.len() + 64
+    }
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [sender, topic, value] =
+            [self.sender(), self.topic(), self.value()].map(<[u8]>::escape_ascii);
+        write!(f, "{:?} from '{sender}' about '{topic}': '{value}'", self.kind)
+    }
+}

@@ -1,0 +1,3 @@
+CHANNEL_LAYERS = {
+    "default": {"BACKEND": "plasmid.channels.ChannelLayer", "CONFIG": {"cluster": "chat"}},
+}

@@ -1,0 +1,133 @@
+'use strict'
+// A cluster adapter for Socket.IO. This module needs the package `socket.io`.
+
+const { inspect } = require('node:util')
+const { deserialize, serialize } = require('node:v8')
+const { ClusterAdapterWithHeartbeat } = require('socket.io-adapter')
+const { Node } = require('./node.js')
+
+const PREFIX = 'socket.io/'
+
+/** @typedef {import('./options.js').NodeOptions<'buffer'>} NodeOptions */
+/** @typedef {import('socket.io-adapter').ClusterAdapterOptions} HeartbeatOptions */
+
+/** One node for all namespaces of a server. It runs while one of them is open. */
+class Bus {
+  /** @type {Map<string, Set<(message: any) => void>>} */
+  #listeners = new Map()
+  /** @type {Node<'buffer'> | undefined} */
+  #node
+  #options
+
+  /** @param {Partial<NodeOptions>} options */
+  constructor(options) {
+    this.#options = options
+  }
+
+  /**
+   * Returns the function that ends the subscription.
+   * @param {string} topic
+   * @param {(message: any) => void} listener
+   */
+  subscribe(topic, listener) {
+    if (!this.#node) {
+      this.#node = Node.fromEnv({ cluster: 'socket.io', ...this.#options, encoding: 'buffer' })
+      this.#dispatch(this.#node)
+    }
+    const listeners = this.#listeners.get(topic) ?? new Set()
+    this.#listeners.set(topic, listeners.add(listener))
+    return () => {
+      if (listeners.delete(listener) && listeners.size === 0) this.#listeners.delete(topic)
+      if (this.#listeners.size > 0) return
+      this.#node?.close().catch(warn)
+      this.#node = undefined
+    }
+  }
+
+  /**
+   * @param {string} topic
+   * @param {unknown} message
+   */
+  publish(topic, message) {
+    this.#node?.broadcast(PREFIX + topic, serialize(message))
+  }
+
+  /** @param {Node<'buffer'>} node */
+  async #dispatch(node) {
+    for await (const { kind, topic, value, sender } of node.messages(PREFIX)) {
+      try {
+        if (kind === 'gap') warn(`messages of ${inspect(String(sender))} may be lost`)
+        else {
+          const listeners = this.#listeners.get(String(topic).slice(PREFIX.length))
+          listeners?.forEach((listener) => listener(deserialize(value)))
+        }
+      } catch (error) {
+        warn(error)
+      }
+    }
+  }
+}
+
+/** @param {unknown} problem */
+function warn(problem) {
+  process.emitWarning(`the adapter for Socket.IO: ${problem}`, 'PlasmidWarning')
+}
+
+class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
+  #bus
+  #unsubscribe
+
+  /**
+   * @param {{ name: string }} namespace
+   * @param {Bus} bus
+   * @param {HeartbeatOptions} options
+   */
+  constructor(namespace, bus, options) {
+    super(namespace, options)
+    this.#bus = bus
+    this.#unsubscribe = bus.subscribe(namespace.name, (message) => this.onMessage(message))
+  }
+
+  /** @param {unknown} message */
+  async doPublish(message) {
+    try {
+      this.#bus.publish(this.nsp.name, message)
+    } catch (error) {
+      // Socket.IO would hide the error.
+      warn(error)
+      throw error
+    }
+    return ''
+  }
+
+  /**
+   * Only the server that has asked knows the id of the request, so the others ignore the response.
+   * @param {string} _requester
+   * @param {unknown} response
+   */
+  async doPublishResponse(_requester, response) {
+    await this.doPublish(response)
+  }
+
+  close() {
+    super.close()
+    this.#unsubscribe()
+  }
+}
+
+/**
+ * Create the adapter for `io.adapter(...)`. It starts a node, which closes with the server.
+ * @param {Partial<Omit<NodeOptions, 'encoding'>> & HeartbeatOptions} [options] The options of
+ *   `Node.fromEnv`, and the two about Socket.IO's heartbeats.
+ * @returns {(namespace: any) => ClusterAdapterWithHeartbeat}
+ */
+function createAdapter(options = {}) {
+  const { heartbeatInterval = 5000, heartbeatTimeout = 10_000, ...rest } = options
+  const bus = new Bus(rest)
+  // Socket.IO calls this with `new`, so it cannot be an arrow function.
+  return function (namespace) {
+    return new PlasmidAdapter(namespace, bus, { heartbeatInterval, heartbeatTimeout })
+  }
+}
+
+exports.createAdapter = createAdapter

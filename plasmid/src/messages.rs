@@ -1,0 +1,169 @@
+//! Messages between members, and the iterator that reads them.
+
+use std::time::Duration;
+use std::vec;
+
+use plasmid_core::{Message, ReaderId};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::sys::Instant;
+use crate::wait::pause::Pause;
+
+/// The number of messages that a reader takes from the host at once.
+const PAGE_SIZE: usize = 64;
+
+impl Host {
+    /// Sends a message to the [readers](Host::messages) of all members, including this one. It
+    /// never waits for a peer.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Host`] if the topic exceeds `key_bytes`, or if the topic, the value and 192 more
+    /// bytes exceed `value_bytes`. Otherwise the same as [`set`](Host::set).
+    pub fn broadcast(&self, topic: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
+        Ok(self.change(|host| host.broadcast(topic.as_ref(), value.as_ref()))??)
+    }
+
+    /// Like [`broadcast`](Host::broadcast), but only the readers of one member get the message. All
+    /// other members carry it, so it is no secret from them.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Host`] if this host knows no such member. Otherwise the same as
+    /// [`broadcast`](Host::broadcast).
+    pub fn send(
+        &self,
+        member: impl AsRef<[u8]>,
+        topic: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+    ) -> Result<(), Error> {
+        Ok(self.change(|host| host.send(member.as_ref(), topic.as_ref(), value.as_ref()))??)
+    }
+
+    /// Returns a reader of the messages that are sent from now on, and whose topics have a prefix.
+    ///
+    /// It gets each message once, in the order of its sender. Where some may be missing, it gets a
+    /// [gap](crate::MessageKind::Gap) that names the sender.
+    ///
+    /// ```
+    /// # use plasmid::{Config, Host, MessageKind};
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let host = Host::new("a", Config::default())?;
+    /// let messages = host.messages("chat/")?;
+    /// host.broadcast("chat/room1", "hello")?;
+    /// # host.close()?;
+    /// for message in messages {
+    ///     let message = message?;
+    ///     if message.kind() == MessageKind::Message {
+    ///         assert_eq!(message.value(), b"hello");
+    ///     }
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Forked`] and [`Error::Panicked`].
+    pub fn messages(&self, prefix: impl AsRef<[u8]>) -> Result<Messages, Error> {
+        self.check_process()?;
+        let mut writing = self.lock().begin_fresh_write()?;
+        let reader = writing.host.subscribe(prefix.as_ref());
+        self.lock().end_write(writing);
+        let (page, pause) = Default::default();
+        Ok(Messages { host: self.clone(), reader, page, pause, has_failed: false })
+    }
+}
+
+/// An iterator that waits for messages, returned by [`Host::messages`]. It ends when the host is
+/// closed and all messages are read, or after an error.
+///
+/// The host queues up to 32 MiB for it. Beyond that, the oldest messages become gaps.
+#[derive(Debug)]
+#[must_use]
+pub struct Messages {
+    host: Host,
+    reader: ReaderId,
+    page: vec::IntoIter<Message>,
+    pause: Pause,
+    has_failed: bool,
+}
+
+impl Messages {
+    /// The number of messages that are taken from the host, but not yielded yet. If it is not 0,
+    /// the next call does not touch the host.
+    pub fn buffered(&self) -> usize {
+        self.page.len()
+    }
+
+    /// Returns the next message, or `None` if there is none now. An event loop then waits for a
+    /// [`News`](crate::News) of the host, which it has created before this call.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`] once the host is closed and all messages are read. [`Error::Forked`] and
+    /// [`Error::Panicked`].
+    pub fn try_next(&mut self) -> Result<Option<Message>, Error> {
+        if let Some(message) = self.page.next() {
+            return Ok(Some(message));
+        }
+        self.host.check_process()?;
+        // Check first. Otherwise a message and the close could both come after the read.
+        let (open, lock) = (self.host.check_open(), self.host.lock());
+        let mut writing = lock.begin_fresh_write()?;
+        self.page = writing.host.take_messages(self.reader, PAGE_SIZE).into_iter();
+        let is_idle = self.page.len() == 0;
+        if is_idle {
+            lock.changes.arm();
+        }
+        lock.end_write(writing);
+        if is_idle {
+            open.and_then(|()| self.host.expect_siblings())?;
+        }
+        Ok(self.page.next())
+    }
+
+    /// Like [`try_next`](Messages::try_next), but returns up to 64 messages.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`try_next`](Messages::try_next).
+    pub fn next_page(&mut self) -> Result<Vec<Message>, Error> {
+        Ok(self.try_next()?.into_iter().chain(&mut self.page).collect())
+    }
+
+    /// Waits up to `timeout` for the next message.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`try_next`](Messages::try_next) and [`Host::news`].
+    pub fn next_timeout(&mut self, timeout: Duration) -> Result<Option<Message>, Error> {
+        let end = (self.buffered() == 0).then(|| Instant::now().checked_add(timeout)).flatten();
+        loop {
+            let next = self.try_next()?;
+            if next.is_some() || !self.pause.until_news(&self.host, end)? {
+                return Ok(next);
+            }
+        }
+    }
+}
+
+impl Iterator for Messages {
+    type Item = Result<Message, Error>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let next = (!self.has_failed).then(|| self.next_timeout(Duration::MAX))?;
+        self.has_failed = next.is_err();
+        next.transpose().filter(|next| !matches!(next, Err(Error::Closed)))
+    }
+}
+
+impl Drop for Messages {
+    fn drop(&mut self) {
+        // A forked child must not wait for the lock, and a host that has panicked queues nothing.
+        if !self.host.is_inherited() {
+            let _ = self.host.lock().write(|host| host.unsubscribe(self.reader));
+        }
+    }
+}

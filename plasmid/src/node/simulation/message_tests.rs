@@ -1,0 +1,227 @@
+//! Tests of messages between nodes. Each value is the number of its message in the whole test.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use plasmid_core::{Message, MessageKind};
+
+use crate::messages::Messages;
+use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::tcp::Cluster;
+
+const MS: Duration = Duration::from_millis(1);
+
+/// Three machines with three ready workers each. The fourth place of each is free.
+fn fleet(seed: u64) -> Cluster {
+    let mut cluster = Cluster::switched_off(3, 4, seed);
+    (cluster.network.delay, cluster.network.records) = (MS, Some(vec![0, 1]));
+    for at in (0..12).filter(|at| at % 4 != 3) {
+        cluster.start(at);
+        cluster.advance(MS);
+    }
+    cluster.settle()
+}
+
+fn subscribe(cluster: &Cluster, at: usize) -> Messages {
+    cluster.host(at).expect("a running node").messages("").expect("an open host")
+}
+
+fn post(cluster: &mut Cluster, at: usize, numbers: Range<usize>) {
+    let host = cluster.host(at).expect("a running node");
+    numbers.for_each(|it| host.broadcast("topic", it.to_string()).expect("an open host"));
+    cluster.perform_actions(at);
+}
+
+fn number(message: &Message) -> Option<usize> {
+    let text = String::from_utf8_lossy(message.value());
+    (message.kind() == MessageKind::Message).then(|| text.parse().expect("a number"))
+}
+
+fn read(reader: &mut Messages) -> Vec<Message> {
+    std::iter::from_fn(|| reader.try_next().expect("an open host")).collect()
+}
+
+/// The numbers that a reader gets. Only the members `killed` may cause a gap.
+fn numbers(cluster: &Cluster, reader: &mut Messages, killed: &[usize]) -> Vec<usize> {
+    let is_killed = |it: &Message| killed.iter().any(|at| cluster.nodes[*at].id == it.sender());
+    let all = read(reader).into_iter().filter(|it| !is_killed(it));
+    all.map(|it| number(&it).unwrap_or_else(|| panic!("{it:?}"))).collect()
+}
+
+#[test]
+fn a_short_fault_loses_nothing() {
+    type Fault = fn(&mut Cluster);
+    let faults: [Fault; 6] = [
+        |cluster| cluster.exit(0),
+        |cluster| cluster.exit(4),
+        |cluster| cluster.reset_connections(1),
+        |cluster| cluster.pause(4, 5 * SECOND),
+        |cluster| cluster.pause(9, 8 * SECOND),
+        |cluster| cluster.network.loss = 20,
+    ];
+    with_seeds(2, |seed| {
+        for fault in faults {
+            let mut cluster = fleet(seed);
+            let mut readers = [1, 5, 9].map(|at| subscribe(&cluster, at));
+            for step in 0..100 {
+                if step == 30 {
+                    fault(&mut cluster);
+                }
+                post(&mut cluster, 6, step..step + 1);
+                cluster.advance(50 * MS);
+            }
+            cluster.network.heal();
+            cluster.advance(15 * SECOND);
+            for reader in &mut readers {
+                assert_eq!(numbers(&cluster, reader, &[0, 4, 9]), Vec::from_iter(0..100));
+            }
+        }
+    });
+}
+
+#[test]
+fn a_burst_has_no_gap_and_is_forgotten_after_a_minute() {
+    let mut cluster = fleet(1);
+    let mut readers = [1, 2, 9].map(|at| subscribe(&cluster, at));
+    post(&mut cluster, 1, 0..10_000);
+    post(&mut cluster, 5, 10_000..20_000);
+    cluster.close_node(5);
+    cluster.advance(SECOND);
+    for reader in &mut readers {
+        let mut all = numbers(&cluster, reader, &[]);
+        all.sort_by_key(|number| number / 10_000);
+        assert!(all == Vec::from_iter(0..20_000));
+    }
+    cluster.advance(59 * SECOND);
+    for at in cluster.running() {
+        let snapshot = cluster.host(at).expect("a node").snapshot().expect("an open host");
+        assert!(!snapshot.windows(5).any(|bytes| bytes == b"topic"), "node {at}");
+    }
+    assert!(readers.iter_mut().all(|reader| read(reader).is_empty()));
+}
+
+#[test]
+fn scripts_with_one_default_id_send_and_close_beside_a_paused_reader() {
+    with_seeds(4, |seed| {
+        let mut cluster = fleet(seed);
+        let mut readers = [1, 5, 9].map(|at| subscribe(&cluster, at));
+        cluster.pause(9, 3 * SECOND);
+        for step in 0..20 {
+            (cluster.nodes[7].id, cluster.nodes[7].has_default_id) = (b"script".into(), true);
+            cluster.start(7);
+            cluster.advance((step as u32 % 3) * 2 * MS);
+            post(&mut cluster, 7, step..step + 1);
+            assert_eq!(cluster.close_node(7).1, [""; 0]);
+        }
+        cluster.advance(10 * SECOND);
+        for reader in &mut readers {
+            let mut all = numbers(&cluster, reader, &[9]);
+            all.sort_unstable();
+            assert_eq!(all, Vec::from_iter(0..20));
+        }
+    });
+}
+
+#[test]
+fn a_new_worker_gets_no_old_message_and_no_old_gap() {
+    let mut cluster = fleet(1);
+    [1, 5, 9].into_iter().for_each(|at| post(&mut cluster, at, 0..5));
+    cluster.close_node(5);
+    cluster.exit(9);
+    cluster.advance(3 * SECOND);
+    cluster.start(3);
+    let mut reader = subscribe(&cluster, 3);
+    post(&mut cluster, 1, 5..6);
+    cluster.advance(60 * SECOND);
+    assert_eq!(numbers(&cluster, &mut reader, &[]), [5]);
+}
+
+/// The reader of one process, and what it has read.
+struct Listener {
+    process: u64,
+    reader: Messages,
+    /// The number of the first message that it must get.
+    first: usize,
+    got: Vec<Message>,
+}
+
+/// Each ready process reads, and sends now and then.
+#[derive(Default)]
+struct Chat {
+    listeners: BTreeMap<usize, Listener>,
+    /// The sender of each message.
+    sent: Vec<usize>,
+}
+
+impl Chat {
+    fn run(&mut self, cluster: &mut Cluster, time: Duration) {
+        let end = cluster.now + time;
+        while cluster.now < end {
+            for at in cluster.running() {
+                self.step(cluster, at);
+            }
+            cluster.advance(300 * MS);
+        }
+    }
+
+    fn step(&mut self, cluster: &mut Cluster, at: usize) {
+        let awake = cluster.nodes[at].process.as_ref().filter(|it| it.paused_until <= cluster.now);
+        let Some(process) = awake.filter(|_| cluster.answer(at).is_some()) else { return };
+        let (host, process, first) = (process.host.clone(), process.number, self.sent.len());
+        if self.listeners.get(&at).is_none_or(|it| it.process != process) {
+            let reader = subscribe(cluster, at);
+            self.listeners.insert(at, Listener { process, reader, first, got: Vec::new() });
+        }
+        if cluster.rng.u8(..6) == 0 && host.broadcast("topic", first.to_string()).is_ok() {
+            self.sent.push(at);
+            cluster.perform_actions(at);
+        }
+    }
+
+    /// Checks the order, and that a gap stands in the place of each missing message.
+    fn check(&mut self, cluster: &Cluster, at: usize) {
+        let listener = self.listeners.get_mut(&at).expect("a ready node");
+        listener.got = read(&mut listener.reader);
+        for (sender, node) in cluster.nodes.iter().enumerate() {
+            let got = Vec::from_iter(listener.got.iter().filter(|it| it.sender() == node.id));
+            let (mut next, mut has_gap) = (0, false);
+            for number in got.iter().map(|it| number(it)).chain([Some(self.sent.len())]) {
+                let Some(number) = number else {
+                    has_gap = true;
+                    continue;
+                };
+                assert!(number >= next, "{at} gets {number} of {sender} after {next}");
+                let missing =
+                    (next.max(listener.first)..number).find(|it| self.sent[*it] == sender);
+                assert!(has_gap || missing.is_none(), "{at} lacks {missing:?} of {sender}");
+                (next, has_gap) = (number + 1, false);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_message_arrives_once_and_in_order_or_is_a_gap_under_all_faults() {
+    with_seeds(12, |seed| {
+        let mut cluster = Cluster::new(9, [1, 3][seed as usize % 2], seed).settle();
+        let mut chat = Chat::default();
+        for _ in 0..8 {
+            cluster.inject_fault(4);
+            let time = Duration::from_millis(cluster.rng.u64(..40_000));
+            chat.run(&mut cluster, time);
+            if cluster.rng.bool() {
+                cluster.network.heal();
+            }
+        }
+        cluster.network.heal();
+        cluster.advance(12 * SECOND);
+        assert!(cluster.run_until(100 * SECOND, has_converged), "{:?}", cluster.problem());
+        for at in cluster.running() {
+            let process = cluster.nodes[at].process.as_ref().map(|it| it.number);
+            if chat.listeners.get(&at).map(|it| it.process) == process {
+                chat.check(&cluster, at);
+            }
+        }
+    });
+}

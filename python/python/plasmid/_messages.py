@@ -1,0 +1,91 @@
+"""Messages between members, and the iterator that reads them."""
+
+import collections
+from typing import Generic, Literal, NamedTuple, Self
+
+from ._change import T
+from ._changes import Deadline
+from ._native import _Messages, _News
+from .errors import ClosedError
+
+
+class Message(NamedTuple, Generic[T]):
+    """A message from the member `sender`. The value follows the host's `encoding`."""
+
+    kind: Literal["message"]
+    topic: T
+    value: T
+    sender: T
+
+
+class Gap(NamedTuple, Generic[T]):
+    """Messages of the member `sender` may be missing here, of any topic."""
+
+    kind: Literal["gap"]
+    topic: None
+    value: None
+    sender: T
+
+
+class Messages(Generic[T]):
+    """The iterator that `messages` returns, for one `for` or `async for` loop.
+
+    It yields each `plasmid.Message` once, in the order of its sender. Where some may be missing, it
+    yields a `plasmid.Gap`. It ends when the host is closed and all messages are read.
+
+    The host queues up to 32 MiB for the iterator. Beyond that, the oldest messages become gaps.
+    `close`, or the end of a `with` block, frees the queue.
+
+    With `timeout`, a step raises `TimedOutError` after that many seconds without a message. The
+    iterator stays usable.
+    """
+
+    def __init__(self, news: _News, source: _Messages, timeout: float | None) -> None:
+        self._news, self._source, self._timeout = news, source, timeout
+        self._page: collections.deque[Message[T] | Gap[T]] = collections.deque()
+
+    def close(self) -> None:
+        """Stop reading. A loop that waits in another thread or task ends."""
+        self._source.close()
+        self._news.wake()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> Message[T] | Gap[T]:
+        if not self._page:
+            deadline = Deadline(self._timeout)
+            try:
+                while not self._fill():
+                    deadline.wait(self._news)
+            except ClosedError:
+                raise StopIteration from None
+        return self._page.popleft()
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> Message[T] | Gap[T]:
+        if not self._page:
+            # Imported lazily, because importing asyncio is slow.
+            import asyncio
+
+            # A busy sender must not keep other tasks from running.
+            await asyncio.sleep(0)
+            deadline = Deadline(self._timeout)
+            try:
+                while not self._fill():
+                    await deadline.wait_async(self._news)
+            except ClosedError:
+                raise StopAsyncIteration from None
+        return self._page.popleft()
+
+    def _fill(self) -> bool:
+        self._page += self._source.take()
+        return bool(self._page)

@@ -1,0 +1,132 @@
+//! Messages between members. `plasmid/_messages.py` makes an iterator of the reader.
+
+use plasmid::{Message, MessageKind};
+use pyo3::prelude::*;
+use pyo3::sync::PyOnceLock;
+use pyo3::types::{PyString, PyTuple, PyType};
+
+use crate::argument::{Key, Seconds};
+use crate::error::CallError;
+use crate::host::Host;
+use crate::news::News;
+use crate::node::Node;
+use crate::sys;
+use crate::threads::{HostHandle, Locked};
+
+#[pymethods]
+impl Host {
+    /// Send a message to the readers of all members, including this one: see `messages`. This
+    /// never waits for a peer.
+    ///
+    /// Raises `LimitError` if the topic exceeds `key_bytes`, or if the topic, the value and 192
+    /// more bytes exceed `value_bytes`. Also raises the errors of `set`.
+    fn broadcast(&self, py: Python<'_>, topic: Key, value: &Bound<'_, PyAny>) -> PyResult<()> {
+        let value = self.host.encode("value", value)?;
+        Ok(self.host.change(py, |host| host.broadcast(&topic, &value))?)
+    }
+
+    /// Like `broadcast`, but only the readers of one member get the message. All other members
+    /// carry it, so it is no secret from them.
+    ///
+    /// Raises `UnknownParticipantError` if the host knows no such member.
+    fn send(
+        &self,
+        py: Python<'_>,
+        member: Key,
+        topic: Key,
+        value: &Bound<'_, PyAny>,
+    ) -> PyResult<()> {
+        let value = self.host.encode("value", value)?;
+        Ok(self.host.change(py, |host| host.send(&member, &topic, &value))?)
+    }
+
+    /// Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
+    /// and whose topics have a prefix.
+    #[pyo3(signature = (prefix=None, *, timeout=None))]
+    fn messages<'py>(
+        &self,
+        py: Python<'py>,
+        prefix: Option<Key>,
+        timeout: Option<Bound<'py, PyAny>>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        sys::guard_this_thread();
+        timeout.as_ref().map(|it| it.extract::<Seconds>()).transpose()?;
+        let (host, prefix) = (self.host.clone(), prefix.as_deref().unwrap_or_default());
+        let messages = Locked::new(Some(host.detached(py, |host| Ok(host.messages(prefix)?))?));
+        let arguments = (News::of(host.clone())?, Messages { host, messages }, timeout);
+        py.import("plasmid._messages")?.call_method1("Messages", arguments)
+    }
+}
+
+#[pymethods]
+impl Node {
+    /// Send a message to the readers of all members, as `plasmid.Host.broadcast` does.
+    fn broadcast(&self, py: Python<'_>, topic: Key, value: &Bound<'_, PyAny>) -> PyResult<()> {
+        self.host.get().broadcast(py, topic, value)
+    }
+
+    /// Send a message to the readers of one member, as `plasmid.Host.send` does.
+    fn send(
+        &self,
+        py: Python<'_>,
+        member: Key,
+        topic: Key,
+        value: &Bound<'_, PyAny>,
+    ) -> PyResult<()> {
+        self.host.get().send(py, member, topic, value)
+    }
+
+    /// Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
+    /// and whose topics have a prefix.
+    #[pyo3(signature = (prefix=None, *, timeout=None))]
+    fn messages<'py>(
+        &self,
+        py: Python<'py>,
+        prefix: Option<Key>,
+        timeout: Option<Bound<'py, PyAny>>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        self.host.get().messages(py, prefix, timeout)
+    }
+}
+
+#[pyclass(frozen, name = "_Messages", module = "plasmid._native")]
+pub(crate) struct Messages {
+    host: HostHandle,
+    /// `None` after `close`.
+    messages: Locked<Option<plasmid::Messages>>,
+}
+
+#[pymethods]
+impl Messages {
+    /// Return the next messages, or an empty list. Raises `ClosedError` at the end.
+    fn take<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
+        let page = self.messages.detached(py, |messages| {
+            Ok(messages.as_mut().ok_or(plasmid::Error::Closed)?.next_page()?)
+        })?;
+        page.iter().map(|message| object(py, &self.host, message)).collect()
+    }
+
+    fn close(&self, py: Python<'_>) -> Result<(), CallError> {
+        self.messages.detached(py, |messages| {
+            *messages = None;
+            Ok(())
+        })
+    }
+}
+
+fn object<'py>(py: Python<'py>, host: &HostHandle, it: &Message) -> PyResult<Bound<'py, PyAny>> {
+    static MESSAGE: PyOnceLock<Py<PyType>> = PyOnceLock::new();
+    static NEW: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
+    let (kind, sender) = (PyString::intern(py, it.kind().name()), host.output.copy(it.sender()));
+    if it.kind() == MessageKind::Gap {
+        return py
+            .import("plasmid._messages")?
+            .call_method1("Gap", (kind, py.None(), py.None(), sender));
+    }
+    let value = host.decode_or_mark(py, it.topic(), it.value())?;
+    let fields = (kind, host.output.object(py, it.topic())?, value, sender);
+    // `tuple.__new__` is faster than that of a named tuple, which is written in Python.
+    let new =
+        NEW.get_or_try_init(py, || py.get_type::<PyTuple>().getattr("__new__").map(Bound::unbind))?;
+    new.bind(py).call1((MESSAGE.import(py, "plasmid._messages", "Message")?, fields))
+}
