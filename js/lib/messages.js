@@ -23,7 +23,7 @@ const { Reader } = require('./reader.js')
  * @param {import('./handle.js').Handle} handle
  * @param {import('./encoding.js').Word} prefix
  * @param {{ signal?: AbortSignal }} options
- * @returns {Reader<Message<any>>}
+ * @returns {Reader<any>}
  */
 function readMessages(handle, prefix, options) {
   const signal = checkSignal(checkOptions(options, ['signal']).signal)

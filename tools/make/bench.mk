@@ -45,7 +45,7 @@ bench/workers: bench/library target/bench/e15881b9/prefix
 bench/messages: bench/library bench/extension $(VENV)/benched
 	$(CC) -std=c11 -O2 -Wall -Wextra -Werror -o target/bench/messages \
 		benches/peers/c/messages.c $(bench-link)
-	$(bench-isolated) $(BIN)/python benches/messages.py target/bench/messages
+	$(bench-isolated) $(BIN)/python benches/pubsub.py target/bench/messages
 
 target/bench/e15881b9/prefix:
 	mkdir -p $(@D) && git archive e15881b9 | tar -x -C $(@D)

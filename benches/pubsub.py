@@ -1,6 +1,6 @@
 """Measures messages beside the pub/sub of Redis. See README.md.
 
-Usage: messages.py PROGRAM [delivery] [burst] [flood], in a network namespace. The program is built
+Usage: pubsub.py PROGRAM [delivery] [burst] [flood], in a network namespace. The program is built
 from peers/c/messages.c.
 """
 
