@@ -366,6 +366,35 @@ plasmid_status plasmid_items_next(plasmid_items *items, plasmid_item *item);
 void plasmid_items_free(plasmid_items *items);
 void plasmid_diffs_free(plasmid_diffs *diffs);
 void plasmid_live_free(plasmid_live *live);
+typedef struct plasmid_messages plasmid_messages;
+enum { PLASMID_MESSAGE = 1 };
+enum { PLASMID_GAP = 2 };
+typedef struct {
+  plasmid_slice sender;
+  plasmid_slice topic;
+  plasmid_slice value;
+  uint32_t kind;
+} plasmid_message;
+plasmid_status plasmid_host_broadcast(plasmid_host *host,
+                                      const void *topic,
+                                      size_t topic_len,
+                                      const void *value,
+                                      size_t value_len);
+plasmid_status plasmid_host_send(plasmid_host *host,
+                                 const void *member,
+                                 size_t member_len,
+                                 const void *topic,
+                                 size_t topic_len,
+                                 const void *value,
+                                 size_t value_len);
+plasmid_status plasmid_host_messages(const plasmid_host *host,
+                                     const void *prefix,
+                                     size_t prefix_len,
+                                     plasmid_messages **messages);
+plasmid_status plasmid_messages_next(plasmid_messages *messages,
+                                     uint64_t timeout_ms,
+                                     plasmid_message *message);
+void plasmid_messages_free(plasmid_messages *messages);
 enum { PLASMID_MAX_ID_BYTES = 128 };
 typedef struct plasmid_participants plasmid_participants;
 enum { PLASMID_PARTICIPANT_ANY = 0 };

@@ -49,23 +49,38 @@ class Bus {
    * @param {unknown} message
    */
   publish(topic, message) {
-    this.#node?.broadcast(PREFIX + topic, serialize(message))
+    this.#node?.broadcast(PREFIX + topic, serialize(plain(message)))
   }
 
   /** @param {Node<'buffer'>} node */
   async #dispatch(node) {
     for await (const { kind, topic, value, sender } of node.messages(PREFIX)) {
+      if (kind === 'gap') {
+        warn(`messages of ${inspect(String(sender))} may be lost`)
+        continue
+      }
       try {
-        if (kind === 'gap') warn(`messages of ${inspect(String(sender))} may be lost`)
-        else {
-          const listeners = this.#listeners.get(String(topic).slice(PREFIX.length))
-          listeners?.forEach((listener) => listener(deserialize(value)))
-        }
+        const listeners = this.#listeners.get(String(topic).slice(PREFIX.length))
+        listeners?.forEach((listener) => listener(deserialize(value)))
       } catch (error) {
-        warn(error)
+        warn(inspect(error))
       }
     }
   }
+}
+
+/**
+ * Apply the rules of JSON, as Socket.IO does for its own clients. Binary data stay as they are.
+ * @param {any} given
+ * @returns {unknown}
+ */
+function plain(given) {
+  if (ArrayBuffer.isView(given) || given instanceof ArrayBuffer) return given
+  const value = typeof given?.toJSON === 'function' ? given.toJSON() : given
+  if (typeof value === 'function' || typeof value === 'symbol') return undefined
+  if (value === null || typeof value !== 'object') return value
+  if (Array.isArray(value)) return Array.from(value, plain)
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, plain(one)]))
 }
 
 /** @param {unknown} problem */
@@ -86,6 +101,8 @@ class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
     super(namespace, options)
     this.#bus = bus
     this.#unsubscribe = bus.subscribe(namespace.name, (message) => this.onMessage(message))
+    // Socket.IO 4.8.1 does not call this, and its servers would not find each other.
+    this.init()
   }
 
   /** @param {unknown} message */

@@ -50,6 +50,6 @@ test('two servers of Socket.IO share their rooms', async (t) => {
   while ((await one.in('room').fetchSockets()).length === 0) await setTimeout(10)
   const line = new Promise((resolve) => client.once('line', resolve))
   one.to('elsewhere').emit('line', 'unseen')
-  one.to('room').emit('line', Buffer.of(1, 2))
-  assert.deepEqual(await line, Buffer.of(1, 2))
+  one.to('room').emit('line', [Buffer.of(1, 2), { secret: 1, toJSON: () => 'public' }])
+  assert.deepEqual(await line, [Buffer.of(1, 2), 'public'])
 })

@@ -81,3 +81,11 @@ async def test_a_full_channel_warns(
         await layers[0].send(channel, {"type": kind})
     assert await layers[0].receive(channel) == {"type": "kept"}
     assert "is full" in caplog.text
+
+
+async def test_closing_a_layer_ends_a_receive(layers: list[ChannelLayer]) -> None:
+    waiting = asyncio.ensure_future(layers[0].receive(await layers[0].new_channel()))
+    await asyncio.sleep(0)
+    await layers[0].close()
+    with pytest.raises(plasmid.ClosedError):
+        await waiting

@@ -16,7 +16,7 @@ from channels.layers import BaseChannelLayer
 
 from ._messages import Messages
 from ._native import Node
-from .errors import TimedOutError
+from .errors import ClosedError, TimedOutError
 
 __all__ = ["ChannelLayer"]
 
@@ -36,7 +36,9 @@ class _Channels:
         self._queues: dict[str, deque[tuple[float, bytes]]] = {}
         self._groups: dict[str, dict[str, float]] = {}
         self._waiting: dict[str, dict[asyncio.Event, asyncio.AbstractEventLoop]] = {}
-        self._sweeps_at = 0.0
+        # The channels without an owner that this process has read.
+        self._named: set[str] = set()
+        self._sweeps_at, self._is_closed = 0.0, False
 
     def is_own(self, channel: str) -> bool:
         return f".{self.token}!" in channel
@@ -65,46 +67,54 @@ class _Channels:
         queue = self._queues.setdefault(channel, deque())
         if len(queue) < self._capacity(channel):
             queue.append((now + self._expiry, body))
-        elif self.is_own(channel) or channel in self._waiting:
+        elif self.is_own(channel) or channel in self._named:
             _log.warning("the channel %r is full, and drops a message", channel)
+        if len(queue) == 1:
+            self._wake(channel)
+
+    def _wake(self, channel: str) -> None:
         for event, loop in self._waiting.get(channel, {}).items():
             # The loop may be closed.
             with contextlib.suppress(RuntimeError):
-                if len(queue) == 1:
-                    loop.call_soon_threadsafe(event.set)
+                loop.call_soon_threadsafe(event.set)
 
     def _sweep(self, now: float) -> None:
-        """Free what has expired. A channel whose messages have all expired has no reader."""
+        """Free what has expired."""
         if now < self._sweeps_at:
             return
         self._sweeps_at = now + self._expiry / 4
         for queue in self._queues.values():
-            while len(queue) > 1 and queue[0][0] <= now:
+            while queue and queue[0][0] <= now:
                 queue.popleft()
-        dead = {name for name, queue in self._queues.items() if queue[0][0] <= now}
-        self._queues = {name: queue for name, queue in self._queues.items() if name not in dead}
+        self._queues = {name: queue for name, queue in self._queues.items() if queue}
         self._groups = {
             group: alive
             for group, members in self._groups.items()
-            if (
-                alive := {one: end for one, end in members.items() if end > now and one not in dead}
-            )
+            if (alive := {channel: end for channel, end in members.items() if end > now})
         }
+
+    def close(self) -> None:
+        with self._lock:
+            self._is_closed = True
+            for channel in self._waiting:
+                self._wake(channel)
 
     def _take(self, channel: str) -> bytes | None:
         with self._lock:
             while queue := self._queues.get(channel):
                 end, body = queue.popleft()
-                if not queue:
-                    del self._queues[channel]
                 if end > time.monotonic():
                     return body
+            if self._is_closed:
+                raise ClosedError("the channel layer is closed")
             return None
 
     async def receive(self, channel: str) -> bytes:
         event = asyncio.Event()
         with self._lock:
             self._waiting.setdefault(channel, {})[event] = asyncio.get_running_loop()
+            if "!" not in channel:
+                self._named.add(channel)
         try:
             while (body := self._take(channel)) is None:
                 await event.wait()
@@ -137,6 +147,7 @@ class _Worker:
                 verb, _, name = topic.partition("/")
                 with contextlib.suppress(UnicodeDecodeError):
                     self.channels.apply(verb, name, message.value[len(self._token) :])
+        self.channels.close()
 
     def publish(self, verb: str, name: str, body: bytes, channel: str = "") -> None:
         """Apply an event here at once, and elsewhere unless it is about an own `channel`."""
@@ -187,7 +198,7 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
 
     async def send(self, channel: str, message: dict[str, Any]) -> None:
         self.require_valid_channel_name(channel)
-        (await self._started()).publish("send", channel, _pack(message), channel)
+        (await self._started()).publish("send", channel, msgpack.packb(message), channel)
 
     async def receive(self, channel: str) -> Any:
         self.require_valid_channel_name(channel)
@@ -198,7 +209,7 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
 
     async def group_send(self, group: str, message: dict[str, Any]) -> None:
         self.require_valid_group_name(group)
-        (await self._started()).publish("group", group, _pack(message))
+        (await self._started()).publish("group", group, msgpack.packb(message))
 
     async def group_add(self, group: str, channel: str) -> None:
         await self._change_group("add", group, channel)
@@ -219,9 +230,3 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
         worker, self._worker = self._worker, None
         if worker and worker.pid == os.getpid():
             await asyncio.to_thread(worker.node.close)
-
-
-def _pack(message: dict[str, Any]) -> bytes:
-    if not isinstance(message, dict):
-        raise TypeError(f"a message must be a dict, not {type(message).__name__}")
-    return bytes(msgpack.packb(message))
