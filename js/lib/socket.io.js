@@ -3,7 +3,7 @@
 
 const { inspect } = require('node:util')
 const { deserialize, serialize } = require('node:v8')
-const { ClusterAdapterWithHeartbeat } = require('socket.io-adapter')
+const { ClusterAdapterWithHeartbeat, MessageType } = require('socket.io-adapter')
 const { Node } = require('./node.js')
 
 const PREFIX = 'socket.io/'
@@ -11,9 +11,14 @@ const PREFIX = 'socket.io/'
 /** @typedef {import('./options.js').NodeOptions<'buffer'>} NodeOptions */
 /** @typedef {import('socket.io-adapter').ClusterAdapterOptions} HeartbeatOptions */
 
+/**
+ * The message is `undefined` if the sender has failed.
+ * @typedef {(message: any, sender: string) => void} Listener
+ */
+
 /** One node for all namespaces of a server. It runs while one of them is open. */
 class Bus {
-  /** @type {Map<string, Set<(message: any) => void>>} */
+  /** @type {Map<string, Set<Listener>>} */
   #listeners = new Map()
   /** @type {Node<'buffer'> | undefined} */
   #node
@@ -27,7 +32,7 @@ class Bus {
   /**
    * Returns the function that ends the subscription.
    * @param {string} topic
-   * @param {(message: any) => void} listener
+   * @param {Listener} listener
    */
   subscribe(topic, listener) {
     if (!this.#node) {
@@ -55,17 +60,32 @@ class Bus {
   /** @param {Node<'buffer'>} node */
   async #dispatch(node) {
     for await (const { kind, topic, value, sender } of node.messages(PREFIX)) {
-      if (kind === 'gap') {
-        warn(`messages of ${inspect(String(sender))} may be lost`)
-        continue
-      }
       try {
-        const listeners = this.#listeners.get(String(topic).slice(PREFIX.length))
-        listeners?.forEach((listener) => listener(deserialize(value)))
+        if (kind === 'gap') this.#onGap(node, sender)
+        else this.#deliver(deserialize(value), String(topic).slice(PREFIX.length), String(sender))
       } catch (error) {
         warn(inspect(error))
       }
     }
+  }
+
+  /**
+   * @param {unknown} message
+   * @param {string} topic
+   * @param {string} sender
+   */
+  #deliver(message, topic, sender) {
+    this.#listeners.get(topic)?.forEach((listener) => listener(message, sender))
+  }
+
+  /**
+   * @param {Node<'buffer'>} node
+   * @param {Buffer} sender
+   */
+  #onGap(node, sender) {
+    warn(`messages of ${inspect(String(sender))} may be lost`)
+    if (node.members().some(({ id, state }) => state === 'alive' && sender.equals(id))) return
+    for (const topic of this.#listeners.keys()) this.#deliver(undefined, topic, String(sender))
   }
 }
 
@@ -91,6 +111,8 @@ function warn(problem) {
 class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
   #bus
   #unsubscribe
+  /** The sender of each other server, by the server's id. @type {Map<string, string>} */
+  #senders = new Map()
 
   /**
    * @param {{ name: string }} namespace
@@ -100,9 +122,24 @@ class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
   constructor(namespace, bus, options) {
     super(namespace, options)
     this.#bus = bus
-    this.#unsubscribe = bus.subscribe(namespace.name, (message) => this.onMessage(message))
+    this.#unsubscribe = bus.subscribe(namespace.name, (...both) => this.#receive(...both))
     // Socket.IO 4.8.1 does not call this, and its servers would not find each other.
     this.init()
+  }
+
+  /**
+   * @param {any} message
+   * @param {string} sender
+   */
+  #receive(message, sender) {
+    if (message?.type === MessageType.ADAPTER_CLOSE) this.#senders.delete(message.uid)
+    else if (message) this.#senders.set(message.uid, sender)
+    if (message) return this.onMessage(message)
+    // Requests such as `fetchSockets` would wait for the failed server until its heartbeat is late.
+    for (const [uid, member] of this.#senders) {
+      if (member !== sender) continue
+      this.#receive({ uid, nsp: this.nsp.name, type: MessageType.ADAPTER_CLOSE }, sender)
+    }
   }
 
   /** @param {unknown} message */

@@ -2,6 +2,7 @@
 // Tests of messages, and of the adapter for Socket.IO.
 
 const assert = require('node:assert/strict')
+const { spawn } = require('node:child_process')
 const { randomUUID } = require('node:crypto')
 const { once } = require('node:events')
 const { test } = require('node:test')
@@ -52,4 +53,19 @@ test('two servers of Socket.IO share their rooms', async (t) => {
   one.to('elsewhere').emit('line', 'unseen')
   one.to('room').emit('line', [Buffer.of(1, 2), { secret: 1, toJSON: () => 'public' }])
   assert.deepEqual(await line, [Buffer.of(1, 2), 'public'])
+})
+
+test('a request of Socket.IO does not wait for a killed server', async (t) => {
+  const cluster = randomUUID()
+  const adapter = createAdapter({ cluster, heartbeatTimeout: 3_600_000 })
+  const [server, options] = [new Server(0, { adapter }), JSON.stringify({ cluster })]
+  const code = `const { createAdapter } = require('../lib/socket.io.js')
+    new (require('socket.io').Server)(0, { adapter: createAdapter(${options}) })`
+  const other = spawn(process.execPath, ['-e', code], { cwd: __dirname, stdio: 'inherit' })
+  t.after(() => Promise.all([other.kill(), server.close()]))
+  const count = () => server.sockets.adapter.serverCount()
+  while ((await count()) < 2) await setTimeout(10)
+  other.kill('SIGKILL')
+  while ((await count()) > 1) await setTimeout(10)
+  assert.deepEqual(await server.fetchSockets(), [])
 })

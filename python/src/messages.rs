@@ -76,8 +76,7 @@ impl Node {
         self.host.get().send(py, member, topic, value)
     }
 
-    /// Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
-    /// and whose topics have a prefix.
+    /// Return a `plasmid.Messages`: the messages from now on whose topics have a prefix.
     #[pyo3(signature = (prefix=None, *, timeout=None))]
     fn messages<'py>(
         &self,

@@ -7,9 +7,13 @@ from collections.abc import AsyncIterator
 
 import pytest
 from common import ROOT, exchange
+from django.conf import settings as django_settings
 
 import plasmid
 from plasmid.channels import ChannelLayer
+
+# Otherwise Django raises an error in the tests that inspect all objects.
+django_settings.configure()
 
 
 def test_a_reader_gets_decoded_messages_and_gaps_from_its_start() -> None:

@@ -168,7 +168,7 @@ lint-rust:
 
 lint-python: extension $(VENV)/checked
 	$(BIN)/ruff check && $(BIN)/ruff format --check
-	$(BIN)/python -m mypy
+	$(BIN)/python -m mypy && $(BIN)/python -m mypy benches/workers.py
 	$(BIN)/python -m mypy.stubtest plasmid --allowlist python/tests/stubtest.txt
 
 lint-js: $(if $(NODE),js-types)

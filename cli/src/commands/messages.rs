@@ -7,7 +7,7 @@ use plasmid::{Message, MessageKind, Settings};
 use crate::args::Outgoing;
 use crate::commands::write::read_value;
 use crate::confirm::{Writes, confirm};
-use crate::failure::{Failure, Result};
+use crate::failure::{Code, Failure, Result};
 use crate::limits::Bounds;
 use crate::output::Output;
 use crate::text::{self, quoted};
@@ -42,7 +42,9 @@ fn post(visit: &Visit, member: Option<&[u8]>, message: &Outgoing) -> Result<usiz
         Some(id) if visit.live_members()?.iter().any(|it| it.id == id) => {
             host.send(id, topic, value)
         }
-        Some(id) => return Err(Failure::usage(format!("there is no live member {}", quoted(id)))),
+        Some(id) => {
+            return Err(Failure::new(Code::No, format!("there is no live member {}", quoted(id))));
+        }
     }
     .map_err(Failure::usage)?;
     confirm(visit, &Writes::new(), message.quorum)

@@ -182,7 +182,7 @@ impl Host {
         }
     }
 
-    /// Continues after the messages that a file or a snapshot has brought, and deletes the own ones.
+    /// Continues after the messages of a file or a snapshot, and deletes the own ones.
     fn adopt_messages(&mut self) {
         if core::mem::replace(&mut self.has_adopted_messages, true) {
             return;

@@ -33,9 +33,8 @@ impl Host {
     /// back, the host's clock continues from where it was. If it jumps ahead, values expire
     /// earlier. So call this only after the time of the machine is set.
     ///
-    /// The host frees old messages, and the values of expired shared keys.
-    /// It also deletes its own expired values
-    /// ([`set_expiring`](Host::set_expiring)), removes old tombstones
+    /// The host frees old messages, and the values of expired shared keys. It also deletes its own
+    /// expired values ([`set_expiring`](Host::set_expiring)), removes old tombstones
     /// ([`Config::tombstone_age`](crate::Config::tombstone_age)), and evicts
     /// participants that have been silent for too long
     /// ([`Config::evict_after`](crate::Config::evict_after), off by default). If it has yielded to

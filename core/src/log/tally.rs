@@ -51,10 +51,12 @@ impl Tally {
         }
     }
 
-    /// Updates the totals after the encoded `Set` entry `set` of `key` was replaced. Returns whether
-    /// that entry stays in the log.
+    /// Updates the totals after the encoded `Set` entry `set` of `key` was replaced. Returns
+    /// whether that entry stays in the log.
     #[inline]
     pub(crate) fn supersede_value(&mut self, key: &[u8], set: &[u8], history: bool) -> bool {
+        // A message is no key, and has no history.
+        let history = history && !is_reserved(key);
         self.keys -= u32::from(!is_reserved(key));
         if let Some(checksum) = &mut self.checksum {
             checksum.remove_entry(set);
@@ -96,7 +98,7 @@ impl Tally {
         };
         self.keys -= u32::from(superseded.had_value);
         self.dead += if superseded.was_last_value { len } else { 0 };
-        if superseded.is_needed || history {
+        if superseded.is_needed || history && !is_reserved(key) {
             return true;
         }
         self.dead -= len;

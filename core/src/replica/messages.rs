@@ -57,8 +57,8 @@ impl Inbox {
             }
         }
         // A sender's marker comes right before its `Leave`. An earlier release passes on only that.
-        let marker = (copy.status == Status::Left).then(|| copy.log.get(&MARKER, hasher));
-        if marker.flatten().is_some_and(|marker| marker.version + 1 < copy.max_version) {
+        let marker = (copy.status == Status::Left).then(|| copy.log.get(&MARKER, hasher)).flatten();
+        if marker.is_some_and(|it| (it.version + 1).max(before + 2) < copy.max_version) {
             self.queues.add_gap(&copy.id, u64::MAX);
         }
     }

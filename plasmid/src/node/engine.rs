@@ -284,15 +284,13 @@ impl Engine {
                 self.turn_at = now;
             }
             Event::Requested(Request::Close(timeout)) => {
-                if !self.closing.has_begun() {
-                    // A visitor has no departure to announce, and waits for its writes by itself.
-                    if self.membership.card().is_none() || self.host.check_open().is_err() {
-                        return self.finish(Ending::default());
-                    }
-                    self.membership.depart(self.storage.has_file())?;
+                // A visitor has no departure to announce, and waits for its writes by itself.
+                let is_mute = self.membership.card().is_none() || self.host.check_open().is_err();
+                if is_mute && !self.closing.has_begun() {
+                    return self.finish(Ending::default());
                 }
                 self.discovery.on_closing();
-                self.closing.begin(timeout, context!(self));
+                self.closing.begin(timeout, context!(self))?;
             }
         }
         self.dispatch()
@@ -561,6 +559,7 @@ impl Engine {
                 self.actions.push_back(Action::Ring(step));
             }
             Command::ReadCards => self.membership.scan_now(),
+            Command::Depart => self.membership.depart(self.storage.has_file())?,
             Command::Store => {
                 self.host.lock().write(persist::catch_up)?;
                 self.storage.request();

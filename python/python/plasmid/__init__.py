@@ -5,6 +5,7 @@
     with plasmid.Node("shop") as node:
         node["load"] = 17  # only this node writes this key
         node.shared["flags/sale"] = "on"  # every node may write this one
+        assert node["load"] == "17"
         for member in node.members():
             print(member.id, node.get("load", participant=member.id))
 
@@ -12,26 +13,16 @@ Processes with the same cluster name find each other. `Node` explains how to con
 
 - `Node` joins a cluster, and lists each `Member`. `node.host` is a `Host`, which has more methods.
 - `SharedMap` is the type of `node.shared`, a map that every node may write.
-- `Changes` is the iterator of `node.changes()`. It yields each `Change` to `for` or `async for`.
+- `Changes` and `Messages` are the iterators of `node.changes()` and `node.messages()`.
 - `Live` and `LiveMembers` are the views that `node.shared.live()` and `node.live()` return.
-- `Messages` is the iterator of `node.messages()`. It yields each `Message` and each `Gap`.
 - `new_secret` generates the secret of a cluster: `Node("shop", secrets=[secret])`.
 - `plasmid.errors` has the exceptions. Their base class is `plasmid.Error`.
 
-A program with its own transport needs no node. It passes the messages between `Host` objects:
-
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a["color"] = "red"
-    message = b.initiate()
-    while message:
-        message = b.receive(a.receive(message))
-    assert b.get("color", participant="a") == "red"
+A program with its own transport needs no node: see `help(plasmid.Host)`.
 
 - `DurableState` and `LocalState` select where a host keeps its map: `Host(id, state=...)`.
 - `Batch`, `Answer`, `Stream` and `Exchange` are returned by methods of `Host`.
 - `plasmid.aio` runs rounds over asyncio streams.
-
-Warnings go to the logger `plasmid` of the module `logging`.
 """
 
 # There is no `__all__`, so that help() shows only `Node` in full.

@@ -301,9 +301,7 @@ class Node(Generic[T]):
     def send(self, member: _Key, topic: _Key, value: _Value | T) -> None:
         """Send a message to the readers of one member, as `plasmid.Host.send` does."""
     def messages(self, prefix: _Key | None = None, *, timeout: float | None = None) -> Messages[T]:
-        """Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
-        and whose topics have a prefix.
-        """
+        """Return a `plasmid.Messages`: the messages from now on whose topics have a prefix."""
     def live(self, prefix: _Key) -> LiveMembers[T]:
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.

@@ -141,7 +141,8 @@ class _Worker:
     def _read(self, messages: Messages[bytes]) -> None:
         for message in messages:
             if message.kind == "gap":
-                _log.warning("the channel layer may have lost messages of %r", message.sender)
+                sender = message.sender.decode(errors="replace")
+                _log.warning("the channel layer may have lost messages of %r", sender)
             elif not message.value.startswith(self._token):
                 topic = message.topic.decode(errors="replace").removeprefix(_PREFIX)
                 verb, _, name = topic.partition("/")

@@ -1,5 +1,6 @@
 //! Tests the messages of hosts without nodes.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use plasmid_core::{
@@ -38,8 +39,8 @@ fn post(host: &mut Host, values: &[&str]) {
     values.iter().for_each(|it| host.broadcast(b"t", it.as_bytes()).expect("a short value"));
 }
 
-fn wait(host: &mut Host, until: u64) {
-    host.tick(Duration::from_secs(1_000 + until));
+fn wait(host: &mut Host, seconds: Range<u64>) {
+    seconds.for_each(|it| host.tick(Duration::from_secs(1_001 + it)));
 }
 
 /// The start of each value, or "gap" and the sender.
@@ -77,7 +78,7 @@ fn messages_are_no_keys() {
     let (mut a, mut b, _) = pair();
     let cursor = b.changes(None, 100, Filter::default()).cursor;
     post(&mut a, &["one", "two"]);
-    for seconds in [0, 35, 100_000] {
+    for seconds in [0..0, 0..35, 35..10_000] {
         wait(&mut a, seconds);
         sync(&mut a, &mut b);
         let copy = b.participant(b"a").expect("a copy");
@@ -106,12 +107,12 @@ fn a_missed_last_message_is_a_gap() {
     post(&mut a, &["seen"]);
     sync(&mut a, &mut b);
     post(&mut a, &["missed"]);
-    wait(&mut a, 30);
+    wait(&mut a, 0..30);
     sync(&mut a, &mut b);
     assert_eq!(read(&mut b, reader), ["seen", "gap a"]);
     post(&mut a, &["next"]);
     sync(&mut a, &mut b);
-    wait(&mut a, 60);
+    wait(&mut a, 30..60);
     sync(&mut a, &mut b);
     assert_eq!(read(&mut b, reader), ["next"]);
 }
@@ -124,7 +125,9 @@ fn a_sender_drops_its_oldest_messages() {
         (0..sent).for_each(|number| post(&mut a, &[&value(number)]));
         (0..10).for_each(|_| sync(&mut a, &mut b));
         let newest = (sent - kept..sent).map(|number| format!("{number:<6}"));
-        assert!(read(&mut b, reader) == Vec::from_iter(["gap a".into()].into_iter().chain(newest)));
+        let all = read(&mut b, reader);
+        assert_eq!((&*all[0], all.len()), ("gap a", 1 + kept));
+        assert!(all[1..] == Vec::from_iter(newest));
     }
 }
 
@@ -158,21 +161,27 @@ fn a_member_that_breaks_off_is_a_gap() {
 #[test]
 fn the_messages_of_a_member_that_has_left_spread_for_a_while_and_are_a_gap_afterwards() {
     let (mut a, mut b, reader) = pair();
-    let mut others = [host("c"), host("d"), host("e")];
+    let mut others = [host("c"), host("d"), host("e"), host("f")];
+    post(&mut a, &["first"]);
     others.iter_mut().for_each(|other| sync(&mut a, other));
     let readers = others.each_mut().map(|other| other.subscribe(b""));
     post(&mut a, &["last"]);
+    let [c, d, e, f] = &mut others;
+    sync(&mut a, f);
     a.leave().expect("a member");
     sync(&mut a, &mut b);
-    assert_eq!(read(&mut b, reader), ["last"]);
+    assert_eq!(read(&mut b, reader), ["first", "last"]);
 
-    let [c, d, e] = &mut others;
     sync(&mut b, c);
     assert_eq!(read(c, readers[0]), ["last"]);
     // Like an earlier release, a snapshot has only the departure.
-    sync(&mut Host::restore(&b.snapshot(), process(2), Config::default()).expect("a host"), d);
+    let mut relay = Host::restore(&b.snapshot(), process(2), Config::default()).expect("a host");
+    relay.rename(b"relay").expect("an id");
+    sync(&mut relay, d);
     assert_eq!(read(d, readers[1]), ["gap a"]);
-    wait(c, 40);
+    sync(&mut relay, f);
+    assert_eq!(read(f, readers[3]), ["last"]);
+    wait(c, 0..40);
     sync(c, e);
     assert_eq!(read(e, readers[2]), ["gap a"]);
 }

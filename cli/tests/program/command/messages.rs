@@ -15,7 +15,7 @@ fn each_command_delivers_its_message_and_leaves() {
     assert_eq!(values, [&b"a\nb"[..], b"-5px", b"a\nb"]);
     eventually("the senders have left", || cluster.nodes[0].members().expect("a node").len() == 2);
 
-    cluster.run("send nobody topic value").fails(2, "there is no live member 'nobody'");
+    cluster.run("send nobody topic value").fails(1, "there is no live member 'nobody'");
     cluster.feed("broadcast topic -", &vec![0; 1 << 20]).fails(2, "the limit value_bytes is");
 }
 

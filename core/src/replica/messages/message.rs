@@ -1,6 +1,7 @@
 //! A message or a gap, as a reader gets it.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::fmt;
 
 /// The kind of a [`Message`].
@@ -28,7 +29,7 @@ impl MessageKind {
 pub struct Message {
     kind: MessageKind,
     /// The sender, the topic and the value.
-    bytes: Arc<[u8]>,
+    bytes: Arc<Vec<u8>>,
     topic_at: usize,
     value_at: usize,
 }
@@ -61,7 +62,7 @@ impl Message {
 
     /// The bytes that it takes in a queue, roughly.
     pub(super) fn memory(&self) -> usize {
-        self.bytes.len() + 64
+        self.bytes.len() + 128
     }
 }
 

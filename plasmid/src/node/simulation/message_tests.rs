@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use plasmid_core::{Message, MessageKind};
+use plasmid_core::{Message, MessageKind, Status};
 
 use crate::messages::Messages;
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
@@ -121,6 +121,21 @@ fn scripts_with_one_default_id_send_and_close_beside_a_paused_reader() {
             assert_eq!(all, Vec::from_iter(0..20));
         }
     });
+}
+
+#[test]
+fn a_sender_leaves_only_after_another_machine_has_its_message() {
+    let mut cluster = fleet(1);
+    let mut reader = subscribe(&cluster, 0);
+    post(&mut cluster, 5, 0..1);
+    cluster.stop(5);
+    while numbers(&cluster, &mut reader, &[]).is_empty() {
+        cluster.advance(MS / 10);
+    }
+    let sender = cluster.host(5).expect("a running node");
+    let status = sender.read(|host| host.participant(host.id()).map(|own| own.status()));
+    assert_eq!(status, Ok(Some(Status::Present)));
+    assert!(cluster.ending(5, cluster.now).0 < 20 * MS);
 }
 
 #[test]

@@ -55,6 +55,8 @@ pub(crate) enum Command {
     Ring(RingStep),
     /// Read the cards, and publish this node's own.
     ReadCards,
+    /// Announce that the node leaves or stops.
+    Depart,
     /// Store all that the host holds now.
     Store,
     Log(String),

@@ -1,9 +1,8 @@
 //! Decides how long a closing node waits for its peers, and warns of writes that may be lost.
 //!
 //! It first has its own last changes stored, and then waits for receipts like `wait_seen`. If it
-//! has written shared keys or messages, one must come from another machine.
-//! It is done when enough peers have
-//! answered or none is left. Otherwise it gives up after:
+//! has written shared keys or messages, one must come from another machine. It is done when enough
+//! peers have answered or none is left. Otherwise it gives up after:
 //!
 //! | The node | Time |
 //! |---|---|
@@ -11,6 +10,9 @@
 //! | has nothing to lose, and has sent its departure | [`GRACE`] |
 //! | ends together with all its peers, and still compares its state with one | [`GRACE`] |
 //! | may lose something | [`HAND_OVER`], up to five times while a large state is in transit |
+//!
+//! An earlier release drops the messages of a member that leaves, even if it has yet to pass them
+//! on. So a sender waits twice: for up to [`GRACE`] before its departure, and then as above.
 
 use std::time::Duration;
 
@@ -46,6 +48,8 @@ pub(crate) struct Closing {
     store: Option<u64>,
     /// The wait for receipts, which begins after that, and the time of its start.
     waiting: Option<(WaitSeen, Duration)>,
+    /// Whether the departure waits for the first receipts.
+    holds_departure: bool,
     /// The time that the program has set.
     timeout: Option<Duration>,
     /// The number of further times that the node waits for [`HAND_OVER`].
@@ -68,14 +72,22 @@ impl Closing {
     }
 
     /// Handles a request to close. A further one can only shorten a time that the program has set.
-    pub(crate) fn begin(&mut self, timeout: Option<Duration>, cx: &mut Context) {
+    pub(crate) fn begin(
+        &mut self,
+        timeout: Option<Duration>,
+        cx: &mut Context,
+    ) -> Result<(), Error> {
         if self.has_begun() {
             self.timeout = self.timeout.map(|own| own.min(timeout.unwrap_or(HAND_OVER)));
         } else {
             (self.store, self.timeout) = (Some(cx.storage.next_request()), timeout);
+            let is_leaving = timeout.is_none() && !cx.storage.has_file();
+            self.holds_departure = is_leaving && cx.host.read(plasmid_core::Host::has_messages)?;
+            cx.out.extend((!self.holds_departure).then_some(Command::Depart));
             cx.ask(Command::Store);
         }
         self.next_at = Some(Duration::ZERO);
+        Ok(())
     }
 
     pub(crate) const fn end(&mut self) {
@@ -147,12 +159,18 @@ impl Closing {
             _ if is_answered && (missing_machines == 0 || silent.is_none()) && !is_looking => {
                 Duration::ZERO
             }
+            _ if self.holds_departure => GRACE,
             Some(timeout) => timeout,
             None if is_at_risk || is_unheard => HAND_OVER * (1 + self.extensions),
             None => GRACE,
         });
         if cx.now < deadline {
             self.next_at = Some(deadline);
+            return Ok(None);
+        }
+        if std::mem::take(&mut self.holds_departure) {
+            cx.ask(Command::Depart);
+            (self.waiting, self.next_at) = (None, Some(cx.now));
             return Ok(None);
         }
         let is_saved = storage.has_file() || storage.has_disk() && is_stored;
