@@ -17,9 +17,7 @@ Processes with the same cluster name find each other. `Node` explains how to con
 - `Live` and `LiveMembers` are the views that `node.shared.live()` and `node.live()` return.
 - `new_secret` generates the secret of a cluster: `Node("shop", secrets=[secret])`.
 - `plasmid.errors` has the exceptions. Their base class is `plasmid.Error`.
-
-A program with its own transport needs no node: see `help(plasmid.Host)`.
-
+- `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`.
 - `DurableState` and `LocalState` select where a host keeps its map: `Host(id, state=...)`.
 - `Batch`, `Answer`, `Stream` and `Exchange` are returned by methods of `Host`.
 - `plasmid.aio` runs rounds over asyncio streams.
