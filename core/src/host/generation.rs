@@ -199,6 +199,10 @@ impl Host {
         let generation = self.generation_above(self.own().generation.max(before))?;
         self.identity = Identity { conflicts: self.identity.conflicts, ..Identity::default() };
         self.change_own(&OwnChange::Rename { id, generation });
+        if !self.is_searching() {
+            // Readers would get them again, from the new id.
+            self.delete_messages(u64::MAX);
+        }
         Ok(generation)
     }
 

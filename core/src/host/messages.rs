@@ -172,8 +172,12 @@ impl Host {
         self.adopt_messages();
         let now_ms = self.state.elapsed_ms;
         now_ms.checked_sub(DROPPED_MS).into_iter().for_each(|it| self.state.drop_messages(it));
-        let slots = self.slots.as_ref().zip(now_ms.checked_sub(DELETED_MS));
-        let Some((count @ 1.., is_all)) = slots.map(|(slots, time)| slots.sent_by(time)) else {
+        now_ms.checked_sub(DELETED_MS).into_iter().for_each(|it| self.delete_messages(it));
+    }
+
+    /// Deletes the messages that this host has sent by a time.
+    pub(super) fn delete_messages(&mut self, until_ms: u64) {
+        let Some((count @ 1.., is_all)) = self.slots.as_ref().map(|it| it.sent_by(until_ms)) else {
             return;
         };
         if self.check_writable().is_ok() && (!is_all || self.mark_last_message().is_ok()) {

@@ -187,7 +187,7 @@ fn the_messages_of_a_member_that_has_left_spread_for_a_while_and_are_a_gap_after
 }
 
 #[test]
-fn a_new_generation_repeats_no_message() {
+fn a_new_generation_or_id_repeats_no_message() {
     let (mut a, mut b, reader) = pair();
     post(&mut a, &["one"]);
     sync(&mut a, &mut b);
@@ -198,4 +198,8 @@ fn a_new_generation_repeats_no_message() {
     post(&mut a, &["three"]);
     sync(&mut a, &mut b);
     assert_eq!(read(&mut b, reader), ["one", "gap a", "two", "gap a", "three"]);
+    a.rename(b"c").expect("a free id");
+    post(&mut a, &["four"]);
+    sync(&mut a, &mut b);
+    assert_eq!(read(&mut b, reader), ["gap c", "four"]);
 }

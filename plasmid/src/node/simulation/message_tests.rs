@@ -102,11 +102,13 @@ fn a_burst_has_no_gap_and_is_forgotten_after_a_minute() {
 }
 
 #[test]
-fn scripts_with_one_default_id_send_and_close_beside_a_paused_reader() {
+fn scripts_with_one_default_id_send_and_close_while_a_machine_is_cut_off() {
     with_seeds(4, |seed| {
         let mut cluster = fleet(seed);
         let mut readers = [1, 5, 9].map(|at| subscribe(&cluster, at));
-        cluster.pause(9, 3 * SECOND);
+        cluster.network.machines[2].partition = 1;
+        (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+        cluster.reset_connections(2);
         for step in 0..20 {
             (cluster.nodes[7].id, cluster.nodes[7].has_default_id) = (b"script".into(), true);
             cluster.start(7);
@@ -114,9 +116,10 @@ fn scripts_with_one_default_id_send_and_close_beside_a_paused_reader() {
             post(&mut cluster, 7, step..step + 1);
             assert_eq!(cluster.close_node(7).1, [""; 0]);
         }
+        cluster.network.heal();
         cluster.advance(10 * SECOND);
         for reader in &mut readers {
-            let mut all = numbers(&cluster, reader, &[9]);
+            let mut all = numbers(&cluster, reader, &[]);
             all.sort_unstable();
             assert_eq!(all, Vec::from_iter(0..20));
         }
