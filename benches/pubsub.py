@@ -94,7 +94,7 @@ def burst() -> None:
                 in_c(system, READERS, len(VALUE), 0, BURST)
                 if language == "C"
                 else in_python(system)
-                for _ in range(1 if system == "redis" else 3)
+                for _ in range(1 if system == "redis" else 5)
             ]
             seconds, missing = (
                 statistics.median(run[1] for run in runs),

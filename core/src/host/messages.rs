@@ -25,7 +25,7 @@ const DROPPED_MS: u64 = DELETED_MS + 10_000;
 
 impl Host {
     /// Sends a message to the readers of all members, including this host. It travels like a write,
-    /// so keep gossiping. The host keeps it for 20 seconds, among at most 65,536 with 16 MiB.
+    /// so keep gossiping. The host keeps it for 20 seconds, among at most 110,000 with 16 MiB.
     ///
     /// ```
     /// # use plasmid_core::{Config, Host, Process};

@@ -10,11 +10,12 @@ use crate::wire::envelope::Stamp;
 /// A message stays for at least this long, unless the host needs its space.
 pub(super) const KEPT_MS: u64 = 20_000;
 
-const MAX_MESSAGES: usize = 1 << 16;
+/// Earlier releases count the slots as keys, and by default accept 131,072 of a participant.
+const MAX_MESSAGES: usize = 110_000;
 
 #[derive(Debug)]
 struct Kept {
-    slot: u16,
+    slot: u32,
     bytes: usize,
     sent_ms: u64,
 }
@@ -27,7 +28,7 @@ pub(super) struct Slots {
     kept: VecDeque<Kept>,
     bytes: usize,
     /// The empty slots, except for those that were never used.
-    free: Vec<u16>,
+    free: Vec<u32>,
 }
 
 impl Slots {
@@ -37,7 +38,7 @@ impl Slots {
 
     /// Returns the slot for a new message, and the number of oldest messages that must go so that
     /// all fit into `max_bytes`. The slot is that of the first of those, if there is one.
-    pub(super) fn choose(&self, bytes: usize, max_bytes: usize, now_ms: u64) -> (u16, usize) {
+    pub(super) fn choose(&self, bytes: usize, max_bytes: usize, now_ms: u64) -> (u32, usize) {
         let mut total = self.bytes + bytes;
         let is_needed = |it: &&Kept| {
             let is_over = total > max_bytes;
@@ -48,12 +49,12 @@ impl Slots {
         let is_full = dropped > 0 || self.kept.len() == MAX_MESSAGES;
         match self.kept.front().filter(|it| is_full || it.sent_ms + KEPT_MS <= now_ms) {
             Some(oldest) => (oldest.slot, dropped.max(1)),
-            None => (self.free.last().copied().unwrap_or(self.kept.len() as u16), 0),
+            None => (self.free.last().copied().unwrap_or(self.kept.len() as u32), 0),
         }
     }
 
     /// Records a message in the slot that [`choose`](Slots::choose) has returned.
-    pub(super) fn fill(&mut self, slot: u16, bytes: usize, now_ms: u64) {
+    pub(super) fn fill(&mut self, slot: u32, bytes: usize, now_ms: u64) {
         if self.kept.front().is_some_and(|oldest| oldest.slot == slot) {
             self.drop_oldest();
         }
@@ -63,7 +64,7 @@ impl Slots {
     }
 
     /// Frees the slot of the oldest message, and returns it.
-    pub(super) fn drop_oldest(&mut self) -> Option<u16> {
+    pub(super) fn drop_oldest(&mut self) -> Option<u32> {
         let Kept { slot, bytes, .. } = self.kept.pop_front()?;
         self.bytes -= bytes;
         self.free.push(slot);

@@ -21,10 +21,10 @@ const PREFIX: [u8; 8] = *b"\0plasmid";
 pub(crate) const MARKER: Key = *b"\0plasmidlast";
 
 /// The key of a *slot*, which holds one message at a time.
-pub(crate) fn slot_key(slot: u16) -> Key {
+pub(crate) fn slot_key(slot: u32) -> Key {
     let mut key = MARKER;
-    for (digit, shift) in key[PREFIX.len()..].iter_mut().zip([12, 8, 4, 0]) {
-        *digit = b"0123456789abcdef"[usize::from(slot >> shift & 15)];
+    for (digit, shift) in key[PREFIX.len()..].iter_mut().zip([15, 10, 5, 0]) {
+        *digit = b"0123456789abcdefghijklmnopqrstuv"[(slot >> shift & 31) as usize];
     }
     key
 }

@@ -119,7 +119,7 @@ fn a_missed_last_message_is_a_gap() {
 
 #[test]
 fn a_sender_drops_its_oldest_messages() {
-    for (len, sent, kept) in [(6, 70_000, 65_536), (1_000_000, 20, 16)] {
+    for (len, sent, kept) in [(6, 120_000, 110_000), (1_000_000, 20, 16)] {
         let (mut a, mut b, reader) = pair();
         let value = |number: usize| format!("{number:<6}") + &" ".repeat(len - 6);
         (0..sent).for_each(|number| post(&mut a, &[&value(number)]));
