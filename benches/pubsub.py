@@ -14,6 +14,7 @@ import time
 from collections.abc import Iterator
 from multiprocessing.synchronize import Barrier
 from pathlib import Path
+from typing import Any
 
 import redis
 
@@ -42,7 +43,7 @@ def read_burst(system: str, barrier: Barrier, missing: "multiprocessing.Queue[in
         node = start_node()
         values = (one.value for one in node.messages() if one.kind == "message")
     else:
-        subscription = redis.Redis().pubsub()
+        subscription: Any = redis.Redis().pubsub()
         subscription.subscribe("t")
         subscription.get_message(timeout=None)
         values = (one["data"] for one in subscription.listen())
@@ -57,7 +58,7 @@ def in_python(system: str) -> list[float]:
     for _ in range(READERS):
         forks.Process(target=read_burst, args=[system, barrier, missing]).start()
     node = start_node() if system == "plasmid" else None
-    client = redis.Redis() if system == "redis" else redis.Redis().pipeline(transaction=False)
+    client: Any = redis.Redis() if system == "redis" else redis.Redis().pipeline(transaction=False)
     send = node.broadcast if node else client.publish
     barrier.wait()
     time.sleep(1)

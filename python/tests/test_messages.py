@@ -28,10 +28,10 @@ def test_a_reader_gets_decoded_messages_and_gaps_from_its_start() -> None:
     exchange(a, b)
     a.evict("b")
     a.close()
-    assert list(messages) == [
-        plasmid.Message("message", "chat/1", None, "a"),
-        plasmid.Message("message", "chat/2", [1], "b"),
-        plasmid.Gap("gap", None, None, "b"),
+    assert [(type(one), *one) for one in messages] == [
+        (plasmid.Message, "message", "chat/1", None, "a"),
+        (plasmid.Message, "message", "chat/2", [1], "b"),
+        (plasmid.Gap, "gap", None, None, "b"),
     ]
 
 
