@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 from common import ROOT, exchange
-from django.conf import settings as django_settings
+from django.conf import settings as django_settings  # type: ignore[import-untyped]
 
 import plasmid
 from plasmid.channels import ChannelLayer

@@ -11,8 +11,8 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
-import msgpack
-from channels.layers import BaseChannelLayer
+import msgpack  # type: ignore[import-untyped]
+from channels.layers import BaseChannelLayer  # type: ignore[import-untyped]
 
 from ._messages import Messages
 from ._native import Node
