@@ -282,7 +282,7 @@ struct Target<'a> {
     found: &'a mut Found,
 }
 
-/// What the updates contain, beside keys.
+/// The evictions, cards and messages among the applied updates.
 #[derive(Default)]
 struct Found {
     /// The participants that they evict, and their generations.

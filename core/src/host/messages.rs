@@ -17,10 +17,10 @@ use crate::wire::envelope::{self, Content, Envelope, MARKER, Stamp};
 /// A host keeps this many bytes of its messages, or a quarter of `participant_bytes`.
 const MAX_BYTES: u64 = 16 << 20;
 
-/// A host deletes a message of this age whose slot it has not needed.
+/// The age at which a host deletes an own message, unless it has reused the slot.
 const DELETED_MS: u64 = KEPT_MS + 10_000;
 
-/// It drops those of a sender that has gone at this age. One that still runs has deleted them.
+/// The age at which a host drops the messages of a sender that has gone.
 const DROPPED_MS: u64 = DELETED_MS + 10_000;
 
 impl Host {
@@ -145,7 +145,7 @@ impl Host {
         Ok(())
     }
 
-    /// This compacts nothing, so a `Leave` can follow at once.
+    /// Writes the marker without a compaction, so that a `Leave` can follow at once.
     fn write_marker(&mut self, stamp: Stamp) -> Result<(), Error> {
         self.check_writable()?;
         let mut value = Vec::new();

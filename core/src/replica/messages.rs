@@ -28,7 +28,7 @@ pub(crate) struct Inbox {
 }
 
 impl Inbox {
-    /// Delivers what a copy has gained after the version `before`. `own` is this host's id.
+    /// Delivers the messages of a copy after the version `before`. `own` is this host's id.
     pub(crate) fn on_updates(
         &mut self,
         (short, copy): (ShortId, &Replica),

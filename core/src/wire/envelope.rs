@@ -83,7 +83,7 @@ pub(crate) struct Envelope<'a> {
 }
 
 impl<'a> Envelope<'a> {
-    /// Returns `None` for any other entry, and for a malformed value.
+    /// Reads the envelope of an entry. Returns `None` if it has none, or a malformed one.
     pub(crate) fn of(entry: &Entry<'a>) -> Option<Self> {
         match entry.body {
             Body::One(Op { key, value }) if is_reserved(key) => Envelope::read(key, value?).ok(),
