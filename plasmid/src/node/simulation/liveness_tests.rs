@@ -39,6 +39,11 @@ fn last_words_on_a_connection_from_before_a_partition_delay_no_verdict() {
 }
 
 #[test]
+fn a_member_that_a_chain_covers_again_gets_time_to_answer() {
+    search(draw_size(6550), 6550);
+}
+
+#[test]
 fn a_thousand_nodes_survive_the_search_too() {
     if is_deep(2) {
         with_seeds(1, |seed| search(1000, seed));

@@ -39,8 +39,8 @@ pub(super) struct Suspicion {
     /// The times at which this node has learned of a closed connection, and of a refused call.
     closed_at: Option<Duration>,
     refused_at: Option<Duration>,
-    /// The time since which no chain covers the member.
-    uncovered_at: Option<Duration>,
+    /// Whether no chain covers the member, and the time at which that has last changed.
+    coverage: (bool, Duration),
     /// The time since which no other node reports it.
     unreported_at: Option<Duration>,
     /// The deadline that this node has taken over from a peer.
@@ -62,6 +62,11 @@ impl Suspicion {
         Suspicion { incarnation, since, limit, ends_at, spread, ..Suspicion::default() }
     }
 
+    /// The time since which no chain covers the member.
+    fn uncovered_at(&self) -> Option<Duration> {
+        self.coverage.0.then_some(self.coverage.1)
+    }
+
     pub(super) const fn is_heard(&self) -> bool {
         self.is_heard
     }
@@ -73,7 +78,7 @@ impl Suspicion {
 
     /// Whether no chain has covered the member for the time in which some node should adopt it.
     pub(super) fn is_late(&self, member: &Member, now: Duration) -> bool {
-        self.uncovered_at.is_some_and(|at| at + times::adoption(member.timeout()) <= now)
+        self.uncovered_at().is_some_and(|at| at + times::adoption(member.timeout()) <= now)
     }
 
     /// Whether the member's last answer, to a closed connection, has come too late to count.
@@ -84,7 +89,7 @@ impl Suspicion {
 
     /// Whether nobody has heard the member for longer than a watcher would wait.
     pub(super) fn is_long_silence(&self, now: Duration) -> bool {
-        self.uncovered_at.is_some_and(|at| at.max(self.since) + times::MAX_PATIENCE <= now)
+        self.uncovered_at().is_some_and(|at| at.max(self.since) + times::MAX_PATIENCE <= now)
     }
 
     /// The deadline as of the last evidence.
@@ -98,10 +103,12 @@ impl Suspicion {
         let was_reported = self.was_reported || self.report.or(reported).is_some();
         if let Some(at) = heard_at.filter(|at| *at > self.since) {
             let new = Suspicion::new(self.incarnation, self.spread, at);
-            *self = Suspicion { is_heard: true, uncovered_at: self.uncovered_at, ..new };
+            *self = Suspicion { is_heard: true, coverage: self.coverage, ..new };
         }
         self.was_reported = was_reported;
-        self.uncovered_at = (!is_covered).then(|| self.uncovered_at.unwrap_or(now));
+        if self.coverage.0 == is_covered {
+            self.coverage = (!is_covered, now);
+        }
         self.unreported_at = reported.is_none().then(|| self.unreported_at.unwrap_or(now));
         let (own, was_refused) =
             (trouble.loss_of(self.incarnation, self.since), self.refused_at.is_some());
@@ -135,17 +142,19 @@ impl Suspicion {
         let Evidence { member, trouble, .. } = *evidence;
         let (wait, is_refused) =
             (times::after_silence(member.timeout()), self.is_refused(evidence));
-        let Some(uncovered) = self.uncovered_at else {
+        // A new chain can be the way back for an answer, so the time starts again with it.
+        let since = self.since.max(self.coverage.1);
+        if evidence.is_covered {
             // A watcher that is frozen, or has a full disk, keeps listing a dead member. It does
             // not vouch, so the report stays.
             let refused =
                 self.refused_at.filter(|_| is_refused).map(|at| at + times::AFTER_REFUSED);
             let closed = self.closed_at.filter(|_| member.takes_part() && !trouble.is_accepted);
             let closed = closed.map(|at| at.max(trouble.held_until) + times::AFTER_CLOSED);
-            return refused.or(closed).unwrap_or(self.since + wait.max(3 * times::MAX_PATIENCE));
-        };
+            return refused.or(closed).unwrap_or(since + wait.max(3 * times::MAX_PATIENCE));
+        }
         let is_lone = evidence.reported != Some(Cause::Refused) && !evidence.is_cut_off;
-        let start = uncovered.max(self.since).max(trouble.held_until);
+        let start = since.max(trouble.held_until);
         let closed = self.closed_at.map(|at| at.max(start) + times::AFTER_CLOSED);
         let refused = self.refused_at.map(|at| {
             let confirmed =
@@ -158,7 +167,7 @@ impl Suspicion {
         });
         // The member may be the program that has accepted a call.
         let early = closed.into_iter().chain(refused).filter(|_| !trouble.is_accepted);
-        early.fold(self.limit.min(self.since.max(uncovered) + wait), Duration::min)
+        early.fold(self.limit.min(since + wait), Duration::min)
     }
 
     /// The time of the verdict, if nothing happens. It needs a probe that has failed.
@@ -235,7 +244,7 @@ impl Suspicion {
         let later = |at: Duration| now.min(at + pause);
         (self.closed_at, self.refused_at) = (self.closed_at.map(later), self.refused_at.map(later));
         (self.since, self.probes) = (later(self.since), None);
-        self.uncovered_at = self.uncovered_at.map(later);
+        self.coverage.1 = later(self.coverage.1);
         self.unreported_at = self.unreported_at.map(later);
         self.limit = self.limit.saturating_add(pause);
     }
