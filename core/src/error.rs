@@ -55,6 +55,10 @@ pub enum Error {
         /// secrets.
         needed: usize,
     },
+    /// A total, or one process's share of it, does not fit into a signed 64-bit integer.
+    Overflow,
+    /// A total needs the time, but this process has not called [`Host::tick`](crate::Host::tick).
+    Untimed,
 }
 
 /// The limit that an [`Error::Limit`] refers to.
@@ -90,6 +94,14 @@ pub enum Limit {
     /// Versions are below 2⁶⁰, which lasts for 36 years at 10⁹ writes per second. Also reported if
     /// [`Host::compact`](crate::Host::compact) is given a version that the host has not reached.
     Version,
+    /// The TTL of a total is at least a millisecond.
+    Ttl,
+    /// A host starts a total only while its totals, and its own keys, are fewer than 7/8 of
+    /// [`Limits::keys_per_participant`](crate::Limits::keys_per_participant).
+    Totals,
+    /// A host starts a total only while it has fewer than one share for each 512 bytes of
+    /// [`Limits::state_bytes`](crate::Limits::state_bytes).
+    Shares,
 }
 
 impl Limit {
@@ -110,6 +122,9 @@ impl Limit {
             Limit::CardBytes => "card_bytes",
             Limit::Generation => "generation",
             Limit::Version => "version",
+            Limit::Ttl => "ttl_ms",
+            Limit::Totals => "totals",
+            Limit::Shares => "shares",
         }
     }
 
@@ -131,7 +146,7 @@ impl Limit {
         const FIXED: &str = "stay within this limit, which cannot be raised";
         match self {
             _ if max == self.ceiling() => FIXED,
-            Limit::Participants | Limit::Departed | Limit::ChangeRecords => FIXED,
+            Limit::Participants | Limit::Departed | Limit::ChangeRecords | Limit::Ttl => FIXED,
             Limit::IdBytes => "use a shorter id",
             // Shared keys have a fixed limit of 128 bytes, so raising the option may not help.
             Limit::KeyBytes if max == 128 => "use a shorter key",
@@ -143,6 +158,8 @@ impl Limit {
             Limit::StateBytes | Limit::SharedKeys => {
                 "delete shared keys, or raise the limit on all hosts"
             }
+            Limit::Totals => "wait until totals end, or raise keys_per_participant on all hosts",
+            Limit::Shares => "wait until totals end, or raise state_bytes on all hosts",
             Limit::CardBytes => "use a shorter card",
             Limit::Generation => "start the host with a lower generation",
             // Such a large `max` is a bound of the wire format, not the host's current version.
@@ -204,6 +221,9 @@ impl fmt::Display for Error {
             Error::Limit { limit: Limit::KeyBytes, value: 0, .. } => {
                 f.write_str("key_bytes is 0, but a key has at least 1 byte")
             }
+            Error::Limit { limit: Limit::Ttl, .. } => {
+                f.write_str("ttl_ms is 0, but a total lasts for at least 1 ms")
+            }
             Error::Limit { limit, value, max } if value < max => {
                 write!(f, "{} is {value}, the minimum is {max}: raise this option", limit.name())
             }
@@ -224,6 +244,11 @@ impl fmt::Display for Error {
             Error::BudgetTooSmall { needed } => {
                 write!(f, "the budget is too small: use at least {needed} bytes")
             }
+            Error::Overflow => f.write_str(
+                "the total, or this process's share of it, does not fit into a signed 64-bit \
+                 integer: add smaller amounts, or clear it",
+            ),
+            Error::Untimed => f.write_str("a total needs the time: call tick first"),
         }
     }
 }

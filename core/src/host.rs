@@ -10,6 +10,8 @@ mod shared;
 
 mod messages;
 
+mod totals;
+
 mod compact;
 mod tick;
 
@@ -25,6 +27,7 @@ mod learn;
 mod ledger;
 mod mark;
 mod own;
+mod packs;
 pub(crate) mod peers;
 mod read_ahead;
 pub(crate) mod refused;
@@ -93,10 +96,19 @@ pub struct Host {
     slots: Option<Box<Slots>>,
     /// Whether the host has looked for messages in the state with which it has started.
     has_adopted_messages: bool,
+    /// `None` until this process adds to a total.
+    adder: Option<Adder>,
     /// The buffer in which the host encodes its own entries.
     pub(crate) scratch: Vec<u8>,
     /// The changes on their way to the store. `None` if the host has no file.
     pub(crate) durable: Option<Box<Durable>>,
+}
+
+/// This process as a writer of shares.
+#[derive(Clone, Copy, Debug)]
+struct Adder {
+    writer: u64,
+    adds: u64,
 }
 
 /// The state for detecting and resolving conflicts with *twins*: other processes with this host's
@@ -197,6 +209,7 @@ impl Host {
             flow: None,
             slots: None,
             has_adopted_messages: false,
+            adder: None,
             scratch: Vec::new(),
             durable: None,
         };

@@ -104,6 +104,7 @@ impl Host {
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
+        self.pack_for(&message.sender);
         if needs_sketch(message) {
             // The answer step needs this host's sketch, but is read-only and cannot build it.
             self.state.track_full_sketch();

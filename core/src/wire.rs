@@ -35,6 +35,7 @@ pub(crate) mod message;
 pub(crate) mod rates;
 pub(crate) mod reader;
 pub(crate) mod scope;
+pub(crate) mod share;
 pub(crate) mod shared;
 pub(crate) mod short;
 pub(crate) mod sketch;

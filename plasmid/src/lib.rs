@@ -51,6 +51,7 @@ mod changes;
 mod live;
 mod messages;
 mod publish;
+mod totals;
 mod wait;
 mod watch;
 
@@ -112,6 +113,7 @@ pub use crate::stream::{Exchange, Stream};
 pub use crate::sys::exports::*;
 #[doc(hidden)]
 pub use crate::throttle::Throttle;
+pub use crate::totals::Totals;
 pub use crate::wait::news::News;
 pub use crate::wait::quorum::Quorum;
 #[doc(hidden)]

@@ -11,6 +11,7 @@ mod rename;
 mod rounds;
 mod scope;
 mod sealed;
+mod totals;
 mod ttl_limit;
 mod untimed;
 mod views;

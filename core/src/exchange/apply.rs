@@ -27,6 +27,7 @@ use crate::wire::entry::{Body, Entry};
 use crate::wire::envelope::is_reserved;
 use crate::wire::keep::CatchUp;
 use crate::wire::rates::Rates;
+use crate::wire::share;
 use crate::wire::short::ShortId;
 
 /// The result of applying a message.
@@ -187,6 +188,9 @@ fn try_apply(
     if found.concerns_readers {
         state.deliver(short, max_version);
     }
+    if found.has_shares {
+        state.index_shares(short, max_version);
+    }
     let is_empty = |copy: &Replica| copy.max_version == 0 && copy.extras.partial.is_none();
     let outcome = outcome.unwrap_or(Outcome::Skipped);
     if is_new && state.at(short).is_some_and(is_empty) {
@@ -282,7 +286,7 @@ struct Target<'a> {
     found: &'a mut Found,
 }
 
-/// The evictions, cards and messages among the applied updates.
+/// The evictions, cards, messages and shares among the applied updates.
 #[derive(Default)]
 struct Found {
     /// The participants that they evict, and their generations.
@@ -290,6 +294,7 @@ struct Found {
     has_card: bool,
     /// Whether they have a reserved key or a `Leave`, which the readers of messages must hear of.
     concerns_readers: bool,
+    has_shares: bool,
 }
 
 impl Target<'_> {
@@ -339,7 +344,8 @@ impl Target<'_> {
         // Fast path: if all entries fit together, skip the capacity check for each one.
         let is_simple = |entry: &Entry<'_>| match entry.body {
             Body::One(op) => {
-                has_space && !is_reserved(op.key) && config.limits.check_op(op).is_ok()
+                let is_ordinary = !is_reserved(op.key) && !share::has_suffix(op.key);
+                has_space && is_ordinary && config.limits.check_op(op).is_ok()
             }
             _ => false,
         };
@@ -374,6 +380,7 @@ impl Target<'_> {
             Body::One(op) => found.concerns_readers |= is_reserved(op.key),
             Body::Batch(_) => {}
         }
+        found.has_shares |= entry.ops().any(|op| share::has_suffix(op.key));
         copy.log.append(entry, settings.config.state.history, settings.hasher);
         copy.advance_to(entry.version);
         Ok(())

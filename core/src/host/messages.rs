@@ -96,13 +96,8 @@ impl Host {
         self.state.inbox.is_searching
     }
 
-    /// Writes the marker, if the host has ever sent a message. Call this before it stops.
-    ///
-    /// # Errors
-    ///
-    /// The same as for [`set`](Host::set).
-    #[doc(hidden)]
-    pub fn mark_last_message(&mut self) -> Result<(), Error> {
+    /// Writes the marker, if the host has ever sent a message.
+    pub(super) fn mark_last_message(&mut self) -> Result<(), Error> {
         self.adopt_messages();
         let last = self.slots.as_ref().map(|slots| slots.last).filter(|_| self.has_marker());
         last.map_or(Ok(()), |last| self.write_marker(last))

@@ -8,6 +8,7 @@ use alloc::collections::BTreeMap;
 
 use crate::exchange::describe::Request;
 use crate::exchange::terms::{Pushes, Terms};
+use crate::wire::message::Sender;
 use crate::wire::short::{STEP, ShortId};
 use crate::wire::sketch::MAX_CELLS;
 
@@ -106,6 +107,12 @@ impl PeerRecords {
         {
             known.holds = known.holds.max((generation + 1, version));
         }
+    }
+
+    /// Whether this very process has sent a message before.
+    pub(crate) fn has_met(&self, peer: &Sender<'_>) -> bool {
+        let known = self.peers.get(&peer.short);
+        known.is_some_and(|it| (it.generation, it.nonce) == (peer.generation, peer.nonce))
     }
 
     /// Drops an arbitrary peer to make space for `new`. A real peer is added again with its next

@@ -33,8 +33,8 @@ impl Host {
     /// back, the host's clock continues from where it was. If it jumps ahead, values expire
     /// earlier. So call this only after the time of the machine is set.
     ///
-    /// The host frees old messages, and the values of expired shared keys. It also deletes its own
-    /// expired values ([`set_expiring`](Host::set_expiring)), removes old tombstones
+    /// The host frees old messages, ended totals and the values of expired shared keys. It deletes
+    /// its own expired values ([`set_expiring`](Host::set_expiring)), removes old tombstones
     /// ([`Config::tombstone_age`](crate::Config::tombstone_age)), and evicts
     /// participants that have been silent for too long
     /// ([`Config::evict_after`](crate::Config::evict_after), off by default). If it has yielded to
@@ -51,6 +51,7 @@ impl Host {
         if is_first || before.is_some_and(|before| clock.wall_ms < before.wall_ms) {
             self.state.forget_future_generations();
             self.withhold_future_writes();
+            self.state.index_all_shares();
         }
         self.state.release_future_writes();
         self.state.review_expired(before.map(|before| before.wall_ms));
@@ -76,6 +77,8 @@ impl Host {
         }
         self.delete_expired(now_ms);
         self.expire_messages();
+        self.review_totals();
+        self.pack_in_turn();
         self.compact_old_tombstones(now_ms);
         self.evict_silent(now_ms);
     }

@@ -113,8 +113,7 @@ impl Host {
             return Ok(self.own().max_version);
         }
         self.check_writable()?;
-        // Without the marker, the readers report a gap.
-        let _ = self.mark_last_message();
+        self.prepare_to_stop();
         let version = self.next_version()?;
         let (own, short) = (self.own(), self.state.own_short());
         let generation = self.state.remembered_generation(own.generation, short);

@@ -144,9 +144,10 @@ impl Host {
 
     /// Marks the restored clock as outdated, so that TTLs set from now on start at the next tick.
     /// Pass `untimed_above` if the previous process never ticked either: the TTLs of its values
-    /// above that version have not started yet.
+    /// above that version have not started yet. This also indexes the restored totals.
     pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
         let max_version = self.state.own().max_version;
         self.upkeep.untimed_above = self.state.clock.map(|_| untimed_above.unwrap_or(max_version));
+        self.state.index_all_shares();
     }
 }

@@ -22,6 +22,7 @@ use crate::replica::shared::losses::Losses;
 use crate::replica::shared::refusal::Refusals;
 use crate::replica::shared::remembered::Remembered;
 use crate::replica::shared::stubs::Stubs;
+use crate::replica::totals::Totals;
 use crate::replica::view::View;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
@@ -79,6 +80,7 @@ pub(crate) struct State {
     pub(crate) shared_changes: u64,
     pub(crate) journal: Journal,
     pub(crate) inbox: Inbox,
+    pub(crate) totals: Totals,
     /// The time up to which the journal contains the expiries of shared keys.
     pub(crate) feed_ms: u64,
     /// The value of `Host::member_change_count`.
@@ -135,6 +137,7 @@ impl State {
             shared_changes: 0,
             journal,
             inbox: Inbox::default(),
+            totals: Totals::new(KeyHasher::with_seed(hash_seed)),
             feed_ms: 0,
             member_changes: 0,
             own_member_changes: 0,

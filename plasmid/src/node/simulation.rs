@@ -36,4 +36,5 @@ mod ring_tests;
 mod scripts;
 mod site;
 mod tcp;
+mod total_tests;
 mod truth;

@@ -15,6 +15,7 @@ use crate::replica::shared::set_aside::Successor;
 use crate::replica::state::State;
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_VERSION;
+use crate::wire::share;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::{ShortId, shared_short_id};
 
@@ -143,6 +144,9 @@ impl State {
         let mut found = successor.follows(None);
         self.store_key(short, new, Some(write), |old| found = successor.follows(Some(old)));
         self.note_succession(short, new.version, found);
+        if let Some(value) = write.value.filter(|_| share::has_suffix(new.key)) {
+            self.totals.read_pack(short, new.version, value);
+        }
         // On a host without a clock, this write can advance the time, so other keys may expire.
         if self.clock.is_none() {
             self.note_expiries();

@@ -147,7 +147,7 @@ impl Membership {
     pub(super) fn depart(&mut self, has_file: bool) -> Result<(), Error> {
         ignore_nonfatal(match self.card.clone() {
             Some(card) if has_file => {
-                let _ = self.host.lock().write(plasmid_core::Host::mark_last_message)?;
+                self.host.lock().write(plasmid_core::Host::prepare_to_stop)?;
                 self.write(Card { is_stopped: true, ..card })
             }
             _ => self.host.lock().write(|host| host.leave().map(drop).map_err(Error::from))?,

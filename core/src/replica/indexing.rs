@@ -1,0 +1,31 @@
+//! Connects the copies and the shared keys with the [index of the totals](super::totals).
+
+use crate::replica::state::State;
+use crate::replica::totals::Totals;
+use crate::replica::view::View;
+use crate::wire::share;
+use crate::wire::short::ShortId;
+
+impl State {
+    pub(crate) const fn view_and_totals(&mut self) -> (&View, &mut Totals) {
+        (&self.view, &mut self.totals)
+    }
+
+    /// Indexes the shares that a copy has gained after the version `before`.
+    pub(crate) fn index_shares(&mut self, short: ShortId, before: u64) {
+        if let Some(copy) = self.view.at(short) {
+            self.totals.read_map(short, copy, before);
+        }
+    }
+
+    /// Indexes all shares. The copies from a file need that, and so does a clock that was ahead.
+    pub(crate) fn index_all_shares(&mut self) {
+        let State { view, totals, .. } = self;
+        view.copies().for_each(|(short, copy)| totals.read_map(short, copy, 0));
+        for (short, key) in view.shared_keys().filter(|(_, it)| share::has_suffix(it.key)) {
+            if let Some(value) = key.write().and_then(|write| write.value) {
+                totals.read_pack(short, key.version, value);
+            }
+        }
+    }
+}

@@ -1,0 +1,296 @@
+//! Tests the totals of hosts without nodes.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use plasmid_core::{Config, Error, Host, Limit, Limits, MemberState, Process};
+
+use crate::host::gossip;
+
+const MINUTE: Duration = Duration::from_secs(60);
+const HOUR: Duration = Duration::from_secs(3_600);
+
+/// The time at which each test starts, in seconds.
+const START: u64 = 1_800_000_000;
+
+fn process(id: &str, generation: u64) -> Process {
+    let nonce = generation << 8 | u64::from(id.as_bytes()[0]);
+    Process { generation, nonce, seed: nonce }
+}
+
+fn start(id: &str, generation: u64, second: u64, limits: Limits) -> Host {
+    let mut config = Config { limits, ..Config::default() };
+    config.state.history = false;
+    let mut host = Host::new(id.as_bytes(), process(id, generation), config).expect("a valid id");
+    host.set_card(b"card").expect("a short card");
+    tick(&mut host, second);
+    host
+}
+
+fn host(id: &str) -> Host {
+    start(id, 1, 0, Limits::default())
+}
+
+fn tick(host: &mut Host, second: u64) {
+    host.tick(Duration::from_secs(START + second));
+}
+
+fn wait(host: &mut Host, seconds: Range<u64>) {
+    seconds.for_each(|second| tick(host, second));
+}
+
+fn sync(a: &mut Host, b: &mut Host) {
+    (0..3).for_each(|_| gossip(a, b, 16 << 20));
+}
+
+fn add(host: &mut Host, amount: i64) -> i64 {
+    host.add_to_total(b"hits/", b"alice", amount, MINUTE).expect("room for a share")
+}
+
+fn get(host: &Host) -> i64 {
+    host.total(b"hits/", b"alice").expect("no overflow")
+}
+
+fn ttl(host: &Host) -> Option<u64> {
+    host.total_ttl(b"hits/", b"alice").map(|ttl| ttl.as_secs())
+}
+
+/// What a new process finds in its first round with `peer`.
+fn newcomer(id: &str, peer: &mut Host, second: u64) -> Host {
+    let mut host = start(id, 2 + second, second, Limits::default());
+    gossip(&mut host, peer, 16 << 20);
+    host
+}
+
+fn limit(result: Result<i64, Error>) -> Limit {
+    let Err(Error::Limit { limit, .. }) = result else { panic!("{result:?}") };
+    limit
+}
+
+#[test]
+fn a_total_has_the_adds_of_all_hosts_and_ends_a_ttl_after_the_first() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    assert_eq!((get(&a), ttl(&a), add(&mut a, 5)), (0, None, 5));
+    sync(&mut a, &mut b);
+    tick(&mut b, 20);
+    assert_eq!(b.add_to_total(b"hits/", b"alice", -2, Duration::from_secs(1)), Ok(3));
+    assert_eq!(b.add_to_total(b"hits/", b"bob", 1, HOUR), Ok(1));
+    sync(&mut a, &mut b);
+    tick(&mut a, 59);
+    assert_eq!((get(&a), ttl(&a), a.total_names(b"hits/").len()), (3, Some(1), 2));
+    tick(&mut a, 60);
+    assert_eq!((get(&a), a.total_names(b"hits/")), (0, vec![&b"bob"[..]]));
+    assert_eq!((add(&mut a, 1), ttl(&a)), (1, Some(60)));
+}
+
+#[test]
+fn a_total_outlives_its_writer_for_survivors_and_newcomers() {
+    type End = fn(&mut Host, &mut Host);
+    let ends: [End; 4] = [
+        |a, b| {
+            a.leave().expect("a host that can write");
+            sync(a, b);
+        },
+        |_, b| b.mark(b"a", MemberState::Failed),
+        |_, b| assert!(b.evict(b"a").is_ok()),
+        |_, _| {},
+    ];
+    for (end, id) in ends.into_iter().flat_map(|end| [(end, "a"), (end, "c")]) {
+        let (mut a, mut b) = (host("a"), host("b"));
+        (add(&mut a, 1), add(&mut b, 10));
+        sync(&mut a, &mut b);
+        end(&mut a, &mut b);
+        let mut new = newcomer(id, &mut b, 0);
+        assert_eq!(add(&mut new, 100), 111);
+        sync(&mut new, &mut b);
+        assert_eq!(get(&b), 111);
+    }
+}
+
+#[test]
+fn a_survivor_packs_in_its_turn_unless_another_one_was_quicker() {
+    let [mut a, mut b, mut c, mut cut_off] = ["a", "b", "c", "d"].map(host);
+    sync(&mut b, &mut cut_off);
+    add(&mut a, 7);
+    sync(&mut a, &mut b);
+    sync(&mut b, &mut c);
+    b.evict(b"a").expect("a member");
+    sync(&mut b, &mut c);
+    c.mark(b"a", MemberState::Failed);
+    tick(&mut c, 1);
+    wait(&mut b, 1..3);
+    sync(&mut b, &mut c);
+    wait(&mut c, 2..6);
+    sync(&mut b, &mut cut_off);
+    assert_eq!(get(&cut_off), 7);
+    let packs = c.view().shared_entries();
+    assert!(packs.len() == 1 && packs[0].key.starts_with(b"hits/#"), "{packs:?}");
+}
+
+#[test]
+fn a_deleted_pack_is_written_again() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    add(&mut a, 7);
+    a.leave().expect("a host that can write");
+    sync(&mut a, &mut b);
+    let key = b.view().shared_entries()[0].key.to_vec();
+    b.delete_shared(&key).expect("a host that can write");
+    assert_eq!(get(&newcomer("c", &mut b, 0)), 7);
+}
+
+#[test]
+fn an_old_snapshot_takes_no_add_back_and_counts_none_twice() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    add(&mut a, 1);
+    let snapshot = a.snapshot();
+    add(&mut a, 10);
+    sync(&mut a, &mut b);
+    let mut a = Host::restore(&snapshot, process("a", 2), Config::default()).expect("a snapshot");
+    assert_eq!(a.add_to_total(b"hits/", b"alice", 1, MINUTE), Err(Error::Untimed));
+    assert_eq!(get(&a), 1);
+    tick(&mut a, 1);
+    assert_eq!(add(&mut a, 100), 101);
+    sync(&mut a, &mut b);
+    assert_eq!((get(&a), get(&b)), (111, 111));
+}
+
+#[test]
+fn racing_first_adds_end_together_even_if_their_writers_have_gone() {
+    let [mut a, mut b, mut c] = ["a", "b", "c"].map(host);
+    add(&mut a, 1);
+    tick(&mut b, 30);
+    add(&mut b, 10);
+    for writer in [&mut a, &mut b] {
+        writer.leave().expect("a host that can write");
+        sync(writer, &mut c);
+    }
+    tick(&mut c, 59);
+    assert_eq!((get(&c), ttl(&c)), (11, Some(1)));
+    tick(&mut c, 60);
+    assert_eq!((get(&c), get(&newcomer("d", &mut c, 70))), (0, 0));
+}
+
+#[test]
+fn a_wrong_clock_neither_ends_nor_prolongs_the_next_total_of_the_others() {
+    let [mut a, mut slow, mut fast] = ["a", "b", "c"].map(host);
+    add(&mut slow, 1);
+    tick(&mut a, 61);
+    add(&mut a, 10);
+    sync(&mut a, &mut slow);
+    tick(&mut slow, 59);
+    sync(&mut a, &mut slow);
+    assert_eq!((get(&a), ttl(&a)), (10, Some(60)));
+
+    tick(&mut fast, 3_600);
+    add(&mut fast, 100);
+    sync(&mut a, &mut fast);
+    tick(&mut a, 200);
+    assert_eq!((add(&mut a, 10), ttl(&a)), (110, Some(60)));
+}
+
+#[test]
+fn the_shares_of_others_return_when_a_clock_is_corrected() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    add(&mut a, 7);
+    sync(&mut a, &mut b);
+    tick(&mut b, 3_600);
+    assert_eq!(get(&b), 0);
+    tick(&mut b, 1);
+    assert_eq!(get(&b), 7);
+}
+
+#[test]
+fn a_clear_ends_all_shares_and_the_next_add_starts_a_new_total() {
+    let [mut a, mut b, mut c] = ["a", "b", "c"].map(host);
+    (add(&mut a, 1), add(&mut b, 10));
+    a.leave().expect("a host that can write");
+    sync(&mut a, &mut c);
+    sync(&mut b, &mut c);
+    c.clear_total(b"hits/", b"alice").expect("a host that can write");
+    c.leave().expect("a host that can write");
+    sync(&mut b, &mut c);
+    assert_eq!((get(&b), ttl(&b)), (0, None));
+    assert_eq!(b.add_to_total(b"hits/", b"alice", 100, Duration::from_secs(5)), Ok(100));
+    tick(&mut b, 5);
+    let mut new = newcomer("d", &mut a, 5);
+    sync(&mut new, &mut b);
+    assert_eq!((get(&b), get(&new)), (0, 0));
+}
+
+#[test]
+fn an_overflow_is_an_error_and_changes_nothing() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    (add(&mut a, i64::MAX), add(&mut b, 1));
+    assert_eq!(a.add_to_total(b"hits/", b"alice", 1, MINUTE), Err(Error::Overflow));
+    assert_eq!(get(&a), i64::MAX);
+    sync(&mut a, &mut b);
+    assert_eq!(b.total(b"hits/", b"alice"), Err(Error::Overflow));
+    assert_eq!(add(&mut b, -2), i64::MAX - 1);
+}
+
+#[test]
+fn past_a_limit_only_new_totals_are_refused() {
+    let few_keys = Limits { keys_per_participant: 16, ..Limits::default() };
+    let few_bytes = Limits { state_bytes: 14 * 512, ..Limits::default() };
+    for (limits, expected) in [(few_keys, Limit::Totals), (few_bytes, Limit::Shares)] {
+        let [mut a, mut b] = ["a", "b"].map(|id| start(id, 1, 0, limits));
+        (0..14).for_each(|name| assert_eq!(a.add_to_total(b"", &[name], 1, MINUTE), Ok(1)));
+        sync(&mut a, &mut b);
+        assert_eq!(limit(b.add_to_total(b"", b"new", 1, MINUTE)), expected);
+        (0..14).for_each(|name| assert_eq!(b.add_to_total(b"", &[name], 1, MINUTE), Ok(2)));
+        tick(&mut b, 60);
+        assert_eq!(b.add_to_total(b"", b"new", 1, MINUTE), Ok(1));
+    }
+    let mut a = host("a");
+    assert_eq!(limit(a.add_to_total(b"", b"new", 1, Duration::from_micros(999))), Limit::Ttl);
+    assert_eq!(limit(a.add_to_total(b"a", &[b'a'; 1_007], 1, MINUTE)), Limit::KeyBytes);
+    assert_eq!(a.add_to_total(&[b'a'; 1_007], b"", 1, Duration::MAX), Ok(1));
+    a.leave().expect("a host that can write");
+    assert_eq!(newcomer("b", &mut a, 0).total(&[b'a'; 1_007], b""), Ok(1));
+}
+
+#[test]
+fn a_hundred_thousand_totals_need_few_shared_keys_and_leave_nothing_behind() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    let level = b.memory();
+    for name in (0..100_000).map(|it| it.to_string()) {
+        a.add_to_total(b"hits/", name.as_bytes(), 1, MINUTE).expect("room for a total");
+    }
+    a.leave().expect("a host that can write");
+    sync(&mut b, &mut a);
+    assert_eq!(b.add_to_total(b"hits/", b"99999", 1, MINUTE), Ok(2));
+    assert_eq!(b.total_names(b"hits/").len(), 100_000);
+    assert!(b.view().shared_len() < 40, "{}", b.view().shared_len());
+    wait(&mut b, 1..65);
+    assert!(b.memory() < level + 20_000, "{}", b.memory());
+    assert!(b.participant(b"b").is_some_and(|own| own.is_empty()));
+}
+
+/// Replaces a worker each second. Returns the size of the state after each quarter of the time.
+fn recycle(agent: &mut Host, seconds: u64, ttl: Duration) -> Vec<usize> {
+    let sizes = (0..seconds).filter_map(|second| {
+        tick(agent, second);
+        let mut worker = newcomer("worker", agent, second);
+        let total = worker.add_to_total(b"hits/", b"alice", 1, ttl);
+        assert_eq!(total, Ok((second % ttl.as_secs() + 1) as i64));
+        if second % 2 == 0 {
+            worker.leave().expect("a host that can write");
+        }
+        sync(&mut worker, agent);
+        ((second + 1) % (seconds / 4) == 0).then(|| agent.snapshot().len())
+    });
+    sizes.collect()
+}
+
+#[test]
+fn the_state_stays_flat_through_an_hour_of_recycling() {
+    let sizes = recycle(&mut host("agent"), 3_600, MINUTE);
+    assert!(sizes[3] <= sizes[0] + sizes[0] / 20, "{sizes:?}");
+}
+
+#[test]
+fn the_packs_of_many_writers_of_a_long_total_are_merged() {
+    let mut agent = host("agent");
+    recycle(&mut agent, 400, HOUR);
+    assert!(agent.view().shared_len() <= 70, "{}", agent.view().shared_len());
+}
