@@ -1744,6 +1744,62 @@ plasmid_status plasmid_messages_next(plasmid_messages *messages,
 PLASMID_API void plasmid_messages_free(plasmid_messages *messages);
 
 /*
+ * ---- Totals -------------------------------------------------------------------------------------
+ *
+ * A total is a sum to which every member can add. It has a name, and its keys start with a prefix.
+ * An amount stays when its process ends. Without a node, only `plasmid_host_tick` advances the
+ * time. docs/totals.md has the rules.
+ */
+
+/**
+ * Add `amount` to a total. This never waits for a peer. The total ends `ttl_ms` milliseconds after
+ * its first add, and the `ttl_ms` of later adds is unused. `total` can be NULL. Otherwise it gets
+ * the total that this host knows.
+ *
+ * Returns `PLASMID_LIMIT` for an overflow, if `ttl_ms` is 0, if the prefix, the name and 17 more
+ * bytes exceed `key_bytes`, and if a new total finds no room. Other errors: as for
+ * `plasmid_host_set`.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_total_add(plasmid_host *host,
+                                 const void *prefix,
+                                 size_t prefix_len,
+                                 const void *name,
+                                 size_t name_len,
+                                 int64_t amount,
+                                 uint64_t ttl_ms,
+                                 int64_t *total);
+
+/**
+ * Get a total, and the milliseconds until it ends. Both are 0 if there is none. `ttl_ms` can be
+ * NULL.
+ *
+ * Returns `PLASMID_LIMIT` if the adds of several hosts together exceed 64 bits.
+ */
+PLASMID_API
+plasmid_status plasmid_total_get(const plasmid_host *host,
+                                 const void *prefix,
+                                 size_t prefix_len,
+                                 const void *name,
+                                 size_t name_len,
+                                 int64_t *total,
+                                 uint64_t *ttl_ms);
+
+/**
+ * End a total now, at all hosts. An add that races with this may count or not.
+ *
+ * Errors: as for `plasmid_host_set`.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_total_clear(plasmid_host *host,
+                                   const void *prefix,
+                                   size_t prefix_len,
+                                   const void *name,
+                                   size_t name_len);
+
+/*
  * ---- Participants -------------------------------------------------------------------------------
  *
  * Functions that query a participant also accept the host's own id.

@@ -395,6 +395,26 @@ plasmid_status plasmid_messages_next(plasmid_messages *messages,
                                      uint64_t timeout_ms,
                                      plasmid_message *message);
 void plasmid_messages_free(plasmid_messages *messages);
+plasmid_status plasmid_total_add(plasmid_host *host,
+                                 const void *prefix,
+                                 size_t prefix_len,
+                                 const void *name,
+                                 size_t name_len,
+                                 int64_t amount,
+                                 uint64_t ttl_ms,
+                                 int64_t *total);
+plasmid_status plasmid_total_get(const plasmid_host *host,
+                                 const void *prefix,
+                                 size_t prefix_len,
+                                 const void *name,
+                                 size_t name_len,
+                                 int64_t *total,
+                                 uint64_t *ttl_ms);
+plasmid_status plasmid_total_clear(plasmid_host *host,
+                                   const void *prefix,
+                                   size_t prefix_len,
+                                   const void *name,
+                                   size_t name_len);
 enum { PLASMID_MAX_ID_BYTES = 128 };
 typedef struct plasmid_participants plasmid_participants;
 enum { PLASMID_PARTICIPANT_ANY = 0 };

@@ -90,6 +90,14 @@ pub(crate) enum Command {
         /// Only the topics that start with this
         prefix: Option<OsString>,
     },
+    /// Print a total, or 0 if there is none
+    Total {
+        /// The prefix and the name of the total, such as hits/alice
+        key: OsString,
+        /// List all totals whose keys start with KEY
+        #[arg(long)]
+        prefix: bool,
+    },
     /// List the members with their states, addresses, machines and zones
     Members {
         /// Only the members in this state

@@ -33,7 +33,7 @@ use plasmid::NodeBuilder;
 use plasmid::core::Scope;
 
 use crate::args::{Command, Program};
-use crate::commands::{bulk, doctor, inspect, members, messages, read, watch, write};
+use crate::commands::{bulk, doctor, inspect, members, messages, read, totals, watch, write};
 use crate::complete::complete_view;
 use crate::failure::{Code, Failure, Result};
 use crate::output::{Output, tell};
@@ -112,6 +112,12 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
         Command::Messages { prefix } => {
             let visit = Visit::join(settings()?, timeout, NodeBuilder::visitor)?;
             messages::print_all(out, &visit, bytes(&prefix).unwrap_or_default())
+        }
+        Command::Total { key, prefix } => {
+            // A scope could miss the packs, which hold the shares of several prefixes.
+            let visit = Visit::join(settings()?, timeout, NodeBuilder::visitor)?;
+            let print = if prefix { totals::list } else { totals::get };
+            print(out, &visit, key.as_encoded_bytes())
         }
         Command::Members { state } => members::list(out, &join(only(&[]))?, state.as_deref()),
         Command::Evict { member, quorum } => {

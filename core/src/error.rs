@@ -245,8 +245,8 @@ impl fmt::Display for Error {
                 write!(f, "the budget is too small: use at least {needed} bytes")
             }
             Error::Overflow => f.write_str(
-                "the total, or this process's share of it, does not fit into a signed 64-bit \
-                 integer: add smaller amounts, or clear it",
+                "total overflow: a total, and each process's share of it, must fit into a signed \
+                 64-bit integer",
             ),
             Error::Untimed => f.write_str("a total needs the time: call tick first"),
         }

@@ -47,6 +47,7 @@ mod snapshot;
 mod status;
 mod stream;
 mod sys;
+mod totals;
 mod version;
 mod write;
 
@@ -80,5 +81,6 @@ pub use slice::*;
 pub use snapshot::*;
 pub use status::*;
 pub use stream::*;
+pub use totals::*;
 pub use version::*;
 pub use write::*;

@@ -22,6 +22,7 @@ const { HostPromises } = require('./promises.js')
 const { Publisher } = require('./publish.js')
 const { SharedMap } = require('./shared.js')
 const { Exchange, GossipStream } = require('./streams.js')
+const { Totals } = require('./totals.js')
 const { waitUntil } = require('./wait.js')
 
 const STREAM_OPTIONS = ['end', 'push', 'signal', 'highWaterMark']
@@ -346,6 +347,15 @@ class Host extends Maps {
    */
   messages(prefix = '', options = {}) {
     return readMessages(this.#handle, prefix, options)
+  }
+
+  /**
+   * Return the totals whose keys start with a prefix.
+   * @param {Word} prefix
+   * @returns {Totals<E>}
+   */
+  totals(prefix) {
+    return new Totals(this.#handle, prefix)
   }
 
   /**

@@ -13,6 +13,7 @@ const { Publisher } = require('./publish.js')
 const { SharedMap } = require('./shared.js')
 const { DurableState, LocalState } = require('./state.js')
 const { Exchange, GossipStream } = require('./streams.js')
+const { Totals } = require('./totals.js')
 
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./encoding.js').Word} Word */
@@ -83,6 +84,7 @@ exports.Node = Node
 exports.PlasmidError = PlasmidError
 exports.Publisher = Publisher
 exports.SharedMap = SharedMap
+exports.Totals = Totals
 exports.follow = follow
 exports.newSecret = newSecret
 // An alias for compatibility with plasmid 0.0.0.

@@ -30,5 +30,6 @@ mod shared;
 mod slot;
 mod stream;
 mod sys;
+mod totals;
 mod value;
 mod write;

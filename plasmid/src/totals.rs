@@ -25,6 +25,26 @@ impl Host {
     pub fn totals(&self, prefix: impl AsRef<[u8]>) -> Totals {
         Totals { host: self.clone(), prefix: prefix.as_ref().into() }
     }
+
+    /// Like [`Totals::add`], for the bindings. A host that has never ticked does so first.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Totals::add`].
+    #[doc(hidden)]
+    pub fn add_to_total(
+        &self,
+        prefix: &[u8],
+        name: &[u8],
+        amount: i64,
+        ttl: Duration,
+    ) -> Result<i64, Error> {
+        let add = || self.change(|host| host.add_to_total(prefix, name, amount, ttl));
+        match add()? {
+            Err(plasmid_core::Error::Untimed) => self.tick().and_then(|()| Ok(add()??)),
+            result => Ok(result?),
+        }
+    }
 }
 
 /// Named sums to which every member can add, returned by [`Host::totals`].
@@ -48,15 +68,7 @@ impl Totals {
     /// [`Error::Host`] for an overflow, a `ttl` below a millisecond, a name that is too long, and a
     /// new total that finds no room. Otherwise the same as [`Host::set`].
     pub fn add(&self, name: impl AsRef<[u8]>, amount: i64, ttl: Duration) -> Result<i64, Error> {
-        self.add_bytes(name.as_ref(), amount, ttl)
-    }
-
-    fn add_bytes(&self, name: &[u8], amount: i64, ttl: Duration) -> Result<i64, Error> {
-        let add = || self.host.change(|host| host.add_to_total(&self.prefix, name, amount, ttl));
-        match add()? {
-            Err(plasmid_core::Error::Untimed) => self.host.tick().and_then(|()| Ok(add()??)),
-            result => Ok(result?),
-        }
+        self.host.add_to_total(&self.prefix, name.as_ref(), amount, ttl)
     }
 
     /// Returns a total, or 0 if there is none.

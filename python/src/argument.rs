@@ -165,6 +165,21 @@ impl FromPyObject<'_, '_> for Unsigned {
     }
 }
 
+/// An `int` that fits into 64 bits with its sign.
+pub(crate) struct Signed(pub(crate) i64);
+
+impl FromPyObject<'_, '_> for Signed {
+    type Error = PyErr;
+
+    fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
+        if !is_int(&object) {
+            return Err(type_error(&object, "int"));
+        }
+        let number = object.extract::<i64>().map(Signed);
+        number.map_err(|_| PyValueError::new_err("expected an int from -2**63 to 2**63 - 1"))
+    }
+}
+
 /// A duration, from an `int` or a `float` in seconds.
 pub(crate) struct Seconds(pub(crate) Duration);
 

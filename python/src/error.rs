@@ -64,6 +64,9 @@ impl From<CallError> for PyErr {
             (_, &Error::Host(core::Error::Limit { limit, value, max })) => {
                 LimitError::new_err((text, limit.name(), value, max))
             }
+            (_, Error::Host(core::Error::Overflow)) => {
+                LimitError::new_err((text, "total", 0, i64::MAX))
+            }
             (_, Error::Refused { limit, .. }) => {
                 let (limit, value, max) = limit.unwrap_or_default();
                 LimitError::new_err((text, limit, value, max))

@@ -33,6 +33,7 @@ mod stream;
 mod sys;
 mod text;
 mod threads;
+mod totals;
 mod value;
 mod wait;
 mod watch;
@@ -67,6 +68,8 @@ mod _native {
     use crate::state::{DurableState, LocalState};
     #[pymodule_export]
     use crate::stream::{Exchange, Stream};
+    #[pymodule_export]
+    use crate::totals::Totals;
     #[pymodule_export]
     use crate::watch::Watch;
 

@@ -370,6 +370,18 @@ void messages() {
   CHECK(messages.next().value().is_gap && !messages.next());
 }
 
+void totals() {
+  const std::chrono::milliseconds hour(3600000);
+  plasmid::Host a("a"), b("b");
+  auto hits = b.totals("hits/");
+  CHECK(a.totals("hits/").add("alice", 5, hour) == 5);
+  run_round(a, b);
+  CHECK(hits.add("alice", -7, 2 * hour) == -2 && hits.get("alice") == -2);
+  CHECK(hits.ttl("alice").count() > 0 && hits.ttl("alice") <= hour);
+  hits.clear("alice");
+  CHECK(hits.get("alice") == 0);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -386,6 +398,7 @@ int main(int argc, char** argv) {
   shared_errors();
   live_views();
   messages();
+  totals();
   durable(argc > 1 ? argv[1] : ".");
   return 0;
 }

@@ -106,6 +106,21 @@ class Heard(Event):
 
 
 @dataclass
+class Adding(Event):
+    """An add to a total begins."""
+
+    name: str
+    amount: int
+
+
+@dataclass
+class Counted(Event):
+    """The process has read all totals."""
+
+    totals: dict[str, int]
+
+
+@dataclass
 class MemberChange(Event):
     kind: str
     member: str
@@ -242,6 +257,9 @@ class Dump(Event):
     descriptors: int
     threads: int
     resident_bytes: int
+    # The totals, and the span in which each ends. The last release has none.
+    totals: dict[str, int] | None = None
+    ends: dict[str, tuple[float, float]] = field(default_factory=dict)
 
 
 KINDS = {kind.__name__: kind for kind in Event.__subclasses__()}

@@ -55,6 +55,8 @@ def checkpoint(at, processes, value):
             descriptors=20,
             threads=10,
             resident_bytes=20 << 20,
+            totals={"t": 4},
+            ends={"t": (1000, 1001)},
             at=at,
             process=process,
         )
@@ -85,6 +87,8 @@ class Story:
             read(16, 1, KEY, "second"),
             *checkpoint(20, [1, 2, 3], "second"),
             e.Listening(at=0.5, process=1),
+            e.Adding("t", 4, at=5, process=2),
+            e.Counted({"t": 4}, at=6, process=1),
             e.Said("b", 1, at=30, process=2),
             e.Heard("b", 2, 1, at=31, process=1),
             *write(50, 3, {KEY: "third"}),
@@ -177,6 +181,10 @@ FLAWS = {
     "torn: half a batch": lambda s: s.last(e.BatchRead).keys.popitem(),
     "disordered: twice": lambda s: s.add(e.Heard("b", 2, 1, at=32, process=1)),
     "unheard: the last message": lambda s: s.add(e.Said("b", 2, at=40, process=2)),
+    "fallen: to nothing": lambda s: s.add(e.Counted({}, at=7, process=1)),
+    "miscounted: twice": lambda s: s.add(e.Counted({"t": 8}, at=7, process=2)),
+    "diverged: a total": lambda s: s.set(e.Dump, totals={}),
+    "diverged: the end of a total": lambda s: s.set(e.Dump, ends={"t": (1002, 1003)}),
     "accused: a healthy member": lambda s: s.add(change(100, "fail", "b")),
     "accused: for good": lambda s: s.set(e.Detection, still_failed=["b"]),
     "accused: long after a fault": lambda s: s.add(

@@ -14,6 +14,7 @@ from typing import Any
 
 from ballast import BALLAST, Ballast
 from chat import Chat
+from counting import Counting
 from events import WORKLOAD, Closed, Crashed, Logged, Ready, Recorder, Started, StoreFailed
 from mirrors import FeedMirror, ViewMirror
 from pulse import record_calm
@@ -58,7 +59,10 @@ class Worker(logging.Handler):
         self.ballast = Ballast(node, options.get("secrets", []))
         # The steps, and how often each runs in a second.
         rates = {work.shared_step: 4, work.own_step: 1.5, work.wait_step: 0.5, work.read_step: 2}
-        # The last release has no messages, but it carries them.
+        # The last release has no messages and no totals, but it carries them.
+        self.counting = Counting(node, self.record) if hasattr(node, "totals") else None
+        if self.counting:
+            rates[self.counting.step] = 1
         if hasattr(node, "messages"):
             chat = Chat(node, self.record)
             self.start(chat.listen)
@@ -176,6 +180,8 @@ class Worker(logging.Handler):
             "descriptors": len(os.listdir("/proc/self/fd")),
             "threads": len(os.listdir("/proc/self/task")),
             "resident_bytes": pages * os.sysconf("SC_PAGE_SIZE"),
+            "totals": self.counting and self.counting.read(),
+            "ends": self.counting.ends() if self.counting else {},
         }
 
     def close_node(self) -> None:

@@ -1,7 +1,7 @@
 # Builds and runs the benchmarks. benches/README.md describes them.
 
-benchmarks := delivery workers messages keys places confirm node command chitchat original \
-	bindings wasm follow go page paper churn
+benchmarks := delivery workers messages totals keys places confirm node command chitchat \
+	original bindings wasm follow go page paper churn
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program = $(CARGO) run -q --release -p plasmid-benches --
 bench-prefix := $(CURDIR)/target/bench/prefix
@@ -46,6 +46,11 @@ bench/messages: bench/library bench/extension $(VENV)/benched
 	$(CC) -std=c11 -O2 -Wall -Wextra -Werror -o target/bench/messages \
 		benches/peers/c/messages.c $(bench-link)
 	$(bench-isolated) $(BIN)/python benches/pubsub.py target/bench/messages
+
+bench/totals: bench/library bench/extension $(VENV)/benched
+	$(CC) -std=c11 -O2 -Wall -Wextra -Werror -o target/bench/totals \
+		benches/peers/c/totals.c $(bench-link)
+	$(bench-isolated) $(BIN)/python benches/quotas.py target/bench/totals $(PARTS)
 
 target/bench/e15881b9/prefix:
 	mkdir -p $(@D) && git archive e15881b9 | tar -x -C $(@D)

@@ -13,4 +13,5 @@ mod pipes;
 mod storage;
 #[cfg(unix)]
 mod terminal;
+mod totals;
 mod watch;

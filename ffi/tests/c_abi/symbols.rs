@@ -46,9 +46,15 @@ fn exported_symbols_are_those_of_the_header() {
 #[test]
 fn every_function_is_called_with_wrong_arguments() {
     let mut called = BTreeSet::new();
-    for name in
-        ["arguments", "arguments_of_nodes", "arguments_of_state", "deprecated", "live", "messages"]
-    {
+    for name in [
+        "arguments",
+        "arguments_of_nodes",
+        "arguments_of_state",
+        "deprecated",
+        "live",
+        "messages",
+        "totals",
+    ] {
         let file = &format!("tests/c/{name}.c");
         called.extend(functions(&fs::read_to_string(repository().join(file)).expect(file)));
     }

@@ -49,6 +49,7 @@ from ._native import LocalState as LocalState
 from ._native import Node as Node
 from ._native import SharedMap as SharedMap
 from ._native import Stream as Stream
+from ._native import Totals as Totals
 from ._native import __version__ as __version__
 from ._native import new_secret as new_secret
 from ._value import DELETED as DELETED

@@ -44,6 +44,7 @@ __all__ = [
     "Node",
     "SharedMap",
     "Stream",
+    "Totals",
     "_Diffs",
     "_Live",
     "_Messages",
@@ -302,6 +303,8 @@ class Node(Generic[T]):
         """Send a message to the readers of one member, as `plasmid.Host.send` does."""
     def messages(self, prefix: _Key | None = None, *, timeout: float | None = None) -> Messages[T]:
         """Return a `plasmid.Messages`: the messages from now on whose topics have a prefix."""
+    def totals(self, prefix: _Key) -> Totals[T]:
+        """Return the `plasmid.Totals` whose keys start with a prefix."""
     def live(self, prefix: _Key) -> LiveMembers[T]:
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.
@@ -915,6 +918,8 @@ class Host(Generic[T]):
         """Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
         and whose topics have a prefix.
         """
+    def totals(self, prefix: _Key) -> Totals[T]:
+        """Return the `plasmid.Totals` whose keys start with a prefix."""
     def live(self, prefix: _Key) -> LiveMembers[T]:
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.
@@ -1415,6 +1420,35 @@ class Exchange:
     @property
     def rounds(self) -> int:
         """The number of complete rounds."""
+
+@final
+class Totals(Generic[T]):
+    """Named sums to which every member can add, returned by `totals`.
+
+    An amount stays when its process closes, is killed or is replaced. Every total ends, so a count
+    that must never be lost belongs in a database.
+    """
+
+    def add(self, name: _Key, amount: int, ttl_ms: int) -> int:
+        """Add `amount` to a total, and return the total that this host knows. This never waits for
+        a peer. The total ends `ttl_ms` after its first add, and the `ttl_ms` of later adds is
+        unused.
+
+        Raises `LimitError` if the total would not fit into a signed 64-bit integer, if the name is
+        too long, and if a new total finds no room. Also raises the errors of `plasmid.Host.set`.
+        """
+    def get(self, name: _Key) -> int:
+        """Return a total, or 0 if there is none.
+
+        Raises `LimitError` if the adds of several hosts together exceed 64 bits.
+        """
+    def ttl_ms(self, name: _Key) -> int | None:
+        """Return the milliseconds until a total ends, or None if there is none."""
+    def names(self) -> list[T]:
+        """Return the names of all totals, sorted."""
+    def clear(self, name: _Key) -> None:
+        """End a total now, on all members. An add that races with this may count or not."""
+    def __class_getitem__(cls, key: object) -> GenericAlias: ...
 
 @final
 class _News:

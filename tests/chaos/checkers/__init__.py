@@ -2,7 +2,7 @@
 
 from history import History
 
-from checkers import agreement, durability, members, messages, processes, reads
+from checkers import agreement, durability, members, messages, processes, reads, totals
 
 CHECKERS = [
     agreement.diverged,
@@ -18,6 +18,8 @@ CHECKERS = [
     reads.torn,
     messages.disordered,
     messages.unheard,
+    totals.fallen,
+    totals.miscounted,
     members.accused,
     members.undetected,
     members.revived,

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from events import BadDiff, Dump
-from history import History
+from history import CLOCK_MARGIN, History
 
 from checkers.common import Violations
 
@@ -40,7 +40,19 @@ def state_of(dump: Dump) -> dict[str, object]:
     return {"shared": dump.shared, "own": dump.own, "members": dump.members}
 
 
+def different_totals(dumps: list[Dump]) -> Violations:
+    for dump in dumps:
+        first = dumps[0]
+        for text in differences({"totals": dump.totals}, {"totals": first.totals}):
+            yield dump, f"differs from process {first.process}:{text}"
+        for name in dump.ends.keys() & first.ends.keys():
+            earliest, latest = zip(dump.ends[name], first.ends[name], strict=True)
+            if max(earliest) > min(latest) + CLOCK_MARGIN:
+                yield dump, f"ends the total {name} at another time than process {first.process}"
+
+
 def different_states(dumps: list[Dump]) -> Violations:
+    yield from different_totals([dump for dump in dumps if dump.totals is not None])
     first, running = dumps[0], sorted(dump.id for dump in dumps)
     for dump in dumps:
         states = [state_of(one) | {"ballast": one.ballast} for one in (dump, first)]

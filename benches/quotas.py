@@ -1,0 +1,217 @@
+"""Measures totals beside the INCR of Redis. See README.md.
+
+Usage: quotas.py PROGRAM [adds] [hits] [excess] [hot] [recycling], in a network namespace. The
+program is built from peers/c/totals.c.
+"""
+
+import ctypes
+import itertools
+import multiprocessing
+import os
+import random
+import signal
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from multiprocessing.synchronize import Barrier
+from pathlib import Path
+from typing import Any
+
+import limits
+from limits.storage import storage_from_string
+from limits.strategies import STRATEGIES
+from namespaces import Machine, shell
+
+import plasmid
+import plasmid.limits
+
+HOUR_MS, LIMIT = 3_600_000, 100
+RECYCLING_SECONDS = int(os.environ.get("SECONDS_OF_RECYCLING", "3600"))
+CLONE_NEWNET, CLONE_NEWUTS = 0x40000000, 0x04000000
+forks = multiprocessing.get_context("fork")
+
+
+def table(*columns: str) -> None:
+    print(f"\n| {' | '.join(columns)} |\n" + "|---" * len(columns) + "|")
+
+
+def row(*cells: object) -> None:
+    texts = (f"{cell:.3g}" if isinstance(cell, float) else str(cell) for cell in cells)
+    print(f"| {' | '.join(texts)} |", flush=True)
+
+
+def in_workers(count: int, work: Callable[..., Any], *arguments: object) -> list[Any]:
+    """Run `work(number, barrier, *arguments)` in so many processes, and return the results."""
+    barrier = forks.Barrier(count)
+    results: multiprocessing.SimpleQueue[Any] = forks.SimpleQueue()
+
+    def run(number: int) -> None:
+        results.put((number, work(number, barrier, *arguments)))
+        signal.pause()
+
+    workers = [forks.Process(target=run, args=[number], daemon=True) for number in range(count)]
+    for worker in workers:
+        worker.start()
+    found = [result for _, result in sorted(results.get() for _ in workers)]
+    for worker in workers:
+        worker.kill()
+        worker.join()
+    return found
+
+
+def start_node(machine: Machine | None = None) -> "plasmid.Node[str]":
+    if machine:
+        for kind, flag in ("net", CLONE_NEWNET), ("uts", CLONE_NEWUTS):
+            with Path(f"/proc/{machine.pid}/ns/{kind}").open() as file:
+                assert ctypes.CDLL(None).setns(file.fileno(), flag) == 0
+    node = plasmid.Node("totals", seeds=["10.9.0.1"] if machine else [], insecure=bool(machine))
+    node.wait_ready()
+    return node
+
+
+def resident_mb(pid: int | str = "self") -> float:
+    pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
+    return pages * os.sysconf("SC_PAGE_SIZE") / 1e6
+
+
+def adds() -> None:
+    table("workers", "totals", "a second", "median, µs", "Redis", "mean", "Redis", "done", "Redis")
+    for case in itertools.product((1, 4, 16), (10, 100_000), (2000, 0)):
+        outputs = (
+            subprocess.check_output([sys.argv[1], system, *map(str, case)], text=True).split()
+            for system in ("plasmid", "redis")
+        )
+        row(*case, *itertools.chain(*zip(*outputs, strict=True)))
+
+
+def time_hits(_: int, barrier: Barrier, uri: str, strategy: str, pause: float) -> float:
+    limiter = STRATEGIES[strategy](storage_from_string(uri))  # type: ignore[arg-type]
+    limit, times = limits.parse("1000000/minute"), []
+    limiter.hit(limit, "first")
+    barrier.wait()
+    end = time.monotonic() + 1
+    while (began := time.monotonic()) < end:
+        limiter.hit(limit, str(random.randrange(1000)))
+        times.append(time.monotonic() - began)
+        if pause:
+            time.sleep(pause)
+    return statistics.median(times) * 1e6
+
+
+def hits() -> None:
+    table("strategy", "workers", "a second", "median, µs", "Redis", "ratio")
+    strategies = "fixed-window", "sliding-window-counter"
+    for strategy, workers, rate in itertools.product(strategies, (1, 4, 16), (1000, 0)):
+        ours, peer = (
+            statistics.median(
+                in_workers(workers, time_hits, uri, strategy, rate and workers / rate)
+            )
+            for uri in ("plasmid://totals", "redis://localhost")
+        )
+        row(strategy, workers, rate, ours, peer, ours / peer)
+
+
+def race(number: int, barrier: Barrier, machines: list[Machine], pause: float) -> list[int]:
+    """Count the hits that this worker admits under each of twenty limits."""
+    totals, admitted = start_node(machines[number % len(machines)]).totals("hits/"), []
+    barrier.wait()
+    time.sleep(3)
+    for name in range(20):
+        barrier.wait()
+        began, count = time.monotonic() + random.random() * pause, 0
+        while True:
+            if pause:
+                time.sleep(max(0, began + count * pause - time.monotonic()))
+            if totals.add(name, 1, HOUR_MS) > LIMIT:
+                break
+            count += 1
+        admitted.append(count)
+    return admitted
+
+
+def excess(machines: list[Machine]) -> None:
+    table("machines", "delay, ms", "hits a second", "median excess", "worst")
+    for count, delay, rate in (1, 0, 0), (2, 0, 2000), (2, 10, 500), (2, 10, 2000), (2, 50, 500):
+        for machine in machines:
+            machine.run(f"tc qdisc replace dev eth0 root netem delay {delay}ms")
+        admitted = in_workers(4, race, machines[:count], rate and 4 / rate)
+        over = [sum(counts) - LIMIT for counts in zip(*admitted, strict=True)]
+        row(count, delay, rate, statistics.median_low(over), max(over))
+    for machine in machines:
+        machine.run("tc qdisc delete dev eth0 root")
+
+
+def flood(number: int, barrier: Barrier, machines: list[Machine]) -> list[float]:
+    """Add at full speed. Worker 0 also adds the time that passes, and worker 1 reads that."""
+    totals, lags, sizes = start_node(machines[number % 2]).totals("hits/"), [], []
+    barrier.wait()
+    time.sleep(3)
+    for _ in range(2):
+        end = time.monotonic() + 5
+        while (now := time.monotonic_ns() // 1000) < end * 1e6:
+            if number == 0:
+                totals.add("clock", now - totals.get("clock"), HOUR_MS)
+            elif number == 1 and (sent := totals.get("clock")):
+                lags.append(max(0, now - sent) / 1000)
+            for _ in range(100):
+                totals.add("hot", 1, HOUR_MS)
+        sizes.append(resident_mb())
+    lags = sorted(lags) or [0]
+    return [lags[len(lags) // 2], lags[len(lags) * 99 // 100], *sizes, totals.get("hot") // 10]
+
+
+def hot(machines: list[Machine]) -> None:
+    table("workers", "median lag, ms", "99 %", "MB after 5 s", "after 10 s", "adds a second")
+    for workers in 2, 4, 16:
+        row(workers, *in_workers(workers, flood, machines)[1])
+
+
+def serve() -> None:
+    with start_node() as node:
+        totals = node.totals("hits/")
+        for _ in range(400):
+            totals.add(random.randrange(1000), 1, 60_000)
+            time.sleep(0.005)
+        if random.random() < 0.25:
+            os.kill(os.getpid(), signal.SIGKILL)
+
+
+def observe() -> None:
+    node, traffic, period = start_node(), 0, RECYCLING_SECONDS / 6
+    for step in range(1, 7):
+        time.sleep(period)
+        stats = node.stats()
+        before, traffic = traffic, stats["bytes_in"] + stats["bytes_out"]
+        state_mb, rate = stats["memory_bytes"] / 1e6, (traffic - before) / period / 1000
+        row(round(step * period), resident_mb(), state_mb, rate)
+
+
+def recycling() -> None:
+    table("seconds", "resident MB", "state, MB", "traffic, KB/s")
+    observer = forks.Process(target=observe)
+    observer.start()
+    while observer.is_alive():
+        if len(forks.active_children()) < 5:
+            forks.Process(target=serve, daemon=True).start()
+        time.sleep(0.1)
+
+
+def is_chosen(part: Callable[..., None]) -> bool:
+    return part.__name__ in sys.argv[2:] or len(sys.argv) == 2
+
+
+with subprocess.Popen(["redis-server", "--save", ""], stdout=subprocess.DEVNULL) as server:
+    try:
+        time.sleep(0.5)
+        for local in filter(is_chosen, [adds, hits]):
+            local()
+    finally:
+        server.kill()
+shell("ip link add br0 up type bridge")
+both = [Machine(1), Machine(2)]
+for remote in filter(is_chosen, [excess, hot]):
+    remote(both)
+if is_chosen(recycling):
+    recycling()

@@ -1,0 +1,100 @@
+//! Totals that outlive their writers.
+
+use std::ffi::c_void;
+use std::time::Duration;
+
+use crate::boundary::{Input, Out};
+use crate::handle::Ref;
+use crate::host::plasmid_host;
+use crate::status::plasmid_status;
+
+/// Add `amount` to a total. This never waits for a peer. The total ends `ttl_ms` milliseconds after
+/// its first add, and the `ttl_ms` of later adds is unused. `total` can be NULL. Otherwise it gets
+/// the total that this host knows.
+///
+/// Returns `PLASMID_LIMIT` for an overflow, if `ttl_ms` is 0, if the prefix, the name and 17 more
+/// bytes exceed `key_bytes`, and if a new total finds no room. Other errors: as for
+/// `plasmid_host_set`.
+#[must_use]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_total_add(
+    host: *mut plasmid_host,
+    prefix: *const c_void,
+    prefix_len: usize,
+    name: *const c_void,
+    name_len: usize,
+    amount: i64,
+    ttl_ms: u64,
+    total: *mut i64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, prefix, name, total) = unsafe {
+        (
+            Ref::new(host),
+            Input::new("prefix", prefix, prefix_len),
+            Input::new("name", name, name_len),
+            Out::new("total", total),
+        )
+    };
+    let ttl = Duration::from_millis(ttl_ms);
+    host.call(|host| {
+        total.put_if_wanted(host.add_to_total(prefix.bytes()?, name.bytes()?, amount, ttl)?);
+        Ok(())
+    })
+}
+
+/// Get a total, and the milliseconds until it ends. Both are 0 if there is none. `ttl_ms` can be
+/// NULL.
+///
+/// Returns `PLASMID_LIMIT` if the adds of several hosts together exceed 64 bits.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_total_get(
+    host: *const plasmid_host,
+    prefix: *const c_void,
+    prefix_len: usize,
+    name: *const c_void,
+    name_len: usize,
+    total: *mut i64,
+    ttl_ms: *mut u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, prefix, name, total, ttl_ms) = unsafe {
+        (
+            Ref::new(host),
+            Input::new("prefix", prefix, prefix_len),
+            Input::new("name", name, name_len),
+            Out::new("total", total),
+            Out::new("ttl_ms", ttl_ms),
+        )
+    };
+    host.call(|host| {
+        let (prefix, name, total) = (prefix.bytes()?, name.bytes()?, total.required()?);
+        let (value, ttl) = host.read(|it| (it.total(prefix, name), it.total_ttl(prefix, name)))?;
+        total.put(value.map_err(plasmid::Error::from)?);
+        ttl_ms.put_if_wanted(ttl.unwrap_or_default().as_millis().try_into().unwrap_or(u64::MAX));
+        Ok(())
+    })
+}
+
+/// End a total now, at all hosts. An add that races with this may count or not.
+///
+/// Errors: as for `plasmid_host_set`.
+#[must_use]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_total_clear(
+    host: *mut plasmid_host,
+    prefix: *const c_void,
+    prefix_len: usize,
+    name: *const c_void,
+    name_len: usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, prefix, name) = unsafe {
+        (
+            Ref::new(host),
+            Input::new("prefix", prefix, prefix_len),
+            Input::new("name", name, name_len),
+        )
+    };
+    host.call(|host| Ok(host.totals(prefix.bytes()?).clear(name.bytes()?)?))
+}

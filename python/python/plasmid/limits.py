@@ -1,0 +1,141 @@
+"""A storage for the package `limits`, which Flask-Limiter and slowapi use.
+
+Importing this module registers the address `plasmid://CLUSTER`. It needs `pip install limits`.
+"""
+
+import contextlib
+import hashlib
+import math
+import os
+import threading
+import time
+import urllib.parse
+from typing import Any
+
+from limits.errors import ConfigurationError
+from limits.storage import SlidingWindowCounterSupport, Storage
+
+from ._native import Node, Totals
+from .errors import Error, TimedOutError
+
+__all__ = ["PlasmidStorage"]
+
+_PREFIX = "limits/"
+_READY_TIMEOUT = 20.0
+
+# A client can choose a part of a key, so a long one is hashed.
+_MAX_KEY_BYTES = 200
+
+
+class PlasmidStorage(Storage, SlidingWindowCounterSupport):
+    """Keeps the counts of the fixed window and of the sliding-window counter in totals.
+
+    The options are those of `plasmid.Node.from_env`. The node starts at once, so that an idle
+    worker keeps the counts of a killed one. A forked child starts its own at its first use.
+    """
+
+    STORAGE_SCHEME = ["plasmid"]  # noqa: RUF012
+
+    def __init__(
+        self, uri: str = "plasmid://", wrap_exceptions: bool = False, **options: Any
+    ) -> None:
+        super().__init__(uri, wrap_exceptions=wrap_exceptions)
+        address = urllib.parse.urlparse(uri)
+        if address.path.strip("/") or address.query or address.fragment:
+            raise ConfigurationError(
+                f"{uri!r} must be plasmid://CLUSTER: pass all else as options of the storage"
+            )
+        self._cluster, self._options = urllib.parse.unquote(address.netloc) or "limits", options
+        # Each of these belongs to the process with an id. A child must not use its parent's.
+        self._nodes: dict[int, Node[bytes]] = {}
+        self._ready: dict[int, Totals[bytes]] = {}
+        self._locks: dict[int, threading.Lock] = {}
+        self._start(os.getpid())
+
+    def _start(self, pid: int) -> Node[bytes]:
+        with self._locks.setdefault(pid, threading.Lock()):
+            if pid not in self._nodes:
+                self._nodes[pid] = Node.from_env(self._cluster, encoding="bytes", **self._options)
+            return self._nodes[pid]
+
+    def _totals(self) -> Totals[bytes]:
+        pid = os.getpid()
+        totals = self._ready.get(pid)
+        if totals is None:
+            node = self._start(pid)
+            with contextlib.suppress(TimedOutError):
+                node.wait_ready(_READY_TIMEOUT)
+            totals = self._ready[pid] = node.totals(_PREFIX)
+        return totals
+
+    def close(self) -> None:
+        """Close the node of this process, which hands its counts over. An ordinary exit does so."""
+        self._ready.pop(os.getpid(), None)
+        node = self._nodes.pop(os.getpid(), None)
+        if node is not None:
+            node.close()
+
+    @property
+    def base_exceptions(self) -> type[Exception]:
+        return Error
+
+    def incr(self, key: str, expiry: int, amount: int = 1) -> int:
+        return self._totals().add(_name(key), amount, math.ceil(expiry * 1000))
+
+    def get(self, key: str) -> int:
+        return self._totals().get(_name(key))
+
+    def get_expiry(self, key: str) -> float:
+        return time.time() + (self._totals().ttl_ms(_name(key)) or 0) / 1000
+
+    def check(self) -> bool:
+        try:
+            self._totals().get("")
+        except Error:
+            return False
+        return True
+
+    def reset(self) -> int:
+        totals = self._totals()
+        names = totals.names()
+        for name in names:
+            totals.clear(name)
+        return len(names)
+
+    def clear(self, key: str) -> None:
+        self._totals().clear(_name(key))
+
+    def acquire_sliding_window_entry(
+        self, key: str, limit: int, expiry: int, amount: int = 1
+    ) -> bool:
+        totals, (previous, current, left) = self._totals(), _windows(key, expiry)
+        room = limit - math.floor(totals.get(previous) * left / expiry)
+        if totals.get(current) + amount > room:
+            return False
+        ttl_ms = math.ceil((left + expiry) * 1000)
+        if totals.add(current, amount, ttl_ms) > room:
+            # Another worker was quicker, and a refused hit does not count.
+            totals.add(current, -amount, ttl_ms)
+            return False
+        return True
+
+    def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
+        totals, (previous, current, left) = self._totals(), _windows(key, expiry)
+        count = totals.get(previous)
+        return count, left if count else 0.0, totals.get(current), left + expiry
+
+    def clear_sliding_window(self, key: str, expiry: int) -> None:
+        for name in _windows(key, expiry)[:2]:
+            self._totals().clear(name)
+
+
+def _name(key: str) -> bytes:
+    name = key.encode(errors="surrogatepass")
+    return name if len(name) <= _MAX_KEY_BYTES else hashlib.sha256(name).hexdigest().encode()
+
+
+def _windows(key: str, expiry: int) -> tuple[bytes, bytes, float]:
+    """Return the names of the previous and the current window, and the seconds left in that."""
+    number, passed = divmod(time.time(), expiry)
+    name = _name(key)
+    return b"%s/%d" % (name, number - 1), b"%s/%d" % (name, number), expiry - passed

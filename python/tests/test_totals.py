@@ -1,0 +1,103 @@
+"""Totals, and the storage for the package limits."""
+
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+
+import limits
+import pytest
+from common import exchange, wait_until
+from limits.errors import ConfigurationError, StorageError
+from limits.storage import storage_from_string
+from limits.strategies import (
+    FixedWindowRateLimiter,
+    MovingWindowRateLimiter,
+    SlidingWindowCounterRateLimiter,
+)
+
+import plasmid
+from plasmid.limits import PlasmidStorage
+
+DAY = 86_400
+
+
+def test_totals_add_up_end_and_convert_their_arguments() -> None:
+    a, b = plasmid.Host("a"), plasmid.Host("b", encoding="json")
+    assert a.totals("hits/").add("alice", 5, ttl_ms=60_000) == 5
+    exchange(a, b)
+    hits = b.totals(b"hits/")
+    assert (hits.add("alice", -7, 1), hits.add(17, 1, 1000)) == (-2, 1)
+    assert (hits.names(), hits.ttl_ms(17), hits.ttl_ms("bob")) == (["17", "alice"], 1000, None)
+    # A program that reads all keys as JSON can read the shares.
+    assert all(isinstance(value, str) for _, value in b.items())
+    hits.clear("alice")
+    exchange(a, b)
+    assert (hits.get("alice"), a.totals("hits/").get("alice"), hits.get(17)) == (0, 0, 1)
+
+
+def test_wrong_amounts_and_ttls_are_refused() -> None:
+    hits = plasmid.Host("a").totals("hits/")
+    hits.add("alice", 2**63 - 1, 1000)
+    with pytest.raises(plasmid.LimitError, match="64-bit"):
+        hits.add("alice", 1, 1000)
+    with pytest.raises(plasmid.LimitError, match="at least 1 ms"):
+        hits.add("bob", 1, 0)
+    with pytest.raises(ValueError, match=r"2\*\*63"):
+        hits.add("bob", 2**63, 1000)
+    with pytest.raises(TypeError):
+        hits.add("bob", 1.5, 1000)  # type: ignore[arg-type]
+    assert hits.names() == ["alice"]
+
+
+@pytest.fixture
+def storage(cluster: str) -> Iterator[PlasmidStorage]:
+    storage = storage_from_string(f"plasmid://{cluster}", wrap_exceptions=True)
+    assert isinstance(storage, PlasmidStorage)
+    yield storage
+    storage.close()
+
+
+def test_a_fixed_window_counts_the_hits_of_a_worker_that_has_exited(
+    storage: PlasmidStorage, cluster: str
+) -> None:
+    limiter, limit = FixedWindowRateLimiter(storage), limits.parse("3/day")
+    assert limiter.hit(limit, "alice")
+    code = (
+        "import sys, plasmid.limits; storage = plasmid.limits.PlasmidStorage(sys.argv[1]); "
+        "storage.incr(sys.argv[2], 1)"
+    )
+    key = limit.key_for("alice")
+    subprocess.run([sys.executable, "-c", code, f"plasmid://{cluster}", key], check=True)
+    wait_until(lambda: storage.get(key) == 2)
+    assert [limiter.hit(limit, "alice") for _ in range(2)] == [True, False]
+    assert DAY - 600 < limiter.get_window_stats(limit, "alice").reset_time - time.time() <= DAY
+
+    long = "x" * 5000 + "\udc80"
+    assert limiter.hit(limit, long, cost=3)
+    assert not limiter.test(limit, long)
+    limiter.clear(limit, long)
+    assert limiter.test(limit, long)
+    assert (storage.check(), storage.reset(), storage.get(key)) == (True, 1, 0)
+
+
+def test_a_sliding_window_weighs_the_previous_one(
+    storage: PlasmidStorage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    limiter, limit = SlidingWindowCounterRateLimiter(storage), limits.parse("8/day")
+    monkeypatch.setattr(time, "time", lambda: 100.5 * DAY)
+    assert [limiter.hit(limit, cost=cost) for cost in (6, 3, 2, 1)] == [True, False, True, False]
+    monkeypatch.setattr(time, "time", lambda: 101.25 * DAY)
+    assert [limiter.hit(limit) for _ in range(3)] == [True, True, False]
+    assert storage.get_sliding_window(limit.key_for(), DAY) == (8, 0.75 * DAY, 2, 1.75 * DAY)
+    limiter.clear(limit)
+    assert limiter.get_window_stats(limit).remaining == 8
+
+
+def test_the_storage_refuses_what_it_cannot_do(storage: PlasmidStorage) -> None:
+    with pytest.raises(NotImplementedError, match="MovingWindow"):
+        MovingWindowRateLimiter(storage)
+    with pytest.raises(ConfigurationError, match="plasmid://CLUSTER"):
+        storage_from_string("plasmid://shop?data_dir=data")
+    with pytest.raises(StorageError):
+        storage.incr("key", 0)
