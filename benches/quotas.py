@@ -29,6 +29,7 @@ import plasmid.limits
 
 HOUR_MS, LIMIT = 3_600_000, 100
 RECYCLING_SECONDS = int(os.environ.get("SECONDS_OF_RECYCLING", "3600"))
+SECRET = plasmid.new_secret()
 CLONE_NEWNET, CLONE_NEWUTS = 0x40000000, 0x04000000
 forks = multiprocessing.get_context("fork")
 
@@ -66,7 +67,11 @@ def start_node(machine: Machine | None = None) -> "plasmid.Node[str]":
         for kind, flag in ("net", CLONE_NEWNET), ("uts", CLONE_NEWUTS):
             with Path(f"/proc/{machine.pid}/ns/{kind}").open() as file:
                 assert ctypes.CDLL(None).setns(file.fileno(), flag) == 0
-    node = plasmid.Node("totals", seeds=["10.9.0.1"] if machine else [], insecure=bool(machine))
+    node = (
+        plasmid.Node("totals", seeds=["10.9.0.1"], secrets=[SECRET])
+        if machine
+        else plasmid.Node("totals")
+    )
     node.wait_ready()
     return node
 

@@ -4,10 +4,11 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
+from pathlib import Path
 
 import limits
 import pytest
-from common import exchange, wait_until
+from common import ROOT, exchange, wait_until
 from limits.errors import ConfigurationError, StorageError
 from limits.storage import storage_from_string
 from limits.strategies import (
@@ -92,6 +93,20 @@ def test_a_sliding_window_weighs_the_previous_one(
     assert storage.get_sliding_window(limit.key_for(), DAY) == (8, 0.75 * DAY, 2, 1.75 * DAY)
     limiter.clear(limit)
     assert limiter.get_window_stats(limit).remaining == 8
+
+
+def test_the_recipe_admits_a_hundred_requests(
+    cluster: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PLASMID_CLUSTER", cluster)
+    # Flask stays out of this process, because some tests inspect all objects.
+    code = (
+        "import runpy, sys; client = runpy.run_path(sys.argv[1])['app'].test_client(); "
+        "print(sum(client.get('/').status_code == 200 for _ in range(60)))"
+    )
+    command = [sys.executable, "-c", code, str(ROOT / "examples/recipes/rate_limit.py")]
+    assert [int(subprocess.check_output(command)) for _ in range(2)] == [60, 40]
 
 
 def test_the_storage_refuses_what_it_cannot_do(storage: PlasmidStorage) -> None:

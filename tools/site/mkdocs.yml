@@ -28,6 +28,7 @@ nav:
       - docs/cluster.md
       - docs/keys.md
       - docs/messages.md
+      - docs/totals.md
       - docs/lifecycle.md
       - docs/recipes.md
       - docs/deploy.md

@@ -13,13 +13,10 @@ Processes with the same cluster name find each other. `Node` explains how to con
 
 - `Node` joins a cluster, and lists each `Member`. `node.host` is a `Host`, which has more methods.
 - `SharedMap` is the type of `node.shared`, a map that every node may write.
-- `Changes` and `Messages` are the iterators of `node.changes()` and `node.messages()`.
-- `Live` and `LiveMembers` are the views that `node.shared.live()` and `node.live()` return.
-- `new_secret` generates the secret of a cluster: `Node("shop", secrets=[secret])`.
-- `plasmid.errors` has the exceptions. Their base class is `plasmid.Error`.
-- `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`.
-- `DurableState` and `LocalState` select where a host keeps its map: `Host(id, state=...)`.
-- `Batch`, `Answer`, `Stream` and `Exchange` are returned by methods of `Host`.
+- `Changes`, `Messages`, `Totals`, `Live` and `LiveMembers` come from the methods with their names.
+- `new_secret` generates a cluster's secret. `plasmid.errors` has `Error` and all other exceptions.
+- `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`. It uses
+  `DurableState`, `LocalState`, `Batch`, `Answer`, `Stream` and `Exchange`.
 - `plasmid.aio` runs rounds over asyncio streams.
 """
 
