@@ -4,8 +4,10 @@ Usage: quotas.py PROGRAM [adds] [hits] [excess] [hot] [recycling], in a network 
 program is built from peers/c/totals.c.
 """
 
+import contextlib
 import ctypes
 import itertools
+import logging
 import multiprocessing
 import os
 import random
@@ -14,7 +16,7 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from multiprocessing.synchronize import Barrier
 from pathlib import Path
 from typing import Any
@@ -31,6 +33,8 @@ HOUR_MS, LIMIT = 3_600_000, 100
 RECYCLING_SECONDS = int(os.environ.get("SECONDS_OF_RECYCLING", "3600"))
 SECRET = plasmid.new_secret()
 CLONE_NEWNET, CLONE_NEWUTS = 0x40000000, 0x04000000
+# The last worker of each run warns that it loses its totals.
+logging.getLogger("plasmid").setLevel(logging.ERROR)
 forks = multiprocessing.get_context("fork")
 
 
@@ -39,7 +43,7 @@ def table(*columns: str) -> None:
 
 
 def row(*cells: object) -> None:
-    texts = (f"{cell:.3g}" if isinstance(cell, float) else str(cell) for cell in cells)
+    texts = (f"{cell:.2f}" if isinstance(cell, float) else str(cell) for cell in cells)
     print(f"| {' | '.join(texts)} |", flush=True)
 
 
@@ -136,16 +140,30 @@ def race(number: int, barrier: Barrier, machines: list[Machine], pause: float) -
     return admitted
 
 
+@contextlib.contextmanager
+def line(delay_ms: int) -> Iterator[None]:
+    command = [sys.executable, str(Path(__file__).with_name("line.py")), str(delay_ms / 1000)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as process:
+        assert process.stdout is not None
+        process.stdout.readline()
+        try:
+            yield
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+    # Its second process must have given up the devices too.
+    time.sleep(0.5)
+
+
 def excess(machines: list[Machine]) -> None:
     table("machines", "delay, ms", "hits a second", "median excess", "worst")
-    for count, delay, rate in (1, 0, 0), (2, 0, 2000), (2, 10, 500), (2, 10, 2000), (2, 50, 500):
-        for machine in machines:
-            machine.run(f"tc qdisc replace dev eth0 root netem delay {delay}ms")
-        admitted = in_workers(4, race, machines[:count], rate and 4 / rate)
+    near, far = machines[0], Machine(3, "br1")
+    cases = [([near], 0, 0), (machines, 0, 2000)]
+    cases += [([near, far], delay, rate) for delay, rate in ((10, 500), (10, 2000), (50, 500))]
+    for chosen, delay, rate in cases:
+        with line(delay):
+            admitted = in_workers(4, race, chosen, rate and 4 / rate)
         over = [sum(counts) - LIMIT for counts in zip(*admitted, strict=True)]
-        row(count, delay, rate, statistics.median_low(over), max(over))
-    for machine in machines:
-        machine.run("tc qdisc delete dev eth0 root")
+        row(len(chosen), delay, rate, statistics.median_low(over), max(over))
 
 
 def flood(number: int, barrier: Barrier, machines: list[Machine]) -> list[float]:
@@ -214,7 +232,7 @@ with subprocess.Popen(["redis-server", "--save", ""], stdout=subprocess.DEVNULL)
             local()
     finally:
         server.kill()
-shell("ip link add br0 up type bridge")
+shell("ip link add br0 up type bridge; ip link add br1 up type bridge")
 both = [Machine(1), Machine(2)]
 for remote in filter(is_chosen, [excess, hot]):
     remote(both)

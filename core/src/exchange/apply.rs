@@ -164,6 +164,10 @@ fn try_apply(
     let (is_new, now) = (copy.is_none(), state.now_ms());
     let (max_version, catch_up) = match accept(state, updates, short, copy, replaced.is_some()) {
         Ok(accepted) => accepted,
+        Err(Outcome::Skipped) => {
+            state.index_early_shares(short, updates);
+            return Outcome::Skipped;
+        }
         Err(outcome) => return outcome,
     };
     if updates.to == EVICTED {

@@ -2,7 +2,9 @@
 
 use crate::replica::state::State;
 use crate::replica::totals::Totals;
+use crate::replica::totals::carriers::Carrier;
 use crate::replica::view::View;
+use crate::wire::delta::ParticipantDelta;
 use crate::wire::share;
 use crate::wire::short::ShortId;
 
@@ -14,14 +16,27 @@ impl State {
     /// Indexes the shares that a copy has gained after the version `before`.
     pub(crate) fn index_shares(&mut self, short: ShortId, before: u64) {
         if let Some(copy) = self.view.at(short) {
-            self.totals.read_map(short, copy, before);
+            self.totals.read_map(Carrier::map(short, copy), copy.log.after(before));
+        }
+    }
+
+    /// Indexes the shares of updates that follow a gap. A share needs no earlier update, so a total
+    /// stays fresh while a round repairs the copy.
+    #[cold]
+    pub(crate) fn index_early_shares(&mut self, short: ShortId, updates: &ParticipantDelta<'_>) {
+        let copy = self.view.at(short).filter(|_| short != self.view.own_short());
+        if copy.is_some_and(|copy| *copy.id == *updates.id && copy.generation == updates.generation)
+        {
+            self.totals.read_map(Carrier::Map(short, updates.generation), updates.entries);
         }
     }
 
     /// Indexes all shares. The copies from a file need that, and so does a clock that was ahead.
     pub(crate) fn index_all_shares(&mut self) {
         let State { view, totals, .. } = self;
-        view.copies().for_each(|(short, copy)| totals.read_map(short, copy, 0));
+        for (short, copy) in view.copies() {
+            totals.read_map(Carrier::map(short, copy), copy.log.after(0));
+        }
         for (short, key) in view.shared_keys().filter(|(_, it)| share::has_suffix(it.key)) {
             if let Some(value) = key.write().and_then(|write| write.value) {
                 totals.read_pack(short, key.version, value);

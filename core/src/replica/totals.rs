@@ -12,9 +12,9 @@ use core::hash::BuildHasher as _;
 use hashbrown::HashTable;
 
 use crate::log::index::KeyHasher;
-use crate::replica::copies::copy::Replica;
 use crate::replica::totals::carriers::{Carrier, CarrierId, Carriers};
 use crate::replica::totals::total::Total;
+use crate::wire::entry::Entry;
 use crate::wire::share::{self, Name, Share};
 use crate::wire::short::ShortId;
 
@@ -63,12 +63,12 @@ impl Totals {
         self.all.find_mut(self.hasher.hash_one(name), |total| total.name().whole == name)
     }
 
-    /// Takes in the shares of a copy after the version `before`.
-    pub(crate) fn read_map(&mut self, short: ShortId, copy: &Replica, before: u64) {
+    /// Takes in the shares among the entries of a map.
+    pub(crate) fn read_map<'a>(&mut self, map: Carrier, entries: impl Iterator<Item = Entry<'a>>) {
         let mut id = None;
-        for op in copy.log.after(before).flat_map(|entry| entry.ops()) {
+        for op in entries.flat_map(|entry| entry.ops()) {
             if let Some((name, share)) = op.value.and_then(|value| share::read(op.key, value)) {
-                let id = id.get_or_insert_with(|| self.carriers.add(Carrier::map(short, copy)));
+                let id = id.get_or_insert_with(|| self.carriers.add(map));
                 self.merge(name, share, *id);
             }
         }
