@@ -4,6 +4,7 @@ Usage: quotas.py PROGRAM [adds] [hits] [excess] [hot] [recycling], in a network 
 program is built from peers/c/totals.c.
 """
 
+import bisect
 import contextlib
 import ctypes
 import itertools
@@ -31,6 +32,7 @@ import plasmid.limits
 
 HOUR_MS, LIMIT = 3_600_000, 100
 RECYCLING_SECONDS = int(os.environ.get("SECONDS_OF_RECYCLING", "3600"))
+Samples = list[tuple[float, int]]
 SECRET = plasmid.new_secret()
 CLONE_NEWNET, CLONE_NEWUTS = 0x40000000, 0x04000000
 # The last worker of each run warns that it loses its totals.
@@ -166,29 +168,32 @@ def excess(machines: list[Machine]) -> None:
         row(len(chosen), delay, rate, statistics.median_low(over), max(over))
 
 
-def flood(number: int, barrier: Barrier, machines: list[Machine]) -> list[float]:
-    """Add at full speed. Worker 0 also adds the time that passes, and worker 1 reads that."""
-    totals, lags, sizes = start_node(machines[number % 2]).totals("hits/"), [], []
+def flood(number: int, barrier: Barrier, machines: list[Machine]) -> tuple[Samples, list[float]]:
+    """Add at full speed. The low half of the total counts the adds of the first machine."""
+    totals, amount = start_node(machines[number % 2]).totals("hits/"), 1 << 32 * (number % 2)
+    samples, sizes = [], []
     barrier.wait()
     time.sleep(3)
     for _ in range(2):
         end = time.monotonic() + 5
-        while (now := time.monotonic_ns() // 1000) < end * 1e6:
-            if number == 0:
-                totals.add("clock", now - totals.get("clock"), HOUR_MS)
-            elif number == 1 and (sent := totals.get("clock")):
-                lags.append(max(0, now - sent) / 1000)
-            for _ in range(100):
-                totals.add("hot", 1, HOUR_MS)
+        while (now := time.monotonic()) < end:
+            samples.append((now, totals.get("hot") % (1 << 32)))
+            for _ in range(1000):
+                totals.add("hot", amount, HOUR_MS)
         sizes.append(resident_mb())
-    lags = sorted(lags) or [0]
-    return [lags[len(lags) // 2], lags[len(lags) * 99 // 100], *sizes, totals.get("hot") // 10]
+    return samples, [*sizes, sum(divmod(totals.get("hot"), 1 << 32)) // 10]
 
 
 def hot(machines: list[Machine]) -> None:
     table("workers", "median lag, ms", "99 %", "MB after 5 s", "after 10 s", "adds a second")
-    for workers in 2, 4, 16:
-        row(workers, *in_workers(workers, flood, machines)[1])
+    for workers in 2, 4, 8, 16:
+        found = in_workers(workers, flood, machines)
+        near, far = (sorted(itertools.chain(*(it[0] for it in found[at::2]))) for at in (0, 1))
+        counts = list(itertools.accumulate((count for _, count in near), max))
+        # A sample lags since the first machine has counted more.
+        since = ((at, bisect.bisect_right(counts, count)) for at, count in far)
+        lags = sorted(max(0, at - near[n][0]) * 1000.0 for at, n in since if n < len(near))
+        row(workers, lags[len(lags) // 2], lags[len(lags) * 99 // 100], *found[1][1])
 
 
 def serve() -> None:
