@@ -11,7 +11,7 @@ pub(crate) mod answer;
 pub(crate) mod apply;
 mod apply_shared;
 pub(crate) mod compare;
-mod decide;
+pub(crate) mod decide;
 pub(crate) mod describe;
 mod excerpt;
 mod fragment;

@@ -21,7 +21,11 @@ const MAX_REPEATED_BYTES: usize = 64 << 10;
 
 /// The pushes of one host to all readers.
 #[derive(Debug)]
-pub struct Broadcast(Pusher);
+pub struct Broadcast {
+    pusher: Pusher,
+    /// The version before the latest *run* of the own map: entries that each replace the last one.
+    run_from: u64,
+}
 
 impl Broadcast {
     /// Stands for the writer and for all readers, wherever a peer is named.
@@ -37,32 +41,39 @@ impl Broadcast {
         if host.view().own_bytes() <= MAX_REPEATED_BYTES {
             pusher.repeat_own();
         }
-        Broadcast(pusher)
+        Broadcast { run_from: pusher.own_sent(), pusher }
     }
 
     /// Builds a push with the next changes from the sources that `wants` accepts.
     pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
-        self.0.follow_generation(host);
-        self.0.next(host, stream_terms(), false, wants)
+        self.pusher.follow_generation(host);
+        let before = self.pusher.own_sent();
+        let push = self.pusher.next(host, stream_terms(), false, wants);
+        if self.pusher.own_from.take().is_none() && self.pusher.own_sent() != before {
+            self.run_from = self.pusher.own_sent().saturating_sub(1);
+        }
+        push
     }
 
-    /// Returns the shared key whose write is the only change for the next push. A later push of
-    /// this host with that key makes this one needless.
+    /// Returns the subject of the next push, if that is one write of a key. A later push of this
+    /// host with that subject makes this one needless. So a push of a run covers the whole run.
     #[inline]
-    pub fn sole_key(&self, host: &Host) -> Option<ShortId> {
-        self.0.sole_item(host).filter(|short| host.view().at(*short).is_none())
+    pub fn choose_subject(&mut self, host: &Host) -> Option<u64> {
+        self.pusher.own_from = self.pusher.is_sole_rewrite(host).then_some(self.run_from);
+        let run = self.pusher.own_from.map(|from| host.generation().rotate_left(32) ^ from);
+        run.or_else(|| self.pusher.sole_item(host).filter(|it| host.view().at(*it).is_none()))
     }
 
     /// Whether changes are left for another push.
     #[inline]
     pub fn has_changes(&self, host: &Host) -> bool {
-        self.0.has_changes(host)
+        self.pusher.has_changes(host)
     }
 
     /// Returns whether some change fits into no push. Rounds must then carry all changes so far.
     #[inline]
     pub fn take_need_for_rounds(&mut self, host: &mut Host) -> bool {
-        let needs_rounds = self.0.needs_round();
+        let needs_rounds = self.pusher.needs_round();
         if needs_rounds {
             *self = Broadcast::new(host);
         }

@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 use core::mem;
 
 use crate::exchange::compare::Missing;
+use crate::exchange::decide::Payload;
 use crate::exchange::describe::put_acked;
 use crate::exchange::put::Fit;
 use crate::exchange::terms::StreamTerms;
@@ -85,6 +86,8 @@ pub struct Pusher {
     message_bytes: usize,
     /// The space in a push, which is [`SHARE`] on a stream.
     pub(super) share: Quota,
+    /// The `from` of the next push of the own map, if that has no entries between it and `sent`.
+    pub(super) own_from: Option<u64>,
 }
 
 impl Pusher {
@@ -108,6 +111,7 @@ impl Pusher {
             peer_relay: None,
             message_bytes: MAX_STREAM_MESSAGE,
             share: SHARE,
+            own_from: None,
         }
     }
 
@@ -229,6 +233,18 @@ impl Pusher {
         Some(host.outbox.since(sent.outbox)?.next()?.short)
     }
 
+    /// The version of the own map that the peer was sent.
+    pub(super) fn own_sent(&self) -> u64 {
+        self.sent.map_or(0, |sent| sent.own.1)
+    }
+
+    /// Whether all that is left to push is one own entry, which has replaced the one before it.
+    pub(super) fn is_sole_rewrite(&self, host: &Host) -> bool {
+        let Some(Mark { own: (generation, sent @ 1..), outbox }) = self.sent else { return false };
+        Mark { own: (generation, sent + 1), outbox } == Mark::of(host)
+            && host.state.own().log.after(sent - 1).next().is_some_and(|it| it.version > sent)
+    }
+
     /// Passes over all changes so far, except those of the host's own map.
     pub fn skip(&mut self, host: &Host) {
         self.sent.iter_mut().for_each(|sent| sent.outbox = host.outbox.end());
@@ -329,7 +345,7 @@ impl Pusher {
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
             let result = out.section(tag::DELTA, usize::MAX, 200, |out, _| {
                 if wants(Source::own(view.own_short())) {
-                    put_own(out, view, &mut sent.own, self.share)?;
+                    put_own(out, view, &mut sent.own, self.own_from, self.share)?;
                 }
                 put_outbox(out, view, outbox, &mut sent.outbox, self.share, wants)
             });
@@ -386,15 +402,19 @@ fn put_own(
     out: &mut Vec<u8>,
     view: &View,
     sent: &mut (u64, u64),
+    from: Option<u64>,
     mut free: Quota,
 ) -> Result<(), NeedsRound> {
     let own = view.own();
     if sent.0 != own.generation {
         return Err(NeedsRound);
     }
-    let Some(missing) = Missing::after(view.own_short(), own, sent.1) else {
+    let Some(mut missing) = Missing::after(view.own_short(), own, sent.1) else {
         return Ok(());
     };
+    if let (Payload::Updates(held), Some(from)) = (&mut missing.payload, from) {
+        *held = from;
+    }
     *sent = match missing.put(out, &mut free) {
         Fit::All => own.reached(),
         // After a missed compaction, only the peer can tell how much of the keep list it needs.

@@ -121,7 +121,7 @@ impl Siblings for RingEnd {
         let Writer { broadcast, skipped, pushed } = &mut *locked(&self.writer);
         let wants = |it: Source| it.host != Broadcast::PEER && !skipped.contains(&it.host);
         let (before, mut is_urgent) = (pushed.bytes, false);
-        while let subject = broadcast.sole_key(host)
+        while let subject = broadcast.choose_subject(host)
             && let Some(push) = broadcast.next(host, wants)
         {
             is_urgent |= self.ring.append(&push, subject) || is_about_members;
