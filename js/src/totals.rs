@@ -21,7 +21,7 @@ pub fn total_add(
     ttl: Number,
 ) -> Result<BigInt> {
     let (amount, true) = amount.get_i64() else {
-        return Err(js_error(core::Error::Overflow.into()));
+        return Err(js_error(core::Error::Overflow));
     };
     let total = host.flush().add_to_total(&prefix, &name, amount, Duration::from_millis(ttl.0));
     total.map(BigInt::from).map_err(js_error)

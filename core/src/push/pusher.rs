@@ -25,6 +25,7 @@ use crate::replica::held::Held;
 use crate::replica::shared::key::SharedKey;
 use crate::replica::view::View;
 use crate::wire::delta::{Trailer, put_header};
+use crate::wire::entry::{Body, Entry};
 use crate::wire::message::{Kind, Writer, tag};
 use crate::wire::short::ShortId;
 use crate::wire::varint;
@@ -238,11 +239,12 @@ impl Pusher {
         self.sent.map_or(0, |sent| sent.own.1)
     }
 
-    /// Whether all that is left to push is one own entry, which has replaced the one before it.
+    /// Whether all that is left to push is one write of the own key that was sent last.
     pub(super) fn is_sole_rewrite(&self, host: &Host) -> bool {
         let Some(Mark { own: (generation, sent @ 1..), outbox }) = self.sent else { return false };
+        let has_replaced = |it: Entry<'_>| it.version > sent && matches!(it.body, Body::One(_));
         Mark { own: (generation, sent + 1), outbox } == Mark::of(host)
-            && host.state.own().log.after(sent - 1).next().is_some_and(|it| it.version > sent)
+            && host.state.own().log.after(sent - 1).next().is_some_and(has_replaced)
     }
 
     /// Passes over all changes so far, except those of the host's own map.
