@@ -4,6 +4,7 @@
 //! | A host packs the shares of | When |
 //! |---|---|
 //! | its own map, and every lost carrier | before it leaves or stops |
+//! | all maps | when it closes as the last member |
 //! | every lost carrier | before it answers a process that it has not met |
 //! | a lost carrier, and too many small packs | at a later tick, unless another host was quicker |
 //!
@@ -15,6 +16,7 @@ use core::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::replica::copies::status::Status;
 use crate::replica::totals::carriers::Carrier;
 use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::message::Sender;
@@ -48,6 +50,15 @@ impl Host {
         let _ = self.mark_last_message();
         let own = self.own_carrier();
         self.pack_lost_and(|carrier| carrier == own);
+    }
+
+    /// Packs the shares of all maps, if this host has left and no member that stays knows of that.
+    /// The others may have been killed a moment ago, and a data directory keeps only the packs.
+    #[doc(hidden)]
+    pub fn pack_if_last(&mut self) {
+        if self.own().status == Status::Left && self.acked_by(self.own().max_version) == 0 {
+            self.pack_lost_and(|carrier| matches!(carrier, Carrier::Map(..)));
+        }
     }
 
     /// Lets a process that this host has not met find all shares, also those of its predecessor.

@@ -44,8 +44,8 @@ impl Host {
     ///
     /// * [`Error::Overflow`] if the total or this host's share would exceed 64 bits.
     /// * [`Error::Untimed`] before the first [`tick`](Host::tick).
-    /// * [`Error::Limit`] if `ttl` is below a millisecond, if the prefix, the name and 17 more bytes
-    ///   exceed `key_bytes`, or if a new total finds no room.
+    /// * [`Error::Limit`] if `ttl` is below a millisecond, if the prefix, the name and 17 more
+    ///   bytes exceed `key_bytes`, or if a new total finds no room.
     ///
     /// Otherwise the same as for [`set`](Host::set).
     pub fn add_to_total(
@@ -65,13 +65,10 @@ impl Host {
             Some(total) => (total.refresh(now_ms), total.share(adder.writer)),
             None => self.check_room_for_total(&whole).map(|()| (Sum::EMPTY, None))?,
         };
-        let old = match old.unwrap_or_default() {
-            old if now_ms < old.end_ms => sum.aligned(old).unwrap_or(old),
-            Share { start_ms, keep_ms, .. } => {
-                let end_ms = sum.end_for_new(now_ms.saturating_add(millis(ttl)).min(MAX_VERSION));
-                let (start_ms, keep_ms) = (now_ms.max(start_ms + 1), keep_ms.max(end_ms));
-                Share { writer: adder.writer, start_ms, end_ms, keep_ms, ..Share::default() }
-            }
+        let end_ms = sum.end_ms().unwrap_or(now_ms.saturating_add(millis(ttl)).min(MAX_VERSION));
+        let old = match old.unwrap_or(Share { writer: adder.writer, ..Share::default() }) {
+            old if old.counts_at(now_ms) => sum.aligned(old).unwrap_or(old),
+            old => old.successor(now_ms, end_ms),
         };
         let total = narrow(sum.value + i128::from(amount))?;
         let amount = old.amount.checked_add(amount).ok_or(Error::Overflow)?;

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! Key     := <prefix> <name> "#" <writer (16 hexadecimal digits)>
-//! Numbers := <length of the prefix> " " <start> " " <number> " " <amount> " " <keep> " " <keep - end>
+//! Numbers := <prefix length> " " <start> " " <number> " " <amount> " " <keep> " " <keep - end>
 //! Value   := '"share ' <Numbers> '"'
 //! Pack    := '"shares ' <escaped Key> " " <Numbers> ("," <escaped Key> " " <Numbers>)* '"'
 //! ```
@@ -15,6 +15,9 @@ pub(crate) const SUFFIX_LEN: usize = 17;
 
 /// An upper bound for the bytes of a pack with one share, beside three for each byte of its name.
 pub(crate) const PACK_OVERHEAD: usize = 160;
+
+/// Every share counts from at least this long before its start.
+const MAX_LEAD_MS: u64 = 1_000;
 
 const SHARE: &[u8] = b"\"share ";
 const PACK: &[u8] = b"\"shares ";
@@ -37,6 +40,23 @@ pub(crate) struct Share {
 }
 
 impl Share {
+    /// The time from which the share counts. A start that is further ahead than the share lasts
+    /// comes from a wrong clock, and must not hold a total up until then.
+    pub(crate) const fn begin_ms(&self) -> u64 {
+        self.start_ms.saturating_sub(self.keep_ms.saturating_sub(self.start_ms) + MAX_LEAD_MS)
+    }
+
+    pub(crate) const fn counts_at(&self, now_ms: u64) -> bool {
+        self.begin_ms() <= now_ms && now_ms < self.end_ms
+    }
+
+    /// The writer's next share, which has another start than this one.
+    pub(crate) fn successor(&self, now_ms: u64, end_ms: u64) -> Share {
+        let is_taken = (now_ms..now_ms + MAX_LEAD_MS).contains(&self.start_ms);
+        let start_ms = if is_taken { self.start_ms + 1 } else { now_ms };
+        Share { start_ms, amount: 0, end_ms, keep_ms: self.keep_ms.max(end_ms), ..*self }
+    }
+
     /// Joins two versions of one writer's share. The order of such joins does not matter.
     pub(crate) fn join(self, other: Share) -> Share {
         let newer = if other.number > self.number { other } else { self };

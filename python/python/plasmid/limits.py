@@ -14,6 +14,7 @@ from typing import Any
 
 from limits.errors import ConfigurationError
 from limits.storage import SlidingWindowCounterSupport, Storage
+from limits.storage.base import TimestampedSlidingWindow
 
 from ._native import Node, Totals
 from .errors import Error, TimedOutError
@@ -27,7 +28,7 @@ _READY_TIMEOUT = 20.0
 _MAX_KEY_BYTES = 200
 
 
-class PlasmidStorage(Storage, SlidingWindowCounterSupport):
+class PlasmidStorage(Storage, SlidingWindowCounterSupport, TimestampedSlidingWindow):
     """Keeps the counts of the fixed window and of the sliding-window counter in totals.
 
     The options are those of `plasmid.Node.from_env`. The node starts at once, so that an idle
@@ -136,6 +137,6 @@ def _name(key: str) -> bytes:
 
 def _windows(key: str, expiry: int) -> tuple[bytes, bytes, float]:
     """Return the names of the previous and the current window, and the seconds left in that."""
-    number, passed = divmod(time.time(), expiry)
-    name = _name(key)
-    return b"%s/%d" % (name, number - 1), b"%s/%d" % (name, number), expiry - passed
+    now = time.time()
+    previous, current = TimestampedSlidingWindow.sliding_window_keys(key, expiry, now)
+    return _name(previous), _name(current), expiry - now % expiry

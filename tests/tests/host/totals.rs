@@ -171,7 +171,7 @@ fn racing_first_adds_end_together_even_if_their_writers_have_gone() {
 }
 
 #[test]
-fn a_wrong_clock_neither_ends_nor_prolongs_the_next_total_of_the_others() {
+fn a_wrong_clock_neither_ends_nor_prolongs_the_next_total() {
     let [mut a, mut slow, mut fast] = ["a", "b", "c"].map(host);
     add(&mut slow, 1);
     tick(&mut a, 61);
@@ -185,7 +185,9 @@ fn a_wrong_clock_neither_ends_nor_prolongs_the_next_total_of_the_others() {
     add(&mut fast, 100);
     sync(&mut a, &mut fast);
     tick(&mut a, 200);
-    assert_eq!((add(&mut a, 10), ttl(&a)), (110, Some(60)));
+    assert_eq!((add(&mut a, 10), ttl(&a)), (10, Some(60)));
+    tick(&mut fast, 300);
+    assert_eq!((add(&mut fast, 1), add(&mut fast, 1), ttl(&fast)), (1, 2, Some(60)));
 }
 
 #[test]
@@ -215,6 +217,19 @@ fn a_clear_ends_all_shares_and_the_next_add_starts_a_new_total() {
     let mut new = newcomer("d", &mut a, 5);
     sync(&mut new, &mut b);
     assert_eq!((get(&b), get(&new)), (0, 0));
+}
+
+#[test]
+fn a_writer_can_clear_and_add_many_times_in_one_millisecond() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    for step in 0..2_500 {
+        assert_eq!((add(&mut a, 1), add(&mut a, 1)), (1, 2));
+        if step % 7 == 0 {
+            sync(&mut a, &mut b);
+            assert_eq!(get(&b), 2);
+        }
+        a.clear_total(b"hits/", b"alice").expect("a host that can write");
+    }
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! An exhaustive model check of the replication rules. It checks the design: no library code runs.
 //!
 //! The *model of copies* has one owner and a few hosts that copy its map through compactions,
-//! restarts, departures and evictions. Messages are lost, delayed, duplicated and reordered. Smaller
-//! models cover the shared map (`shared.rs`) and totals (`totals.rs`).
+//! restarts, departures and evictions. Messages are lost, delayed, duplicated and reordered.
+//! Smaller models cover the shared map (`shared.rs`) and totals (`totals.rs`).
 //!
 //! * `rules.rs`, `requests.rs`, `replica.rs` and `round.rs` contain the rules.
 //! * `state.rs` and `actions.rs` define the state machine, and `configs.rs` bounds it.

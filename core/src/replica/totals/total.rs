@@ -8,41 +8,32 @@ use hashbrown::HashTable;
 use crate::replica::totals::carriers::{Carrier, CarrierId};
 use crate::wire::share::{Name, Share};
 
-/// The sum of the shares that have not ended. It depends only on the shares and the time, so hosts
-/// with the same shares agree on it.
+/// The sum of the shares that count. It depends only on the shares and the time, so hosts with the
+/// same shares agree on it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Sum {
     pub(crate) value: i128,
-    /// The earliest (end, start) among these shares. The total ends then.
-    first: (u64, u64),
-    /// The sum holds from this time until that end.
+    /// The earliest end of these shares. The total ends then.
+    end_ms: u64,
+    /// The sum holds between these times.
     from_ms: u64,
+    until_ms: u64,
 }
 
 impl Sum {
-    const NO_END: (u64, u64) = (u64::MAX, u64::MAX);
-    const UNKNOWN: Sum = Sum { value: 0, first: Sum::NO_END, from_ms: u64::MAX };
-    pub(crate) const EMPTY: Sum = Sum { from_ms: 0, ..Sum::UNKNOWN };
+    pub(crate) const EMPTY: Sum =
+        Sum { value: 0, end_ms: u64::MAX, from_ms: 0, until_ms: u64::MAX };
+    const UNKNOWN: Sum = Sum { until_ms: 0, ..Sum::EMPTY };
 
     pub(crate) fn end_ms(&self) -> Option<u64> {
-        (self.first != Sum::NO_END).then_some(self.first.0)
+        (self.end_ms < u64::MAX).then_some(self.end_ms)
     }
 
-    /// The end of a new share that would otherwise end at `own_ms`. A total that starts only after
-    /// that comes from a clock that is ahead.
-    pub(crate) const fn end_for_new(&self, own_ms: u64) -> u64 {
-        if self.first.1 < own_ms { self.first.0 } else { own_ms }
-    }
-
-    /// Returns a share with the total's end, if it has begun before that and ends later. Its first
-    /// add has then raced with another one.
-    pub(crate) const fn aligned(&self, share: Share) -> Option<Share> {
-        let end_ms = self.first.0;
-        if share.start_ms < end_ms && end_ms < share.end_ms {
-            Some(Share { end_ms, ..share })
-        } else {
-            None
-        }
+    /// Returns a share with the total's end, if it has started before that and ends later. Its
+    /// first add has then raced with another one.
+    pub(crate) fn aligned(&self, share: Share) -> Option<Share> {
+        let Sum { end_ms, .. } = *self;
+        (share.start_ms < end_ms && end_ms < share.end_ms).then_some(Share { end_ms, ..share })
     }
 }
 
@@ -90,15 +81,19 @@ impl Total {
     }
 
     pub(crate) fn sum(&self, now_ms: u64) -> Sum {
-        if (self.sum.from_ms..self.sum.first.0).contains(&now_ms) {
+        if (self.sum.from_ms..self.sum.until_ms).contains(&now_ms) {
             return self.sum;
         }
-        let live = self.shares().map(|(share, _)| share).filter(|share| now_ms < share.end_ms);
-        live.fold(Sum { from_ms: now_ms, ..Sum::UNKNOWN }, |sum, share| Sum {
-            value: sum.value + i128::from(share.amount),
-            first: sum.first.min((share.end_ms, share.start_ms)),
-            ..sum
-        })
+        let mut sum = Sum { from_ms: now_ms, ..Sum::EMPTY };
+        for (share, _) in self.shares().filter(|(share, _)| now_ms < share.end_ms) {
+            if share.counts_at(now_ms) {
+                sum.value += i128::from(share.amount);
+                sum.end_ms = sum.end_ms.min(share.end_ms);
+            } else {
+                sum.until_ms = sum.until_ms.min(share.begin_ms());
+            }
+        }
+        Sum { until_ms: sum.until_ms.min(sum.end_ms), ..sum }
     }
 
     /// Like [`sum`](Total::sum), and keeps the result for the next calls.
@@ -133,11 +128,10 @@ impl Total {
 
     /// Updates the sum. A share with another end than the total's needs a review.
     fn follow(&mut self, old: Share, new: Share) {
-        let Sum { value, first, .. } = &mut self.sum;
-        if old.end_ms == first.0 && (new.end_ms, new.start_ms) == (first.0, old.start_ms) {
-            *value += i128::from(new.amount) - i128::from(old.amount);
-            first.1 = first.1.min(new.start_ms);
-            self.due_ms = self.due_ms.min(new.end_ms);
+        let (sum, begin_ms) = (&mut self.sum, new.begin_ms());
+        if (old.end_ms, new.end_ms, old.begin_ms()) == (sum.end_ms, sum.end_ms, begin_ms) {
+            sum.value += i128::from(new.amount) - i128::from(old.amount);
+            sum.from_ms = sum.from_ms.max(begin_ms);
         } else {
             (self.sum, self.due_ms) = (Sum::UNKNOWN, 0);
         }
@@ -151,9 +145,8 @@ impl Total {
             self.shares.shrink_to_fit(|(share, _)| share.writer);
             self.sum = Sum::UNKNOWN;
         }
-        let next_ms = |it: Share| if now_ms < it.end_ms { it.end_ms } else { it.keep_ms };
-        self.due_ms = self.shares().map(|(share, _)| next_ms(share)).min().unwrap_or(u64::MAX);
-        self.refresh(now_ms);
+        let ends = self.shares().map(|(share, _)| share.keep_ms).min().unwrap_or(u64::MAX);
+        self.due_ms = ends.min(self.refresh(now_ms).until_ms);
         writers
     }
 }

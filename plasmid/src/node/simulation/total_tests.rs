@@ -64,11 +64,11 @@ fn the_first_add_of_a_replacement_sees_all_adds() {
 }
 
 #[test]
-fn a_total_survives_a_restart_in_which_all_workers_close() {
-    with_seeds(2, |seed| {
+fn a_total_survives_a_restart_in_which_the_survivors_of_a_kill_close() {
+    with_seeds(4, |seed| {
         let mut cluster = workers(seed, true);
         cluster.exit(3);
-        cluster.advance(SECOND / 2);
+        cluster.advance([0, 1, 20, 500][seed as usize % 4] * MS);
         (0..3).for_each(|at| cluster.stop(at));
         cluster.advance(5 * SECOND);
         assert_eq!(cluster.running(), [0; 0]);
@@ -76,6 +76,15 @@ fn a_total_survives_a_restart_in_which_all_workers_close() {
         let mut cluster = cluster.settle();
         assert_eq!(add(&mut cluster, 0, 1), 81);
     });
+}
+
+#[test]
+fn a_worker_that_closes_beside_others_packs_only_its_own_share() {
+    let mut cluster = workers(1, true);
+    cluster.close_node(1);
+    let next = crate::host::Host::new("next", cluster.nodes[1].config.clone()).expect("an id");
+    cluster.nodes[1].dir.iter().for_each(|dir| dir.load(&next));
+    assert_eq!(next.totals("hits/").get("a"), Ok(20));
 }
 
 /// Each ready process reads, and adds now and then.

@@ -40,6 +40,10 @@ impl Hash for Share {
 }
 
 impl Share {
+    const fn counts_at(self, now: u8) -> bool {
+        self.start <= now + self.keep.saturating_sub(self.start) && now < self.end
+    }
+
     fn join(self, other: Share) -> Share {
         let newer = if other.number > self.number { other } else { self };
         let is_same = self.start == other.start && self.number.min(other.number) > 0;
@@ -93,7 +97,7 @@ impl Host {
     }
 
     pub(super) fn live(&self, now: u8) -> impl Iterator<Item = Share> + use<> {
-        self.index.map(|(share, _)| share).into_iter().filter(move |share| now < share.end)
+        self.index.map(|(share, _)| share).into_iter().filter(move |share| share.counts_at(now))
     }
 
     /// The sum at a time. It has each add once if it equals their union.
@@ -143,10 +147,9 @@ impl Host {
     pub(super) fn add(&mut self, bit: u8, rule: Rule) {
         let writer = if rule == Rule::IdIsWriter { self.id } else { self.process } as usize;
         let (now, mut share) = (self.clock, self.index[writer].0);
-        if share.end <= now {
-            let first = self.live(now).map(|it| (it.end, it.start)).min();
-            let end = first.filter(|it| it.1 < now + TTL).map_or(now + TTL, |it| it.0);
-            let start = if share.number > 0 { now.max(share.start + 1) } else { now };
+        if !share.counts_at(now) {
+            let end = self.live(now).map(|it| it.end).min().unwrap_or(now + TTL);
+            let start = now + u8::from(share.number > 0 && share.start == now);
             share = Share { start, end, keep: share.keep.max(end), adds: 0, ..share };
         }
         self.adds = self.adds.max(share.number) + 1;
