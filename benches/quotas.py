@@ -22,9 +22,9 @@ from multiprocessing.synchronize import Barrier
 from pathlib import Path
 from typing import Any
 
-import limits
 from limits.storage import storage_from_string
 from limits.strategies import STRATEGIES
+from limits.util import parse
 from namespaces import Machine, shell
 
 import plasmid
@@ -98,8 +98,8 @@ def adds() -> None:
 
 
 def time_hits(_: int, barrier: Barrier, uri: str, strategy: str, pause: float) -> float:
-    limiter = STRATEGIES[strategy](storage_from_string(uri))  # type: ignore[arg-type]
-    limit, times = limits.parse("1000000/minute"), []
+    limiter = STRATEGIES[strategy](storage_from_string(uri))
+    limit, times = parse("1000000/minute"), []
     limiter.hit(limit, "first")
     barrier.wait()
     end = time.monotonic() + 1

@@ -6,7 +6,6 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-import limits
 import pytest
 from common import ROOT, exchange, wait_until
 from limits.errors import ConfigurationError, StorageError
@@ -16,6 +15,7 @@ from limits.strategies import (
     MovingWindowRateLimiter,
     SlidingWindowCounterRateLimiter,
 )
+from limits.util import parse
 
 import plasmid
 from plasmid.limits import PlasmidStorage
@@ -62,7 +62,7 @@ def storage(cluster: str) -> Iterator[PlasmidStorage]:
 def test_a_fixed_window_counts_the_hits_of_a_worker_that_has_exited(
     storage: PlasmidStorage, cluster: str
 ) -> None:
-    limiter, limit = FixedWindowRateLimiter(storage), limits.parse("3/day")
+    limiter, limit = FixedWindowRateLimiter(storage), parse("3/day")
     assert limiter.hit(limit, "alice")
     code = (
         "import sys, plasmid.limits; storage = plasmid.limits.PlasmidStorage(sys.argv[1]); "
@@ -85,7 +85,7 @@ def test_a_fixed_window_counts_the_hits_of_a_worker_that_has_exited(
 def test_a_sliding_window_weighs_the_previous_one(
     storage: PlasmidStorage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    limiter, limit = SlidingWindowCounterRateLimiter(storage), limits.parse("8/day")
+    limiter, limit = SlidingWindowCounterRateLimiter(storage), parse("8/day")
     monkeypatch.setattr(time, "time", lambda: 100.5 * DAY)
     assert [limiter.hit(limit, cost=cost) for cost in (6, 3, 2, 1)] == [True, False, True, False]
     monkeypatch.setattr(time, "time", lambda: 101.25 * DAY)

@@ -97,7 +97,8 @@ fn a_total_outlives_its_writer_for_survivors_and_newcomers() {
     ];
     for (end, id) in ends.into_iter().flat_map(|end| [(end, "a"), (end, "c")]) {
         let (mut a, mut b) = (host("a"), host("b"));
-        (add(&mut a, 1), add(&mut b, 10));
+        add(&mut a, 1);
+        add(&mut b, 10);
         sync(&mut a, &mut b);
         end(&mut a, &mut b);
         let mut new = newcomer(id, &mut b, 0);
@@ -204,7 +205,8 @@ fn the_shares_of_others_return_when_a_clock_is_corrected() {
 #[test]
 fn a_clear_ends_all_shares_and_the_next_add_starts_a_new_total() {
     let [mut a, mut b, mut c] = ["a", "b", "c"].map(host);
-    (add(&mut a, 1), add(&mut b, 10));
+    add(&mut a, 1);
+    add(&mut b, 10);
     a.leave().expect("a host that can write");
     sync(&mut a, &mut c);
     sync(&mut b, &mut c);
@@ -235,7 +237,8 @@ fn a_writer_can_clear_and_add_many_times_in_one_millisecond() {
 #[test]
 fn an_overflow_is_an_error_and_changes_nothing() {
     let (mut a, mut b) = (host("a"), host("b"));
-    (add(&mut a, i64::MAX), add(&mut b, 1));
+    add(&mut a, i64::MAX);
+    add(&mut b, 1);
     assert_eq!(a.add_to_total(b"hits/", b"alice", 1, MINUTE), Err(Error::Overflow));
     assert_eq!(get(&a), i64::MAX);
     sync(&mut a, &mut b);
