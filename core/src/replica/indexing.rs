@@ -1,10 +1,13 @@
 //! Connects the copies and the shared keys with the [index of the totals](super::totals).
 
+use alloc::vec::Vec;
+
 use crate::replica::state::State;
 use crate::replica::totals::Totals;
 use crate::replica::totals::carriers::Carrier;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
+use crate::wire::entry::{Entry, Op};
 use crate::wire::share;
 use crate::wire::short::ShortId;
 
@@ -28,6 +31,24 @@ impl State {
         if copy.is_some_and(|copy| *copy.id == *updates.id && copy.generation == updates.generation)
         {
             self.totals.read_map(Carrier::Map(short, updates.generation), updates.entries);
+        }
+    }
+
+    /// Drops the shares that are over from the copies of failed and stopped members, which cannot
+    /// delete them.
+    pub(crate) fn drop_left_over_shares(&mut self, now_ms: u64) {
+        let Some(until_ms) = self.totals.take_left_over(now_ms) else { return };
+        let is_over = |op: Op<'_>| {
+            let read = op.value.and_then(|value| share::read(op.key, value));
+            read.is_some_and(|(_, share)| share.keep_ms <= until_ms)
+        };
+        let is_left = |it: &Entry<'_>| it.ops().next().is_some() && it.ops().all(is_over);
+        let gone = self.others().filter(|(_, copy)| !copy.is_running());
+        let gone = gone.filter(|(_, copy)| copy.log.after(0).any(|entry| is_left(&entry)));
+        for short in Vec::from_iter(gone.map(|(short, _)| short)) {
+            self.change_quietly(short, |copy, settings, _| {
+                copy.log.retain(settings.hasher, |entry| !is_left(entry));
+            });
         }
     }
 

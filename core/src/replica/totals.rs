@@ -18,6 +18,10 @@ use crate::wire::entry::Entry;
 use crate::wire::share::{self, Name, Share};
 use crate::wire::short::ShortId;
 
+/// The copy of a failed member keeps an ended share for at least this long. A member that returns
+/// later finds its copies changed, and starts a new generation.
+const LEFT_OVER_MS: u64 = 30_000;
+
 #[derive(Debug)]
 pub(crate) struct Totals {
     all: HashTable<Total>,
@@ -26,6 +30,8 @@ pub(crate) struct Totals {
     share_count: usize,
     /// The earliest time at which a total needs a review.
     due_ms: u64,
+    /// The first and the last review that have dropped shares which copies may still have.
+    left_over: Option<(u64, u64)>,
 }
 
 /// What a host must write after a review.
@@ -40,7 +46,7 @@ pub(crate) struct Review {
 impl Totals {
     pub(crate) fn new(hasher: KeyHasher) -> Self {
         let (all, carriers) = Default::default();
-        Totals { all, hasher, carriers, share_count: 0, due_ms: u64::MAX }
+        Totals { all, hasher, carriers, share_count: 0, due_ms: u64::MAX, left_over: None }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -124,6 +130,16 @@ impl Totals {
             all.shrink_to(2 * all.len(), |total| hasher.hash_one(total.name().whole));
         }
         self.share_count -= review.ended.len();
+        if !review.ended.is_empty() {
+            self.left_over = Some((self.left_over.map_or(now_ms, |(first, _)| first), now_ms));
+        }
         review
+    }
+
+    /// Returns a time if the copies should now lose the shares that were over by then.
+    pub(crate) fn take_left_over(&mut self, now_ms: u64) -> Option<u64> {
+        let (first, last) = self.left_over.take_if(|(first, _)| *first + LEFT_OVER_MS <= now_ms)?;
+        self.left_over = (first < last).then_some((last, last));
+        Some(first)
     }
 }

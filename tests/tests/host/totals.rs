@@ -284,6 +284,27 @@ fn a_hundred_thousand_totals_need_few_shared_keys_and_leave_nothing_behind() {
     assert!(b.participant(b"b").is_some_and(|own| own.is_empty()));
 }
 
+#[test]
+fn the_copy_of_a_failed_member_loses_its_ended_shares_and_can_still_return() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    a.set(b"key", b"value").expect("a short value");
+    add(&mut a, 1);
+    a.add_to_total(b"hits/", b"bob", 2, 2 * MINUTE).expect("room for a share");
+    a.add_to_total(b"hits/", b"carol", 3, HOUR).expect("room for a share");
+    sync(&mut a, &mut b);
+    b.mark(b"a", MemberState::Failed);
+    let keys = |host: &Host| host.participant(b"a").map_or(0, |copy| copy.len());
+    let counts = [1..89, 89..91, 91..180].map(|seconds| {
+        wait(&mut b, seconds);
+        keys(&b)
+    });
+    assert_eq!(counts, [4, 3, 2]);
+    sync(&mut a, &mut b);
+    tick(&mut a, 180);
+    sync(&mut a, &mut b);
+    assert_eq!((keys(&b), b.total(b"hits/", b"carol")), (2, Ok(3)));
+}
+
 /// Replaces a worker each second. Returns the size of the state after each quarter of the time.
 fn recycle(agent: &mut Host, seconds: u64, ttl: Duration) -> Vec<usize> {
     let sizes = (0..seconds).filter_map(|second| {
