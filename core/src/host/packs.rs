@@ -6,7 +6,7 @@
 //! | its own map, and every lost carrier | before it leaves or stops |
 //! | all maps | when it closes as the last member |
 //! | every lost carrier | before it answers a process that it has not met |
-//! | a lost carrier, and too many small packs | at a later tick, unless another host was quicker |
+//! | a lost carrier, or too many small packs | at a later tick, unless another host was quicker |
 //!
 //! Packing twice does no harm. A pack that is overwritten is just another lost carrier.
 
@@ -42,8 +42,8 @@ struct Pack {
 }
 
 impl Host {
-    /// Writes what must outlast this process: the marker of its last message, and the packs of its
-    /// shares. Call this before it stops. [`leave`](Host::leave) does so.
+    /// Writes the marker of this process's last message, and the packs of its shares. Both must
+    /// outlast it. Call this before it stops. [`leave`](Host::leave) does so.
     #[doc(hidden)]
     pub fn prepare_to_stop(&mut self) {
         // Without the marker, the readers report a gap. Without the packs, the peers write them.
@@ -103,7 +103,8 @@ impl Host {
     /// Moves the shares of `carriers` into new packs. After a failure, a later tick tries again.
     fn pack(&mut self, carriers: &[Carrier]) {
         if carriers.is_empty() || self.id().starts_with(Host::VISITOR_PREFIX) {
-            return;
+            // A visitor leaves this to the members.
+            return carriers.iter().for_each(|carrier| self.state.totals.carriers.remove(*carrier));
         }
         let now_ms = self.state.shared_now();
         let mut slots = 0..;

@@ -34,7 +34,7 @@ pub(crate) struct Totals {
     left_over: Option<(u64, u64)>,
 }
 
-/// What a host must write after a review.
+/// The findings of a review, for which a host must write.
 #[derive(Default)]
 pub(crate) struct Review {
     /// The keys of the shares that are over.

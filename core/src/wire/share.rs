@@ -23,7 +23,7 @@ const SHARE: &[u8] = b"\"share ";
 const PACK: &[u8] = b"\"shares ";
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
 
-/// The sum of what one process has added to one total. The times are milliseconds since 1970.
+/// The sum of the adds of one process to one total. The times are milliseconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Share {
     /// A number that only the writing process has.

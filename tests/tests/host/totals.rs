@@ -55,7 +55,7 @@ fn ttl(host: &Host) -> Option<u64> {
     host.total_ttl(b"hits/", b"alice").map(|ttl| ttl.as_secs())
 }
 
-/// What a new process finds in its first round with `peer`.
+/// Starts a process, and runs its first round with `peer`.
 fn newcomer(id: &str, peer: &mut Host, second: u64) -> Host {
     let mut host = start(id, 2 + second, second, Limits::default());
     gossip(&mut host, peer, 16 << 20);
@@ -137,6 +137,17 @@ fn a_deleted_pack_is_written_again() {
     let key = b.view().shared_entries()[0].key.to_vec();
     b.delete_shared(&key).expect("a host that can write");
     assert_eq!(get(&newcomer("c", &mut b, 0)), 7);
+}
+
+#[test]
+fn a_visitor_reads_totals_and_writes_nothing() {
+    let (mut a, id) = (host("a"), [Host::VISITOR_PREFIX, b"v"].concat());
+    let mut visitor = Host::new(&id, process("v", 1), Config::default()).expect("a valid id");
+    add(&mut a, 7);
+    sync(&mut visitor, &mut a);
+    visitor.mark(b"a", MemberState::Failed);
+    wait(&mut visitor, 0..5);
+    assert_eq!((get(&visitor), visitor.shared_write_count()), (7, 0));
 }
 
 #[test]

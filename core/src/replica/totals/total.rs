@@ -47,7 +47,7 @@ pub(crate) struct Total {
     due_ms: u64,
 }
 
-/// What a merge has done.
+/// The result of a merge.
 pub(super) struct Merged {
     pub(super) is_new: bool,
     pub(super) lacks_carrier: bool,

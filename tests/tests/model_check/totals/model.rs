@@ -1,4 +1,4 @@
-//! What can happen to the processes, and the checks.
+//! The actions of the processes, and the checks.
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
@@ -24,7 +24,7 @@ pub(crate) enum Action {
     Close(u8),
 }
 
-/// How often each thing can still happen.
+/// The number of times that each action can still happen.
 #[derive(Clone, Copy, Default, Hash)]
 pub(crate) struct Budget {
     pub(crate) adds: u8,
