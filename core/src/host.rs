@@ -104,7 +104,7 @@ pub struct Host {
     pub(crate) durable: Option<Box<Durable>>,
 }
 
-/// This process as a writer of shares.
+/// The number that names this process in its shares of totals, and the count of its adds.
 #[derive(Clone, Copy, Debug)]
 struct Adder {
     writer: u64,

@@ -61,7 +61,8 @@ impl Host {
         }
     }
 
-    /// Lets a process that this host has not met find all shares, also those of its predecessor.
+    /// Packs the lost carriers when a new peer calls, so that its first round brings all shares.
+    /// The map of an earlier process with the peer's id counts as lost.
     pub(crate) fn pack_for(&mut self, peer: &Sender<'_>) {
         if !self.state.totals.carriers.is_empty() && !self.peers.has_met(peer) {
             self.pack_lost_and(|carrier| match carrier {
@@ -79,7 +80,7 @@ impl Host {
         self.pack(&lost);
     }
 
-    /// Packs the carriers that still need it when this host's turn has come.
+    /// Packs lost carriers and small packs after a random delay, so that usually one host does it.
     pub(super) fn pack_in_turn(&mut self) {
         if self.state.totals.carriers.is_empty() {
             return;
@@ -103,7 +104,7 @@ impl Host {
     /// Moves the shares of `carriers` into new packs. After a failure, a later tick tries again.
     fn pack(&mut self, carriers: &[Carrier]) {
         if carriers.is_empty() || self.id().starts_with(Host::VISITOR_PREFIX) {
-            // A visitor leaves this to the members.
+            // A visitor writes no packs. It only forgets the carriers.
             return carriers.iter().for_each(|carrier| self.state.totals.carriers.remove(*carrier));
         }
         let now_ms = self.state.shared_now();

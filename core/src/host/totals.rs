@@ -14,8 +14,8 @@ use crate::wire::bounds::MAX_VERSION;
 use crate::wire::share::{self, Name, PACK_OVERHEAD, SUFFIX_LEN, Share};
 use crate::wire::short::keyed_hash;
 
-/// A host starts no total while it has more than one share for this many of its `state_bytes`. That
-/// leaves most of them to the existing totals and to other keys.
+/// The limit on shares is `state_bytes` divided by this. A share needs far fewer bytes, so the
+/// existing totals and other keys still have room at that limit.
 const BYTES_PER_SHARE: u64 = 512;
 
 impl Host {

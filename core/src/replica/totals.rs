@@ -1,4 +1,4 @@
-//! The index of the totals. It has every share that the host has seen, until the share's end.
+//! The index of the totals. It keeps each share that the host has seen, until no version can count.
 //!
 //! The index only grows by joins. So it does not matter how often a share arrives, in which order,
 //! or whether its key disappears.
