@@ -231,5 +231,5 @@ func (h *Host) SetSecrets(secrets ...string) error {
 	})
 }
 
-// Version returns the version of the linked library, such as "0.1.2".
+// Version returns the version of the linked library, such as "0.1.3".
 func Version() string { return C.GoString(C.plasmid_version()) }
