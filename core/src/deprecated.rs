@@ -7,6 +7,7 @@
 
 pub(crate) mod changes;
 mod errors;
+pub(crate) mod lag;
 pub(crate) mod persist;
 mod read;
 pub(crate) mod slip;

@@ -22,7 +22,6 @@ pub(crate) mod changes;
 pub(crate) mod cursor;
 pub(crate) mod durable;
 mod generation;
-pub(crate) mod lag;
 mod learn;
 mod ledger;
 mod mark;
@@ -53,7 +52,6 @@ use crate::exchange::describe::Opening;
 use crate::exchange::terms::{Pushes, Terms};
 use crate::flow::Flow;
 use crate::host::durable::Durable;
-use crate::host::lag::Lag;
 use crate::host::peers::PeerRecords;
 use crate::host::read_ahead::ReadAhead;
 use crate::host::refused::RefusedMessages;
@@ -87,7 +85,6 @@ pub struct Host {
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
     pub(crate) outbox: Outbox,
-    pub(crate) lag: Lag,
     /// The section `unheard` of the message that is being applied.
     pub(crate) unheard: Vec<ShortId>,
     /// `None` while flow control is off.
@@ -204,7 +201,6 @@ impl Host {
             learned: 0,
             refused: RefusedMessages::default(),
             outbox: Outbox::default(),
-            lag: Lag::default(),
             unheard: Vec::new(),
             flow: None,
             slots: None,

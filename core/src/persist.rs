@@ -42,15 +42,14 @@
 //! [`Host::restore`]: crate::Host::restore
 
 mod checkpoint;
-mod lag;
 mod recovery;
 mod saving;
 mod shared_keys;
 mod snapshot;
 
-pub use checkpoint::{Checkpoint, StoredCopies};
 #[doc(hidden)]
-pub use lag::{catch_up, set_lagging, shared_due};
+pub use crate::deprecated::lag::{catch_up, set_lagging, shared_due};
+pub use checkpoint::{Checkpoint, StoredCopies};
 pub use recovery::{Durability, Recovery};
 pub use saving::{
     Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,

@@ -25,7 +25,6 @@ use crate::exchange::sample::Sample;
 use crate::exchange::terms::{StreamTerms, Terms};
 use crate::exchange::vouch::Vouching;
 use crate::host::Host;
-use crate::host::lag::life;
 use crate::push::control::Controls;
 use crate::push::outbox::{Item, Source};
 use crate::push::receipt::body;
@@ -138,20 +137,11 @@ impl Host {
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let (before, is_unheard) = (self.change_count(), self.is_new_and_unheard(updates));
-        let watched = (self.lag.due.is_some() && updates.is_shared).then(|| {
-            let short = updates.short(self.state.cluster);
-            (short, life(self.state.shared.get(short)))
-        });
         let is_complete = if let Some(source) = applied.source {
             self.apply_and_record(updates, source, applied)
         } else {
             apply::apply(&mut self.state, updates, applied)
         };
-        if let Some((short, lived)) = watched.filter(|_| self.change_count() != before)
-            && (!applied.is_broadcast || life(self.state.shared.get(short)) < lived)
-        {
-            self.lag.add(short);
-        }
         applied.has_skipped |= !is_complete;
         self.skipped += u64::from(!is_complete);
         self.learned += self.change_count() - before;

@@ -42,8 +42,6 @@ pub struct Applied {
     pub(crate) discarded_partials: usize,
     /// The sender of the message.
     pub(crate) peer: ShortId,
-    /// Whether the message is a [`Broadcast`](crate::Broadcast).
-    pub(crate) is_broadcast: bool,
     /// The source for the outbox, if the host passes the changes on.
     pub(crate) source: Option<Source>,
     /// The seed for the random choices in the answer. It is generated while applying, because the

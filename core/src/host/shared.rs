@@ -307,7 +307,6 @@ impl Host {
         state.shared_changes += 1;
         state.put_shared(short, &new, &write);
         outbox.add(Item { short, source: Source::own(state.own_short()), version });
-        self.lag.add(short);
         Ok(version)
     }
 }

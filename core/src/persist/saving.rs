@@ -41,7 +41,7 @@ pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
 
 /// Reports that the records are stored, which makes their changes visible to readers and peers.
 pub fn saved(host: &mut Host, unsaved: Unsaved) {
-    let Host { state, durable: Some(durable), outbox, lag, .. } = host else {
+    let Host { state, durable: Some(durable), outbox, .. } = host else {
         return;
     };
     durable.is_storing = false;
@@ -67,7 +67,6 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                 state.adopt_shared(&new);
                 let (short, version) = (shared_short_id(state.cluster, new.key), new.version);
                 outbox.add(Item { short, source: Source::own(state.own_short()), version });
-                lag.add(short);
             }
             _ => {}
         }

@@ -92,7 +92,6 @@ impl Broadcast {
         let mut applied = Applied {
             // Only an answer needs this field, and a broadcast gets none. Setting it saves lookups.
             is_news: true,
-            is_broadcast: true,
             peer: push.sender.short,
             source: host.outbox.relays(Self::PEER).then_some(source),
             seed: host.rng.u64(..),

@@ -51,7 +51,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Control, Invitation, persist};
+use plasmid_core::{Control, Invitation};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -560,10 +560,7 @@ impl Engine {
             }
             Command::ReadCards => self.membership.scan_now(),
             Command::Depart => self.membership.depart(self.storage.has_file())?,
-            Command::Store => {
-                self.host.lock().write(persist::catch_up)?;
-                self.storage.request();
-            }
+            Command::Store => self.storage.request(),
             Command::Log(text) => self.problems.log(text),
             Command::Complain(note) => self.problems.complain(note, now),
         }
@@ -636,7 +633,7 @@ impl Engine {
         if is_news {
             self.discovery.follow(self.search.has_synced(), cx);
             self.layout.follow(cx);
-            self.siblings.follow(&self.layout, cx)?;
+            self.siblings.follow(&self.layout, cx);
             self.search.on_scanned(cx);
             self.host.wake_waiters();
         }
@@ -691,7 +688,7 @@ impl Engine {
             peers.into_iter().try_for_each(|peer| self.push(peer))?;
         }
         self.layout.poll(context!(self));
-        self.siblings.follow(&self.layout, &*context!(self))?;
+        self.siblings.follow(&self.layout, &*context!(self));
         self.host.lock().write(|host| match self.layout.routes().last_stops() {
             Some(sources) => host.relay_all_but(sources),
             None => host.relay_nothing(),

@@ -4,9 +4,6 @@
 //! A new process reads all files. A file without a lock is that of a process that has ended.
 //! The process that finds such a file merges it into its own, and then deletes it.
 //!
-//! A file starts with all keys that its process knows. It can then [lag](persist::set_lagging),
-//! and leave the writes of siblings to their own files.
-//!
 //! A write only appends. Whatever waits for the disk runs beside the writes, in
 //! [`maintain`](DataDir::maintain).
 
@@ -19,7 +16,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use plasmid_core::persist;
 use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
@@ -114,7 +110,6 @@ impl DataDir {
             merge.add(path, false, host)?;
         }
         if merge.has_orphans() {
-            host.write(persist::catch_up)?;
             merge.remove_orphans(&self.sync(&turn, host)?);
         }
         Ok(merge.findings)
@@ -131,9 +126,7 @@ impl DataDir {
 
     /// Like [`save`](DataDir::save), but returns `false` instead of creating a new file.
     pub(crate) fn append(&self, host: &Lock) -> Result<bool, Error> {
-        let mut own = self.own();
-        let due = host.write(persist::shared_due)?;
-        own.as_mut().map_or(Ok(false), |own| own.append(due, &self.place, host))
+        self.own().as_mut().map_or(Ok(false), |own| own.append(&self.place, host))
     }
 
     fn save_in_turn(&self, turn: &Turn, host: &Lock) -> Result<(), Error> {

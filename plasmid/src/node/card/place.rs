@@ -7,7 +7,7 @@
 //! open                           a member on another machine has called the node
 //! memory                         the node can push through shared memory
 //! ring 2                         its ring has the format of this release
-//! directory 90c1f3a27be6d584     all nodes that share a data directory have this number
+//! data 90c1f3a27be6d584          all nodes that share a data directory have this number
 //! ```
 
 use std::fmt::Write as _;
@@ -64,7 +64,7 @@ impl Place {
             ["open"] => self.is_open = true,
             ["memory"] => self.has_earlier_ring = true,
             ["ring", "2"] => (self.shares_memory, self.has_earlier_ring) = (true, false),
-            ["directory", digits] => self.directory = u64::from_str_radix(digits, 16).ok(),
+            ["data", digits] => self.directory = u64::from_str_radix(digits, 16).ok(),
             _ => {}
         }
     }
@@ -82,7 +82,7 @@ impl Place {
         text.extend((self.shares_memory || self.has_earlier_ring).then_some("memory\n"));
         text.extend(self.shares_memory.then_some("ring 2\n"));
         if let Some(directory) = self.directory {
-            let _ = writeln!(text, "directory {directory:016x}");
+            let _ = writeln!(text, "data {directory:016x}");
         }
     }
 }

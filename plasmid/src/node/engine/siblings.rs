@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plasmid_core::{Invitation, persist};
+use plasmid_core::Invitation;
 
 use crate::error::Error;
 use crate::host::Host;
@@ -38,7 +38,6 @@ pub(super) struct Siblings {
     rounds: Option<(LinkId, u8)>,
     /// Whether all siblings in the ring store their writes in this node's data directory.
     is_pooled: bool,
-    is_lagging: bool,
     counts: RingCounts,
 }
 
@@ -126,7 +125,7 @@ impl Siblings {
     }
 
     /// Follows the members and the routes.
-    pub(super) fn follow(&mut self, layout: &Layout, cx: &Context) -> Result<(), Error> {
+    pub(super) fn follow(&mut self, layout: &Layout, cx: &Context) {
         self.ring.iter().for_each(|(ring, _)| ring.skip(layout.routes().skipped_by_ring()));
         let (own, places) = (cx.card.map(|it| &it.place), cx.roster.siblings());
         let (sharing, others) = places.map(|it| &it.card.place).partition::<Vec<_>, _>(|it| {
@@ -136,12 +135,6 @@ impl Siblings {
         self.counts.outsiders = own.map_or(0, |_| outsiders as u64);
         let directory = own.and_then(|own| own.directory);
         self.is_pooled = directory.is_some() && sharing.iter().all(|it| it.directory == directory);
-        // The gateway's file stays complete, and so keeps the record of the replaced values.
-        let is_lagging = self.is_pooled && layout.routes().has_relay_in_ring();
-        if std::mem::replace(&mut self.is_lagging, is_lagging) != is_lagging {
-            cx.host.lock().write(|host| persist::set_lagging(host, is_lagging))?;
-        }
-        Ok(())
     }
 
     /// Takes the next step of the entry. With `is_looking`, the node may yet find a sibling.

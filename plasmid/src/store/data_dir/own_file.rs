@@ -75,7 +75,7 @@ impl OwnFile {
     /// fails. Returns the file, whose name the caller must sync.
     pub(super) fn finish(&mut self, place: &Place, host: &Lock) -> Result<Arc<HeldFile>, Error> {
         let path = with_suffix(&self.path.with_extension(""), KEYS);
-        let finished = self.append(None, place, host).and_then(|_| {
+        let finished = self.append(place, host).and_then(|_| {
             let renamed = files::replace(&self.path, &path, &mut None);
             renamed.map_err(|error| place.error("write to", &error))
         });
@@ -84,18 +84,13 @@ impl OwnFile {
         Ok(self.file.clone())
     }
 
-    /// Writes the records that are `due`, or else all shared keys that have changed. Does not wait
+    /// Writes the shared keys that have changed. Does not wait
     /// for the disk. Returns `false` if an earlier error has made the file unusable.
-    pub(super) fn append(
-        &mut self,
-        due: Option<Vec<u8>>,
-        place: &Place,
-        host: &Lock,
-    ) -> Result<bool, Error> {
+    pub(super) fn append(&mut self, place: &Place, host: &Lock) -> Result<bool, Error> {
         let Some(mut position) = self.position.take() else { return Ok(false) };
         let records = host.write(|host| {
             self.needed = persist::all_shared_len(host.view());
-            due.or_else(|| persist::shared_since(host, &mut position))
+            persist::shared_since(host, &mut position)
         });
         let written = match records? {
             Some(records) if records.is_empty() => Ok(0),

@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::wire::Message;
-use plasmid_core::{Broadcast, Config, Process, persist};
+use plasmid_core::{Config, Process};
 
 use super::{DataDir, Findings};
 use crate::lock::Lock;
@@ -238,54 +237,4 @@ fn a_file_that_cannot_be_used_is_a_problem_and_stays() {
     }
     fs::remove_dir(folder).and_then(|()| fs::remove_file(newer)).expect("both have stayed");
     assert_eq!(worker.maintain().problems, [""; 0]);
-}
-
-#[test]
-fn lagging_files_lose_no_write_and_bring_back_no_key_whatever_ends() {
-    let (dir, mut rng) = (Temporary::new("lagging"), Rng::with_seed(1));
-    let start = || {
-        // Few deletes are remembered, so a file that lacked one would bring its key back.
-        let config = Config { remembered: 2, cluster: "shop".into(), ..Config::default() };
-        let process = Process { generation: 1, nonce: 1, seed: 1 };
-        let host = Lock::new(plasmid_core::Host::new(b"worker", process, config).expect("an id"));
-        let (dir, findings) = DataDir::open(&dir.0, &host).expect("a usable directory");
-        host.write(|host| persist::set_lagging(host, true)).expect("no panic");
-        Worker { host, dir, findings }
-    };
-    let (mut workers, mut expected) = (Vec::from_iter((0..4).map(|_| start())), BTreeMap::new());
-    for second in 0..600 {
-        let (at, key) = (rng.usize(..4), [rng.u8(..20)]);
-        // The size makes the files be replaced now and then.
-        let value = (rng.u8(..3) > 0).then(|| u64::to_le_bytes(second).repeat(500));
-        let mut broadcast = workers[at].host.write(Broadcast::new).expect("no panic");
-        workers[at].write(second, &key, value.as_deref());
-        let push = workers[at].host.write(|host| broadcast.next(host, |_| true));
-        let push = push.expect("no panic").expect("a change");
-        for Worker { host, dir: own, .. } in &workers {
-            let size = || dir.files().iter().flat_map(fs::metadata).map(|it| it.len()).sum::<u64>();
-            let (message, before) = (Message::decode(&push).expect("a push"), size());
-            host.write(|host| Broadcast::apply(host, &message)).expect("no panic");
-            own.save(host).expect("a working disk");
-            assert!(
-                second > 40 || second == 0 || size() < before + 1000,
-                "a value is stored twice"
-            );
-        }
-        match value {
-            Some(value) => expected.insert(key.to_vec(), value),
-            None => expected.remove(&key[..]),
-        };
-        match rng.u8(..20) {
-            _ if second <= 40 => {}
-            // A running process merges the file, or else the new one does.
-            kind @ (0 | 1) => {
-                workers.swap_remove(at);
-                workers.iter().take(kind.into()).for_each(|worker| drop(worker.maintain()));
-                workers.push(start());
-                assert!(workers[3].keys() == expected, "step {second}");
-            }
-            2..=9 => drop(workers[at].maintain()),
-            _ => {}
-        }
-    }
 }

@@ -63,10 +63,6 @@ impl Routes {
         self.on_ring.clone().filter(|_| self.clients.is_empty()).unwrap_or_default()
     }
 
-    pub(crate) fn has_relay_in_ring(&self) -> bool {
-        self.relay.is_some_and(|relay| self.reads_ring(relay))
-    }
-
     /// The number of ways on which changes leave this node. The ring is one.
     pub(super) fn count(&self) -> usize {
         self.peers.len() + usize::from(self.on_ring.is_some())
