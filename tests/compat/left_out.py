@@ -2,12 +2,12 @@
 
 Every other test of a release must pass unedited. Add an entry only if a test checks something that
 no user can rely on. An entry is a file, or `FILE::TEST`. It applies to every release that has it.
+A test that only a busy machine fails belongs in races.py.
 """
 
 REPOSITORY = "checks the repository, not the interface"
 PRIVATE = "uses a private name"
 BYTES = "pins the bytes or sizes of the messages that a host sends, which may gain sections"
-RACE = "can fail on a busy machine, so only today's version of it runs. It assumes that "
 
 # In python/tests. A test with parameters can be named by the start of its id.
 PYTHON = {
@@ -20,21 +20,7 @@ PYTHON = {
     "test_node.py::test_closed_nodes_leave_no_thread_and_no_descriptor": (
         "does not wait for the thread of the log, so it sometimes fails with the release itself"
     ),
-    "test_node.py::test_members_have_an_id_a_state_and_an_address": (
-        RACE + "a new node has not found its peer yet"
-    ),
-    "test_node_processes.py::test_control_c_interrupts_leave": (
-        RACE + "SIGSTOP stops all threads at once"
-    ),
-    "test_deprecated_aio.py::test_bad_peers_are_counted_and_gossip_continues": (
-        RACE + "no round is under way when the two drivers close"
-    ),
-    "test_threads.py::test_other_threads_run_during_long_calls": (
-        RACE + "another thread gets the processor within a fixed number of calls"
-    ),
-    "test_durable_files.py::test_a_node_that_cannot_write_notices_a_killed_member": (
-        RACE + "two nodes connect within a second"
-    ),
+    "test_recordings.py": BYTES,
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
     "test_vectors.py::test_streams_transmit_these_bytes": BYTES,
@@ -46,14 +32,6 @@ PYTHON = {
 # In js/test.
 JAVASCRIPT = {
     "recordings.test.js": BYTES,
-    "exit.test.js": RACE + "two new nodes meet an older one before they meet each other",
-    "memory.test.js": RACE + "200,000 rounds take less than two minutes",
-    "follow-ws.test.js::own and shared keys expire on an idle node": (
-        RACE + "a key reaches a follower within 300 ms"
-    ),
-    "start.test.js::waitReady names a silent seed, and can be aborted": (
-        RACE + "a node calls its seed within 50 ms"
-    ),
     "package.test.js::the manifest for git URLs agrees with that of the package": REPOSITORY,
     "package.test.js::publint and attw find nothing": REPOSITORY,
     "host.test.js::the addon never gets memory that another thread can change": PRIVATE,
@@ -98,7 +76,6 @@ C = {
     "panic.c": "needs a build of the library that only tests use",
     "neighbours.c": "checks how the static library is packaged",
     "plugin_loader.c": "checks how the libraries are packaged, and does not call them",
-    "node_starts.c": RACE + "the kernel stops listing a thread as soon as it is joined",
 }
 
 # The programs in tests/c that run only after they are compiled again.

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from commands import ROOT, TODAYS_COMMAND
 from releases import PROFILE, Release, own_tests
+from repeats import is_repeat
 
 FROM_THE_RELEASE = [
     "examples",
@@ -72,7 +73,8 @@ def add_rust_workspace(release: Release) -> None:
     workspace = release.mixed / "rust"
     copy(release.source / "examples", workspace / "examples")
     for program in own_tests(release, "plasmid/tests/*"):
-        copy(program, workspace / "examples/tests" / program.name)
+        if not is_repeat(release, f"plasmid/tests/{program.name}*"):
+            copy(program, workspace / "examples/tests" / program.name)
     with (workspace / "examples/Cargo.toml").open("a") as examples:
         # Some of the tests exist only if their own package has this feature.
         examples.write('\n[features]\ndefault = ["node"]\nnode = []\n')
@@ -82,7 +84,7 @@ def add_rust_workspace(release: Release) -> None:
     manifest = tomllib.loads((release.source / "Cargo.toml").read_text())
     package = [f'{name} = "{value}"' for name, value in manifest["workspace"]["package"].items()]
     members = ["examples"]
-    if release.has_command:
+    if release.has_command and not is_repeat(release, "cli/tests/*"):
         members.append("cli")
         add_tests_of_the_command(release, workspace)
     text = WORKSPACE.format(members=json.dumps(members), package="\n".join(package), root=ROOT)
@@ -95,7 +97,7 @@ def add_tests_of_the_command(release: Release, workspace: Path) -> None:
     copy(release.source / "tests/vectors/states", workspace / "tests/vectors/states")
     manifest = (release.source / "cli/Cargo.toml").read_text()
     # The tests need none of the program's own parts.
-    unused = r"(?ms)^\[\[bin\]\].*?\n\n|^(clap|hyper|http-body)[^\n]*\n"
+    unused = r"(?ms)^(\[\[bin\]\]|\[lib\]).*?\n\n|^(clap|hyper|http-body)[^\n]*\n"
     (workspace / "cli/Cargo.toml").write_text(re.sub(unused, "", manifest))
 
 
@@ -115,7 +117,7 @@ def add_npm_package(release: Release) -> None:
         # The browser module is optional, and the release's tests do not use it.
         path = release.mixed / "js/package.json"
         package = json.loads(path.read_text())
-        del package["unpkg"], package["jsdelivr"], package["exports"]["module"]
+        del package["unpkg"], package["jsdelivr"], package["exports"]["."]["module"]
         path.write_text(json.dumps(package))
     (release.mixed / "js/node_modules").symlink_to(ROOT / "js/node_modules")
     (release.mixed / "examples/node_modules").mkdir()

@@ -15,6 +15,10 @@ class Release:
     stored_data_only: bool = False
     # If true, the release also has the command, data directories, Go and the browser module.
     has_command: bool = False
+    # If true, the release also has messages and totals.
+    has_totals: bool = False
+    # If true, some files of a data directory lack the writes of the other processes.
+    has_lagging_files: bool = False
 
     def __str__(self) -> str:
         return self.commit
@@ -55,11 +59,13 @@ RELEASES = [
     Release("737c5e8"),
     Release("b7c1191", has_command=True),
     Release("e15881b9", has_command=True),
+    Release("25858cfb", has_command=True, has_totals=True, has_lagging_files=True),
 ]
 
 # The releases whose interfaces and messages are checked too.
 FULL_RELEASES = [release for release in RELEASES if not release.stored_data_only]
 COMMAND_RELEASES = [release for release in RELEASES if release.has_command]
+TOTALS_RELEASES = [release for release in RELEASES if release.has_totals]
 CRATES = ["plasmid-core", "plasmid"]
 WASM_TARGET = "wasm32-unknown-unknown"
 

@@ -8,11 +8,11 @@ import pytest
 from commands import HERE, ROOT, run
 from go_programs import SETTINGS, go
 from releases import COMMAND_RELEASES
+from repeats import is_repeat
 
-pytestmark = [
-    pytest.mark.skipif(not shutil.which("go"), reason="go is not installed"),
-    pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str),
-]
+pytestmark = pytest.mark.skipif(not shutil.which("go"), reason="go is not installed")
+
+TESTED = [release for release in COMMAND_RELEASES if not is_repeat(release, "go/*_test.go")]
 
 
 def names_of_tests(release):
@@ -20,6 +20,7 @@ def names_of_tests(release):
     return set(re.findall(r"^func (Test\w+)", sources, re.MULTILINE))
 
 
+@pytest.mark.parametrize("release", TESTED, ids=str)
 def test_tests_and_examples_pass(release, tmp_path):
     member = tmp_path / "member"
     go(release, "build", "-o", member, "../examples/member.go")
@@ -31,6 +32,7 @@ def test_tests_and_examples_pass(release, tmp_path):
     assert set(left_out.GO) < set().union(*map(names_of_tests, COMMAND_RELEASES))
 
 
+@pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)
 def test_names_keep_their_types_and_values(release):
     def describe(root):
         program = HERE / "programs/go_api.go"

@@ -6,8 +6,10 @@ import shutil
 
 import left_out
 import pytest
+import races
 from commands import HERE, ROOT, run
-from releases import FULL_RELEASES, own_tests
+from released_tests import js_files, run_js
+from releases import FULL_RELEASES
 
 pytestmark = pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
@@ -16,26 +18,20 @@ MODULES = ROOT / "js/node_modules"
 TSC = [MODULES / ".bin/tsc", "--typeRoots", MODULES / "@types"]
 
 TEST_FILES = [
-    pytest.param(release, path.name, id=f"{release}-{path.name}")
+    pytest.param(release, name, id=f"{release}-{name}")
     for release in FULL_RELEASES
-    for path in own_tests(release, "js/test/*.test.js")
-    if path.name not in left_out.JAVASCRIPT
+    for name in js_files(release)
+    if name not in races.JAVASCRIPT
 ]
 
 
 @pytest.mark.parametrize(("release", "name"), TEST_FILES)
 def test_file(release, name):
-    entries = [entry.partition("::") for entry in left_out.JAVASCRIPT]
+    entries = [entry.partition("::") for entry in left_out.JAVASCRIPT | races.JAVASCRIPT]
     titles = [title for file, _, title in entries if file == name]
     # A test also runs if the pattern matches one of its ancestors, the first of which is `<root>`.
-    others = f"--test-name-pattern=^(?!(?:<root>|{'|'.join(map(re.escape, titles))})$)"
-    flags = ["--test", "--test-reporter=tap", *([others] if titles else [])]
-    python = {"VENV": str(ROOT / ".venv")}
-    printed = run("node", *flags, f"test/{name}", cwd=release.mixed / "js", env=python)
-    skipped = re.findall(r"^ *ok \d+ - (.*) # SKIP ?(.*)", printed, re.MULTILINE)
-    if reasons := {reason for title, reason in skipped if title not in titles}:
-        pytest.skip("; ".join(reasons))
-    assert re.search(r"^# pass [1-9]", printed, re.MULTILINE), printed
+    others = f"^(?!(?:<root>|{'|'.join(map(re.escape, titles))})$)"
+    run_js(release, name, others if titles else None)
 
 
 def declare(package, directory):
@@ -77,7 +73,7 @@ def test_exports_methods_and_options_remain(release, tmp_path):
 
 
 def test_only_existing_tests_are_left_out():
-    for entry in left_out.JAVASCRIPT:
+    for entry in left_out.JAVASCRIPT | races.JAVASCRIPT:
         name, _, title = entry.partition("::")
         paths = [release.source / "js/test" / name for release in FULL_RELEASES]
         assert any(path.exists() and title in path.read_text() for path in paths), entry

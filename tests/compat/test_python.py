@@ -7,8 +7,10 @@ import sys
 import left_out
 import pytest
 import python_api
-from commands import HERE, ROOT, run
-from releases import FULL_RELEASES, own_tests
+import races
+from commands import ROOT, run
+from released_tests import python_files, run_python
+from releases import FULL_RELEASES
 from remote import Remote
 
 import plasmid
@@ -96,17 +98,10 @@ def test_typed_programs_still_pass_mypy(release):
     run(sys.executable, "-m", "mypy", *flags, *programs, cwd=release.mixed, env=path)
 
 
-@each_release
+@pytest.mark.parametrize("release", list(filter(python_files, FULL_RELEASES)), ids=str)
 def test_the_tests_pass(release):
-    names = [path.name for path in own_tests(release, "python/tests/test_*.py")]
-    files = [f"python/tests/{name}" for name in names if name not in left_out.PYTHON]
-    assert files
-    flags = [f"--deselect=python/tests/{entry}" for entry in left_out.PYTHON]
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "private_names", *flags]
-    path = {"PYTHONPATH": str(HERE / "programs")}
-    printed = run(*command, *files, cwd=release.mixed, env=path)
-    if reasons := re.findall(r"^SKIPPED (.*)", printed, re.MULTILINE):
-        pytest.skip("; ".join(reasons))
+    flags = [f"--deselect=python/tests/{entry}" for entry in left_out.PYTHON | races.PYTHON]
+    run_python(release, *flags, *(f"python/tests/{name}" for name in python_files(release)))
 
 
 @each_release
@@ -114,8 +109,12 @@ def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_fact
     def without_sizes(transcript):
         return SIZES.sub(lambda found: found[1] + re.sub(r"[1-9]\d*", "N", found[2]), transcript)
 
-    monkeypatch.syspath_prepend(release.mixed / "python/tests")
-    play = runpy.run_path(str(release.mixed / "python/tests/transcript.py"))["run"]
+    # Later releases have no interpreter in Python, so they use the last one.
+    so_far = FULL_RELEASES[: FULL_RELEASES.index(release) + 1]
+    interpreters = [one.mixed / "python/tests/transcript.py" for one in so_far]
+    *_, interpreter = (path for path in interpreters if path.exists())
+    monkeypatch.syspath_prepend(interpreter.parent)
+    play = runpy.run_path(str(interpreter))["run"]
     paths = sorted(release.mixed.glob("tests/transcripts/*.txt"))
     assert paths
     for path in paths:
@@ -125,7 +124,7 @@ def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_fact
 
 
 def test_only_existing_tests_are_left_out():
-    for entry in left_out.PYTHON:
+    for entry in left_out.PYTHON | races.PYTHON:
         name, _, test = entry.partition("::")
         definition = f"def {test.partition('[')[0]}(" if test else ""
         paths = [release.source / "python/tests" / name for release in FULL_RELEASES]

@@ -33,7 +33,8 @@ def test_examples_and_tests_pass(release):
     printed = run("cargo", "test", "--no-fail-fast", "--", *skipped, cwd=workspace, env=settings)
     sources = "".join(source.read_text() for source in workspace.glob("**/*.rs"))
     expected = sources.count("#[test]") - sources.count("#[cfg(windows)]\n#[test]")
-    expected -= sum(f"fn {name.split('::')[-1]}(" in sources for name in left_out.RUST)
+    listed = run("cargo", "test", "--", "--list", cwd=workspace, env=settings).splitlines()
+    expected -= sum(f"{name}: test" in listed for name in left_out.RUST)
     assert sum(map(int, re.findall(r"(\d+) passed", printed))) == expected > 0
 
 

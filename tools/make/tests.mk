@@ -13,7 +13,8 @@ long-suites := test-chaos test-simulations test-random test-python-deep test-pow
 	test-free-threaded test-go-deep test-page test-toolchains test-js-memory test-loom \
 	check-platforms docs
 deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
-compat-parts := python js c rust cluster stored browser go demo fleet directories command agent
+compat-parts := python js c rust cluster stored browser go demo fleet directories command agent \
+	totals messages workers races
 linters := lint-rust lint-python lint-js lint-go
 
 .PHONY: check test test-compat test-long test-deep quick lint test-rust soak soak-simulation
@@ -205,6 +206,9 @@ compat-packages: examples test-programs extension $(VENV)/checked $(if $(NODE),j
 compat-releases: compat-packages
 	$(BIN)/python tests/compat/prepare.py
 
+# A busy machine can fail this part, so it waits for the others.
+compat-races: | $(filter-out compat-races,$(filter compat-%,$(MAKECMDGOALS)))
+
 $(compat-parts:%=compat-%): compat-%: $(if $(can-compat),compat-releases)
 ifneq ($(can-compat),)
 	cd tests/compat && CARGO_NET_OFFLINE=true $(isolated) $(BIN)/python -m pytest test_$*.py
@@ -256,7 +260,7 @@ else
 endif
 
 # Without the git history, the chaos test says that it skips the last release.
-chaos-needs := extension $(VENV)/checked $(if $(can-compat),compat-releases)
+chaos-needs := extension test-programs $(VENV)/checked $(if $(can-compat),compat-releases)
 
 test-chaos: $(chaos-needs) ## Real processes under random faults
 	$(BIN)/python -m pytest tests/chaos
