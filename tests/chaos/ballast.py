@@ -1,5 +1,6 @@
 """Bulk writes of a worker. The history leaves them out."""
 
+import os
 from collections.abc import Iterable
 from contextlib import suppress
 
@@ -38,6 +39,10 @@ class Ballast:
             with suppress(plasmid.StoreError, plasmid.LimitError):
                 self.set([number], size)
             self.delete([number])
+
+    def set_noise(self, number: int, size: int) -> None:
+        """Set a value that compression can only halve."""
+        self.shared.set(f"{BALLAST}noise/{number}", os.urandom(size // 2).hex())
 
     def set_by_scripts(self, count: int) -> None:
         """Set keys through so many short-lived hosts that each needs an entry of the ledger."""

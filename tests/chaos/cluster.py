@@ -51,6 +51,9 @@ class Cluster:
         """The processes that a fault may end."""
         return [process for process in self.awake() if not process.slot.is_steady]
 
+    def mortal_in(self, slots: list[Slot]) -> list[Process]:
+        return [process for process in self.mortal() if process.slot in slots]
+
     def undisturbed(self) -> list[Process]:
         """The processes that have run since the last checkpoint, and must reach each other."""
         settled = [process for process in self.running() if process.settled_id]
@@ -64,19 +67,23 @@ class Cluster:
     def spawn(
         self, slots: list[Slot], die_after: float = 0, is_old: bool | None = None, **options: object
     ) -> None:
-        """Start a process in each of the slots. By default, the plan chooses its release."""
-        new = []
-        for slot in slots:
-            # A durable node may refuse to start on a full disk.
-            if not (slot.is_durable and slot.machine in self.full_disks):
-                self.started += 1
-                runs_old = self.builds.random() < self.plan.old if is_old is None else is_old
-                process = Process(
-                    self.plan, self.started, slot, runs_old, self.directory, self.record
-                )
-                self.latest[slot] = process
-                new.append(process)
-        each(lambda process: process.start(options, die_after), new)
+        """Start a process in each of the slots, even beside a running one."""
+
+        def start(process: Process) -> None:
+            process.load(options)
+            process.start(die_after)
+
+        # A durable node may refuse to start on a full disk.
+        slots = [one for one in slots if not (one.is_durable and one.machine in self.full_disks)]
+        each(start, [self.add_process(slot, is_old) for slot in slots])
+
+    def add_process(self, slot: Slot, is_old: bool | None = None) -> Process:
+        """Return a process that is yet to be loaded. By default, the plan chooses its release."""
+        self.started += 1
+        runs_old = self.builds.random() < self.plan.old if is_old is None else is_old
+        process = Process(self.plan, self.started, slot, runs_old, self.directory, self.record)
+        self.latest[slot] = process
+        return process
 
     def end(self, processes: list[Process], how: Callable[[Process], None]) -> None:
         self.disturb_dependents("end", [process.slot for process in processes])

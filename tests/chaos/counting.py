@@ -6,7 +6,7 @@ import random
 import threading
 import time
 
-from events import Adding, Counted, Recorder, StoreFailed
+from events import TOTALS, Added, Adding, Counted, Recorder, StoreFailed
 
 import plasmid
 
@@ -16,7 +16,7 @@ BITS = 60
 
 class Counting:
     def __init__(self, node: plasmid.Node, record: Recorder) -> None:
-        self.totals, self.record, self.numbers = node.totals("totals/"), record, itertools.count()
+        self.totals, self.record, self.numbers = node.totals(TOTALS), record, itertools.count()
         self.lock = threading.Lock()
 
     def step(self, _: random.Random) -> None:
@@ -26,7 +26,10 @@ class Counting:
         try:
             # Ballast may have filled the state.
             with contextlib.suppress(plasmid.LimitError):
-                self.totals.add(adding.name, adding.amount, TTL_MS)
+                total = self.totals.add(adding.name, adding.amount, TTL_MS)
+                # Each read that is recorded after this has also begun after the add.
+                with self.lock:
+                    self.record(Added(adding.name, adding.amount, total))
         except plasmid.StoreError as error:
             self.record(StoreFailed(str(error)))
         self.read()
@@ -37,8 +40,8 @@ class Counting:
             self.record(Counted(totals))
         return totals
 
-    def ends(self) -> dict[str, tuple[float, float]]:
-        """The earliest and the latest time at which each total can end."""
+    def ends(self, skew: int) -> dict[str, tuple[float, float]]:
+        """The earliest and the latest time at which each total can end, by the node's clock."""
         before = time.time()
-        left = {name: self.totals.ttl_ms(name) / 1000 for name in self.totals.names()}
+        left = {name: self.totals.ttl_ms(name) / 1000 + skew for name in self.totals.names()}
         return {name: (before + one, time.time() + one) for name, one in left.items()}

@@ -10,6 +10,8 @@ from typing import Any
 
 # The keys of the workload have this prefix. The history has every write of such a key.
 WORKLOAD = "w/"
+# The prefix of its totals.
+TOTALS = "totals/"
 
 # Keys and the labels of their values. A label names the write, and has none of its padding.
 Keys = dict[str, str]
@@ -114,6 +116,15 @@ class Adding(Event):
 
 
 @dataclass
+class Added(Event):
+    """The add has returned this total."""
+
+    name: str
+    amount: int
+    total: int
+
+
+@dataclass
 class Counted(Event):
     """The process has read all totals."""
 
@@ -177,6 +188,7 @@ class Spawned(Event):
     build: str
     id: str | None
     options: dict[str, Any]
+    is_script: bool = False
 
 
 @dataclass
@@ -228,6 +240,25 @@ class Detection(Event):
 
 
 @dataclass
+class CalmTime(Event):
+    """The controller has waited until the processes were calm together for `needed` seconds."""
+
+    seconds: float
+    needed: float
+
+
+@dataclass
+class Restored(Event):
+    """A lone node has opened a backup, which must have the state at `since`."""
+
+    since: float
+    # The data directory that was copied, or None for an export.
+    store: str | None
+    keys: Keys
+    totals: dict[str, int]
+
+
+@dataclass
 class Hung(Event):
     text: str
 
@@ -257,9 +288,9 @@ class Dump(Event):
     descriptors: int
     threads: int
     resident_bytes: int
-    # The totals, and the span in which each ends. The last release has none.
-    totals: dict[str, int] | None = None
-    ends: dict[str, tuple[float, float]] = field(default_factory=dict)
+    # The totals, and the span in which each ends by the node's clock.
+    totals: dict[str, int]
+    ends: dict[str, tuple[float, float]]
 
 
 KINDS = {kind.__name__: kind for kind in Event.__subclasses__()}

@@ -5,16 +5,18 @@ every promise. After an episode, each empty slot gets a new process.
 """
 
 import errno
+import itertools
 import signal
 import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from random import Random
 
 from cluster import Cluster
-from observe import checkpoint, probe_key
+from observe import checkpoint, paused, probe_key
 from plan import Plan
 from process import Process
 from testbed import Machine
@@ -60,6 +62,30 @@ def one(rng: Random, processes: list[Process]) -> list[Process]:
 def of_one_machine(cluster: Cluster, rng: Random, processes: list[Process]) -> list[Process]:
     machine = rng.choice(cluster.layout.machines)
     return [process for process in processes if process.slot.machine is machine]
+
+
+@contextmanager
+def repeating(step: Callable[[], None]) -> Iterator[None]:
+    """Repeat a step in another thread. Its exception is raised at the end."""
+    is_over = threading.Event()
+
+    def repeat() -> None:
+        while not is_over.is_set():
+            step()
+
+    with ThreadPoolExecutor(1) as pool:
+        result = pool.submit(repeat)
+        try:
+            yield
+        finally:
+            is_over.set()
+        result.result()
+
+
+@fault(2, seconds=(25,))
+def linger(_cluster: Cluster, _: Random) -> Iterator[None]:
+    """The other faults of the episode last for longer than senders keep their messages."""
+    yield
 
 
 # Processes end.
@@ -130,6 +156,19 @@ def close_all(cluster: Cluster, _: Random) -> Iterator[None]:
     yield
 
 
+@fault(4)
+def terminate(cluster: Cluster, rng: Random) -> Iterator[None]:
+    """SIGTERM ends a process that has no handler, so its node does not close."""
+    cluster.end(one(rng, cluster.mortal()), Process.terminate)
+    yield
+
+
+@fault(2)
+def terminate_all(cluster: Cluster, _: Random) -> Iterator[None]:
+    cluster.end(cluster.mortal(), Process.terminate)
+    yield
+
+
 # Processes stall, or are overtaken.
 
 
@@ -169,20 +208,19 @@ def throttle(cluster: Cluster, rng: Random) -> Iterator[None]:
     """A third of the processes run for only 5 of each 100 milliseconds."""
     slow = rng.sample(cluster.awake(), len(cluster.awake()) // 3)
     cluster.disturb("throttle", [process.slot for process in slow])
-    is_over = threading.Event()
 
     def stop_and_go() -> None:
-        while not is_over.is_set():
-            for number, seconds in (signal.SIGSTOP, 0.095), (signal.SIGCONT, 0.005):
-                for process in slow:
-                    process.signal(number)
-                time.sleep(seconds)
+        for number, seconds in (signal.SIGSTOP, 0.095), (signal.SIGCONT, 0.005):
+            for process in slow:
+                process.signal(number)
+            time.sleep(seconds)
 
-    thread = threading.Thread(target=stop_and_go, daemon=True)
-    thread.start()
-    yield
-    is_over.set()
-    thread.join()
+    for process in slow:
+        process.is_throttled = True
+    with repeating(stop_and_go):
+        yield
+    for process in slow:
+        process.is_throttled = False
 
 
 @fault(4)
@@ -193,7 +231,21 @@ def burst(cluster: Cluster, rng: Random) -> Iterator[None]:
     yield
 
 
-@fault(4, seconds=(3, 6), suits=lambda plan: plan.data_dirs + plan.durable > 0)
+def has_disks(plan: Plan) -> bool:
+    return plan.data_dirs + plan.durable > 0
+
+
+@fault(3, seconds=(3, 6), suits=has_disks)
+def slow_disk(cluster: Cluster, _: Random) -> Iterator[None]:
+    """Each `fsync` of the running processes takes 300 ms. This disturbs nobody."""
+    for process in cluster.awake():
+        process.call("shim.delay_syncs", 300)
+    yield
+    for process in cluster.awake():
+        process.call("shim.delay_syncs", 0)
+
+
+@fault(4, seconds=(3, 6), suits=has_disks)
 def full_disk(cluster: Cluster, rng: Random) -> Iterator[None]:
     layout = cluster.layout
     stores = [slot for slot in layout.slots if slot.is_durable or "data_dir" in slot.options]
@@ -211,6 +263,32 @@ def full_disk(cluster: Cluster, rng: Random) -> Iterator[None]:
     yield
     filler.unlink()
     cluster.full_disks.remove(machine)
+
+
+# A clock is wrong for a moment. The writers pause, because checkers order writes by their times.
+
+
+def set_clock_ahead(cluster: Cluster, rng: Random, hours: int) -> None:
+    processes = of_one_machine(cluster, rng, cluster.running())
+    with paused(cluster):
+        for seconds in hours * 3600, 0:
+            for process in processes:
+                process.call("shim.shift_clock", seconds)
+            time.sleep(2)
+
+
+@fault(3, is_alone=True)
+def clock_jump(cluster: Cluster, rng: Random) -> Iterator[None]:
+    """The clock passes the timeouts of members and of messages."""
+    set_clock_ahead(cluster, rng, hours=2)
+    yield
+
+
+@fault(2, is_alone=True)
+def clock_leap(cluster: Cluster, rng: Random) -> Iterator[None]:
+    """The clock also passes the ends of the totals."""
+    set_clock_ahead(cluster, rng, hours=48)
+    yield
 
 
 # The network fails.
@@ -231,6 +309,13 @@ def filtered(name: str, routes: list[tuple[Machine, Machine]], rule: str) -> Ite
     yield
     for receiver in {receiver for _, receiver in routes}:
         receiver.remove_filter(name)
+
+
+def isolated(cluster: Cluster, name: str, machine: Machine) -> AbstractContextManager[None]:
+    """Drop all packets from and to a machine."""
+    routes = itertools.permutations(cluster.layout.machines, 2)
+    cluster.disturb(name, cluster.layout.on(machine))
+    return filtered(name, [route for route in routes if machine in route], CUTS["drop"])
 
 
 def cut_off(cluster: Cluster, rng: Random, name: str, rule: str, ways: int) -> Iterator[None]:
@@ -282,6 +367,22 @@ def loss(cluster: Cluster, _: Random) -> Iterator[None]:
     cluster.disturb("loss", [])
     with filtered("loss", routes, "numgen random mod 100 < 20 drop"):
         yield
+
+
+@fault(2, is_alone=True, seconds=(VERDICT_SECONDS,), suits=lambda plan: not plan.limit)
+def full_link(cluster: Cluster, rng: Random) -> Iterator[None]:
+    """A process writes more than the link of its machine carries. This disturbs nobody."""
+    writer, numbers = rng.choice(cluster.awake()), itertools.cycle(range(4))
+
+    def flood() -> None:
+        writer.call("ballast.set_noise", next(numbers), 30_000)
+        time.sleep(0.1)
+
+    cluster.disturb("full_link", [])
+    writer.slot.machine.run("tc qdisc add dev eth0 root tbf rate 1mbit burst 16k latency 200ms")
+    with repeating(flood):
+        yield
+    writer.slot.machine.run("tc qdisc del dev eth0 root")
 
 
 @contextmanager

@@ -57,18 +57,20 @@ class Update:
     value: str | None
     write: Write
     writer: Life
+    # The seconds by which two clocks of the run can differ.
+    margin: float
     end: float = inf
 
     def __str__(self) -> str:
         return f"{self.key}={self.value} of {self.writer}"
 
     def precedes(self, other: Self) -> bool:
-        """Whether `other` must win. All machines have one clock, so the later write does."""
-        return self.end + (0 if self.writer is other.writer else CLOCK_MARGIN) < other.write.at
+        """Whether `other` must win. It does if it is later by every clock."""
+        return self.end + (0 if self.writer is other.writer else self.margin) < other.write.at
 
     def may_hide_key_at(self, at: float) -> bool:
         ttl_ms = self.write.ttl_ms
-        has_expired = ttl_ms and self.write.at + ttl_ms / 1000 - CLOCK_MARGIN <= at
+        has_expired = ttl_ms and self.write.at + ttl_ms / 1000 - self.margin <= at
         return self.value is None or bool(has_expired)
 
 
@@ -109,8 +111,9 @@ class History:
     def add_updates(self, write: Write, wrote: Wrote | None) -> None:
         if wrote and wrote.refused_by:
             return
+        margin = CLOCK_MARGIN + abs(self.plan.skew)
         for key, value in write.changes.items():
-            update = Update(key, value, write, self.life(write), wrote.at if wrote else inf)
+            update = Update(key, value, write, self.life(write), margin, wrote.at if wrote else inf)
             self.updates[key].append(update)
             if value is not None:
                 self.by_value[key, value] = update

@@ -6,10 +6,12 @@ from pathlib import Path
 from typing import Any
 
 from plan import Plan
-from testbed import Machine, shell
+from testbed import HERE, Machine, shell
 from values import VALUE_BYTES
 
 SECRET = "0123456789abcdef" * 4
+# The build of shim.c, in the directory of a run.
+SHIM = "shim.so"
 
 
 @dataclass(frozen=True, eq=False)
@@ -21,6 +23,8 @@ class Slot:
     options: dict[str, Any]
     # No fault ends the process of a steady slot.
     is_steady: bool = False
+    # The process closes as soon as it has written, and gets no successor.
+    is_script: bool = False
 
     @property
     def is_durable(self) -> bool:
@@ -37,6 +41,7 @@ class Layout:
     def __init__(self, plan: Plan, directory: Path, options: dict[str, Any]) -> None:
         self.plan, self.directory = plan, directory
         is_nat = plan.network == "nat"
+        shell(f"cc -shared -fPIC -o '{directory / SHIM}' '{HERE}/shim.c' -ldl")
         shell("ip link set lo up; ip link add br0 up type bridge")
         self.machines = [Machine(number + 1) for number in range(plan.machines)]
         for machine in self.machines:
@@ -46,7 +51,7 @@ class Layout:
             shell(f"mount -t tmpfs -o size=256m tmpfs '{self.disk(machine)}'")
             if is_nat and machine.number > 1:
                 machine.filter("iif eth0 ct state new drop", "nat")
-        self.seeds = [self.ip(one.number) for one in self.machines[: 1 if is_nat else 2]]
+        self.seeds = [self.ip(one.number) for one in self.machines[: 1 if is_nat else plan.seeds]]
         self.seeds_file = directory / "seeds"
         self.seeds_file.write_text(self.ip(99))
         self.slots = self.choose_slots(options)

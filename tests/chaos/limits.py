@@ -57,9 +57,8 @@ BYTES_BALLAST = range(STATE_BYTES * 3 // 4 // VALUE_BYTES)
 
 
 def fill_bytes(cluster: Cluster) -> None:
-    if not cluster.plan.old:
-        # Expired values must leave all of the room.
-        bulk(cluster, "set_expiring", BYTES_BALLAST, 1, VALUE_BYTES)
+    # Expired values must leave all of the room.
+    bulk(cluster, "set_expiring", BYTES_BALLAST, 1, VALUE_BYTES)
     bulk(cluster, "set", BYTES_BALLAST, VALUE_BYTES)
 
 
@@ -92,7 +91,7 @@ def fill_ttl_keys(cluster: Cluster, count: int = REMEMBERED, live: int = 1) -> N
         # These keys keep a lease and its delete apart, so that a replay would show the lease.
         bulk(cluster, "set_expiring", range(-8192, 0), 1)
         cluster.running()[0].call("work.delete_leases")
-        if live == 1 and not cluster.plan.old:
+        if live == 1:
             # Expired keys must not keep these from a new node.
             cluster.running()[0].call("work.add_keys", 5, 0, LONG_TTL_MS)
         bulk(cluster, "set_expiring", range(live), LONG_TTL_MS)

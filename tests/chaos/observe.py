@@ -9,17 +9,36 @@ from functools import partial
 
 from checkers.agreement import disagreements
 from cluster import Cluster, each
-from events import Confirmation, Delivery, Detection, Dump, SiblingReads
+from events import CalmTime, Confirmation, Delivery, Detection, Dump, SiblingReads
 from process import Process
+from pulse import common_seconds
 from values import MAX_SHORT_TTL_MS
 
 
 class UnsettledError(Exception):
-    """The nodes do not agree, so the run cannot go on. The history has the differences."""
+    """The nodes do not agree or get calm, so the run cannot go on. The history shows that."""
 
 
 def probe_key(process: Process) -> str:
     return f"w/probe/{process.slot.name}"
+
+
+def calm(cluster: Cluster, since: float, needed: float) -> None:
+    """Wait until the processes that no fault stops have been calm together for some seconds."""
+    free = [process for process in cluster.awake() if not process.is_throttled]
+
+    def look() -> float:
+        return common_seconds([process.call("pulse.spans_since", since) for process in free])
+
+    if free:
+        # On a busy machine, the workload itself can be what keeps the processes from being calm.
+        each(lambda process: process.call("set_effort", 0.1), free)
+        seconds = cluster.poll(look, lambda seconds: seconds >= needed)
+        each(lambda process: process.call("set_effort", 1), free)
+        cluster.record(CalmTime(seconds, needed))
+        cluster.say(f"calm for {seconds:.0f} of {time.time() - since:.0f} s")
+        if seconds < needed:
+            raise UnsettledError
 
 
 def confirmation(cluster: Cluster, rng: random.Random) -> None:
@@ -98,8 +117,8 @@ def dump(cluster: Cluster, process: Process) -> Dump:
     fields = process.call("dump")
     address = fields.pop("address")
     ip = address and address.rpartition(":")[0].strip("[]")
-    # The ports that a new process always tries. The last release tries only the first.
-    called = (":7527",) if cluster.plan.old else (":7527", ":7528", ":7529", ":7530")
+    # The ports that a new process always tries.
+    called = (":7527", ":7528", ":7529", ":7530")
     return Dump(
         **fields,
         process=process.number,
@@ -113,7 +132,7 @@ def paused(cluster: Cluster) -> Iterator[None]:
     """Pause all writers, wait until the nodes agree, and record that checkpoint."""
     processes = cluster.running()
     each(lambda process: process.call("pause"), processes)
-    time.sleep(MAX_SHORT_TTL_MS / 1000)
+    time.sleep(MAX_SHORT_TTL_MS / 1000 + abs(cluster.plan.skew))
     dumps = cluster.poll(
         lambda: each(lambda process: dump(cluster, process), processes),
         lambda dumps: not any(disagreements(dumps)),

@@ -15,6 +15,8 @@ class Plan:
     # "ipv4", "ipv6", or "nat", in which only the first machine takes calls.
     network: str = "ipv4"
     secret: bool = True
+    # The number of machines that are seeds: 1 or 2.
+    seeds: int = 2
     # The seeds are in a file, which has a wrong address at first.
     seeds_file: bool = False
     # A restarted worker has its "fixed" id, a "fresh" one, or the "default" one.
@@ -29,6 +31,8 @@ class Plan:
     no_ring: float = 0
     # The share of the processes that run the last release.
     old: float = 0
+    # The seconds by which the clock of the last machine is ahead, for the whole run.
+    skew: int = 0
     change_records: int = 65536
     # One of LIMITS. The cluster starts just below it.
     limit: str = ""
@@ -42,8 +46,10 @@ class Plan:
 
 def breaks_last_release(plan: Plan) -> bool:
     """Whether a plan can meet a known defect of the last release, and so must run without it."""
-    # When it merges the file of an ended worker, it revives keys that it has forgotten.
-    return plan.data_dirs > 0 and plan.limit in ("deletes", "ttl_keys", "displaced")
+    # Its lagging files bring back the keys whose deletes the nodes have forgotten.
+    forgets_deletes = plan.data_dirs > 0 and plan.limit in ("deletes", "ttl_keys", "displaced")
+    # With a clock that is behind, it brings back a value that an expired one has replaced.
+    return forgets_deletes or plan.skew != 0
 
 
 def choose(seed: int) -> Plan:
@@ -67,6 +73,8 @@ def choose(seed: int) -> Plan:
         old=rng.choice([0, 0.4]),
         change_records=rng.choice([65536, 256]),
         limit=limit,
+        seeds=rng.choice([1, 2, 2]),
+        skew=0 if limit else rng.choice([0, 0, 0, 0, -3, 3]),
     )
     if limit in ("ttl_keys", "displaced"):
         # A state file can lag behind a delete by seconds. The guide then lets a lease return.

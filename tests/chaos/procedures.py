@@ -1,6 +1,5 @@
 """The procedures of the guide, as faults. They disturb nobody, so every promise must hold."""
 
-import shutil
 from collections.abc import Iterator
 from random import Random
 
@@ -44,7 +43,7 @@ def raise_limit(cluster: Cluster, rng: Random) -> Iterator[None]:
     yield
 
 
-@fault(3, is_alone=True, seconds=(0,), suits=lambda plan: can_reload(plan) and not plan.old)
+@fault(3, is_alone=True, seconds=(0,), suits=can_reload)
 def join_after_reload(cluster: Cluster, rng: Random) -> Iterator[None]:
     """The seeds must lead the last machine to the cluster, although the workers have new ports."""
     *others, last = cluster.layout.machines
@@ -65,7 +64,7 @@ def rotate_secret(cluster: Cluster, rng: Random) -> Iterator[None]:
 
 
 def can_add_secret(plan: Plan) -> bool:
-    return can_reload(plan) and not plan.secret and not plan.old
+    return can_reload(plan) and not plan.secret
 
 
 @fault(6, is_alone=True, seconds=(0,), suits=can_add_secret)
@@ -79,21 +78,4 @@ def add_and_remove_secret(cluster: Cluster, rng: Random) -> Iterator[None]:
 def roll_back_and_upgrade(cluster: Cluster, rng: Random) -> Iterator[None]:
     for is_old in cluster.plan.old > 0, False:
         roll_out(cluster, rng, is_old)
-    yield
-
-
-@fault(3, is_alone=True, seconds=(0,), suits=lambda plan: can_reload(plan) and plan.data_dirs > 0)
-def restore_backup(cluster: Cluster, rng: Random) -> Iterator[None]:
-    """The workers of a machine restart from an older copy of their data directory."""
-    slot = rng.choice([slot for slot in cluster.layout.slots if "data_dir" in slot.options])
-    slots, directory = cluster.layout.on(slot.machine), slot.options["data_dir"]
-    cluster.end([cluster.latest[one] for one in slots], Process.close)
-    backup = shutil.copytree(directory, f"{directory}-{cluster.started}")
-    cluster.start(slots)
-    checkpoint(cluster)
-    cluster.end([cluster.latest[one] for one in slots], Process.close)
-    shutil.rmtree(directory)
-    for one in slots:
-        if "data_dir" in one.options:
-            one.options["data_dir"] = backup
     yield

@@ -9,17 +9,17 @@ from pathlib import Path
 from typing import Any
 
 from events import Ended, Recorder, Spawned
-from layout import Slot
+from layout import SHIM, Slot
 from patience import pauses
 from plan import Plan
 from testbed import HERE, LAST_RELEASE, TODAY, Remote, RemoteError
 
-START = f"""
+LOAD = f"""
 import sys
 sys.path.insert(0, {str(HERE)!r})
 from worker import Worker
-worker = Worker(*arguments)
 """
+START = "worker = Worker(*arguments, die_after)"
 
 
 class Process:
@@ -32,28 +32,34 @@ class Process:
         self.build = LAST_RELEASE if is_old else TODAY
         self.history = directory / f"{number}.jsonl"
         self.stderr = directory / f"{number}.stderr"
-        self.is_frozen = self.has_ended = False
+        self.prefix = [*slot.machine.enter, "env", f"LD_PRELOAD={directory / SHIM}"]
+        self.is_frozen = self.is_throttled = self.has_ended = False
         # The id that the node had at the last checkpoint. None if it has started since.
         self.settled_id: str | None = None
         self.patience = partial(pauses, plan.deadline)
         self.remote: Remote | None = None
 
-    def start(self, options: dict[str, Any], die_after: float = 0) -> None:
-        """`options` replace those of the slot."""
+    def load(self, options: dict[str, Any]) -> None:
+        """Start the process, but not its node. `options` replace those of the slot."""
         slot, options = self.slot, self.slot.options | options
         ids = {"fixed": slot.name, "fresh": f"{slot.name}-{self.number}", "default": None}
         id = slot.name if slot.is_durable else ids[self.plan.ids]
         spawned = Spawned(slot.name, slot.machine.name, str(self.build), id, options)
-        spawned.process = self.number
+        spawned.process, spawned.is_script = self.number, slot.is_script
         self.record(spawned)
         with self.stderr.open("wb") as stderr:
-            self.remote = Remote(self.build, slot.machine.enter, stderr, self.patience)
+            self.remote = Remote(self.build, self.prefix, stderr, self.patience)
         owner = slot.name if slot.is_durable else str(self.number)
-        arguments = (self.history, self.number, self.plan.seed, owner, id, options, die_after)
+        skew = self.plan.skew if slot.machine.number == self.plan.machines else 0
+        arguments = (self.history, self.number, self.plan.seed, owner, id, options, skew)
+        self.remote.run(LOAD, arguments=arguments)
+
+    def start(self, die_after: float = 0) -> None:
         if die_after:
-            self.end_by(f"{START}import time; time.sleep(1e6)", signal.SIGALRM, arguments=arguments)
+            code = f"{START}; import time; time.sleep(1e6)"
+            self.end_by(code, signal.SIGALRM, die_after=die_after)
         else:
-            self.remote.run(START, arguments=arguments)
+            self.remote.run(START, die_after=0)
 
     def call(self, method: str, *arguments: object) -> Any:
         """Call a method of the `Worker`."""
@@ -70,6 +76,11 @@ class Process:
         since = time.time()
         self.signal(signal.SIGKILL)
         self.wait(since, -signal.SIGKILL)
+
+    def terminate(self) -> None:
+        since = time.time()
+        self.signal(signal.SIGTERM)
+        self.wait(since, -signal.SIGTERM)
 
     def close(self) -> None:
         since = time.time()

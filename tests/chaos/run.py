@@ -15,6 +15,7 @@ from pathlib import Path
 import scenario
 from checkers import violations
 from cluster import each
+from defects import EXPECTED_FAILURES
 from events import Calm, Write
 from history import History
 from plan import Plan, parse
@@ -22,6 +23,7 @@ from suites import CI, long_run
 from testbed import LAST_RELEASE, ROOT
 
 USAGE = "usage: run.py ci | soak SECONDS | SEED [plain] [NAME=VALUE]..."
+EXPECTED = "EXPECTED FAILURE"
 RESULTS = ROOT / "target/chaos"
 # The variable that gives a run its directory, inside the sandbox.
 INSIDE = "CHAOS_DIRECTORY"
@@ -34,6 +36,7 @@ NEEDS = """
 ip link add br0 type bridge; ip link add v0 type veth peer v1; ip address add fd00:9::1/64 dev v0
 nft 'table inet t { chain c { type filter hook input priority 0;
     ct state new numgen random mod 2 0 meta l4proto tcp reject with tcp reset; }; }'
+tc qdisc add dev v0 root tbf rate 1mbit burst 16k latency 200ms
 unshare --uts hostname m1; nsenter --version; mount -t tmpfs tmpfs /tmp
 """
 
@@ -52,6 +55,9 @@ def run_inside(plan: Plan, directory: Path) -> bool:
     scenario.run(plan, directory)
     history = History.load(plan, directory)
     found = violations(history)
+    for checker, defect in EXPECTED_FAILURES.items():
+        if texts := found.pop(checker, None):
+            print(f"{EXPECTED} of {checker}, because {defect}: {texts[0]}")
     for checker, texts in found.items():
         for text in texts[:5]:
             print(f"VIOLATION of {checker} {text}")
@@ -87,7 +93,8 @@ def run(words: list[str], is_quiet: bool = True) -> bool:
     else:
         shutil.rmtree(directory)
         summary = "".join(lines[-1:])
-        lines = [f"seed {words[0]} passed in {time.monotonic() - began:.0f} s. {summary}"]
+        lines = [line for line in lines if line.startswith(EXPECTED)]
+        lines += [f"seed {words[0]} passed in {time.monotonic() - began:.0f} s. {summary}"]
     print("\n".join(lines), flush=True)
     return status == 0
 
@@ -119,7 +126,8 @@ def main(words: list[str]) -> bool:
         print(f"SKIPPED: the chaos test needs namespaces, iproute2 and nftables: {missing}")
         return True
     if not Path("/proc/self/schedstat").exists():
-        print("SKIPPED: the chaos test judges no delays, because the kernel has no schedstat")
+        print("SKIPPED: the chaos test finds no calm time, because the kernel has no schedstat")
+        return True
     match words:
         case ["ci"]:
             return all(each(run_all, [[line.split() for line in lane] for lane in CI]))

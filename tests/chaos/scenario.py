@@ -8,9 +8,12 @@ from contextlib import ExitStack
 from pathlib import Path
 from random import Random
 
+import backups  # noqa: F401 (it adds faults)
+import lives  # noqa: F401 (it adds faults)
 import observe
 import procedures  # noqa: F401 (it adds faults)
 from cluster import Cluster
+from defects import known_defect
 from events import Crashed, Hung
 from faults import FAULTS, Fault
 from limits import LIMITS, Limit
@@ -18,6 +21,12 @@ from plan import Plan
 from process import Process
 
 EPISODES = 8
+# The faults of an episode last until the processes were calm for this share of the planned time,
+# and for at least these seconds.
+CALM_SHARE = 0.5
+MIN_CALM = 1
+# The calm seconds after the last checkpoint. Without them, its messages would not be judged.
+FINAL_CALM = 2
 
 
 def episodes(plan: Plan) -> Iterator[list[Fault]]:
@@ -31,6 +40,7 @@ def episodes(plan: Plan) -> Iterator[list[Fault]]:
         yield [FAULTS["close"], FAULTS["restart"]]
     rng = Random(f"{plan.seed} episodes")
     suited = [fault for fault in FAULTS.values() if fault.suits(plan)]
+    suited = [fault for fault in suited if not known_defect(plan, fault.name)]
     for _ in itertools.count() if plan.seconds else range(EPISODES):
         first, *others = rng.choices(
             suited, [fault.weight for fault in suited], k=rng.randint(1, 4)
@@ -45,11 +55,13 @@ def run_episode(cluster: Cluster, faults: list[Fault], rng: Random) -> None:
         for fault in faults:
             time.sleep(rng.uniform(0.2, 1))
             stack.enter_context(fault.run(cluster, rng))
-        time.sleep(max(rng.choice(fault.seconds) for fault in faults))
+        since, seconds = time.time(), max(rng.choice(fault.seconds) for fault in faults)
+        time.sleep(seconds)
         observe.confirmation(cluster, rng)
         observe.detection(cluster)
         observe.delivery(cluster)
         observe.sibling_reads(cluster, rng)
+        observe.calm(cluster, since, max(seconds * CALM_SHARE, MIN_CALM))
     cluster.start(cluster.layout.slots)
 
 
@@ -76,6 +88,7 @@ def run_episodes(cluster: Cluster, limit: Limit | None) -> None:
         observe.checkpoint(cluster)
         if 0 < plan.seconds < time.monotonic() - cluster.began:
             break
+    observe.calm(cluster, time.time(), FINAL_CALM)
     cluster.end(cluster.running(), Process.close)
 
 

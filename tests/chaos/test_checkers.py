@@ -34,6 +34,19 @@ def read(at, process, key, value, source="get"):
     return e.Read(source, key, value, at, at=at + 0.1, process=process)
 
 
+def add(at, process):
+    """An add that no checkpoint has."""
+    return e.Adding("u", 8, at=at, process=process), e.Added("u", 8, 8, at=at, process=process)
+
+
+def script(at, process):
+    return [
+        e.Spawned("s", "m1", "today", None, {}, is_script=True, at=at, process=process),
+        e.Closed(at + 2, at=at + 3, process=process),
+        e.Ended(at + 2, 0, 0, at=at + 4, process=process),
+    ]
+
+
 def change(at, kind, member):
     return e.MemberChange(kind, member, at=at, process=1)
 
@@ -88,7 +101,11 @@ class Story:
             *checkpoint(20, [1, 2, 3], "second"),
             e.Listening(at=0.5, process=1),
             e.Adding("t", 4, at=5, process=2),
+            e.Added("t", 4, 4, at=5.5, process=2),
             e.Counted({"t": 4}, at=6, process=1),
+            e.Restored(21, None, {KEY: "second"}, {"t": 4}, at=22),
+            e.Restored(23, "data", {KEY: "second"}, {"t": 4}, at=24),
+            e.CalmTime(8, 8, at=25),
             e.Said("b", 1, at=30, process=2),
             e.Heard("b", 2, 1, at=31, process=1),
             *write(50, 3, {KEY: "third"}),
@@ -162,6 +179,12 @@ FLAWS = {
         s.remove(e.Waited),
         s.last(e.Spawned, 3).options.update(path="state"),
     ),
+    "lost: a write of one of two scripts": lambda s: s.add(
+        *script(210, 5), *script(210, 6), *write(211, 5, {"w/new": "new"})
+    ),
+    "incomplete: a copy": lambda s: s.set(e.Restored, keys={KEY: "first"}),
+    "incomplete: a delete": lambda s: s.last(e.Restored).keys.update({GONE: "once"}),
+    "incomplete: an export": lambda s: s.set(e.Restored, store=None, keys={}),
     "unsaved: a write of a sibling": lambda s: s.set(e.Started, keys={}),
     "unsaved: a delete of a sibling": lambda s: s.last(e.Started).keys.update({GONE: "once"}),
     "unsaved: a write of a peer": lambda s: (
@@ -182,7 +205,25 @@ FLAWS = {
     "disordered: twice": lambda s: s.add(e.Heard("b", 2, 1, at=32, process=1)),
     "unheard: the last message": lambda s: s.add(e.Said("b", 2, at=40, process=2)),
     "fallen: to nothing": lambda s: s.add(e.Counted({}, at=7, process=1)),
-    "miscounted: twice": lambda s: s.add(e.Counted({"t": 8}, at=7, process=2)),
+    "miscounted: twice": lambda s: s.add(e.Counted({"t": 8}, at=7, process=3)),
+    "uncounted: in the result": lambda s: s.set(e.Added, total=0),
+    "uncounted: in the next read": lambda s: s.add(e.Counted({}, at=7, process=2)),
+    "uncounted: of a running node": lambda s: s.add(*add(250, 1)),
+    "uncounted: a confirmed add": lambda s: s.add(*add(50, 3)),
+    "uncounted: of a script": lambda s: s.add(*script(210, 5), *add(211, 5)),
+    "uncounted: in a closed file": lambda s: (
+        s.add(*add(53, 3), e.Closed(54, at=54.5, process=3)),
+        s.add(e.Logged("the node closes, but", at=54.2, process=3)),
+        s.last(e.Spawned, 3).options.update(path="state"),
+    ),
+    "unstored: in a backup": lambda s: s.set(e.Restored, totals={}),
+    "unstored: after a kill": lambda s: (
+        s.add(*add(40, 3)),
+        s.remove(e.Waited),
+        s.last(e.Spawned, 3).options.update(data_dir="other"),
+    ),
+    "replayed: to a new process": lambda s: s.add(e.Heard("b", 2, 1, at=71, process=4)),
+    "unjudged: too little calm time": lambda s: s.set(e.CalmTime, seconds=7),
     "diverged: a total": lambda s: s.set(e.Dump, totals={}),
     "diverged: the end of a total": lambda s: s.set(e.Dump, ends={"t": (1002, 1003)}),
     "accused: a healthy member": lambda s: s.add(change(100, "fail", "b")),
@@ -216,6 +257,8 @@ FLAWS = {
 
 # Each of these makes a flaw legitimate.
 EXCUSES = [
+    ("uncounted: a confirmed add", lambda s: s.set(e.Waited, is_confirmed=False)),
+    ("returned: after its TTL", lambda s: setattr(s, "plan", Plan(0, skew=-3))),
     ("unheard: the last message", lambda s: s.add(e.Heard("b", 0, 0, at=45, process=1))),
     ("accused: a healthy member", lambda s: s.remove(e.Calm, 2)),
     ("accused: a healthy member", lambda s: s.add(e.Disturbed("partition", ["b"], at=90))),

@@ -1,6 +1,7 @@
 """Tests that the fixed runs and the seeds cover what they should."""
 
 import plan
+from defects import ALWAYS_FAILING, known_defect
 from faults import FAULTS
 from limits import LIMITS
 from scenario import episodes
@@ -12,7 +13,8 @@ FIXED = [plan.parse(line.split()) for lane in CI for line in lane]
 def test_the_fixed_runs_have_every_fault_and_limit():
     faults = [(one, fault) for one in FIXED for episode in episodes(one) for fault in episode]
     assert all(fault.suits(one) for one, fault in faults)
-    assert {fault.name for _, fault in faults} == set(FAULTS)
+    assert {fault.name for _, fault in faults} == set(FAULTS) - set(ALWAYS_FAILING)
+    assert not any(known_defect(one, fault.name) for one, fault in faults)
     assert {one.limit for one in FIXED} == {"", *LIMITS} - {"displaced"}
     assert any(one.old and one.secret and one.data_dirs for one in FIXED)
 
@@ -23,3 +25,10 @@ def test_seeds_reach_every_limit_and_spare_the_last_release():
     mixed = [one for one in plans if one.old]
     assert mixed
     assert not any(map(plan.breaks_last_release, mixed))
+
+
+def test_seeds_reach_every_fault_but_no_known_defect():
+    plans = [plan.choose(seed) for seed in range(500)]
+    faults = [(one, fault.name) for one in plans for episode in episodes(one) for fault in episode]
+    assert {name for _, name in faults} == set(FAULTS) - set(ALWAYS_FAILING)
+    assert not any(known_defect(one, name) for one, name in faults)

@@ -17,7 +17,8 @@ from chat import Chat
 from counting import Counting
 from events import WORKLOAD, Closed, Crashed, Logged, Ready, Recorder, Started, StoreFailed
 from mirrors import FeedMirror, ViewMirror
-from pulse import record_calm
+from pulse import Pulse
+from shim import Shim
 from values import labels
 from workload import Workload
 
@@ -35,14 +36,15 @@ class Worker(logging.Handler):
         owner: str,
         id: str | None,
         options: dict[str, Any],
+        skew: int,
         die_after: float,
     ) -> None:
         super().__init__()
         self.record, self.seed = Recorder(history, number), f"{seed} {number}"
-        self.is_closing = False
+        self.is_closing, self.effort = False, 1.0
         logging.getLogger("plasmid").addHandler(self)
-        self.is_calm = threading.Event()
-        self.start(record_calm, self.record, self.is_calm)
+        self.shim, self.pulse = Shim(skew), Pulse(self.record)
+        self.start(self.pulse.run)
 
         signal.setitimer(signal.ITIMER_REAL, die_after)
         self.node = node = plasmid.Node("chaos", id, **options)
@@ -57,16 +59,11 @@ class Worker(logging.Handler):
 
         self.work = work = Workload(node, self.record, owner)
         self.ballast = Ballast(node, options.get("secrets", []))
+        self.counting, self.chat = Counting(node, self.record), Chat(node, self.record)
+        self.start(self.chat.listen)
         # The steps, and how often each runs in a second.
         rates = {work.shared_step: 4, work.own_step: 1.5, work.wait_step: 0.5, work.read_step: 2}
-        # The last release has no messages and no totals, but it carries them.
-        self.counting = Counting(node, self.record) if hasattr(node, "totals") else None
-        if self.counting:
-            rates[self.counting.step] = 1
-        if hasattr(node, "messages"):
-            chat = Chat(node, self.record)
-            self.start(chat.listen)
-            rates[chat.say_step] = 2
+        rates |= {self.counting.step: 1, self.chat.say_step: 2}
         self.gates = [threading.Lock() for _ in rates]
         for gate, (step, rate) in zip(self.gates, rates.items(), strict=True):
             self.start(self.repeat, step, rate, gate)
@@ -97,9 +94,10 @@ class Worker(logging.Handler):
         while True:
             time.sleep(rng.expovariate(rate))
             # A starved process works less. Otherwise its node could fall behind for good.
-            self.is_calm.wait(timeout=10 / rate)
-            with gate:
-                step(rng)
+            self.pulse.is_calm.wait(timeout=10 / rate)
+            if random.random() < self.effort:
+                with gate:
+                    step(rng)
 
     @staticmethod
     def follow(source: Iterable[Any], mirror: FeedMirror | ViewMirror) -> None:
@@ -122,16 +120,23 @@ class Worker(logging.Handler):
             follow_slowly(self.node.shared.live(WORKLOAD).diffs(), self.shared_view),
         )
 
-    # The controller calls the following methods, and those of `work` and `ballast`.
+    # The controller calls the following methods, and those of the parts.
 
     def pause(self) -> None:
         self.node.wait_ready()
+        self.stop_steps()
+
+    def stop_steps(self) -> None:
         for gate in self.gates:
             gate.acquire()
 
     def resume(self) -> None:
         for gate in self.gates:
             gate.release()
+
+    def set_effort(self, effort: float) -> None:
+        """Take only this share of the steps."""
+        self.effort = effort
 
     def probe(self, key: str) -> tuple[str, str, str | None] | None:
         """Set a shared key that the workload leaves alone. Return the arguments for `has`."""
@@ -142,6 +147,15 @@ class Worker(logging.Handler):
         key = f"{self.work.own}probe"
         written = self.work.write({key: 0}, is_shared=False)
         return written and (key, written[key], self.node.id)
+
+    def write_each_kind(self, key: str) -> None:
+        """Set a shared key and an own key, send a message, and add to a total."""
+        self.stop_steps()
+        self.probe(key)
+        self.probe_own()
+        for step in self.chat.say_step, self.counting.step:
+            step(random.Random(self.seed))
+        self.resume()
 
     def has(self, key: str, value: str, owner: str | None) -> bool:
         held = self.node.get(key, participant=owner) if owner else self.node.shared.get(key)
@@ -180,8 +194,8 @@ class Worker(logging.Handler):
             "descriptors": len(os.listdir("/proc/self/fd")),
             "threads": len(os.listdir("/proc/self/task")),
             "resident_bytes": pages * os.sysconf("SC_PAGE_SIZE"),
-            "totals": self.counting and self.counting.read(),
-            "ends": self.counting.ends() if self.counting else {},
+            "totals": self.counting.read(),
+            "ends": self.counting.ends(self.shim.skew),
         }
 
     def close_node(self) -> None:

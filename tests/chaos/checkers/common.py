@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from functools import cache
 from math import inf
 
-from events import Closed, Event, Keys, Logged, Read, Waited
+from events import Closed, Event, Keys, Logged, Read, Spawned, Waited
 from history import Checkpoint, History, Life, Update
 
 Violations = Iterator[tuple[Event, str]]
@@ -73,6 +73,9 @@ def handed_over(history: History, at: float) -> dict[Life, float]:
     start = previous.at if previous else 0
     ends = [(life, life.ended) for life in history.lives.values() if start < life.ended < at]
     warned = {one.process for one in history.of(Logged) if "the node closes, but" in one.text}
+    # A script that closes without a warning has also passed on what it got from other scripts.
+    silent = {one.process for one in history.of(Spawned) if one.is_script} - warned
+    ends = [(life, end) for life, end in ends if life.spawned.process not in silent]
     receipts = [(one, one.peers) for one in history.of(Waited) if one.is_confirmed]
     receipts += [(one, 1) for one in history.of(Closed) if one.process not in warned]
     times: dict[Life, float] = {}

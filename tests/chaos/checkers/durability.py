@@ -1,6 +1,8 @@
 """Promises that a write is kept."""
 
-from events import Confirmation, Ready, Started
+from math import inf
+
+from events import Confirmation, Ready, Restored, Started
 from history import Checkpoint, History, Life, Update
 
 from checkers.common import Violations, checkpoint_floors, newest, saved_times, shortfalls
@@ -31,6 +33,23 @@ def unsaved(history: History) -> Violations:
         floors = newest(history, life.spawned.at, is_saved) if life.store else {}
         for floor in shortfalls(history, started.keys, floors, started.at):
             yield started, f"starts with {started.keys.get(floor.key)} instead of {floor}"
+
+
+def incomplete(history: History) -> Violations:
+    """A copy of a live directory has what was saved there. An export has what the cluster has."""
+    saved = saved_times(history)
+    for backup in history.of(Restored):
+
+        def is_saved(update: Update, backup: Restored = backup) -> bool:
+            return saved.get(update, {}).get(backup.store, inf) < backup.since
+
+        if backup.store:
+            floors = newest(history, backup.since, is_saved)
+        else:
+            floors = checkpoint_floors(history)[history.checkpoints_before(backup.since) - 1]
+        for floor in shortfalls(history, backup.keys, floors, backup.at):
+            if floor.write.is_shared:
+                yield backup, f"has restored {backup.keys.get(floor.key)} instead of {floor}"
 
 
 def unready(history: History) -> Violations:

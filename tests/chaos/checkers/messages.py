@@ -21,6 +21,15 @@ def disordered(history: History) -> Violations:
         last[pair] = heard.number
 
 
+def replayed(history: History) -> Violations:
+    """A process gets no message that was sent before the last checkpoint before its start."""
+    sent = {(said.process, said.number): said.at for said in history.of(Said)}
+    for heard in history.of(Heard):
+        checkpoint = history.last_checkpoint(history.life(heard).spawned.at)
+        if checkpoint and sent.get((heard.writer, heard.number), heard.at) < checkpoint.at:
+            yield heard, f"gets the old message {heard.number} of process {heard.writer}"
+
+
 def unheard(history: History) -> Violations:
     """Between members that know each other, each message arrives, or a gap takes its place."""
     heard_by = defaultdict(list)

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 
-from events import Closed, Crashed, Dump, Ended, Hung, StoreFailed, Waited, Write
+from events import CalmTime, Closed, Crashed, Dump, Ended, Hung, StoreFailed, Waited, Write
 from history import History
 
 from checkers.common import Violations
@@ -26,6 +26,13 @@ def hang(history: History) -> Violations:
         is_late = call.at > call.since + timeout + OVERDUE
         if is_late and history.life(call).was_calm(call.since, call.since + timeout + OVERDUE):
             yield call, f"has waited {call.at - call.since:.0f} s, with a timeout of {timeout} s"
+
+
+def unjudged(history: History) -> Violations:
+    """A run has its minimum of calm time. Without that, it would judge no verdict and no delay."""
+    for calm in history.of(CalmTime):
+        if calm.seconds < calm.needed:
+            yield calm, f"has seen {calm.seconds:.1f} calm seconds, and needs {calm.needed}"
 
 
 def crash(history: History) -> Violations:

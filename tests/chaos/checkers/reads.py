@@ -5,8 +5,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 from math import inf
 
-from events import BatchRead, Dump, Read, Ready, Started
-from history import CLOCK_MARGIN, History, Update
+from events import BatchRead, Dump, Read, Ready, Restored, Started
+from history import History, Update
 
 from checkers.common import Violations, checkpoint_floors, falls_short
 
@@ -44,7 +44,8 @@ def older(history: History) -> Violations:
 def invented(history: History) -> Violations:
     """Every value is intact, and comes from a write of its key that no limit has refused."""
     states = [(read, {read.key: read.value}) for read in history.of(Read) if read.value]
-    states += [(one, one.keys) for kind in (Started, Ready, BatchRead) for one in history.of(kind)]
+    for kind in Started, Ready, BatchRead, Restored:
+        states += [(one, one.keys) for one in history.of(kind)]
     for dump in history.of(Dump):
         states += [(dump, keys) for keys in (dump.shared, *dump.own.values())]
     for event, keys in states:
@@ -78,7 +79,7 @@ def reads_in_order(history: History) -> Iterator[tuple[Read, Update | None, Upda
 
 def has_expired(update: Update, at: float) -> bool:
     ttl_ms = update.write.ttl_ms
-    return ttl_ms is not None and update.end + ttl_ms / 1000 + CLOCK_MARGIN < at
+    return ttl_ms is not None and update.end + ttl_ms / 1000 + update.margin < at
 
 
 def known_delete(history: History, read: Read) -> Update | None:
