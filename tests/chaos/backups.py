@@ -27,7 +27,8 @@ OWN_NETWORK = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"',
 
 
 def can_restore(plan: Plan) -> bool:
-    return can_reload(plan) and plan.data_dirs > 0
+    """Whether another machine keeps what is written after the backup."""
+    return can_reload(plan) and plan.data_dirs > 0 and plan.machines > 1
 
 
 def slot_with_directory(cluster: Cluster, rng: Random) -> Slot:
@@ -91,7 +92,8 @@ def restore_live_copy(cluster: Cluster, rng: Random) -> Iterator[None]:
     backup = f"{directory}-{cluster.started}"
 
     def churn() -> None:
-        cluster.latest[slot].call("ballast.burst", 30, 50_000)
+        for process in cluster.mortal_in(cluster.layout.on(slot.machine)):
+            process.call("ballast.burst", 30, 50_000)
         time.sleep(1)
 
     observe.calm(cluster, since, SAVED_WITHIN)

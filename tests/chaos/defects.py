@@ -10,7 +10,7 @@ EXPECTED_FAILURES = {
 
 # The faults that always meet a defect, and so are in no fixed run.
 ALWAYS_FAILING = {
-    "clock_leap": "a clock that passes the end of a total for a moment lowers it on all nodes",
+    "clock_leap": "a clock that passes the end of a total for a moment takes adds away",
 }
 
 
