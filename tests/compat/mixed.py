@@ -80,6 +80,8 @@ def add_rust_workspace(release: Release) -> None:
         examples.write('\n[features]\ndefault = ["node"]\nnode = []\n')
         for crate in ["fastrand", "log", "serde_json"]:
             examples.write(f'[dev-dependencies.{crate}]\nversion = "*"\n')
+        examples.write('[dev-dependencies.nix]\nversion = "*"\n')
+        examples.write('default-features = false\nfeatures = ["poll"]\n')
     copy(ROOT / "Cargo.lock", workspace / "Cargo.lock")
     manifest = tomllib.loads((release.source / "Cargo.toml").read_text())
     package = [f'{name} = "{value}"' for name, value in manifest["workspace"]["package"].items()]
@@ -120,6 +122,9 @@ def add_npm_package(release: Release) -> None:
         del package["unpkg"], package["jsdelivr"], package["exports"]["."]["module"]
         path.write_text(json.dumps(package))
     (release.mixed / "js/node_modules").symlink_to(ROOT / "js/node_modules")
+    # The release's own sources import the types of Socket.IO.
+    (release.home / "node_modules").unlink(missing_ok=True)
+    (release.home / "node_modules").symlink_to(ROOT / "js/node_modules")
     (release.mixed / "examples/node_modules").mkdir()
     (release.mixed / "examples/node_modules/plasmid").symlink_to(release.mixed / "js")
 

@@ -9,6 +9,9 @@ from commands import HERE, ROOT, run
 from releases import Release, own_tests
 from repeats import is_repeat
 
+# Of today's files, only `make test-deep` runs these. So they are never repeats.
+NOT_IN_CI = ["follow.browser.test.js", "playground.browser.test.js"]
+
 
 def python_files(release: Release) -> list[str]:
     tests, helpers = "python/tests/test_*.py", ["python/tests/*", "python/README.md"]
@@ -30,14 +33,13 @@ def run_python(release: Release, *arguments: str) -> None:
 
 
 def js_files(release: Release) -> list[str]:
-    tests = "js/test/*.test.js"
+    tests, helpers = "js/test/*.test.js", ["js/test/*", "js/README.md"]
     return [
         path.name
         for path in own_tests(release, tests)
         if path.name not in left_out.JAVASCRIPT
-        # `make test` runs none of these.
-        if re.search("browser|page|package", path.name)
-        or not is_repeat(release, f"js/test/{path.name}", "js/test/*", other_tests=tests)
+        if path.name in NOT_IN_CI
+        or not is_repeat(release, f"js/test/{path.name}", *helpers, other_tests=tests)
     ]
 
 

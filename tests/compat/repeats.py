@@ -1,6 +1,6 @@
-"""Finds the tests of a release that `make test` runs too, because today's tree has them unchanged.
+"""Finds the tests of a release that CI runs anyway, because today's tree has them unchanged.
 
-With AFTER_TEST=1, they do not run a second time.
+With NO_REPEATS=1, they do not run a second time.
 """
 
 import functools
@@ -28,4 +28,4 @@ def is_repeat(release: Release, tests: str, *helpers: str, other_tests: str = ""
         is_used = any(fnmatch(file, pattern) for pattern in [*helpers, *DATA])
         return fnmatch(file, tests) or (is_used and not fnmatch(file, other_tests))
 
-    return os.environ.get("AFTER_TEST") == "1" and not any(map(matters, changed_files(release)))
+    return os.environ.get("NO_REPEATS") == "1" and not any(map(matters, changed_files(release)))
