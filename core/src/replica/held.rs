@@ -68,7 +68,10 @@ impl<'a> Held<'a> {
     pub(crate) fn line(&self) -> Option<(u64, u64)> {
         match self {
             Held::Map(copy) => Some(copy.reached()),
-            Held::Key(key) => key.withheld.is_none().then(|| (key.order().1, key.version)),
+            Held::Key(key) => {
+                let (version, tie) = key.withheld.is_none().then(|| key.gossiped_order())?;
+                Some((tie, version))
+            }
         }
     }
 

@@ -17,7 +17,7 @@ const ENTRY_KEY: &[u8] = b"=";
 pub(crate) const HASH_BITS: u32 = 18;
 
 /// The number of additional hash bits that break ties between writes with equal versions.
-const TIE_BITS: u32 = 14;
+pub(crate) const TIE_BITS: u32 = 14;
 
 /// The bit of `end` that marks a [stub](crate::replica::shared::stubs). The tie-breaker of its
 /// write follows, and the low [`END_BITS`] have the expiry time.

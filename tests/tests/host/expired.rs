@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use plasmid_core::wire::Message;
 use plasmid_core::{Config, Filter, Host, Limits, Process, persist};
 
 use crate::host::gossip;
@@ -139,10 +140,46 @@ fn a_freed_value_keeps_an_older_one_away_while_the_clock_is_set_back() {
     tick(&mut a, 20);
     tick(&mut a, 0);
     sync(&mut a, &mut away);
-    assert!(!shows(&a, "page"));
-    tick(&mut a, 20);
+    assert!(!shows(&a, "page") && !shows(&away, "page"));
+}
+
+#[test]
+fn a_host_whose_clock_is_behind_passes_a_stub_on() {
+    let (mut a, mut away) = (host(b'a', 100), host(b'w', 100));
+    a.set_shared(b"page", b"old", None).expect("a small value");
+    sync(&mut a, &mut away);
+    cache(&mut a, "page", 10);
+    tick(&mut a, 120);
+    // Each host replaces the one before it.
+    for (id, seconds) in [(b'b', 90), (b'c', 80), (b'd', 121)] {
+        let mut next = host(id, seconds);
+        sync(&mut next, &mut a);
+        a = next;
+    }
     sync(&mut a, &mut away);
     assert!(!shows(&a, "page") && !shows(&away, "page"));
+}
+
+#[test]
+fn hosts_that_agree_about_an_expiry_do_not_repeat_its_stub() {
+    let is_quiet = |from: &mut Host, to: &mut Host| {
+        let syn = from.initiate(60_000).expect("a large budget");
+        let answer = to.receive(&syn, 60_000).expect("a Syn").message.expect("an answer");
+        let answer = Message::decode(&answer).expect("a SynAck");
+        answer.delta.is_none() && answer.want.is_none()
+    };
+    // With few keys, a Syn has a digest. With many, it has a sketch.
+    for others in [0, 40] {
+        let (mut a, mut b, mut c) = (host(b'a', 100), host(b'b', 90), host(b'c', 80));
+        (0..others).for_each(|key| drop(a.set_shared(&[key], b"", None)));
+        cache(&mut a, "page", 10);
+        tick(&mut a, 120);
+        sync(&mut b, &mut a);
+        sync(&mut c, &mut b);
+        assert!(is_quiet(&mut b, &mut c));
+        tick(&mut b, 110);
+        assert!(is_quiet(&mut b, &mut a));
+    }
 }
 
 #[test]

@@ -9,7 +9,6 @@
 //! | is [dead](super::set_aside) | gets an objection | is set aside |
 //! | is too far ahead of the clock | is refused | is withheld |
 //! | is too old to be gossiped, and replaces nothing | is ignored | is withheld while it is live |
-//! | is a [stub](super::freeing) of a live value | is withheld | is withheld |
 //! | exceeds a limit | is refused | is kept |
 
 use core::cmp::Ordering;
@@ -57,10 +56,10 @@ impl State {
         let withheld = match objection {
             Some(_) => Some(Withheld::Dead),
             None if new.is_set_aside() => Some(Withheld::Dead),
-            None if self.too_far_ahead(new.version).is_some() => Some(Withheld::Ahead),
-            None => self.is_early_stub(&write).then_some(Withheld::Displaced),
+            None => self.too_far_ahead(new.version).map(|_| Withheld::Ahead),
         };
-        let new = &SharedKey { withheld, ..*new };
+        let new =
+            &SharedKey { withheld, is_early: self.stubs.is_early(new.version, &write), ..*new };
         if let Some(held) = held.filter(|held| !self.replaces(new, held, origin)) {
             let winner = held.write().filter(|_| is_stored && withheld != Some(Withheld::Dead));
             let overruled = winner.and_then(|it| self.overruled(new, held.version, it.writer));
@@ -98,7 +97,7 @@ impl State {
             self.shared_changes += 1;
         }
         self.put_shared(short, new, &write);
-        self.stubs.note(new.version, &write, withheld.is_none());
+        self.stubs.note(new.version);
         if !is_stored && write.end_ms > 0 {
             self.note_arrival(Expiring { end_ms: write.expiry_ms(), version: new.version, short });
         }
@@ -110,8 +109,6 @@ impl State {
         let is_stub = |key: &SharedKey<'_>| key.write().is_some_and(|write| write.is_stub());
         let is_doubted = matches!(new.withheld, Some(Withheld::Ahead | Withheld::Dead));
         let is_absent = match (origin, held.withheld) {
-            // This stub will be gossiped. Until then, it keeps older values away.
-            (_, Some(Withheld::Displaced)) if is_stub(held) => false,
             // Peers take a withheld key for absent, and would send theirs forever.
             (Origin::Peer(_), Some(Withheld::Displaced)) => !is_stub(new),
             (Origin::Peer(_), withheld) => withheld.is_some(),

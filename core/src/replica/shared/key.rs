@@ -10,13 +10,12 @@ use crate::replica::copies::copy::{COPY_COST, COPY_LEN, Cost};
 use crate::replica::shared::tie_cache::TieCache;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
-use crate::wire::shared::{SharedValue, tie};
+use crate::wire::shared::{SharedValue, TIE_BITS, tie};
 
 /// The reason why a host stores a shared key, but does not gossip it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Withheld {
-    /// The key has not expired, but too many others were written later, and expire later. Or only
-    /// its stub is here.
+    /// The key has not expired, but too many others were written later, and expire later.
     Displaced,
     /// The time of the write is too far ahead of the host's clock.
     Ahead,
@@ -34,6 +33,8 @@ pub(crate) struct SharedKey<'a> {
     pub(crate) version: u64,
     /// Set if the host treats the key as absent when it gossips.
     pub(crate) withheld: Option<Withheld>,
+    /// Set for a [stub](super::freeing) whose value would be live by the host's clock.
+    pub(crate) is_early: bool,
     /// The journal position of the key's latest record.
     pub(crate) changed_at: u64,
     pub(in crate::replica) tie: Option<&'a TieCache>,
@@ -43,12 +44,12 @@ impl<'a> SharedKey<'a> {
     #[inline]
     pub(crate) fn new(key: &'a [u8], bytes: &'a [u8]) -> Self {
         let version = Reader::new(bytes).varint().unwrap_or(0);
-        SharedKey { key, bytes, version, withheld: None, changed_at: 0, tie: None }
+        SharedKey { key, bytes, version, withheld: None, is_early: false, changed_at: 0, tie: None }
     }
 
     pub(crate) const fn of(key: &'a [u8], entry: &Entry<'a>) -> Self {
         let Entry { bytes, version, .. } = *entry;
-        SharedKey { key, bytes, version, withheld: None, changed_at: 0, tie: None }
+        SharedKey { key, bytes, version, withheld: None, is_early: false, changed_at: 0, tie: None }
     }
 
     pub(crate) const fn is_set_aside(&self) -> bool {
@@ -71,9 +72,18 @@ impl<'a> SharedKey<'a> {
         (self.version, self.tie.map_or_else(compute, |cache| cache.get_or(compute)))
     }
 
-    /// The version as peers know it: 0 if the key is withheld.
+    /// The version in sketches: 0 if the key is withheld, and the one before for an early stub.
     pub(crate) const fn gossiped_version(&self) -> u64 {
-        if self.withheld.is_some() { 0 } else { self.version }
+        if self.withheld.is_some() { 0 } else { self.version - self.is_early as u64 }
+    }
+
+    /// The [order](SharedKey::order) in digests. An early stub comes just before its write.
+    #[inline]
+    pub(crate) fn gossiped_order(&self) -> (u64, u64) {
+        match self.order() {
+            (version, 0) if self.is_early => (version - 1, (1 << TIE_BITS) - 1),
+            (version, tie) => (version, tie - u64::from(self.is_early)),
+        }
     }
 
     /// Compares the [orders](SharedKey::order) of two writes of one key.
@@ -92,9 +102,11 @@ impl<'a> SharedKey<'a> {
     pub(crate) fn compare(&self, theirs: Option<(u64, u64)>, is_sketch: bool) -> Ordering {
         match theirs {
             Some((tie, version))
-                if version == self.version && !is_sketch && self.withheld.is_none() =>
+                if (version == self.version || self.is_early)
+                    && !is_sketch
+                    && self.withheld.is_none() =>
             {
-                self.order().1.cmp(&tie)
+                self.gossiped_order().cmp(&(version, tie))
             }
             theirs => self.gossiped_version().cmp(&theirs.map_or(0, |(_, version)| version)),
         }

@@ -64,7 +64,8 @@ impl State {
         }
     }
 
-    /// Sets whether a key is withheld. With `is_reported`, the change feed shows the key again.
+    /// Sets whether a key is withheld, and finds out whether it is an early stub. With
+    /// `is_reported`, the change feed shows the key again.
     pub(crate) fn mark_key(
         &mut self,
         short: ShortId,
@@ -72,12 +73,14 @@ impl State {
         is_reported: bool,
     ) {
         let Some(old) = self.view.shared.get(short) else { return };
-        let (before, after) = (Share::of(&old), Share::of(&SharedKey { withheld, ..old }));
+        let is_early = old.write().is_some_and(|write| self.stubs.is_early(old.version, &write));
+        let (before, after) =
+            (Share::of(&old), Share::of(&SharedKey { withheld, is_early, ..old }));
         let changed_at = match is_reported {
             true => self.journal.note(short, old.changed_at, CopyState::UNKNOWN),
             false => old.changed_at,
         };
-        self.view.shared.mark(short, withheld, changed_at);
+        self.view.shared.mark(short, withheld, is_early, changed_at);
         self.account(short, before, after);
     }
 

@@ -1,7 +1,7 @@
 //! The storage of the shared keys: a [table](KeyTable) of small rows, which point into [`Blocks`].
 //!
 //! ```text
-//! Record := <withheld (Byte)> <changed at (8 bytes)> <key length (Byte)> <entry length (4 bytes)>
+//! Record := <marks (Byte)> <changed at (8 bytes)> <key length (Byte)> <entry length (4 bytes)>
 //!           <key> <Entry>
 //! ```
 
@@ -23,6 +23,9 @@ const LOAD_AHEAD: usize = 32;
 
 const WITHHELD: [Option<Withheld>; 4] =
     [None, Some(Withheld::Displaced), Some(Withheld::Ahead), Some(Withheld::Dead)];
+
+/// The bit of the marks for an early stub. The lower bits are an index into [`WITHHELD`].
+const EARLY: u8 = 4;
 
 /// The shared keys, sorted by short id. A clone is cheap, and later changes do not affect it.
 #[derive(Clone, Debug, Default)]
@@ -89,7 +92,7 @@ impl KeyStore {
             let old = row.map(|row| read(row, blocks));
             let place = row.map(Row::address).zip(old.as_ref().map(len));
             self.bytes = self.bytes + len(new) - place.map_or(0, |(_, len)| len);
-            let marks = marks(new.withheld, note(old));
+            let marks = marks(new.withheld, new.is_early, note(old));
             let (address, record) = blocks.replace(place, len(new));
             let (head, body) = record.split_at_mut(HEAD_LEN);
             head[..MARKS_LEN].copy_from_slice(&marks);
@@ -103,10 +106,16 @@ impl KeyStore {
     }
 
     /// Changes all about a key but its write.
-    pub(super) fn mark(&mut self, short: ShortId, withheld: Option<Withheld>, changed_at: u64) {
+    pub(super) fn mark(
+        &mut self,
+        short: ShortId,
+        withheld: Option<Withheld>,
+        is_early: bool,
+        changed_at: u64,
+    ) {
         if let Some(address) = self.parts.rows.get(short).map(Row::address) {
             let record = Arc::make_mut(&mut self.parts).blocks.at_mut(address);
-            record[..MARKS_LEN].copy_from_slice(&marks(withheld, changed_at));
+            record[..MARKS_LEN].copy_from_slice(&marks(withheld, is_early, changed_at));
         }
     }
 
@@ -157,17 +166,19 @@ fn read<'a>(row: &'a Row, blocks: &'a Blocks) -> SharedKey<'a> {
 #[inline]
 fn decode(record: &[u8]) -> SharedKey<'_> {
     let (head, rest) = record.split_first_chunk::<HEAD_LEN>().expect("a block has whole records");
-    let [withheld, changed_at @ .., key_len, a, b, c, d] = *head;
+    let [marks, changed_at @ .., key_len, a, b, c, d] = *head;
     let (key, rest) = rest.split_at(key_len.into());
     SharedKey {
-        withheld: WITHHELD[usize::from(withheld)],
+        withheld: WITHHELD[usize::from(marks % EARLY)],
+        is_early: marks >= EARLY,
         changed_at: u64::from_le_bytes(changed_at),
         ..SharedKey::new(key, &rest[..u32::from_le_bytes([a, b, c, d]) as usize])
     }
 }
 
-fn marks(withheld: Option<Withheld>, changed_at: u64) -> [u8; MARKS_LEN] {
-    let mut marks = [withheld.map_or(0, |reason| reason as u8 + 1); MARKS_LEN];
+fn marks(withheld: Option<Withheld>, is_early: bool, changed_at: u64) -> [u8; MARKS_LEN] {
+    let index = withheld.map_or(0, |reason| reason as u8 + 1);
+    let mut marks = [index + EARLY * u8::from(is_early); MARKS_LEN];
     marks[1..].copy_from_slice(&changed_at.to_le_bytes());
     marks
 }

@@ -236,11 +236,6 @@ impl Remembered {
         self.displaced.first().filter(|_| self.displaced.len() > self.max).map(|first| first.1)
     }
 
-    /// The displaced keys that have expired at `time_ms`.
-    pub(crate) fn displaced_until(&self, time_ms: u64) -> impl Iterator<Item = ShortId> {
-        self.displaced.range(..=(time_ms, ShortId::MAX)).map(|(_, short)| *short)
-    }
-
     /// The number of keys that are [`Withheld::Ahead`].
     pub(crate) fn ahead_len(&self) -> usize {
         self.ahead.len()
@@ -296,10 +291,12 @@ impl Remembered {
         self.values.range(Expiring::after(one.min(other))..Expiring::after(one.max(other))).copied()
     }
 
-    /// Returns the gossiped keys that expire after `time_ms`, with or without a value.
-    pub(crate) fn expiring_after(&self, time_ms: u64) -> impl Iterator<Item = Expiring> {
-        let parts = [&self.by_end.rest, &self.by_end.top].into_iter();
-        parts.flat_map(move |part| part.range(Expiring::after(time_ms)..)).map(|(key, ())| *key)
+    /// Like [`expiring_between`](Remembered::expiring_between), for the gossiped keys that have no
+    /// value.
+    pub(crate) fn valueless_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
+        let (from, to) = (Expiring::after(one.min(other)), Expiring::after(one.max(other)));
+        let keys = self.by_end.rest.range(from..to).chain(self.by_end.top.range(from..to));
+        keys.map(|(key, ())| *key).filter(|key| !self.values.contains(key))
     }
 }
 

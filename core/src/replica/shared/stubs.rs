@@ -5,6 +5,9 @@ use crate::wire::shared::{SharedValue, time_of};
 /// A longer time that the host has not seen pass may be an error of its clock.
 const MAX_UNSEEN_MS: u64 = 60_000;
 
+/// No clock that hosts accept has made a stub that is this early. It counts as a delete.
+const MAX_LEAD_MS: u64 = 365 * 24 * 3600 * 1000;
+
 /// A time that may not have passed.
 #[derive(Clone, Copy, Debug, Default)]
 struct Unseen {
@@ -23,8 +26,8 @@ impl Unseen {
 
 #[derive(Debug, Default)]
 pub(crate) struct Stubs {
-    /// An upper bound on the expiry times of the stubs that the host gossips.
-    pub(super) latest_end_ms: u64,
+    /// The time by which the host has judged its stubs. `None` before the first tick.
+    judged_ms: Option<u64>,
     /// The time of the newest write of another process.
     newest_ms: u64,
     /// The time before the first tick, as far as the clock is ahead of all these writes.
@@ -35,11 +38,21 @@ pub(crate) struct Stubs {
 
 impl Stubs {
     /// Records a write of another process.
-    pub(super) fn note(&mut self, version: u64, write: &SharedValue<'_>, is_gossiped: bool) {
+    pub(super) fn note(&mut self, version: u64) {
         self.newest_ms = self.newest_ms.max(time_of(version));
-        if is_gossiped && write.is_stub() {
-            self.latest_end_ms = self.latest_end_ms.max(write.expiry_ms());
-        }
+    }
+
+    /// Whether this is a stub whose value would be live by the host's clock.
+    pub(super) fn is_early(&self, version: u64, write: &SharedValue<'_>) -> bool {
+        let is_live = |now_ms| (1..MAX_LEAD_MS).contains(&write.expiry_ms().saturating_sub(now_ms));
+        // No version comes before the first.
+        write.is_stub() && version > 1 && self.judged_ms.is_some_and(is_live)
+    }
+
+    /// Sets the time for [`is_early`](Stubs::is_early). Returns the time before, which is the end
+    /// of all times at first.
+    pub(super) fn judge_at(&mut self, now_ms: u64) -> u64 {
+        self.judged_ms.replace(now_ms).unwrap_or(u64::MAX)
     }
 
     /// Records a tick. `before_ms` is the time of the previous one.

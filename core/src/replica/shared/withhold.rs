@@ -76,8 +76,6 @@ impl State {
             && self.too_far_ahead(version).is_none()
         {
             self.mark_key(short, None, true);
-            // It may be a stub.
-            self.stubs.latest_end_ms = u64::MAX;
         }
         self.forget_shared();
     }

@@ -1,6 +1,6 @@
 //! The comparison of the shared map with a naive list of all writes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use plasmid_core::{Update, View};
 
@@ -28,9 +28,6 @@ struct Write {
     value: Option<Vec<u8>>,
     /// Whether the write has a TTL. A delete inherits the expiry of the value that it deletes.
     expires: bool,
-    /// Whether a host has lost its state since, while the clocks differed. Hosts withhold the stub
-    /// of a value that is live by their own clocks, so the new process may not have got it.
-    may_be_withheld: bool,
 }
 
 impl Write {
@@ -50,22 +47,14 @@ impl Checker for NewestWins {
                     let mut writes = self.writes[key].iter();
                     let expires =
                         writes.any(|old| Some(old.version) == self.deleted && old.expires);
-                    self.record(
-                        at,
-                        key,
-                        Write { version, value: None, expires, may_be_withheld: false },
-                    );
+                    self.record(at, key, Write { version, value: None, expires });
                 }
             }
             Event::Called(Call::SetShared(key, value, ttl), &Ok(version)) => {
                 let (is_visible, expires) =
                     (world.view(at).get_shared(key) == Some(value), ttl.is_some());
                 assert!(is_visible || expires, "a write has no effect");
-                self.record(
-                    at,
-                    key,
-                    Write { version, value: Some(value.clone()), expires, may_be_withheld: false },
-                );
+                self.record(at, key, Write { version, value: Some(value.clone()), expires });
             }
             Event::Started(Source::File, Some(previous)) => {
                 for (key, stored) in &self.stored[&at] {
@@ -82,11 +71,6 @@ impl Checker for NewestWins {
             }
             Event::Started(..) => {
                 self.stored.insert(at, BTreeMap::new());
-                let skews = world.machines.iter().map(|machine| machine.spec.clock_skew_ms);
-                let differ = BTreeSet::from_iter(skews.flatten()).len() > 1;
-                for write in self.writes.values_mut().flatten() {
-                    write.may_be_withheld |= differ && write.expires && write.value.is_some();
-                }
             }
             _ => {}
         }
@@ -154,7 +138,6 @@ impl NewestWins {
         let others = self.writes.iter().filter(|(other, _)| *other != key);
         let count = others.filter(|(_, writes)| writes.iter().any(displaces)).count();
         write.is_temporary() && count >= world.machines[0].spec.config.remembered
-            || write.may_be_withheld
     }
 }
 

@@ -80,13 +80,22 @@ pub(crate) fn converge(
 }
 
 /// Gossips while the clocks still disagree about an expiry. Describes a value that a host then
-/// lacks because of a stub, although it is live by its clock, and another host has it.
+/// lacks because of a stub, although it is live by its clock, and another host has it. Or
+/// describes a stub that has not spread, and so would end with its host.
 fn hidden_by_stub(mut state: State, config: &Config, rules: Rules) -> Option<(String, State)> {
     state.writes.iter().flatten().find(|write| write.kind == Kind::Stub)?;
     for _ in config.clocks {
         pass(&mut state, config, rules, Form::Digest, false).ok()?;
     }
     let hosts = &state.hosts[..config.clocks.len()];
+    let held = hosts.iter().flat_map(|host| host.held).flatten();
+    let mut stubs = held.filter(|it| it.kind == Kind::Stub && !state.may_be_forgotten(*it, config));
+    let is_lacking = |stub: &Write| {
+        hosts.iter().any(|host| order(host.held[stub.key as usize]) < order(Some(*stub)))
+    };
+    if let Some(stub) = stubs.find(is_lacking) {
+        return Some((format!("the {stub} does not reach every host"), state));
+    }
     let is_held = |value: &Write| hosts.iter().any(|host| host.held.contains(&Some(*value)));
     let mut timed = hosts.iter().filter(|host| !matches!(host.clock, Clock::Unset(_)));
     let hidden = timed.find_map(|host| {
@@ -117,9 +126,10 @@ fn pass(
         let (held, theirs) = [a, b].map(|host| state.hosts[host as usize].gossiped(rules)).into();
         for key in &keys {
             let (mine, theirs) = (held[*key], theirs[*key]);
-            let messages = [(mine, theirs, b), (theirs, mine, a)];
-            for (write, other, to) in messages {
-                let Some(write) = write.filter(|write| is_missing(*write, other, form, rules))
+            let yields = [a, b].map(|host| state.hosts[host as usize].yields(*key, rules));
+            let messages = [(mine, theirs, yields, b), (theirs, mine, [yields[1], yields[0]], a)];
+            for (write, other, yields, to) in messages {
+                let Some(write) = write.filter(|it| is_missing(*it, other, yields, form, rules))
                 else {
                     continue;
                 };
@@ -134,14 +144,22 @@ fn pass(
 }
 
 /// Returns whether a host sends `write` to a peer that holds `theirs` for the same key.
-fn is_missing(write: Write, theirs: Option<Write>, form: Form, rules: Rules) -> bool {
+/// `yields` says for both whether they list their writes just below their true places.
+fn is_missing(
+    write: Write,
+    theirs: Option<Write>,
+    yields: [bool; 2],
+    form: Form,
+    rules: Rules,
+) -> bool {
     let is_listed = |write: &Write| write.kind == Kind::Set || rules.has(Rule::DigestsListDeletes);
     let theirs = theirs.filter(is_listed);
     let shows_hash = form == Form::Digest && rules.has(Rule::DigestsShowHashes);
-    let line = |write| {
+    let line = |write, yields: bool| {
         let (time, hash) = order(write);
-        (time, if shows_hash { hash } else { 0 })
+        (time, if shows_hash { hash } else { 0 }, !yields)
     };
     // Even if digests omit deletes, a host sends its delete to a peer that lists the key.
-    (theirs.is_some() || is_listed(&write)) && line(Some(write)) > line(theirs)
+    (theirs.is_some() || is_listed(&write))
+        && line(Some(write), yields[0]) > line(theirs, yields[1])
 }

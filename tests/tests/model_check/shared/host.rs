@@ -117,8 +117,13 @@ impl Host {
 
     /// Returns the writes that the host shows to its peers.
     pub(crate) fn gossiped(&self, rules: Rules) -> [Option<Write>; KEYS] {
-        let is_withheld = |held| self.is_early_stub(held) && rules.has(Rule::EarlyStubsAreWithheld);
+        let is_withheld = |held| self.is_early_stub(held) && rules.lacks(Rule::EarlyStubsSpread);
         self.held.map(|held| held.filter(|held| !is_withheld(*held)))
+    }
+
+    /// Returns whether the host lists its write of `key` just below its true place.
+    pub(crate) fn yields(&self, key: usize, rules: Rules) -> bool {
+        rules.has(Rule::EarlyStubsYield) && self.held[key].is_some_and(|it| self.is_early_stub(it))
     }
 
     /// Merges a write from a peer or from the local program.

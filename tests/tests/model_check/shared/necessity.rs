@@ -147,7 +147,13 @@ fn short_lived_keys_would_push_out_a_live_one() {
 
 #[test]
 fn a_host_whose_clock_is_ahead_would_keep_a_live_value_from_others() {
-    without(Rule::EarlyStubsAreWithheld, "early_stubs_are_withheld", &STUBS, "check 4");
+    without(Rule::EarlyStubsYield, "early_stubs_yield", &STUBS, "check 4");
+}
+
+#[test]
+fn a_stub_would_end_with_a_host_whose_clock_is_behind() {
+    let config = Config { counts: Counts { restarts: 2, jumps: 0, ..STUBS.counts }, ..STUBS };
+    without(Rule::EarlyStubsSpread, "early_stubs_spread", &config, "check 4");
 }
 
 #[test]

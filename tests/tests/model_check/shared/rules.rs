@@ -22,7 +22,8 @@ pub(crate) enum Rule {
     FutureIsDropped,
     ForgottenIsSkipped,
     LastingKeysStay,
-    EarlyStubsAreWithheld,
+    EarlyStubsYield,
+    EarlyStubsSpread,
     EarlyStubsStay,
     JumpsAreDistrusted,
 }
@@ -59,9 +60,10 @@ impl Rule {
                 "when its clock is corrected, a host drops the writes that are too far ahead"
             }
             Rule::LastingKeysStay => "hosts also remember the keys with a TTL that expire last",
-            Rule::EarlyStubsAreWithheld => {
-                "a host withholds a stub while the value is live by its own clock"
+            Rule::EarlyStubsYield => {
+                "a host lists a stub below its write while the value is live by its own clock"
             }
+            Rule::EarlyStubsSpread => "a host sends a stub whatever its clock shows",
             Rule::EarlyStubsStay => "a host keeps its stubs when its clock is set back",
             Rule::JumpsAreDistrusted => "a host frees no value because its clock has jumped",
             Rule::ForgottenIsSkipped => "a host skips a write that it would forget at once",
