@@ -8,8 +8,9 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::record::{Record, put_copy, put_ledger};
 use crate::replica::held::Held;
-use crate::replica::shared::key::SharedKey;
-use crate::replica::shared::stored_ledger::LedgerMark;
+use crate::replica::shared::key::{SharedKey, Withheld};
+use crate::replica::shared::ledger::Ledger;
+use crate::replica::shared::stored_ledger::{LedgerMark, read_ledger};
 use crate::replica::stored::Stored;
 use crate::replica::view::View;
 use crate::wire::ledger::MAX_LINE_LEN;
@@ -18,6 +19,9 @@ use crate::wire::short::{ShortId, shared_short_id};
 
 /// The size at which [`all_shared`] ends a group of records.
 const GROUP_BYTES: usize = 64 << 10;
+
+/// The most by which the record of a key is longer than that key in memory.
+const RECORD_OVERHEAD: usize = 7;
 
 /// A point in the changes of a host's shared keys. It is valid only for that host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,28 +54,34 @@ pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
 
 /// Returns the approximate size of the records of [`all_shared`], in bytes.
 pub fn all_shared_len(view: &View) -> u64 {
-    view.shared.bytes() as u64 + view.ledger.spans.outline().len * MAX_LINE_LEN as u64
+    let keys = view.shared.bytes() + view.shared.len() * RECORD_OVERHEAD;
+    keys as u64 + view.ledger.spans.outline().len * MAX_LINE_LEN as u64
 }
 
 /// Returns the records of the shared keys that have changed since `position`, and advances it.
-/// Returns `None` if the host no longer knows which these are. Use [`all_shared`] then.
+///
+/// Returns `None` if the host has forgotten one of these changes. The store may then have a value
+/// that no record can take back. So replace all its records by those of [`all_shared`].
 pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Vec<u8>> {
-    if !host.state.journal.reaches(position.0) {
+    let SharedPosition(from, mark) = *position;
+    if host.state.journal.has_forgotten_change(from) {
         return None;
     }
-    let (from, to) = (position.0, SharedPosition::now(host));
-    let changed = host.state.journal.between((from, to.0), 0, usize::MAX);
-    let mut out = records_of(host, changed.map(|(short, _)| short));
-    put_ledger(&mut out, host.view(), Some(position.1));
-    *position = to;
+    *position = SharedPosition::now(host);
+    let (view, journal, mut out) = (host.view(), &host.state.journal, Vec::new());
+    let put = |key: SharedKey<'_>| {
+        if key.version > 0 {
+            put_copy(&mut out, Held::Key(key));
+        }
+    };
+    if journal.reaches(from) {
+        let changed = journal.between((from, position.0), 0, usize::MAX);
+        changed.filter_map(|(short, _)| view.shared.get(short)).for_each(put);
+    } else {
+        view.shared_keys().map(|(_, key)| key).filter(|key| key.changed_at > from).for_each(put);
+    }
+    put_ledger(&mut out, view, Some(mark));
     Some(out)
-}
-
-/// Returns the records of those of these short ids that are shared keys.
-pub(super) fn records_of(host: &Host, shorts: impl Iterator<Item = ShortId>) -> Vec<u8> {
-    let (mut out, keys) = (Vec::new(), shorts.filter_map(|short| host.state.shared.get(short)));
-    keys.filter(|key| key.version > 0).for_each(|key| put_copy(&mut out, Held::Key(key)));
-    out
 }
 
 /// Adds the shared keys in `records` to the host, except where it has newer writes. Pass all
@@ -96,11 +106,13 @@ pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
 
 /// Adds a store to a host that has readers. They see no write that the store has replaced since.
 ///
-/// Pass all records to [`survey`](Merge::survey), and then again to [`apply`](Merge::apply).
+/// Pass all records to [`survey`](Merge::survey), and then again to [`apply`](Merge::apply). If
+/// the store is whole, also adopt its [`objections`](Merge::objections).
 #[derive(Debug, Default)]
 pub struct Merge {
     /// The version in the last record of each key.
     last: BTreeMap<ShortId, u64>,
+    ledger: Ledger,
 }
 
 impl Merge {
@@ -110,10 +122,14 @@ impl Merge {
     ///
     /// [`Error::Malformed`] at the first invalid record.
     pub fn survey(&mut self, records: &[u8]) -> Result<(), Error> {
-        read(records, |stored| {
-            if let Stored::Key(key) = stored {
-                self.last.insert(shared_short_id(0, key.key), key.version);
+        read(records, |stored| match stored {
+            Stored::Key(key) => drop(self.last.insert(shared_short_id(0, key.key), key.version)),
+            Stored::Ledger(record) => {
+                if let Some((forgotten, spans)) = read_ledger(&record) {
+                    self.ledger.inherit(forgotten, spans);
+                }
             }
+            Stored::Map(_) => {}
         })
     }
 
@@ -126,6 +142,26 @@ impl Merge {
         let is_last =
             |key: &SharedKey<'_>| self.last.get(&shared_short_id(0, key.key)) == Some(&key.version);
         adopt(host, records, is_whole, is_last)
+    }
+
+    /// Finds the values in `view` that the store knows to be replaced, by a write that it has
+    /// forgotten. Returns records for [`adopt_shared`] that set them aside.
+    pub fn objections(&self, view: &View) -> Vec<u8> {
+        let is_dead = |(short, key): &(ShortId, SharedKey<'_>)| {
+            let is_covered = |writer| {
+                let objection = self.ledger.judge(*short, view.short(writer), key.version);
+                objection.is_some_and(|it| view.too_far_ahead(it.span.1).is_none())
+            };
+            (1..self.ledger.forgotten).contains(&key.gossiped_version())
+                && key.write().is_some_and(|it| it.is_permanent() && is_covered(it.writer))
+                && self.last.get(&shared_short_id(0, key.key)) < Some(&key.version)
+        };
+        let mut out = Vec::new();
+        for (_, mut key) in view.shared_keys().filter(is_dead) {
+            key.withheld = Some(Withheld::Dead);
+            put_copy(&mut out, Held::Key(key));
+        }
+        out
     }
 }
 

@@ -216,6 +216,11 @@ impl Journal {
         self.forgotten_shared = self.forgotten_shared.max(changed_at);
     }
 
+    /// Whether the host has forgotten a shared key that has changed after `position`.
+    pub(crate) const fn has_forgotten_change(&self, position: u64) -> bool {
+        self.forgotten_shared > position
+    }
+
     /// Iterates over the participants and shared keys forgotten after `position`. Returns `None` if
     /// that list is no longer complete.
     pub(crate) fn forgotten_since(

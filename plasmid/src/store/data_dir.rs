@@ -4,15 +4,20 @@
 //! A new process reads all files. A file without a lock is that of a process that has ended.
 //! The process that finds such a file merges it into its own, and then deletes it.
 //!
-//! A write only appends. Whatever waits for the disk runs beside the writes, in
-//! [`maintain`](DataDir::maintain).
+//! Each file has all shared keys of its process at some moment, with their ledger. So any one of
+//! them is a backup. The file with the lowest name is only ever replaced, and never deleted. So a
+//! program that lists the directory, and copies the files later, gets at least that one.
+//!
+//! A write only appends, unless the file has run out of [`space`]. Whatever waits for the disk runs
+//! beside the writes, in [`maintain`](DataDir::maintain).
 
 mod merge;
 mod own_file;
 mod place;
+mod space;
 
-use std::collections::BTreeSet;
 use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -22,7 +27,7 @@ use crate::error::Error;
 use crate::lock::Lock;
 pub(crate) use crate::store::data_dir::merge::Findings;
 use crate::store::data_dir::merge::Merge;
-use crate::store::data_dir::own_file::OwnFile;
+use crate::store::data_dir::own_file::{Limits, OwnFile};
 use crate::store::data_dir::place::Place;
 use crate::sys::files;
 
@@ -46,26 +51,19 @@ impl DataDir {
     /// Creates the directory if necessary, and adds all its keys to `host`.
     pub(crate) fn open(path: &Path, host: &Lock) -> Result<(DataDir, Findings), Error> {
         let place = Place::create(path, host.read(|host| cluster_hash(&host.config().cluster))?)?;
-        let (mut seen, mut merge) = (BTreeSet::new(), Merge::default());
-        // Other processes replace files meanwhile. They delete one only when another has its keys,
-        // so look again until nothing is new or gone.
-        let mut must_look = true;
-        while std::mem::take(&mut must_look) {
-            for path in place.list()? {
-                if seen.insert(path.clone()) {
-                    merge.add(&path, true, host)?;
-                    must_look = true;
-                }
-            }
-        }
+        DataDir::open_at(place, host)
+    }
+
+    fn open_at(place: Place, host: &Lock) -> Result<(DataDir, Findings), Error> {
+        let mut merge = Merge::all(&place, host)?;
         let dir = DataDir { place, own: None.into(), turn: Turn { is_closed: false }.into() };
-        let created = dir.replace(&*dir.turn()?, host);
+        let created = dir.take_over(&*dir.turn()?, &mut merge, host);
         match created {
-            Ok(own) => merge.remove_orphans(&own),
+            Ok(()) => {}
             // The process can work with the keys that it has read. Each save tries again.
             Err(error) if error.is_shortage() => merge.findings.warnings.push(error.to_string()),
             Err(error) => {
-                dir.own().iter().for_each(|own| drop(fs::remove_file(&own.path)));
+                dir.own_path().into_iter().for_each(|path| drop(fs::remove_file(path)));
                 return Err(error);
             }
         }
@@ -82,91 +80,127 @@ impl DataDir {
     }
 
     /// Writes the shared keys that have changed. They then survive the end of the process. This
-    /// waits for the disk only if an error has made a new file necessary.
+    /// waits for the disk only if they need a new file.
     pub(crate) fn save(&self, host: &Lock) -> Result<(), Error> {
-        if !self.append(host)? {
-            self.save_in_turn(&*self.turn()?, host)?;
+        if !self.append(Limits::All, host)? {
+            self.save_in_turn(&*self.turn()?, 0, host)?;
         }
         Ok(())
     }
 
-    /// Whether [`maintain`](DataDir::maintain) would replace the file by a smaller one.
+    /// Whether [`maintain`](DataDir::maintain) should run now, to make the file smaller.
     pub(crate) fn is_oversized(&self) -> bool {
-        self.own().as_ref().is_some_and(OwnFile::is_oversized)
+        self.own().as_ref().is_some_and(|own| own.is_oversized() && !own.is_postponed())
     }
 
     /// Makes the keys survive a power cut, and keeps the file small. Also takes over the files of
-    /// processes that have ended. They can have writes that were never sent. And if they stayed,
-    /// they could bring back keys whose deletes are long forgotten.
+    /// processes that have ended. They can have writes that were never sent.
     pub(crate) fn maintain(&self, host: &Lock) -> Result<Findings, Error> {
-        let (turn, mut merge) = (self.turn()?, Merge::default());
-        self.save_in_turn(&turn, host)?;
-        // The keys are stored, so a failure only postpones the next attempt.
-        if self.is_oversized() && self.replace(&turn, host).is_err() {
-            self.own().iter_mut().for_each(OwnFile::postpone_replacement);
+        let turn = self.turn()?;
+        match Merge::orphans(&self.place, self.own_path().as_deref(), host) {
+            Ok(mut merge) => self.take_over(&turn, &mut merge, host).map(|()| merge.findings),
+            // The sync creates a deleted directory again.
+            Err(_) if !self.place.path.exists() => {
+                self.sync(&turn, 0, host).and(Ok(Findings::default()))
+            }
+            Err(error) => self.sync(&turn, 0, host).and(Err(error)),
         }
-        let own = self.sync(&turn, host)?;
-        for path in self.place.list()?.iter().filter(|path| **path != own) {
-            merge.add(path, false, host)?;
-        }
-        if merge.has_orphans() {
-            merge.remove_orphans(&self.sync(&turn, host)?);
-        }
-        Ok(merge.findings)
     }
 
     /// Stores everything, and leaves the file to the other processes.
     pub(crate) fn close(&self, host: &Lock) -> Result<(), Error> {
         let Ok(mut turn) = self.turn() else { return Ok(()) };
         let has_file = self.own().is_some();
-        let result = if has_file { self.sync(&turn, host).map(drop) } else { Ok(()) };
+        let result = if has_file { self.sync(&turn, 0, host) } else { Ok(()) };
         (turn.is_closed, *self.own()) = (true, None);
         result
     }
 
-    /// Like [`save`](DataDir::save), but returns `false` instead of creating a new file.
-    pub(crate) fn append(&self, host: &Lock) -> Result<bool, Error> {
-        self.own().as_mut().map_or(Ok(false), |own| own.append(&self.place, host))
-    }
-
-    fn save_in_turn(&self, turn: &Turn, host: &Lock) -> Result<(), Error> {
-        if !self.append(host)? {
-            self.replace(turn, host)?;
+    /// Syncs the keys of `host`, and then removes the orphans that it has merged.
+    fn take_over(&self, turn: &Turn, merge: &mut Merge, host: &Lock) -> Result<(), Error> {
+        self.sync(turn, merge.orphans_len(), host)?;
+        if let Some(Ok(own)) = self.own_path().map(fs::metadata) {
+            merge.remove_orphans(&own, |path| self.take_name(turn, path));
         }
         Ok(())
     }
 
-    /// Saves, and waits for the disk. Replaces a file that is gone. Returns the file's path.
-    fn sync(&self, turn: &Turn, host: &Lock) -> Result<PathBuf, Error> {
-        self.save_in_turn(turn, host)?;
-        let taken = self.own().as_mut().map(|own| (own.path.clone(), own.take_unsynced()));
-        let Some((path, unsynced)) = taken.filter(|(path, _)| path.exists()) else {
-            return self.replace(turn, host);
-        };
-        if let Some(Err(error)) = unsynced.map(|file| files::sync(&file)) {
-            self.own().iter_mut().for_each(OwnFile::give_up);
-            return Err(self.place.error("sync", &error));
+    /// Saves, and waits for the disk. Files with `orphans` bytes are removed afterwards.
+    fn sync(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+        self.own().iter_mut().filter(|own| !own.is_untouched()).for_each(OwnFile::give_up);
+        self.save_in_turn(turn, orphans, host)?;
+        let is_oversized = self.own().as_ref().is_some_and(OwnFile::is_oversized);
+        if is_oversized {
+            self.replace_or_append(turn, orphans, host)?;
         }
-        Ok(path)
+        let unsynced = self.own().as_mut().and_then(OwnFile::take_unsynced);
+        self.check_sync(unsynced.map_or(Ok(()), |file| files::sync(&file)))
     }
 
-    /// Replaces this process's file by a new one with all keys of `host`. Returns its path.
-    fn replace(&self, _: &Turn, host: &Lock) -> Result<PathBuf, Error> {
-        let mut new = OwnFile::create(&self.place, host)?;
+    fn save_in_turn(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+        if !self.append(Limits::All, host)? {
+            self.replace_or_append(turn, orphans, host)?;
+        }
+        Ok(())
+    }
+
+    /// Returns `false` if the changes need a new file. A smaller one can also end a shortage.
+    fn append(&self, limits: Limits, host: &Lock) -> Result<bool, Error> {
+        match self.own().as_mut().map_or(Ok(false), |own| own.append(limits, &self.place, host)) {
+            Err(error) if error.is_shortage() => Ok(false),
+            result => result,
+        }
+    }
+
+    /// Saves in a new file. If there can be none, the old one serves for as long as it can.
+    fn replace_or_append(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+        let Err(error) = self.replace(turn, orphans, host) else { return Ok(()) };
+        self.own().iter_mut().for_each(OwnFile::postpone);
+        if self.append(Limits::Reserve, host)? { Ok(()) } else { Err(error) }
+    }
+
+    /// Replaces this process's file by a new one with all keys of `host`.
+    fn replace(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+        let replaced = orphans + self.own().as_ref().map_or(0, OwnFile::len);
+        let mut new = OwnFile::create(&self.place, host, replaced)?;
         // Writes have gone to the old file meanwhile. No further one may come before the swap.
         let mut own = self.own();
-        let (file, path) = (new.finish(&self.place, host)?, new.path.clone());
+        if !new.append(Limits::None, &self.place, host)? {
+            // The host has already forgotten some of them. So writes wait for the second attempt.
+            own.iter_mut().for_each(OwnFile::give_up);
+            drop((own, new));
+            new = OwnFile::create(&self.place, host, replaced)?;
+            own = self.own();
+        }
+        let file = new.finish(&self.place, replaced)?;
         let old = own.replace(new);
         drop(own);
-        if let Err(error) = files::sync_name(Some(&file), &self.place.path) {
-            // The old file stays, as an orphan.
+        let leftover = old.as_ref().and_then(OwnFile::path).filter(|it| !self.take_name(turn, it));
+        // After an error, the old file stays as an orphan.
+        self.check_sync(files::sync_name(Some(&file), &self.place.path))?;
+        leftover.into_iter().for_each(|path| drop(fs::remove_file(path)));
+        Ok(())
+    }
+
+    /// Puts this process's file in the place of the one at `path`, if that has a lower name. Returns
+    /// whether it has done so. Not every file system can replace an open file.
+    fn take_name(&self, _: &Turn, path: &Path) -> bool {
+        let own = self.own_path().filter(|own| path < own.as_path());
+        let is_taken = own.is_some_and(|own| fs::rename(own, path).is_ok());
+        self.own().iter_mut().filter(|_| is_taken).for_each(|own| own.set_path(path));
+        is_taken
+    }
+
+    /// After a failed sync, nobody knows what the file contains.
+    fn check_sync(&self, result: io::Result<()>) -> Result<(), Error> {
+        result.map_err(|error| {
             self.own().iter_mut().for_each(OwnFile::give_up);
-            return Err(self.place.error("sync", &error));
-        }
-        if let Some(old) = old {
-            let _ = fs::remove_file(&old.path);
-        }
-        Ok(path)
+            self.place.error("sync", &error)
+        })
+    }
+
+    fn own_path(&self) -> Option<PathBuf> {
+        self.own().as_ref()?.path().map(PathBuf::from)
     }
 
     fn own(&self) -> MutexGuard<'_, Option<OwnFile>> {

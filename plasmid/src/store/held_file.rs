@@ -2,9 +2,11 @@
 //!
 //! A lock by `flock` lasts while any process has the descriptor. So a forked child closes its copy.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::ops::Deref;
+use std::path::Path;
 
+use crate::sys::files::identity;
 use crate::sys::fork::Registration;
 
 /// An open file. Any lock on it ends when it is dropped, or when this process ends.
@@ -22,6 +24,12 @@ impl HeldFile {
     pub(super) fn new(file: File) -> Self {
         let registration = Registration::new(&file);
         HeldFile { registration, file: Some(file), process: std::process::id() }
+    }
+
+    /// Whether `path` still names this file.
+    pub(super) fn is_at(&self, path: &Path) -> bool {
+        let both = fs::metadata(path).ok().zip(self.metadata().ok());
+        both.is_some_and(|(named, held)| identity(&named) == identity(&held))
     }
 }
 

@@ -7,6 +7,9 @@
 //!
 //! Numbers are little-endian. The records are those of `plasmid_core::persist::all_shared`. Each
 //! frame is valid by itself, so damage costs only the frames that it touches.
+//!
+//! Two empty frames enclose the keys with which a file starts. So a copy that ends between them is
+//! known to be incomplete. The files of earlier releases have no empty frames.
 
 use std::io::{self, Read};
 
@@ -70,6 +73,7 @@ impl<R: Read> Frames<R> {
     /// Passes the records of each frame to `take`, which returns whether they are valid. Returns
     /// the offset up to which the file was read.
     pub(super) fn read(&mut self, mut take: impl FnMut(&[u8]) -> bool) -> io::Result<usize> {
+        let mut empty_frames = 0;
         while let Some(&head) = self.peek(HEAD_LEN)?.and_then(<[u8]>::first_chunk::<HEAD_LEN>) {
             let (len, at) = ([head[0], head[1], head[2], head[3]], self.at);
             let is_head = checksum(&len) == head[4..8];
@@ -78,6 +82,7 @@ impl<R: Read> Frames<R> {
                 (self.damaged_at.is_none(), if is_head { self.peek(len)? } else { None });
             match frame.map(|frame| &frame[HEAD_LEN..]) {
                 Some(records) if checksum(records) == head[8..] => {
+                    empty_frames += usize::from(records.is_empty());
                     if !take(records) {
                         self.damaged_at.get_or_insert(at + HEAD_LEN);
                     }
@@ -86,6 +91,9 @@ impl<R: Read> Frames<R> {
                 None if is_head && is_whole => break,
                 _ => (self.damaged_at, self.at) = (self.damaged_at.or(Some(at)), at + 1),
             }
+        }
+        if empty_frames == 1 {
+            self.damaged_at.get_or_insert(self.at);
         }
         Ok(self.at)
     }

@@ -44,7 +44,8 @@ impl Spans {
 
     /// The spans that have changed since the table had made `changes` changes.
     pub(crate) fn since(&self, changes: u64) -> impl Iterator<Item = Span> + Clone {
-        self.all.values().filter(move |(_, at)| *at > changes).map(|(span, _)| *span)
+        let count = if changes < self.changes { self.all.len() } else { 0 };
+        self.all.values().take(count).filter(move |(_, at)| *at > changes).map(|(span, _)| *span)
     }
 
     /// The last span of `writer` that starts at or before `version`.

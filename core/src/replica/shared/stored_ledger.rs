@@ -7,6 +7,7 @@
 use alloc::vec::Vec;
 
 use crate::replica::shared::key::SharedKey;
+use crate::replica::shared::ledger::Ledger;
 use crate::replica::state::State;
 use crate::replica::stored::{LEDGER, put_key};
 use crate::replica::view::View;
@@ -22,13 +23,14 @@ const KEY: &[u8] = b"\0plasmid-ledger";
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LedgerMark {
     changes: u64,
+    own: Option<Span>,
     forgotten: u64,
 }
 
 impl View {
     pub(crate) fn ledger_mark(&self) -> LedgerMark {
-        let mark =
-            LedgerMark { changes: self.ledger.spans.changes, forgotten: self.ledger.settled };
+        let Ledger { spans, own, settled, .. } = &self.ledger;
+        let mark = LedgerMark { changes: spans.changes, own: *own, forgotten: *settled };
         if self.shares_ledger() { mark } else { LedgerMark::default() }
     }
 
@@ -73,10 +75,14 @@ impl State {
     }
 
     pub(crate) fn adopt_ledger(&mut self, stored: &SharedKey<'_>) {
-        let value = stored.write().and_then(|write| write.value);
-        let mut reader = Reader::new(value.unwrap_or_default());
-        if let Ok(forgotten) = reader.version() {
-            self.inherit_ledger(forgotten, Span::all(reader));
+        if let Some((forgotten, spans)) = read_ledger(stored) {
+            self.inherit_ledger(forgotten, spans);
         }
     }
+}
+
+/// Returns the highest forgotten version and the spans in a record of a ledger.
+pub(crate) fn read_ledger(stored: &SharedKey<'_>) -> Option<(u64, impl Iterator<Item = Span>)> {
+    let mut reader = Reader::new(stored.write()?.value?);
+    Some((reader.version().ok()?, Span::all(reader)))
 }

@@ -11,13 +11,11 @@ use crate::node::net::address_file;
 use crate::store::open_store::Store;
 use crate::sys::wall_clock;
 
-/// Writes the received shared keys to the data directory, without waiting for the disk.
+/// Writes the received shared keys to the data directory.
 pub(super) fn append(host: &Host) -> Result<Stored, Error> {
     let Some(dir) = host.node_parts().data_dir() else { return Ok(Stored::default()) };
-    Ok(match dir.append(host.lock()) {
-        Ok(is_stored) => {
-            Stored { is_stored, is_oversized: dir.is_oversized(), ..Stored::default() }
-        }
+    Ok(match dir.save(host.lock()) {
+        Ok(()) => Stored { is_stored: true, is_oversized: dir.is_oversized(), ..Stored::default() },
         Err(error) => Stored { data_problems: Some(problem(host, error)?), ..Stored::default() },
     })
 }

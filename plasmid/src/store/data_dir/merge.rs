@@ -1,6 +1,6 @@
 //! Merges the files of other processes. A file that cannot be used is a problem, never an error.
 
-use std::fs::{self, File};
+use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
 
@@ -8,7 +8,7 @@ use plasmid_core::persist;
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::store::data_dir::place::{DAMAGED, KEYS, io_error};
+use crate::store::data_dir::place::{DAMAGED, Place, has_keys, io_error};
 use crate::store::held_file::HeldFile;
 use crate::store::keys_file::Frames;
 use crate::store::paths::with_suffix;
@@ -26,61 +26,114 @@ pub(crate) struct Findings {
 /// One pass through the files.
 #[derive(Debug, Default)]
 pub(super) struct Merge {
-    orphans: Vec<Orphan>,
+    /// The files of ended processes. Their locks keep other processes from merging them too.
+    orphans: Vec<Other>,
     pub(super) findings: Findings,
 }
 
-/// The file of a process that has ended. Its lock keeps others from merging it too.
+/// The file of another process.
 #[derive(Debug)]
-struct Orphan {
+struct Other {
     file: HeldFile,
     path: PathBuf,
+    is_orphan: bool,
     damaged_at: Option<usize>,
 }
 
 impl Merge {
-    /// Adds the keys of a file to `host`: always if its process has ended, and otherwise only if
-    /// this one `is_starting`. Fails only if the host does, or if the process lacks resources.
-    pub(super) fn add(&mut self, path: &Path, is_starting: bool, host: &Lock) -> Result<(), Error> {
-        match self.read(path, is_starting, host) {
-            Err(error @ Error::File { .. }) if !error.is_shortage() => {
-                self.findings.problems.push(format!(
-                    "{error}. Keys that only this file has are missing: give it the owner of its \
-                     directory, or delete it"
-                ));
-                Ok(())
+    /// Adds the keys of all files to `host`. Fails only if the host does, or if the process lacks
+    /// resources.
+    pub(super) fn all(place: &Place, host: &Lock) -> Result<Merge, Error> {
+        'listing: loop {
+            let (mut merge, mut others) = (Merge::default(), Vec::new());
+            for path in place.list()? {
+                match merge.open(&path) {
+                    // Its keys have moved, perhaps into a new version of a file that is open here.
+                    Ok(None) if has_keys(&path) => continue 'listing,
+                    Ok(other) => others.extend(other),
+                    Err(error) => merge.note(error)?,
+                }
             }
-            result => result,
+            return merge.read(others, host);
         }
     }
 
-    fn read(&mut self, path: &Path, is_starting: bool, host: &Lock) -> Result<(), Error> {
-        let failed = |error| io_error(path, "read", &error);
-        let (file, is_orphan) = match open_and_test_claim(path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-            opened => opened.map_err(failed)?,
+    /// Like [`all`](Merge::all), for the files of ended processes. `own` is this process's file.
+    pub(super) fn orphans(place: &Place, own: Option<&Path>, host: &Lock) -> Result<Merge, Error> {
+        let (mut merge, mut others) = (Merge::default(), Vec::new());
+        for path in place.list()?.iter().filter(|path| Some(path.as_path()) != own) {
+            match merge.open(path) {
+                Ok(other) => others.extend(other.filter(|other| other.is_orphan)),
+                Err(error) => merge.note(error)?,
+            }
+        }
+        merge.read(others, host)
+    }
+
+    /// Returns `None` if the file is gone.
+    fn open(&mut self, path: &Path) -> Result<Option<Other>, Error> {
+        let (file, is_unclaimed) = match open_and_test_claim(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => {
+                return Ok(None);
+            }
+            opened => opened.map_err(|error| io_error(path, "read", &error))?,
         };
-        let is_orphan = is_orphan.unwrap_or_else(|error| {
+        let is_unclaimed = is_unclaimed.unwrap_or_else(|error| {
             let error = io_error(path, "lock", &error);
             let advice = "Old files stay, and can bring back deleted keys: use a disk with locks";
             self.findings.problems.push(format!("{error}. {advice}"));
             false
         });
-        // An unfinished file has nothing that no other file has.
-        let has_keys = path.to_string_lossy().ends_with(KEYS) && (is_orphan || is_starting);
-        let damaged_at = if has_keys { merge(&file, path, host)? } else { None };
-        self.orphans.extend(is_orphan.then(|| Orphan { file, path: path.into(), damaged_at }));
+        // A running process also releases a file when a new one has taken its name.
+        let is_orphan = is_unclaimed && file.is_at(path);
+        // An unfinished file can hold the room that this process needs.
+        if is_orphan && !has_keys(path) && fs::remove_file(path).is_ok() {
+            return Ok(None);
+        }
+        Ok(Some(Other { file, path: path.into(), is_orphan, damaged_at: None }))
+    }
+
+    fn read(mut self, mut others: Vec<Other>, host: &Lock) -> Result<Merge, Error> {
+        // In this order, most old values meet their deletes, and need not be set aside.
+        others.sort_by_cached_key(|it| it.file.metadata().and_then(|file| file.modified()).ok());
+        for other in others {
+            match has_keys(&other.path).then(|| merge(&other.file, &other.path, host)).transpose() {
+                Ok(_) if !other.is_orphan => {}
+                Ok(damage) => self.orphans.push(Other { damaged_at: damage.flatten(), ..other }),
+                Err(error) => self.note(error)?,
+            }
+        }
+        self.orphans.sort_by(|one, other| one.path.cmp(&other.path));
+        Ok(self)
+    }
+
+    /// Turns the error of one file into a problem. Returns any other error.
+    fn note(&mut self, error: Error) -> Result<(), Error> {
+        if !matches!(error, Error::File { .. }) || error.is_shortage() {
+            return Err(error);
+        }
+        self.findings.problems.push(format!(
+            "{error}. Keys that only this file has are missing: give it the owner of its \
+             directory, or delete it"
+        ));
         Ok(())
     }
 
-    pub(super) const fn has_orphans(&self) -> bool {
-        !self.orphans.is_empty()
+    /// The bytes that removing the orphans frees.
+    pub(super) fn orphans_len(&self) -> u64 {
+        let intact = self.orphans.iter().filter(|orphan| orphan.damaged_at.is_none());
+        intact.flat_map(|orphan| orphan.file.metadata()).map(|file| file.len()).sum()
     }
 
     /// Removes the orphans. Call this when their keys are on the disk, in the file `successor`.
-    pub(super) fn remove_orphans(&mut self, successor: &Path) {
+    /// `take_name` returns whether that file has replaced the orphan with a given path.
+    pub(super) fn remove_orphans(
+        &mut self,
+        successor: &Metadata,
+        take_name: impl Fn(&Path) -> bool,
+    ) {
         for orphan in std::mem::take(&mut self.orphans) {
-            match orphan.remove(successor) {
+            match orphan.remove(successor, &take_name) {
                 Ok(warning) => self.findings.warnings.extend(warning),
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 Err(error) => self.findings.problems.push(format!(
@@ -92,18 +145,25 @@ impl Merge {
     }
 }
 
-impl Orphan {
+impl Other {
     /// Returns a warning if the file is kept because of damage.
-    fn remove(&self, successor: &Path) -> io::Result<Option<String>> {
-        if !files::owner_can_read(&self.file.metadata()?, &fs::metadata(successor)?) {
+    fn remove(
+        &self,
+        successor: &Metadata,
+        take_name: impl Fn(&Path) -> bool,
+    ) -> io::Result<Option<String>> {
+        if !files::owner_can_read(&self.file.metadata()?, successor) {
             return Err(io::Error::other("it belongs to a user who cannot read the newer files"));
         }
-        let Some(at) = self.damaged_at else { return fs::remove_file(&self.path).map(|()| None) };
+        let Some(at) = self.damaged_at else {
+            let is_replaced = has_keys(&self.path) && take_name(&self.path);
+            return if is_replaced { Ok(None) } else { fs::remove_file(&self.path).map(|()| None) };
+        };
         let kept = with_suffix(&self.path, DAMAGED);
         fs::rename(&self.path, &kept)?;
         Ok(Some(format!(
-            "a file of shared keys is damaged at byte {at}, so some keys may be missing or old: \
-             check the disk, and then delete '{}'",
+            "a file of shared keys is damaged at byte {at}, or is an incomplete copy, so some keys \
+             may be missing or old: check the disk, and then delete '{}'",
             kept.display()
         )))
     }
@@ -123,7 +183,12 @@ fn merge(mut file: &File, path: &Path, host: &Lock) -> Result<Option<usize>, Err
         result = host.write(|host| _ = merge.apply(host, records, is_whole));
         true
     });
-    read.map_err(failed).and(result).and(Ok(frames.damaged_at))
+    read.map_err(failed).and(result)?;
+    if is_whole {
+        let objections = merge.objections(&host.read(|host| host.view().clone())?);
+        host.write(|host| persist::adopt_shared(host, &objections))??;
+    }
+    Ok(frames.damaged_at)
 }
 
 /// Also returns whether no process has a claim on the file. If so, none can get one meanwhile.

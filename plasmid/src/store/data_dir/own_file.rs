@@ -10,101 +10,125 @@ use plasmid_core::persist::{self, SharedPosition};
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::store::data_dir::place::{KEYS, NEW, Place};
+use crate::store::data_dir::place::{KEYS, NEW, Place, has_keys};
+use crate::store::data_dir::space::{Space, may_stay};
 use crate::store::held_file::HeldFile;
 use crate::store::keys_file;
 use crate::store::paths::with_suffix;
 use crate::sys::files;
 
-/// A file is replaced when it exceeds twice the size of its keys by this many bytes.
-const SLACK: u64 = 64 << 10;
+/// The limits that an append keeps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Limits {
+    /// The size of the file, and the reserve of the volume.
+    All,
+    /// Only the reserve, because the file cannot be replaced.
+    Reserve,
+    /// None, because the file is unfinished.
+    None,
+}
 
 #[derive(Debug)]
 pub(super) struct OwnFile {
     file: Arc<HeldFile>,
-    pub(super) path: PathBuf,
-    /// The file has all changes up to here. `None` after an error: the file is then only replaced.
+    path: PathBuf,
+    /// The file has all changes up to here. `None` if it takes no more, and must be replaced.
     position: Option<SharedPosition>,
     len: u64,
-    /// The size of a new file at the last append.
-    needed: u64,
-    /// The size up to which the file stays, after a failure to replace it.
-    postponed_to: u64,
+    space: Space,
     is_synced: bool,
 }
 
 impl OwnFile {
     /// Creates an unfinished file with all shared keys of `host`, and waits until they are on the
-    /// disk. Other processes do not read it before [`finish`](OwnFile::finish).
-    pub(super) fn create(place: &Place, host: &Lock) -> Result<OwnFile, Error> {
-        let (position, view) = snapshot(host)?;
-        // Another process can take the file for an orphan in the moment before it is locked.
-        let is_race =
-            |error: &io::Error| matches!(error.kind(), ErrorKind::NotFound | ErrorKind::WouldBlock);
-        let mut attempts = 1;
-        loop {
-            let path = with_suffix(&place.new_name()?, NEW);
-            match fill(&place.path, &path, &view) {
-                Ok((file, len)) => {
-                    let (file, position) = (file.into(), Some(position));
-                    let (needed, postponed_to, is_synced) = (len, 0, true);
-                    return Ok(OwnFile {
-                        file,
-                        path,
-                        position,
-                        len,
-                        needed,
-                        postponed_to,
-                        is_synced,
-                    });
-                }
-                Err(error) => {
-                    let _ = fs::remove_file(path);
-                    if attempts == 10 || !is_race(&error) {
-                        return Err(place.error("write to", &error));
-                    }
-                }
-            }
-            attempts += 1;
-            // The whole directory may have been deleted.
-            let _ = fs::create_dir_all(&place.path);
+    /// disk. It is to take the place of files with `replaced` bytes. Other processes do not read it
+    /// before [`finish`](OwnFile::finish).
+    pub(super) fn create(place: &Place, host: &Lock, replaced: u64) -> Result<OwnFile, Error> {
+        let (position, view) =
+            host.write(|host| (SharedPosition::now(host), host.view().clone()))?;
+        let keys = persist::all_shared_len(&view);
+        if !place.free_bytes().checked_sub(keys).is_some_and(|it| may_stay(keys, it, replaced)) {
+            return Err(place.full());
         }
+        let (file, path) = create_and_claim(place)?;
+        let (file, position, space) = (file.into(), Some(position), Space::new(keys));
+        let mut new = OwnFile { file, path, position, len: 0, space, is_synced: true };
+        new.fill(&place.path, &view).map_err(|error| place.error("write to", &error))?;
+        Ok(new)
     }
 
-    /// Adds the changes since its creation, and gives the file its final name. Deletes it if that
-    /// fails. Returns the file, whose name the caller must sync.
-    pub(super) fn finish(&mut self, place: &Place, host: &Lock) -> Result<Arc<HeldFile>, Error> {
+    fn fill(&mut self, directory: &Path, view: &View) -> io::Result<()> {
+        // Root may run only once, or become the directory's user later, as a server does.
+        files::copy_owner(&fs::metadata(directory)?, &self.file)?;
+        self.write(&keys_file::header())?;
+        for records in [Vec::new()].into_iter().chain(persist::all_shared(view)).chain([Vec::new()])
+        {
+            self.write(&keys_file::frame(&records))?;
+        }
+        files::sync(&self.file)
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        (&**self.file).write_all(bytes)?;
+        self.len += bytes.len() as u64;
+        Ok(())
+    }
+
+    /// Lets other processes read the file. Returns the file, whose name the caller must sync.
+    pub(super) fn finish(&mut self, place: &Place, replaced: u64) -> Result<Arc<HeldFile>, Error> {
+        // Other processes can have taken the same room.
+        if !may_stay(self.len, place.free_bytes(), replaced) {
+            return Err(place.full());
+        }
         let path = with_suffix(&self.path.with_extension(""), KEYS);
-        let finished = self.append(place, host).and_then(|_| {
-            let renamed = files::replace(&self.path, &path, &mut None);
-            renamed.map_err(|error| place.error("write to", &error))
-        });
-        finished.inspect_err(|_| drop(fs::remove_file(&self.path)))?;
+        files::replace(&self.path, &path, &mut None).map_err(|it| place.error("write to", &it))?;
         self.path = path;
         Ok(self.file.clone())
     }
 
-    /// Writes the shared keys that have changed. Does not wait
-    /// for the disk. Returns `false` if an earlier error has made the file unusable.
-    pub(super) fn append(&mut self, place: &Place, host: &Lock) -> Result<bool, Error> {
-        let Some(mut position) = self.position.take() else { return Ok(false) };
+    /// Writes the shared keys that have changed, without waiting for the disk. Returns `false` if
+    /// they need a new file.
+    pub(super) fn append(
+        &mut self,
+        limits: Limits,
+        place: &Place,
+        host: &Lock,
+    ) -> Result<bool, Error> {
+        let Some(mut position) = self.position else { return Ok(false) };
         let records = host.write(|host| {
-            self.needed = persist::all_shared_len(host.view());
+            self.space.set_keys(persist::all_shared_len(host.view()));
             persist::shared_since(host, &mut position)
         });
-        let written = match records? {
-            Some(records) if records.is_empty() => Ok(0),
-            Some(records) => write_frames(&self.file, [records]),
-            None => {
-                let view;
-                (position, view) = snapshot(host)?;
-                write_frames(&self.file, persist::all_shared(&view))
+        let Some(records) = records? else { return Ok(false) };
+        if !records.is_empty() {
+            let (frame, len) = (keys_file::frame(&records), self.len);
+            if limits == Limits::All && self.space.is_overdue(len + frame.len() as u64) {
+                return Ok(false);
             }
-        };
-        let written = written.map_err(|error| place.error("write to", &error))?;
-        self.is_synced &= written == 0;
-        (self.position, self.len) = (Some(position), self.len + written);
+            (self.position, self.is_synced) = (None, false);
+            if let Err(error) = self.write_frame(&frame, limits, place) {
+                // This only frees room. Readers ignore an incomplete last frame.
+                let _ = self.file.set_len(len);
+                self.len = len;
+                return Err(place.error("write to", &error));
+            }
+        }
+        self.position = Some(position);
         Ok(true)
+    }
+
+    fn write_frame(&mut self, frame: &[u8], limits: Limits, place: &Place) -> io::Result<()> {
+        if limits == Limits::None || !self.space.needs_look(self.len + frame.len() as u64) {
+            return self.write(frame);
+        }
+        // Processes that look first could all see the same room. So the frame takes its room before
+        // the look, and becomes valid after it.
+        let (most, last) = frame.split_at(frame.len() - 1);
+        self.write(most)?;
+        match self.space.look(self.len, place.free_bytes()) {
+            true => self.write(last),
+            false => Err(files::disk_full()),
+        }
     }
 
     /// Returns the file if it needs a sync, which the caller then owes.
@@ -112,46 +136,74 @@ impl OwnFile {
         (!std::mem::replace(&mut self.is_synced, true)).then(|| self.file.clone())
     }
 
-    /// Call this after a failed sync. Nobody knows what the file contains then.
+    /// Ends all appends to this file.
     pub(super) const fn give_up(&mut self) {
         self.position = None;
     }
 
+    /// The path of the file, unless somebody has deleted it or put another file there.
+    pub(super) fn path(&self) -> Option<&Path> {
+        self.file.is_at(&self.path).then_some(&self.path)
+    }
+
+    /// Records that the file has been renamed.
+    pub(super) fn set_path(&mut self, path: &Path) {
+        self.path = path.into();
+    }
+
+    /// Whether the file is as this process has left it.
+    pub(super) fn is_untouched(&self) -> bool {
+        self.path().is_some() && self.file.metadata().is_ok_and(|file| file.len() == self.len)
+    }
+
+    pub(super) const fn len(&self) -> u64 {
+        self.len
+    }
+
     pub(super) const fn is_oversized(&self) -> bool {
-        self.len > 2 * self.needed + SLACK && self.len > self.postponed_to
+        self.space.is_oversized(self.len)
     }
 
     /// Lets the file grow further, because it could not be replaced.
-    pub(super) const fn postpone_replacement(&mut self) {
-        self.postponed_to = self.len + self.len / 4;
+    pub(super) const fn postpone(&mut self) {
+        self.space.postpone(self.len);
+    }
+
+    pub(super) const fn is_postponed(&self) -> bool {
+        self.space.is_postponed(self.len)
     }
 }
 
-fn snapshot(host: &Lock) -> Result<(SharedPosition, View), Error> {
-    host.write(|host| (SharedPosition::now(host), host.view().clone()))
+impl Drop for OwnFile {
+    fn drop(&mut self) {
+        if !has_keys(&self.path) {
+            let _ = fs::remove_file(&self.path);
+        }
+    }
 }
 
-/// Writes a new file, and returns it with its length.
-fn fill(directory: &Path, path: &Path, view: &View) -> io::Result<(HeldFile, u64)> {
+/// Creates an empty file, and locks it.
+fn create_and_claim(place: &Place) -> Result<(HeldFile, PathBuf), Error> {
+    let failed = |error| place.error("write to", &error);
     let mut options = OpenOptions::new();
-    files::make_private(&mut options);
-    let file = HeldFile::new(options.append(true).create_new(true).open(path)?);
-    files::claim(&file)?;
-    // This fails if another process has removed the file before the claim.
-    fs::metadata(path)?;
-    // Root may run only once, or become the directory's user later, as a server does.
-    files::copy_owner(&fs::metadata(directory)?, &file)?;
-    let header = keys_file::header();
-    (&*file).write_all(&header)?;
-    let len = header.len() as u64 + write_frames(&file, persist::all_shared(view))?;
-    files::sync(&file)?;
-    Ok((file, len))
-}
-
-/// Returns the number of bytes that it has written.
-fn write_frames(file: &HeldFile, groups: impl IntoIterator<Item = Vec<u8>>) -> io::Result<u64> {
-    groups.into_iter().try_fold(0, |len, records| {
-        let frame = keys_file::frame(&records);
-        (&**file).write_all(&frame).map(|()| len + frame.len() as u64)
-    })
+    files::make_private(options.append(true).create_new(true));
+    if !place.path.exists() {
+        fs::create_dir_all(&place.path).map_err(failed)?;
+    }
+    // Another process can take the file for an orphan in the moment before it is locked.
+    let is_race =
+        |error: &io::Error| matches!(error.kind(), ErrorKind::NotFound | ErrorKind::WouldBlock);
+    let mut attempts = 1;
+    loop {
+        let path = with_suffix(&place.new_name()?, NEW);
+        let file = HeldFile::new(options.open(&path).map_err(failed)?);
+        let Err(error) = files::claim(&file).and_then(|()| fs::metadata(&path)) else {
+            return Ok((file, path));
+        };
+        let _ = fs::remove_file(path);
+        if attempts == 10 || !is_race(&error) {
+            return Err(failed(error));
+        }
+        attempts += 1;
+    }
 }

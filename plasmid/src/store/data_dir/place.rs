@@ -1,6 +1,5 @@
 //! The path of a data directory, and the names of one cluster's files in it.
 
-use std::cmp::Reverse;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -8,6 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::error::{Error, FileError};
 use crate::process::random;
 use crate::store::paths::resolve;
+use crate::sys::files;
 
 /// The suffix of a complete file, of one that is being created, and of one with damage.
 pub(super) const KEYS: &str = ".keys";
@@ -19,6 +19,8 @@ pub(super) struct Place {
     pub(super) path: PathBuf,
     /// The start of the names of this cluster's files. Clusters can share a directory.
     prefix: String,
+    /// Tells the free bytes of the volume of a path.
+    pub(super) gauge: fn(&Path) -> Option<u64>,
 }
 
 impl Place {
@@ -32,16 +34,30 @@ impl Place {
             return Err(failed(io::Error::new(ErrorKind::InvalidFilename, "the path is empty")));
         }
         let path = resolve(path).and_then(|path| fs::create_dir_all(&path).map(|()| path));
-        Ok(Place { path: path.map_err(failed)?, prefix: format!("{cluster_hash:016x}-") })
+        Ok(Place {
+            path: path.map_err(failed)?,
+            prefix: format!("{cluster_hash:016x}-"),
+            gauge: files::free_bytes,
+        })
     }
 
-    /// Returns the path of a new file, without its suffix.
+    /// The free bytes of the volume. One that does not tell counts as endless.
+    pub(super) fn free_bytes(&self) -> u64 {
+        (self.gauge)(&self.path).unwrap_or(u64::MAX)
+    }
+
+    /// Returns the path of a new file, without its suffix. It sorts after those of all other files.
     pub(super) fn new_name(&self) -> Result<PathBuf, Error> {
-        Ok(self.path.join(format!("{}{:016x}", self.prefix, random()?)))
+        let number = |path: &PathBuf| {
+            u64::from_str_radix(path.file_stem()?.to_str()?.strip_prefix(&self.prefix)?, 16).ok()
+        };
+        let last = self.list()?.iter().filter_map(number).max().unwrap_or(0);
+        // Other processes can be choosing a name too.
+        let next = last.wrapping_add(1 + (random()? >> 20));
+        Ok(self.path.join(format!("{}{next:016x}", self.prefix)))
     }
 
-    /// The complete and the unfinished files of this cluster. The newest come first, because they
-    /// can show that a key in an older file was deleted.
+    /// The complete and the unfinished files of this cluster.
     pub(super) fn list(&self) -> Result<Vec<PathBuf>, Error> {
         let failed = |error| self.error("read", &error);
         let mut paths = Vec::new();
@@ -52,9 +68,12 @@ impl Place {
             };
             paths.extend(name.to_str().is_some_and(is_ours).then(|| self.path.join(&name)));
         }
-        let modified = |path: &PathBuf| fs::metadata(path).and_then(|file| file.modified()).ok();
-        paths.sort_by_cached_key(|path| Reverse(modified(path)));
         Ok(paths)
+    }
+
+    /// The error for a volume without room.
+    pub(super) fn full(&self) -> Error {
+        self.error("write to", &files::disk_full())
     }
 
     pub(super) fn error(&self, doing: &'static str, error: &io::Error) -> Error {
@@ -64,4 +83,9 @@ impl Place {
 
 pub(super) fn io_error(path: &Path, doing: &'static str, error: &io::Error) -> Error {
     Error::file(Some(path), FileError::io(doing, error))
+}
+
+/// Whether a file is complete. An unfinished one has nothing that no other file has.
+pub(super) fn has_keys(path: &Path) -> bool {
+    path.to_string_lossy().ends_with(KEYS)
 }

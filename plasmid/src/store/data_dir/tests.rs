@@ -1,13 +1,16 @@
 //! Tests with real files. Dropping a `DataDir` without closing it is what `kill -9` does to it.
 
+mod lives;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Config, Process};
+use plasmid_core::{Config, Process, persist};
 
+use super::place::Place;
 use super::{DataDir, Findings};
 use crate::lock::Lock;
 use crate::skip::skip;
@@ -34,6 +37,11 @@ impl Drop for Temporary {
     }
 }
 
+fn host(config: Config, id: u64) -> Lock {
+    let process = Process { generation: 1, nonce: id, seed: 1 };
+    Lock::new(plasmid_core::Host::new(&id.to_be_bytes(), process, config).expect("an id"))
+}
+
 struct Worker {
     host: Lock,
     dir: DataDir,
@@ -42,11 +50,38 @@ struct Worker {
 
 impl Worker {
     fn start(path: &Path, cluster: &str) -> Self {
-        let config = Config { cluster: cluster.into(), ..Config::default() };
-        let process = Process { generation: 1, nonce: 1, seed: 1 };
-        let host = Lock::new(plasmid_core::Host::new(b"worker", process, config).expect("an id"));
+        let host = host(Config { cluster: cluster.into(), ..Config::default() }, 1);
         let (dir, findings) = DataDir::open(path, &host).expect("a usable directory");
         Worker { host, dir, findings }
+    }
+
+    /// Starts a worker that remembers only two deletes, on a volume that `gauge` measures.
+    fn start_on(path: &Path, id: u64, gauge: fn(&Path) -> Option<u64>) -> Self {
+        let host = host(Config { remembered: 2, ..Config::default() }, id);
+        let mut place = Place::create(path, 0).expect("a usable directory");
+        place.gauge = gauge;
+        let (dir, findings) = DataDir::open_at(place, &host).expect("a usable directory");
+        Worker { host, dir, findings }
+    }
+
+    /// Like [`write`](Worker::write), but does not save. Returns the records for the siblings.
+    fn change(&self, second: u64, key: &[u8], value: Option<&[u8]>) -> Vec<u8> {
+        let write = |host: &mut plasmid_core::Host| {
+            let mut position = persist::SharedPosition::now(host);
+            host.tick(Duration::from_secs(1_800_000_000 + second));
+            host.set_shared(key, value.unwrap_or_default(), None).expect("a valid write");
+            if value.is_none() {
+                host.delete_shared(key).expect("a valid write");
+            }
+            persist::shared_since(host, &mut position).expect("one change")
+        };
+        self.host.write(write).expect("no panic")
+    }
+
+    /// Takes in the write of a sibling, as from the ring: without its ledger, and without saving.
+    fn receive(&self, records: &[u8]) {
+        let taken = self.host.write(|host| persist::salvage_shared(host, records));
+        taken.expect("no panic").expect("valid records");
     }
 
     fn maintain(&self) -> Findings {
@@ -55,14 +90,7 @@ impl Worker {
 
     /// Sets a key at the time `second`, or with `None` deletes it.
     fn write(&mut self, second: u64, key: &[u8], value: Option<&[u8]>) {
-        let write = |host: &mut plasmid_core::Host| {
-            host.tick(Duration::from_secs(1_800_000_000 + second));
-            host.set_shared(key, value.unwrap_or_default(), None).expect("a valid write");
-            if value.is_none() {
-                host.delete_shared(key).expect("a valid write");
-            }
-        };
-        self.host.write(write).expect("no panic");
+        self.change(second, key, value);
         self.dir.save(&self.host).expect("a working disk");
     }
 
@@ -213,7 +241,7 @@ fn no_write_is_lost_while_the_file_is_replaced() {
         });
         while !writer.is_finished() {
             let turn = worker.dir.turn().expect("an open directory");
-            worker.dir.replace(&turn, &worker.host).expect("a working disk");
+            worker.dir.replace(&turn, 0, &worker.host).expect("a working disk");
         }
     });
 }

@@ -148,7 +148,14 @@ pub(crate) const fn create_pipe(_: &Path) -> Option<io::Result<()>> {
     None
 }
 
-#[cfg(feature = "node")]
 pub(crate) const fn identity(_: &Metadata) -> Option<[u64; 2]> {
     None
+}
+
+pub(crate) const fn free_bytes(_: &Path) -> Option<u64> {
+    None
+}
+
+pub(crate) fn disk_full() -> io::Error {
+    io::ErrorKind::StorageFull.into()
 }

@@ -213,7 +213,19 @@ pub(crate) fn create_pipe(path: &Path) -> Option<io::Result<()>> {
 }
 
 /// Numbers that tell a file from all others of this machine.
-#[cfg(feature = "node")]
 pub(crate) fn identity(file: &Metadata) -> Option<[u64; 2]> {
     Some([file.dev(), file.ino()])
+}
+
+/// The bytes that this process can still write to the volume of `path`, if the volume tells.
+pub(crate) fn free_bytes(path: &Path) -> Option<u64> {
+    let volume = nix::sys::statvfs::statvfs(path).ok().filter(|volume| volume.blocks() > 0)?;
+    let is_root = nix::unistd::geteuid().is_root();
+    let blocks = if is_root { volume.blocks_free() } else { volume.blocks_available() };
+    u64::try_from(u128::from(blocks) * u128::from(volume.fragment_size())).ok()
+}
+
+/// The error of a write to a full volume.
+pub(crate) fn disk_full() -> io::Error {
+    Errno::ENOSPC.into()
 }
