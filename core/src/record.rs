@@ -185,7 +185,12 @@ pub(crate) fn put_copy(out: &mut Vec<u8>, copy: Held<'_>) {
 
 /// Appends the records of the ledger, or of its changes since `mark`.
 pub(crate) fn put_ledger(out: &mut Vec<u8>, view: &View, mark: Option<LedgerMark>) {
-    if let Some(ledger) = view.stored_ledger(mark) {
+    put_spans(out, view, view.stored_ledger(mark));
+}
+
+/// Appends the records for a part of the ledger, if there is one.
+pub(crate) fn put_spans(out: &mut Vec<u8>, view: &View, part: Option<Vec<u8>>) {
+    if let Some(ledger) = part {
         for copy in [ledger, view.ledger_end()] {
             Record::Copy.put(out);
             out.extend(copy);

@@ -9,7 +9,7 @@ use crate::error::{Error, Limit};
 use crate::host::stamp::version_at;
 use crate::host::{Host, Upkeep};
 use crate::push::outbox::{Item, Source};
-use crate::record::put_copy;
+use crate::record::{put_copy, put_spans};
 use crate::replica::held::Held;
 use crate::replica::shared::key::{SharedKey, Withheld};
 use crate::replica::shared::refusal::Refusal;
@@ -297,7 +297,11 @@ impl Host {
         while lasting_writes.pop_if(|(_, earlier)| *earlier <= until_ms).is_some() {}
         lasting_writes.push((state.shared_writes, until_ms));
         if let Some(durable) = durable {
-            durable.push(|out| put_copy(out, Held::Key(new)));
+            let old = state.shared.get(short).filter(|old| old.version < version);
+            durable.push(|out| {
+                put_copy(out, Held::Key(new));
+                put_spans(out, state, old.and_then(|old| state.stored_succession(short, &old)));
+            });
             if !durable.is_relaxed() {
                 durable.shared.insert(key.into(), bytes);
                 return Ok(version);

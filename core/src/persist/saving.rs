@@ -57,8 +57,10 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                 durable.is_starting &= !matches!(change, OwnChange::Start { .. });
             }
             Record::Copy => {
-                let Ok(Stored::Key(new)) = Stored::read(&mut reader, state.settings()) else {
-                    return;
+                let new = match Stored::read(&mut reader, state.settings()) {
+                    Ok(Stored::Key(new)) => new,
+                    Ok(Stored::Ledger(_)) => continue,
+                    _ => return,
                 };
                 let is_last = |last: &Vec<u8>| SharedKey::new(new.key, last).version == new.version;
                 if durable.shared.get(new.key).is_some_and(is_last) {

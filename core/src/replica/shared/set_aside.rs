@@ -25,9 +25,12 @@ impl View {
     /// Whether the ledger belongs in messages and files. A node shares it from the start, because
     /// all members can be replaced between a delete and the time when it is forgotten.
     pub(crate) fn shares_ledger(&self) -> bool {
-        let ledger = &self.ledger;
-        !ledger.is_empty()
-            && (ledger.forgotten > 0 || ledger.is_inherited || self.time_source.is_some())
+        !self.ledger.is_empty() && self.would_share_ledger()
+    }
+
+    /// Like [`shares_ledger`](View::shares_ledger), once the ledger has a span.
+    pub(super) fn would_share_ledger(&self) -> bool {
+        self.ledger.forgotten > 0 || self.ledger.is_inherited || self.time_source.is_some()
     }
 
     /// If the ledger covers a new value of this host, returns the version that it must exceed.

@@ -15,6 +15,7 @@ use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::ledger::Span;
 use crate::wire::reader::Reader;
 use crate::wire::shared::{SharedValue, Stamp};
+use crate::wire::short::ShortId;
 use crate::wire::varint;
 
 const KEY: &[u8] = b"\0plasmid-ledger";
@@ -40,11 +41,25 @@ impl View {
         if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
             return None;
         }
+        let spans = self.ledger.spans.since(mark.map_or(0, |mark| mark.changes));
+        Some(self.stored_spans(spans.chain(self.ledger.own)))
+    }
+
+    /// Returns the part of the ledger to store with an own write that replaces `old`. The store may
+    /// not have the value of another writer yet, so a recovery would not see it replaced.
+    pub(crate) fn stored_succession(&self, key: ShortId, old: &SharedKey<'_>) -> Option<Vec<u8>> {
+        let write = old.write().filter(|it| it.is_permanent() && it.writer != self.id())?;
+        let span =
+            Span { key, writer: self.short(write.writer), from: old.version, to: old.version };
+        let is_kept = old.withheld.is_none() && self.would_share_ledger();
+        is_kept.then(|| self.stored_spans([span].into_iter()))
+    }
+
+    fn stored_spans(&self, spans: impl Iterator<Item = Span>) -> Vec<u8> {
         let mut value = Vec::new();
         varint::put(&mut value, self.ledger.forgotten);
-        let spans = self.ledger.spans.since(mark.map_or(0, |mark| mark.changes));
-        spans.chain(self.ledger.own).for_each(|span| span.put(&mut value));
-        Some(self.ledger_record(1, Some(&value)))
+        spans.for_each(|span| span.put(&mut value));
+        self.ledger_record(1, Some(&value))
     }
 
     /// Returns a delete to follow [`stored_ledger`](View::stored_ledger). An earlier release then
