@@ -3,27 +3,54 @@
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use plasmid_core::persist;
+use plasmid_core::persist::{self, SharedPosition};
 
 use crate::host::Host;
 use crate::store::disk::Disk;
 
-/// The records of the shared keys in a data directory.
+/// The files of a data directory, as one process sees them. Each has records of shared keys.
 #[derive(Clone, Debug, Default)]
-pub(super) struct MemoryDir(Vec<u8>);
+pub(super) struct MemoryDir {
+    files: Vec<Vec<u8>>,
+    /// Set once the process has replaced them by its own.
+    position: Option<SharedPosition>,
+}
 
 impl MemoryDir {
-    pub(super) fn load(&self, host: &Host) {
-        let loaded = host.lock().write(|host| persist::adopt_shared(host, &self.0));
-        loaded.expect("an open host").expect("valid records");
+    /// Returns a directory with copies of the files of several processes.
+    pub(super) fn copy_of<'a>(all: impl Iterator<Item = &'a MemoryDir>) -> Self {
+        MemoryDir { files: all.flat_map(|dir| dir.files.clone()).collect(), position: None }
+    }
+
+    /// Gives the keys to a new process.
+    pub(super) fn load(&mut self, host: &Host) {
+        self.position = None;
+        for file in &self.files {
+            let loaded = host.lock().write(|host| {
+                let mut merge = persist::Merge::default();
+                merge.survey(file)?;
+                merge.apply(host, file, true)?;
+                persist::adopt_shared(host, &merge.objections(host.view()))
+            });
+            loaded.expect("an open host").expect("valid records");
+        }
     }
 
     pub(super) fn save(&mut self, host: &Host) {
-        self.0 = persist::all_shared(&host.view().expect("an open host")).flatten().collect();
+        let saved = host.lock().write(|host| {
+            match self.position.as_mut().and_then(|it| persist::shared_since(host, it)) {
+                Some(records) => self.files[0].extend(records),
+                None => {
+                    self.position = Some(SharedPosition::now(host));
+                    self.files = vec![persist::all_shared(host.view()).flatten().collect()];
+                }
+            }
+        });
+        saved.expect("an open host");
     }
 
     pub(super) fn contains(&self, key: &str) -> bool {
-        contains(&self.0, key)
+        self.files.iter().any(|file| contains(file, key))
     }
 }
 

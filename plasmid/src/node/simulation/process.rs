@@ -120,7 +120,7 @@ impl Node {
         let shared = clock.clone();
         host.follow_clock(Arc::new(move || *shared.lock().expect("a clock")))
             .expect("an open host");
-        self.dir.iter().for_each(|dir| dir.load(&host));
+        self.dir.iter_mut().for_each(|dir| dir.load(&host));
         let others = (FIRST_PORT..FIRST_PORT + ports).filter(|port| Some(*port) != self.port);
         let listens_on = self.port.map(|port| (Ipv4Addr::UNSPECIFIED, port).into());
         let setup = Setup {

@@ -83,7 +83,7 @@ fn a_worker_that_closes_beside_others_packs_only_its_own_share() {
     let mut cluster = workers(1, true);
     cluster.close_node(1);
     let next = crate::host::Host::new("next", cluster.nodes[1].config.clone()).expect("an id");
-    cluster.nodes[1].dir.iter().for_each(|dir| dir.load(&next));
+    cluster.nodes[1].dir.iter_mut().for_each(|dir| dir.load(&next));
     assert_eq!(next.totals("hits/").get("a"), Ok(20));
 }
 
