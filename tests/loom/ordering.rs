@@ -53,6 +53,28 @@ fn an_overtaken_reader_notices_and_never_gets_a_torn_message() {
     });
 }
 
+#[test]
+fn a_writer_that_is_overtaken_damages_no_newer_record() {
+    let mut model = loom::model::Builder::new();
+    model.preemption_bound = Some(1);
+    model.check(|| {
+        let ([slow, fast, mut reader], mut all) = (ends(3), Vec::new());
+        let overtaking = thread::spawn(move || {
+            for message in [b"b", b"c"] {
+                fast.write(message);
+                assert!(!read(&mut reader, &mut all));
+            }
+            fast.write(b"dd");
+            (reader, all)
+        });
+        slow.write(b"a");
+        let (mut reader, mut all) = overtaking.join().expect("a writer");
+        assert!(!read(&mut reader, &mut all));
+        all.sort();
+        assert_eq!(all, [&b"a"[..], b"b", b"c", b"dd"]);
+    });
+}
+
 /// Writes, and rings as a node does. A writer that dies rings nothing.
 fn write_and_ring(ring: &Ring<Arc<[AtomicU64]>>, bell: &AtomicU64, dies: bool) {
     ring.write(b"a");

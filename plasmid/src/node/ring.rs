@@ -17,8 +17,12 @@
 //! one that has died in between.
 //!
 //! All contents are a valid state. A reader that finds no way back reports a loss, and continues
-//! with the next record. A writer that was frozen for a whole lap damages newer records, so each
-//! message needs a checksum of its own.
+//! with the next record.
+//!
+//! A writer that thaws can find that its words belong to newer records. It then starts again at a
+//! new position. It replaces a word only if that is unchanged since it has checked its position.
+//! A newer record can have the same word as the lap before, and an earlier release checks nothing.
+//! So each message still needs a checksum of its own.
 
 use std::collections::HashSet;
 use std::ops::{Deref, Range};
@@ -42,6 +46,10 @@ const HEAD: u64 = 3;
 
 /// This bit of the length says that a subject follows.
 const HAS_SUBJECT: u64 = 1 << 63;
+
+/// The number of positions that a writer tries for a message. Without a limit, several writers of
+/// large messages could overtake each other for ever.
+const ATTEMPTS: usize = 3;
 
 /// One node's access to a ring. Any threads can write, but only one at a time can read.
 pub struct Ring<M> {
@@ -84,7 +92,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         &self.memory
     }
 
-    /// Adds a message. One that is larger than the ring is a loss for the readers.
+    /// Adds a message. If it finds no room, the readers get an empty message in its place.
     pub fn write(&self, message: &[u8]) {
         self.append(message, None);
     }
@@ -92,27 +100,42 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     /// Like [`write`](Ring::write), but returns whether the message completes a quarter of the
     /// ring. All readers should then catch up.
     pub fn append(&self, message: &[u8], subject: Option<u64>) -> bool {
+        for attempt in 0..ATTEMPTS {
+            if let Some(completes_quarter) = self.try_append(message, subject) {
+                return completes_quarter || attempt > 0;
+            }
+        }
+        while self.try_append(&[], None).is_none() {}
+        true
+    }
+
+    /// Returns `None` if other writers have overtaken this one. No reader then sees the record.
+    fn try_append(&self, message: &[u8], subject: Option<u64>) -> Option<bool> {
         let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
         let len = len | subject.map_or(0, |_| HAS_SUBJECT);
         let words = words_of(len);
         let at = self.memory[RESERVED].fetch_add(words, Relaxed).wrapping_add(1);
         // The stores of the last lap must precede these.
         let mut previous = newest.load(Acquire);
-        // A reader that sees any of these stores must also see the reservation.
-        fence(Release);
         let (whole, rest) = message.as_chunks::<8>();
         let last = rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte));
         let body = whole.iter().map(|bytes| u64::from_le_bytes(*bytes));
         let body = body.chain((!rest.is_empty()).then_some(last));
-        self.store(at, [previous, self.writer, len].into_iter().chain(subject).chain(body));
-        while let Err(other) = newest.compare_exchange(previous, at, Release, Relaxed) {
+        self.store(at, [previous, self.writer, len].into_iter().chain(subject).chain(body))?;
+        loop {
+            // The way to all earlier records leads through this one, so it must last for a while.
+            let lead = previous.wrapping_sub(at);
+            if lead > self.capacity() / 2 && lead < self.capacity() && lead <= self.age(at) {
+                return None;
+            }
+            let Err(other) = newest.compare_exchange(previous, at, AcqRel, Acquire) else { break };
             previous = other;
-            self.store(at, [previous].into_iter());
+            self.store(at, [previous].into_iter())?;
         }
         // A node that has read everything else need not read its own record.
         let _ = self.seen.compare_exchange(previous, at, AcqRel, Relaxed);
         let quarter = self.capacity().div_ceil(4);
-        at % quarter + words >= quarter
+        Some(at % quarter + words >= quarter)
     }
 
     /// Returns the number of requests for a wakeup, unless all are answered. Call this after a
@@ -188,13 +211,24 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
             targets.zip(words).for_each(|(bytes, word)| *bytes = word.to_le_bytes());
         }
         fence(Acquire);
-        let is_intact = self.memory[RESERVED].load(Relaxed).wrapping_sub(at) < self.capacity();
+        let is_intact = self.age(at) < self.capacity();
         batch.messages.extend((is_intact && is_wanted).then_some(start..start + len));
         is_intact.then_some(previous)
     }
 
-    fn store(&self, at: u64, values: impl Iterator<Item = u64>) {
-        values.zip(self.words_from(at)).for_each(|(value, word)| word.store(value, Relaxed));
+    /// Fills the record at a position. Returns `None` as soon as a newer one has any of its words.
+    fn store(&self, at: u64, values: impl Iterator<Item = u64>) -> Option<()> {
+        let capacity = self.capacity();
+        values.zip(self.words_from(at)).try_for_each(|(value, word)| {
+            // Whoever sees a word must also see the reservation of its writer.
+            let checked = |_| (self.age(at) < capacity).then_some(value);
+            word.fetch_update(AcqRel, Acquire, checked).ok().map(drop)
+        })
+    }
+
+    /// The number of words that are reserved after a position.
+    fn age(&self, at: u64) -> u64 {
+        self.memory[RESERVED].load(Relaxed).wrapping_sub(at)
     }
 
     /// Returns each word of the records once, starting at the position `at`.
@@ -212,3 +246,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
 const fn words_of(len: u64) -> u64 {
     HEAD + len / HAS_SUBJECT + (len % HAS_SUBJECT).div_ceil(8)
 }
+
+#[cfg(all(test, not(loom)))]
+#[path = "ring/tests.rs"]
+mod tests;
