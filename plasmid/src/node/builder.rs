@@ -254,7 +254,7 @@ impl NodeBuilder {
         let mut notes = Vec::from_iter(make_eviction_work(&mut config));
         let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
         let Network { seeds, listener, port, own_addresses, local_ports, warnings, .. } = network;
-        let Network { allows_remote, can_borrow, .. } = network;
+        let Network { allows_remote, can_borrow, named_port, .. } = network;
 
         if purpose != Purpose::Member {
             // A member reads its files again and again, so it can wait for a corrected one.
@@ -290,6 +290,7 @@ impl NodeBuilder {
             own_addresses,
             port,
             can_borrow,
+            named_port,
             seeds,
             local_ports,
             former: path.as_deref().map(address_file::read).unwrap_or_default(),

@@ -6,6 +6,8 @@
 //! ```text
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
 //! also 7527                      and on this port of these addresses, while no other node wants it
+//! named 7527 7530                nodes of its machine have named these default ports in `listen`
+//! mapped 5f0c2a91                the ring that the node really uses: see `Mapped`
 //! push                           the node accepts pushes, and serves as a relay
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
@@ -18,13 +20,16 @@
 
 mod crowd;
 pub(crate) mod lines;
+pub(crate) mod mapped;
 pub(crate) mod place;
 pub(crate) mod tag;
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
 pub(crate) use crate::node::card::lines::{Cause, Lines, LostMember, MAX_HEARD};
+use crate::node::card::mapped::Mapped;
 use crate::node::card::place::Place;
 
 /// The maximum number of addresses on a card. Any further ones are ignored.
@@ -70,6 +75,10 @@ pub(crate) struct Card {
     pub(crate) addresses: Vec<SocketAddr>,
     /// A further port, which the node can give up at any time.
     pub(crate) borrowed_port: Option<u16>,
+    /// The ports that no node of its machine may borrow.
+    pub(crate) named_ports: BTreeSet<u16>,
+    /// `None` on the card of an earlier release, which lists no named ports either.
+    pub(crate) mapped: Option<Mapped>,
     /// Whether the node accepts pushes. Those of the second release do not.
     pub(crate) accepts_pushes: bool,
     /// Whether the node was closed and may resume from its file.
@@ -94,6 +103,10 @@ impl Card {
                     card.addresses.extend(address.parse::<SocketAddr>());
                 }
                 ["also", port] => card.borrowed_port = port.parse().ok(),
+                ["named", ref ports @ ..] => {
+                    card.named_ports.extend(ports.iter().flat_map(|port| port.parse::<u16>()));
+                }
+                ["mapped", word] => card.mapped = Mapped::parse(word),
                 ["push"] => card.accepts_pushes = true,
                 ["stopped"] => card.is_stopped = true,
                 ["limit", name, value] => {
@@ -121,6 +134,13 @@ impl Card {
         }
         if let Some(port) = self.borrowed_port {
             let _ = writeln!(text, "also {port}");
+        }
+        if !self.named_ports.is_empty() {
+            let ports = Vec::from_iter(self.named_ports.iter().map(u16::to_string));
+            let _ = writeln!(text, "named {}", ports.join(" "));
+        }
+        if let Some(mapped) = self.mapped {
+            let _ = writeln!(text, "mapped {mapped}");
         }
         if self.accepts_pushes {
             text.push_str("push\n");
@@ -173,6 +193,10 @@ mod tests {
         card.place = Place { zone, is_preferred, is_open, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
             (card.phase, card.is_impaired) = (phase, phase.is_settled());
+            assert_eq!(Card::parse(&card.encode()), card);
+        }
+        for mapped in [Mapped::Nothing, Mapped::Failed, Mapped::ring(7)] {
+            (card.mapped, card.named_ports) = (Some(mapped), [7527, 7530].into());
             assert_eq!(Card::parse(&card.encode()), card);
         }
         assert_eq!(Card::parse(b""), Card::default());

@@ -55,6 +55,7 @@ use plasmid_core::{Control, Invitation};
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::card::mapped::Mapped;
 use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
 use crate::node::engine::addresses::Addresses;
@@ -62,7 +63,7 @@ use crate::node::engine::addresses::own::OwnAddresses;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::health::Health;
-use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep};
+use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep, Setback};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::layout::routes::RING;
 use crate::node::engine::lifecycle::closing::{self, Closing};
@@ -105,6 +106,8 @@ pub(crate) struct Setup {
     pub(crate) port: Option<u16>,
     /// Whether the node has taken the first free port, and other machines can reach its ports.
     pub(crate) can_borrow: bool,
+    /// The port, if the program has named it.
+    pub(crate) named_port: Option<u16>,
     pub(crate) seeds: Vec<Seed>,
     /// The loopback addresses at which other nodes on this machine may listen.
     pub(crate) local_ports: Vec<SocketAddr>,
@@ -190,11 +193,17 @@ impl Engine {
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
         let identity = Identity::new(&host, setup.generated_id, rng.fork())?;
-        let addresses = Addresses::new(setup.own_addresses, port.filter(|_| setup.can_borrow));
+        let addresses = Addresses::new(
+            setup.own_addresses,
+            port.filter(|_| setup.can_borrow),
+            setup.named_port,
+        );
         let liveness = Liveness::new(setup.failure_timeout, rng.fork());
         let lines = liveness.lines(&Default::default());
         let card = Card { addresses: addresses.list(), liveness: lines, ..Card::default() };
         let card = Card { accepts_pushes: true, phase: Phase::Starting, ..card };
+        let card =
+            Card { named_ports: addresses.named_ports(), mapped: Some(Mapped::Nothing), ..card };
         let membership = Membership::new(host.clone(), setup.place, is_member.then_some(card))?;
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
@@ -264,10 +273,12 @@ impl Engine {
             Event::AddressGone(ip) => self.addresses.on_gone(ip, context!(self)),
             Event::Borrowed(port) => self.addresses.on_borrowed(port, context!(self)),
             Event::RingMapped(memory, invitation) => self.set_ring(Some((memory, invitation)))?,
-            Event::RingFailed(error) => {
-                self.problems.on_ring_failed(&error);
-                self.membership.on_ring_failed();
-                self.execute(Command::Ring(RingStep::Leave))?;
+            Event::RingFailed(setback, error) => {
+                self.siblings.on_failed(setback, &error, context!(self));
+                if setback == Setback::Refusal {
+                    self.membership.on_ring_failed();
+                    self.execute(Command::Ring(RingStep::Leave))?;
+                }
             }
             Event::Requested(Request::Join(join)) => {
                 let cx = context!(self);
@@ -632,6 +643,7 @@ impl Engine {
         let cx = context!(self);
         if is_news {
             self.discovery.follow(self.search.has_synced(), cx);
+            self.addresses.follow(cx);
             self.layout.follow(cx);
             self.siblings.follow(&self.layout, cx);
             self.search.on_scanned(cx);
@@ -643,6 +655,8 @@ impl Engine {
             is_impaired: self.health.local().is_impaired(now) && !addresses.is_empty(),
             addresses,
             borrowed_port: self.addresses.borrowed_port(),
+            named_ports: self.addresses.named_ports(),
+            mapped: Some(self.siblings.mapped()),
             accepts_pushes: true,
             liveness: self.liveness.lines(cx.roster),
             phase: cx.phase,
@@ -670,12 +684,11 @@ impl Engine {
         self.health.on_tick(routes.is_relaying(), roster, &self.links, self.now);
         let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);
-        self.layout.on_tick(cx);
         self.addresses.on_tick(!self.closing.has_begun(), cx);
         // The program can bring changes in by a transport of its own.
         self.pushes.on_arrival(None, routes);
         self.pushes.on_drained(routes);
-        self.problems.on_tick(&self.liveness, cx);
+        self.problems.on_tick(&self.liveness, self.siblings.problem(&self.layout, cx), cx);
         self.identity.on_tick(cx)?;
         self.dispatch()
     }
@@ -765,6 +778,7 @@ impl Engine {
     fn set_ring(&mut self, ring: Option<(Memory, Invitation)>) -> Result<(), Error> {
         self.read_ring(false)?;
         self.layout.on_ring(ring.as_ref().map(|(_, invitation)| *invitation));
+        self.membership.scan_soon(self.now);
         self.siblings.set_ring(&self.host, ring)
     }
 

@@ -180,12 +180,15 @@ impl Driver {
                 FLAG | BELL | ALARM => {}
                 LISTENER => self.has_backlog = true,
                 DOOR => {
-                    if let Some(event) = self.memory.serve_door(self.poll.registry()) {
+                    for event in self.memory.serve_door(self.poll.registry()) {
                         self.report(event)?;
                     }
                 }
                 Token(id) => self.on_ready(id, event, buffer)?,
             }
+        }
+        if let Some(event) = self.memory.take_failure() {
+            self.report(event)?;
         }
         self.accept()?;
         for _ in 0..self.refused.len() {
@@ -250,7 +253,7 @@ impl Driver {
             }
             Action::Verify(ip) => port::is_foreign(ip).then_some(Event::AddressGone(ip)),
             Action::Borrow(ports) => {
-                self.listeners.borrow(ports, self.poll.registry()).map(Event::Borrowed)
+                self.listeners.borrow(&ports, self.poll.registry()).map(Event::Borrowed)
             }
             Action::GiveBack => {
                 self.listeners.give_back();

@@ -21,6 +21,8 @@ pub(super) struct Network {
     pub(super) port: Option<u16>,
     /// Whether the node has taken the first free port, and other machines can reach its ports.
     pub(super) can_borrow: bool,
+    /// The port, if the option `listen` names it.
+    pub(super) named_port: Option<u16>,
     pub(super) own_addresses: OwnAddresses,
     /// The addresses at which other nodes on this machine may listen.
     pub(super) local_ports: Vec<SocketAddr>,
@@ -82,6 +84,7 @@ impl Network {
             listener,
             port,
             can_borrow,
+            named_port: port.filter(|_| !listen::has_no_port(listen)),
             own_addresses,
             local_ports,
             allows_remote,

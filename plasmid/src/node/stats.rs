@@ -37,7 +37,7 @@ pub(crate) struct RingCounts {
     pub(crate) too_large: u64,
     /// The times that this node has lacked records, and has needed a round.
     pub(crate) gaps: u64,
-    /// The live members of this machine with which this node can share no memory.
+    /// The live members of this machine that are not in a ring with this node.
     pub(crate) outsiders: u64,
 }
 

@@ -54,6 +54,8 @@ pub(crate) struct Problems {
     pub(crate) stalled: Option<String>,
     /// The message about the live nodes of this machine, if they name different zones.
     pub(crate) zones: Option<String>,
+    /// The message about the siblings that are not in this node's ring.
+    pub(crate) ring: Option<String>,
     /// The message about the local nodes that have refused this node, while it is alone.
     pub(crate) neighbours: Option<String>,
 }
@@ -72,7 +74,7 @@ impl Problems {
     fn certain(&self) -> Vec<String> {
         let incidents = self.incidents.values().map(|(_, text)| text);
         let all = self.seeds.values().chain(incidents).chain(&self.data_dir);
-        all.chain(&self.stalled).chain(&self.zones).cloned().collect()
+        all.chain(&self.stalled).chain(&self.zones).chain(&self.ring).cloned().collect()
     }
 }
 

@@ -16,9 +16,7 @@ pub(crate) const IS_AVAILABLE: bool = false;
 
 pub(crate) type Mapping = Vec<AtomicU64>;
 
-pub(crate) fn is_temporary(_: &io::Error) -> bool {
-    false
-}
+type Datagram = ([u64; 2], Option<io::Result<Segment>>);
 
 #[derive(Debug)]
 pub(crate) enum Segment {}
@@ -32,7 +30,13 @@ impl Segment {
         match *self {}
     }
 
-    pub(crate) fn leave(&self, _: &Registry) {}
+    pub(crate) fn leave(&self, _: &Registry) -> io::Result<()> {
+        match *self {}
+    }
+
+    pub(crate) fn take_failure(&self) -> Option<io::Error> {
+        match *self {}
+    }
 
     pub(crate) fn listen(&self, _: &Registry, _: Option<Token>) -> io::Result<()> {
         match *self {}
@@ -62,7 +66,7 @@ impl Door {
         match *self {}
     }
 
-    pub(crate) fn receive(&self) -> Option<([u64; 2], Option<Segment>)> {
+    pub(crate) fn receive(&self) -> io::Result<Option<Datagram>> {
         match *self {}
     }
 }

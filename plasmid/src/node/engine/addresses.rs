@@ -3,13 +3,17 @@
 //! Seeds without a port lead to the lowest free default port of a machine. A reload starts the new
 //! workers before it ends the old ones, and so leaves the low ports free. The worker with the
 //! lowest port then *borrows* one, and listens there too. It gives the port back when a starting
-//! node *knocks*: that node connects, and closes without sending anything.
+//! node *knocks*: that node connects, and closes without sending anything. A frozen worker cannot
+//! answer, so no worker borrows a port that it knows to be [`named`].
 
+mod named;
 pub(crate) mod own;
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use crate::node::engine::addresses::named::NamedPorts;
 use crate::node::engine::addresses::own::OwnAddresses;
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::io::Action;
@@ -26,13 +30,15 @@ pub(super) struct Addresses {
     /// The node's own port, unless the program has chosen it or other machines cannot reach it.
     port: Option<u16>,
     borrowed: Option<u16>,
+    named: NamedPorts,
     /// The time until which a node that has knocked can take the port.
     paused_until: Duration,
 }
 
 impl Addresses {
-    pub(super) const fn new(own: OwnAddresses, port: Option<u16>) -> Self {
-        Addresses { own, port, borrowed: None, paused_until: Duration::ZERO }
+    pub(super) fn new(own: OwnAddresses, port: Option<u16>, named_port: Option<u16>) -> Self {
+        let named = NamedPorts::new(named_port);
+        Addresses { own, port, borrowed: None, named, paused_until: Duration::ZERO }
     }
 
     /// The addresses, in order of preference.
@@ -42,6 +48,26 @@ impl Addresses {
 
     pub(super) const fn borrowed_port(&self) -> Option<u16> {
         self.borrowed
+    }
+
+    pub(super) fn named_ports(&self) -> BTreeSet<u16> {
+        self.named.certain().clone()
+    }
+
+    /// Follows the cards, if this node can borrow.
+    pub(super) fn follow(&mut self, cx: &Context) {
+        let own = self.list();
+        let is_here =
+            |at: &SocketAddr| at.ip().is_loopback() || own.iter().any(|it| it.ip() == at.ip());
+        for member in cx.roster.members().iter().take_while(|_| self.port.is_some()) {
+            // The first releases do not name their machine.
+            let card = &member.card;
+            if member.is_sibling
+                || card.place.machine.is_none() && card.addresses.iter().any(is_here)
+            {
+                self.named.learn(card, member.is_up(), cx.now);
+            }
+        }
     }
 
     pub(super) fn on_opened(&mut self, link: &Link, cx: &mut Context) {
@@ -97,7 +123,8 @@ impl Addresses {
         let lower = FIRST_PORT..self.borrowed.or(self.port).filter(|_| may_borrow).unwrap_or(0);
         let mut ports = cx.roster.siblings().flat_map(|it| &it.addresses).map(|at| at.port());
         if !lower.is_empty() && !ports.any(|port| lower.contains(&port)) {
-            cx.ask(Command::Act(Action::Borrow(lower)));
+            let unnamed = lower.filter(|port| !self.named.has(*port, cx.now));
+            cx.ask(Command::Act(Action::Borrow(unnamed.collect())));
         }
         if cx.now.as_secs().is_multiple_of(VERIFY_TICKS) {
             self.verify(cx);

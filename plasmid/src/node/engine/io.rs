@@ -2,7 +2,6 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::ops::Range;
 use std::time::Duration;
 
 use plasmid_core::Invitation;
@@ -38,6 +37,17 @@ pub(crate) enum RingStep {
     /// Ask a sibling for its ring. There may be no answer.
     Join(Invitation),
     Leave,
+}
+
+/// What a failed system call means for the ring.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Setback {
+    /// A sibling's door is full or gone. The next request will probably work.
+    Lost,
+    /// A process lacks descriptors or memory, which can pass.
+    Shortage,
+    /// The system does not let this process share memory.
+    Refusal,
 }
 
 /// The result of looking up one name or one file.
@@ -157,8 +167,8 @@ pub(crate) enum Event<'a> {
     Rung,
     /// A [`RingStep`] has brought new memory, which replaces any other.
     RingMapped(Memory, Invitation),
-    /// The system does not let this process share memory.
-    RingFailed(io::Error),
+    /// A system call for the ring has failed.
+    RingFailed(Setback, io::Error),
     /// The driver has read from all sockets that were ready.
     Drained,
     /// The socket has not taken all bytes of the last [`Action::Send`]. The driver keeps the rest.
@@ -195,7 +205,7 @@ pub(crate) enum Action {
     /// Find out whether the machine still has this address.
     Verify(IpAddr),
     /// Also listen on the first of these ports that is free, in place of any borrowed one.
-    Borrow(Range<u16>),
+    Borrow(Vec<u16>),
     /// Stop listening on the borrowed port.
     GiveBack,
     /// Do this job, without blocking.

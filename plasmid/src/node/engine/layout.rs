@@ -15,6 +15,7 @@
 //! A round follows each change of these routes, and brings what the old ones have not.
 
 mod plan;
+mod ring_steps;
 pub(super) mod routes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,24 +24,23 @@ use std::time::Duration;
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Control, Invitation, Notice};
 
+use crate::node::card::mapped::Mapped;
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::health::Interest;
 use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::Plan;
+use crate::node::engine::layout::ring_steps::{Need, RingSteps};
 use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::links::link::{Link, Sign};
 use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::position::MACHINE;
-use crate::node::engine::times::{BURST, GUARD, PROPAGATION, QUIET, TICK};
+use crate::node::engine::times::{BURST, GUARD, PROPAGATION, QUIET};
 
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
 
 /// When many nodes start together, each is a tree. Bridges between all would flood the machine.
 const MAX_BRIDGES: usize = 3;
-
-/// The step of a node that has waited in vain for the ring of a sibling.
-const FORCED: RingStep = RingStep::Create { is_forced: true };
 
 /// A peer, as its connection shows it.
 #[derive(Clone, Copy, Debug)]
@@ -110,10 +110,9 @@ pub(super) struct Layout {
     guarded: BTreeSet<ShortId>,
     /// The peers whose relays are late.
     warned: BTreeSet<ShortId>,
-    /// This node's invitation to its ring, and the step towards the right ring with its time.
+    /// This node's invitation to its ring.
     invitation: Option<Invitation>,
-    ring_step: Option<RingStep>,
-    ring_step_at: Duration,
+    ring_steps: RingSteps,
     /// The times of the next choice, and of the bridges that are missing.
     choose_at: Option<Duration>,
     bridge_at: Option<Duration>,
@@ -154,7 +153,7 @@ impl Layout {
         relay.is_none_or(|relay| self.plan.shares_memory(relay))
     }
 
-    fn local_relay(&self) -> Option<ShortId> {
+    pub(super) fn local_relay(&self) -> Option<ShortId> {
         self.routes.relay.filter(|relay| self.plan.distance(*relay) == MACHINE)
     }
 
@@ -166,7 +165,8 @@ impl Layout {
 
     /// The time at which [`poll`](Layout::poll) is due.
     pub(super) fn next_at(&self) -> Duration {
-        self.choose_at.into_iter().chain(self.bridge_at).min().unwrap_or(Duration::MAX)
+        let times = [self.choose_at, self.bridge_at, self.ring_steps.next_at()];
+        times.into_iter().flatten().min().unwrap_or(Duration::MAX)
     }
 
     /// Follows the cards and the states of the members.
@@ -179,16 +179,6 @@ impl Layout {
     pub(super) const fn on_ring(&mut self, invitation: Option<Invitation>) {
         self.invitation = invitation;
         self.choose_now();
-    }
-
-    /// Repeats the step towards the right ring, because a request for the memory can get lost. A
-    /// ring that nobody offers belongs to a stranger or to a frozen node.
-    pub(super) fn on_tick(&self, cx: &mut Context) {
-        let step = self.ring_step.filter(|_| self.ring_step_at + TICK / 2 <= cx.now);
-        cx.out.extend(step.map(|step| match step {
-            RingStep::Create { .. } => Command::Ring(FORCED),
-            step => Command::Ring(step),
-        }));
     }
 
     pub(super) fn on_sign(&mut self, link: &Link, sign: &Sign, cx: &mut Context) {
@@ -268,7 +258,7 @@ impl Layout {
 
     /// Chooses the routes, and tells the peers what concerns them.
     pub(super) fn poll(&mut self, cx: &mut Context) {
-        let (before, ring_step) = (BTreeSet::from_iter(self.routed()), self.ring_step);
+        let before = BTreeSet::from_iter(self.routed());
         let mut rounds = self.choose_carriers(cx);
         let peer =
             |id: LinkId| Some(Peer { link: cx.links.get(id)?, is_late: cx.health.is_late(id) });
@@ -282,10 +272,8 @@ impl Layout {
         }
         let rounds = rounds.into_iter().filter_map(|peer| self.carrier(peer));
         cx.out.extend(rounds.map(|id| Command::Round(id, Urgency::Paced)));
-        if self.ring_step != ring_step {
-            self.ring_step_at = cx.now;
-            cx.out.extend(self.ring_step.filter(|step| *step != FORCED).map(Command::Ring));
-        }
+        let need = self.find_ring_need(&peers, cx);
+        cx.out.extend(self.ring_steps.poll(need, cx.now).map(Command::Ring));
     }
 
     /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
@@ -326,7 +314,6 @@ impl Layout {
         rounds.extend(routes.peers.iter().filter(|peer| self.routes.reads_ring(**peer)));
         rounds.extend(self.routes.peers.iter().filter(|peer| routes.reads_ring(**peer)));
         self.routes = routes;
-        self.ring_step = self.find_ring_step(peers);
 
         self.guard = relays.get(1).copied().filter(|_| self.plan.group.is_empty());
         self.guarded = self.find_guarded(peers);
@@ -409,23 +396,41 @@ impl Layout {
     ///
     /// Only the eldest sibling can have been ready alone. It creates the ring, and so misses no
     /// write there. If it is frozen, the gateway steps in.
-    fn find_ring_step(&self, peers: &Peers<'_>) -> Option<RingStep> {
+    fn find_ring_need(&self, peers: &Peers<'_>, cx: &Context) -> Option<Need> {
         let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
         let relay = self.local_relay();
         if !self.plan.has_sharer || !self.allows_ring() {
-            return self.invitation.map(|_| RingStep::Leave);
+            return self.invitation.map(|_| Need::Step(RingStep::Leave));
         }
         let sharing = relay.filter(|relay| self.plan.shares_memory(*relay));
         let offer = sharing.and_then(|relay| peers[&relay].invitation());
         if let Some(own) = self.invitation {
-            return offer.filter(|offer| offer.ring != own.ring).map(RingStep::Join);
+            return offer
+                .filter(|offer| offer.ring != own.ring)
+                .map(RingStep::Join)
+                .map(Need::Step);
         }
         let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
         let is_gateway =
             relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some());
         let is_first = self.plan.is_eldest && siblings().next().is_some();
-        let create = RingStep::Create { is_forced: !is_first };
-        offer.or_else(any).map(RingStep::Join).or((is_first || is_gateway).then_some(create))
+        let create = || RingStep::Create { is_forced: self.has_no_ring_nearby(peers, cx) };
+        let step = offer.or_else(any).map(RingStep::Join).or_else(|| is_first.then(create));
+        step.map(Need::Step).or(is_gateway.then_some(Need::StepIn))
+    }
+
+    /// Whether the siblings have shown that they have no ring. Any ring of this machine then
+    /// belongs to strangers.
+    fn has_no_ring_nearby(&self, peers: &Peers<'_>, cx: &Context) -> bool {
+        // A client knows this node, so it would have invited it.
+        let has_told = |short| {
+            let has_none = |peer: &Peer<'_>| peer.notice().is_some() && peer.invitation().is_none();
+            self.routes.is_target(short) && peers.get(&short).is_some_and(has_none)
+        };
+        let sharers = || cx.roster.siblings().filter(|it| it.card.place.shares_memory);
+        let mut others = sharers().filter(|it| !has_told(it.short)).map(|it| &it.card);
+        sharers().any(|it| has_told(it.short))
+            && others.all(|card| !card.phase.is_settled() && card.mapped == Some(Mapped::Nothing))
     }
 
     /// Returns the relays that this node guards (rule 5). In a group, the next in line guards

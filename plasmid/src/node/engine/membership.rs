@@ -74,9 +74,13 @@ impl Membership {
     /// Schedules a scan if a change of the host concerns the members. Most do not.
     pub(super) fn on_change(&mut self, now: Duration) -> Result<(), Error> {
         if !self.is_current()? {
-            self.scan_at = self.scan_at.min(now + scan_delay(self.roster.up_count()));
+            self.scan_soon(now);
         }
         Ok(())
+    }
+
+    pub(super) fn scan_soon(&mut self, now: Duration) {
+        self.scan_at = self.scan_at.min(now + scan_delay(self.roster.up_count()));
     }
 
     pub(super) const fn scan_now(&mut self) {

@@ -1,6 +1,5 @@
 //! Tells the program the node's status, and explains what has gone wrong.
 
-use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -70,10 +69,6 @@ impl Problems {
             .then(|| Action::Report(status, std::mem::take(&mut self.notes)))
     }
 
-    pub(super) fn on_ring_failed(&mut self, error: &io::Error) {
-        self.log(format!("this node pushes over TCP, because it cannot share memory: {error}"));
-    }
-
     pub(super) fn on_stored(&mut self, result: Stored) {
         result.warnings.into_iter().for_each(|line| self.log(line));
         if let Some(problems) = result.data_problems {
@@ -92,7 +87,7 @@ impl Problems {
         Ok(note.map(|note| self.complain(note, now)).is_some())
     }
 
-    pub(super) fn on_tick(&mut self, liveness: &Liveness, cx: &Context) {
+    pub(super) fn on_tick(&mut self, liveness: &Liveness, ring: Option<String>, cx: &Context) {
         self.current.problems.expire(cx.now);
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
         let stalled = liveness.stalled(cx);
@@ -102,6 +97,7 @@ impl Problems {
         for (subject, old, new) in [
             ("stalled", &mut current.problems.stalled, stalled),
             ("zone", &mut current.problems.zones, zones),
+            ("ring", &mut current.problems.ring, ring),
         ] {
             if *old != new {
                 old.clone_from(&new);

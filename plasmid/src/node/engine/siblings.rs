@@ -3,6 +3,9 @@
 //! A node that enters a ring lacks the earlier records. So a new node tells its program that it is
 //! ready only after a round with its relay that has begun when both were in the ring.
 
+mod outsiders;
+
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,10 +14,13 @@ use plasmid_core::Invitation;
 use crate::error::Error;
 use crate::host::Host;
 use crate::lock::Siblings as _;
+use crate::node::card::mapped::Mapped;
 use crate::node::engine::context::{Command, Context, Urgency};
-use crate::node::engine::io::LinkId;
+use crate::node::engine::io::{LinkId, Setback};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::Link;
+use crate::node::engine::membership::roster::Member;
+use crate::node::engine::siblings::outsiders::{Outsiders, can_meet};
 use crate::node::engine::times::{CALL, PROMPT};
 use crate::node::memory::Memory;
 use crate::node::ring_end::RingEnd;
@@ -38,12 +44,42 @@ pub(super) struct Siblings {
     rounds: Option<(LinkId, u8)>,
     /// Whether all siblings in the ring store their writes in this node's data directory.
     is_pooled: bool,
+    /// The last failed system call that has kept this node out of a ring, with its message.
+    failure: Option<(Setback, String)>,
+    outsiders: Outsiders,
     counts: RingCounts,
 }
 
 impl Siblings {
     pub(super) fn invitation(&self) -> Option<Invitation> {
         self.ring.as_ref().map(|(_, invitation)| *invitation)
+    }
+
+    pub(super) fn mapped(&self) -> Mapped {
+        match (self.invitation(), &self.failure) {
+            (Some(invitation), _) => Mapped::ring(invitation.ring),
+            (None, Some((Setback::Shortage | Setback::Refusal, _))) => Mapped::Failed,
+            (None, _) => Mapped::Nothing,
+        }
+    }
+
+    /// Says why some siblings are not in a ring with this node.
+    pub(super) fn problem(&self, layout: &Layout, cx: &Context) -> Option<String> {
+        self.outsiders.explain(self.failure.as_ref().map(|(_, text)| &text[..]), layout, cx)
+    }
+
+    pub(super) fn on_failed(&mut self, setback: Setback, error: &io::Error, cx: &mut Context) {
+        let text = error.to_string();
+        if setback != Setback::Lost {
+            let result = match self.ring {
+                Some(_) if setback == Setback::Shortage => "a call for shared memory has failed",
+                _ => "this node pushes over TCP, because it cannot share memory",
+            };
+            cx.out.extend([Command::Log(format!("{result}: {text}")), Command::ReadCards]);
+        }
+        if self.ring.is_none() || setback == Setback::Refusal {
+            self.failure = Some((setback, text));
+        }
     }
 
     pub(super) const fn counts(&self) -> RingCounts {
@@ -76,6 +112,7 @@ impl Siblings {
             host.lock().write(|host| (Arc::new(RingEnd::new(host, memory, it.door)), it))
         };
         (self.ring, self.rounds) = (ring.map(open).transpose()?, None);
+        self.failure.take_if(|_| self.ring.is_some());
         host.lock().set_siblings(self.ring.as_ref().map(|(ring, _)| ring.clone() as _));
         Ok(())
     }
@@ -128,13 +165,13 @@ impl Siblings {
     pub(super) fn follow(&mut self, layout: &Layout, cx: &Context) {
         self.ring.iter().for_each(|(ring, _)| ring.skip(layout.routes().skipped_by_ring()));
         let (own, places) = (cx.card.map(|it| &it.place), cx.roster.siblings());
-        let (sharing, others) = places.map(|it| &it.card.place).partition::<Vec<_>, _>(|it| {
-            it.shares_memory && own.is_some_and(|it| it.shares_memory)
-        });
-        let outsiders = others.len() + if layout.allows_ring() { 0 } else { sharing.len() };
-        self.counts.outsiders = own.map_or(0, |_| outsiders as u64);
+        let mut sharing = places
+            .map(|it| &it.card.place)
+            .filter(|it| it.shares_memory && own.is_some_and(|it| it.shares_memory));
+        self.outsiders.follow(self.mapped(), layout, cx);
+        self.counts.outsiders = self.outsiders.count();
         let directory = own.and_then(|own| own.directory);
-        self.is_pooled = directory.is_some() && sharing.iter().all(|it| it.directory == directory);
+        self.is_pooled = directory.is_some() && sharing.all(|it| it.directory == directory);
     }
 
     /// Takes the next step of the entry. With `is_looking`, the node may yet find a sibling.
@@ -150,13 +187,18 @@ impl Siblings {
             return self.entry = Entry::Searching;
         }
         let since = if let Entry::Waiting(since, _) = self.entry { since } else { cx.now };
-        let siblings = cx.roster.siblings().take_while(|_| layout.allows_ring());
-        let siblings = siblings.filter(|it| it.card.place.shares_memory);
+        let has_failed = |it: &Member| it.card.mapped == Some(Mapped::Failed);
+        let relay = layout.local_relay().and_then(|short| cx.roster.with_short(short));
+        let can_enter = layout.allows_ring() && !relay.is_some_and(has_failed);
+        let siblings = cx.roster.siblings().take_while(|_| can_enter);
+        let siblings = siblings.filter(|it| it.card.place.shares_memory && can_meet(it, cx));
+        let siblings = siblings.filter(|it| !has_failed(it));
         // A sibling that has never answered may be frozen.
         let patience = siblings.map(|it| if cx.is_linked(it) { CALL } else { PROMPT });
         let patience = patience.chain(is_looking.then_some(PROMPT)).max();
         let is_in_ring = link.is_some() && self.rounds.is_some_and(|(_, left)| left == 0);
-        let can_share = cx.card.is_some_and(|it| it.place.shares_memory);
+        let can_share =
+            cx.card.is_some_and(|it| it.place.shares_memory) && self.mapped() != Mapped::Failed;
         let until = patience.map(|it| since + it).filter(|at| cx.now < *at);
         let until = until.filter(|_| can_share && !is_in_ring);
         self.entry = until.map_or(Entry::Done, |until| Entry::Waiting(since, until));

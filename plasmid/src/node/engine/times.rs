@@ -151,6 +151,19 @@ pub(super) const MAX_BREAK: Duration = scale(TICK, 120, 1);
 /// An id conflict that lasts this long is not about to be resolved by the other process.
 pub(super) const STUCK_CONFLICT: Duration = scale(TICK, 3, 1);
 
+/// A service that is restarted listens again within this time.
+pub(super) const RESTART: Duration = scale(TICK, 30, 1);
+
+// The ring.
+
+/// The eldest sibling gets this long to create the ring. It would miss writes in any other one.
+pub(super) const ELDEST_FIRST: Duration = scale(TICK, 1, 2);
+
+/// The delay before a node repeats a step towards its ring, which has had no result for `waited`.
+pub(super) fn ring_retry(waited: Duration) -> Duration {
+    (waited / 4).clamp(MOMENT, TICK)
+}
+
 // Closing.
 
 /// The time for peers that work to confirm. Programs can count on their knowing of the departure.

@@ -10,7 +10,7 @@ use crate::node::net::port;
 use crate::node::seeds::address::{Address, Machine};
 use crate::node::seeds::text::show;
 use crate::node::seeds::{FIRST_PORT, ports};
-use crate::sys::net::{REFUSES_SLOWLY, RESERVES_PORTS, SHARES_PORTS};
+use crate::sys::net::{REFUSES_SLOWLY, RESERVES_PORTS, SHARES_PORTS, listeners_on};
 
 /// The number of connections that can wait to be accepted, as in the standard library.
 const BACKLOG: i32 = 128;
@@ -80,7 +80,8 @@ fn bind(mut address: SocketAddr, port: Option<u16>) -> Result<TcpListener, Error
         }
     }
     address.set_port(port.unwrap_or(0));
-    let opened = claim(address, KNOCK_TIMES.1).or_else(|error| {
+    let opened = claim(address, KNOCK_TIMES.1).or_else(|error| claim_everywhere(address, error));
+    let opened = opened.or_else(|error| {
         if !REFUSES_SLOWLY {
             return Err(error);
         }
@@ -123,6 +124,20 @@ fn claim(address: SocketAddr, time: Duration) -> io::Result<TcpListener> {
     })
 }
 
+/// Follows a [`claim`] of all addresses that has failed with `error`. A node that listens on one
+/// address hears no knock on loopback.
+fn claim_everywhere(address: SocketAddr, error: io::Error) -> io::Result<TcpListener> {
+    if !is_taken(&error) || !address.ip().is_unspecified() || !ports().contains(&address.port()) {
+        return Err(error);
+    }
+    for ip in listeners_on(address.port()) {
+        if !ip.is_unspecified() && ip != Ipv4Addr::LOCALHOST {
+            let _ = knock((ip, address.port()).into(), KNOCK_TIMES.1);
+        }
+    }
+    open(address)
+}
+
 /// Connects, sends nothing, and waits until the listener closes the connection.
 fn knock(mut address: SocketAddr, time: Duration) -> io::Result<usize> {
     if address.ip().is_unspecified() {
@@ -143,4 +158,21 @@ pub(super) fn open(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = port::bind(address)?;
     socket.listen(BACKLOG)?;
     Ok(socket.into())
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_names_its_port_knocks_at_a_borrower_on_any_address() {
+        // Nodes take the lowest free port, so those of other tests are far away.
+        let port = ports().end - 20;
+        let borrower = TcpListener::bind(("127.0.0.2", port)).expect("a free port");
+        thread::spawn(move || {
+            let knock = borrower.accept();
+            drop((borrower, knock));
+        });
+        listen_at(&format!(":{port}")).expect("the port");
+    }
 }

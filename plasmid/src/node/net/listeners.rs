@@ -1,7 +1,6 @@
 //! The listening sockets of a running node: its own, and one on a borrowed port.
 
 use std::io::{self, ErrorKind};
-use std::ops::Range;
 
 use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
@@ -24,9 +23,9 @@ impl Listeners {
     }
 
     /// Also listens on the first of `ports` that is free, and returns it.
-    pub(super) fn borrow(&mut self, mut ports: Range<u16>, registry: &Registry) -> Option<u16> {
+    pub(super) fn borrow(&mut self, ports: &[u16], registry: &Registry) -> Option<u16> {
         let mut address = self.own.as_ref()?.local_addr().ok()?;
-        let listener = ports.find_map(|port| {
+        let listener = ports.iter().find_map(|&port| {
             address.set_port(port);
             listen::open(address).ok()
         });

@@ -3,15 +3,15 @@
 //! Any process of the machine can reach a door. Only members see [invitations](Invitation). So a
 //! request shows the invitation's password, and the answer shows the number of its ring.
 
-use std::io;
+use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
 use mio::{Registry, Token};
 use plasmid_core::Invitation;
 
-use crate::node::engine::io::{Event, RingStep};
+use crate::node::engine::io::{Event, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};
-use crate::sys::memory::{Door, Segment, is_temporary};
+use crate::sys::memory::{Door, Segment};
 
 pub(super) const BELL: Token = Token(usize::MAX - 2);
 pub(super) const ALARM: Token = Token(usize::MAX - 1);
@@ -43,39 +43,57 @@ impl SharedMemory {
         let result = match step {
             RingStep::Create { is_forced } => self.create(is_forced, poll),
             RingStep::Join(invitation) => self.ask(invitation, poll).map(|()| None),
-            RingStep::Leave => {
-                self.leave(poll);
-                Ok(None)
-            }
+            RingStep::Leave => self.leave(poll).map(|()| None),
         };
-        result.unwrap_or_else(failure)
+        result.unwrap_or_else(|error| Some(failure(error)))
     }
 
     /// Sets whether the bell makes the poll report [`BELL`].
     pub(super) fn listen(&mut self, is_wanted: bool, poll: &Registry) -> Option<Event<'static>> {
         let (segment, _) = self.current.as_ref().filter(|_| self.is_listening != is_wanted)?;
-        self.is_listening = is_wanted;
-        segment.listen(poll, is_wanted.then_some(BELL)).err().map(Event::RingFailed)
+        let result = segment.listen(poll, is_wanted.then_some(BELL));
+        self.is_listening = is_wanted && result.is_ok();
+        result.err().map(failure)
     }
 
-    /// Answers the requests at the door. Returns an event if the wanted memory has come.
-    pub(super) fn serve_door(&mut self, poll: &Registry) -> Option<Event<'static>> {
-        let ((door, _), mut answer) = (self.door.as_ref()?, None);
-        for datagram in std::iter::from_fn(|| door.receive()).take(MAX_DATAGRAMS) {
+    /// Returns the last failure of a bell. Reads are fresh without it, so the node keeps its ring.
+    pub(super) fn take_failure(&self) -> Option<Event<'static>> {
+        let (segment, _) = self.current.as_ref()?;
+        Some(Event::RingFailed(Setback::Shortage, segment.take_failure()?))
+    }
+
+    /// Answers the requests at the door. Returns the wanted memory if it has come, and then the
+    /// failures.
+    pub(super) fn serve_door(&mut self, poll: &Registry) -> Vec<Event<'static>> {
+        let Some((door, _)) = &self.door else { return Vec::new() };
+        let (mut answer, mut errors) = (None, Vec::new());
+        for datagram in std::iter::from_fn(|| door.receive().transpose()).take(MAX_DATAGRAMS) {
             match (datagram, &self.current) {
-                (([ring, _], Some(segment)), _) if self.wanted == Some(ring) => {
-                    answer = Some((segment, ring));
+                (Err(error), _) => {
+                    errors.push(error);
+                    break;
                 }
-                (([password, sender], None), Some((segment, own))) if password == own.password => {
-                    if let Err(error) = door.send(sender, [own.ring, own.door], Some(segment)) {
-                        return failure(error);
+                // An answer to a repeated request can lack descriptors that the first one has got.
+                (Ok(([ring, _], segment)), _) if self.wanted == Some(ring) => {
+                    answer.get_or_insert((segment.unwrap_or_else(|| Err(withheld())), ring));
+                }
+                (Ok(([password, sender], None)), Some((segment, own)))
+                    if password == own.password =>
+                {
+                    let send = |segment| door.send(sender, [own.ring, own.door], segment).err();
+                    let error = send(Some(&**segment));
+                    // An answer without the memory ends the sibling's wait.
+                    if error.as_ref().is_some_and(|it| setback(it) == Setback::Shortage) {
+                        errors.extend(send(None));
                     }
+                    errors.extend(error);
                 }
                 _ => {}
             }
         }
-        let (segment, ring) = answer?;
-        self.enter(segment, ring, poll).map_or_else(failure, Some)
+        let entry = answer.map(|(segment, ring)| self.enter(segment?, ring, poll));
+        let results = entry.into_iter().chain(errors.into_iter().map(Err));
+        results.map(|result| result.unwrap_or_else(failure)).collect()
     }
 
     /// With two rings, some nodes would have to move, and would miss writes meanwhile.
@@ -101,14 +119,18 @@ impl SharedMemory {
     ) -> io::Result<Event<'static>> {
         let invitation = Invitation::new(ring, self.door(poll)?.1, getrandom::u64()?);
         let memory = segment.enter(RING_BYTES, poll, ALARM)?;
-        self.leave(poll);
+        self.leave(poll)?;
         let (segment, _) = self.current.insert((Arc::new(segment), invitation));
         Ok(Event::RingMapped(Memory::Mapped(memory, segment.clone()), invitation))
     }
 
-    fn leave(&mut self, poll: &Registry) {
-        (self.wanted, self.is_listening) = (None, false);
-        self.current.take().into_iter().for_each(|(segment, _)| segment.leave(poll));
+    fn leave(&mut self, poll: &Registry) -> io::Result<()> {
+        self.wanted = None;
+        let Some((segment, _)) = self.current.take() else { return Ok(()) };
+        if std::mem::take(&mut self.is_listening) {
+            segment.listen(poll, None)?;
+        }
+        segment.leave(poll)
     }
 
     /// Opens the door when it is first needed.
@@ -123,9 +145,21 @@ impl SharedMemory {
     }
 }
 
-/// The engine repeats a step that has had no result.
-fn failure(error: io::Error) -> Option<Event<'static>> {
-    (!is_temporary(&error)).then_some(Event::RingFailed(error))
+fn withheld() -> io::Error {
+    let text = "a sibling could not send the descriptors, and its own log says why";
+    io::Error::new(ErrorKind::QuotaExceeded, text)
+}
+
+fn setback(error: &io::Error) -> Setback {
+    match error.kind() {
+        ErrorKind::WouldBlock | ErrorKind::ConnectionRefused => Setback::Lost,
+        ErrorKind::QuotaExceeded => Setback::Shortage,
+        _ => Setback::Refusal,
+    }
+}
+
+fn failure(error: io::Error) -> Event<'static> {
+    Event::RingFailed(setback(&error), error)
 }
 
 #[cfg(test)]

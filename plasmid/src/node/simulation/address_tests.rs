@@ -59,3 +59,23 @@ fn a_node_publishes_only_the_address_that_its_machine_has() {
         assert_eq!(cluster.mailbox(3).status(|it| it.addresses.clone()), [address]);
     }
 }
+
+#[test]
+fn no_worker_borrows_a_named_port_even_if_it_starts_while_that_node_is_down() {
+    for (is_named, end) in
+        [(true, Cluster::stop as fn(&mut _, _)), (true, Cluster::exit), (false, Cluster::stop)]
+    {
+        let mut cluster = Cluster::switched_off(1, 3, 1);
+        (0..3).for_each(|at| cluster.nodes[at].can_borrow = at > 0 || !is_named);
+        (0..2).for_each(|at| cluster.start(at));
+        let mut cluster = cluster.settle();
+        end(&mut cluster, 0);
+        cluster.advance(60 * SECOND);
+        assert_eq!(cluster.nodes[1].listens_on(FIRST_PORT), !is_named);
+        cluster.start(2);
+        cluster.advance(SECOND);
+        cluster.stop(1);
+        cluster.advance(5 * SECOND);
+        assert!(cluster.nodes[2].listens_on(FIRST_PORT + u16::from(is_named)));
+    }
+}

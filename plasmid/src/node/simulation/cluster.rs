@@ -116,6 +116,7 @@ impl<C> World<C> {
                 ..Place::on(format!("{seed} {}", at / per_machine).as_bytes())
             },
             is_confined: false,
+            setbacks: Vec::new(),
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             can_borrow: false,
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],

@@ -320,10 +320,10 @@ impl Cluster {
                     self.handle(at, Event::AddressGone(ip));
                 }
             }
-            Action::Borrow(mut ports) => {
+            Action::Borrow(ports) => {
                 let siblings = &self.nodes[self.on_machine(self.nodes[at].machine)];
                 if let Some(port) =
-                    ports.find(|port| !siblings.iter().any(|it| it.listens_on(*port)))
+                    ports.into_iter().find(|port| !siblings.iter().any(|it| it.listens_on(*port)))
                 {
                     self.process(at).borrowed_port = Some(port);
                     self.handle(at, Event::Borrowed(port));

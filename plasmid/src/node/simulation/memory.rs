@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 
 use plasmid_core::Invitation;
 
-use crate::node::engine::io::{Event, RingStep};
+use crate::node::engine::io::{Event, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::node::simulation::cluster::Task;
 use crate::node::simulation::process::SharedRing;
@@ -27,7 +27,14 @@ impl Cluster {
         match step {
             RingStep::Leave => self.set_ring(at, None),
             _ if self.nodes[at].is_confined => {
-                return Some(Event::RingFailed(ErrorKind::PermissionDenied.into()));
+                return Some(Event::RingFailed(
+                    Setback::Refusal,
+                    ErrorKind::PermissionDenied.into(),
+                ));
+            }
+            _ if !self.nodes[at].setbacks.is_empty() => {
+                let setback = self.nodes[at].setbacks.pop()?;
+                return Some(Event::RingFailed(setback, ErrorKind::QuotaExceeded.into()));
             }
             RingStep::Create { is_forced: false }
                 if self.on_machine(self.nodes[at].machine).any(|it| self.ring(it).is_some()) => {}

@@ -14,7 +14,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::place::Place;
 use crate::node::engine::addresses::own::OwnAddresses;
-use crate::node::engine::io::{Ending, LinkId, Now};
+use crate::node::engine::io::{Ending, LinkId, Now, Setback};
 use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose, Setup};
 use crate::node::mailbox::Mailbox;
@@ -37,6 +37,8 @@ pub(super) struct Node {
     pub(super) place: Place,
     /// Whether the system refuses the calls for shared memory.
     pub(super) is_confined: bool,
+    /// The results of the node's next steps towards a ring.
+    pub(super) setbacks: Vec<Setback>,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
     /// Whether the node has chosen that port itself.
@@ -128,6 +130,7 @@ impl Node {
             place: self.place.clone(),
             port: self.port,
             can_borrow: self.can_borrow,
+            named_port: self.port.filter(|_| !self.can_borrow),
             seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),

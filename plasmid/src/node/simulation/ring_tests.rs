@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use crate::node::engine::io::Event;
+use crate::node::engine::io::{Event, Setback};
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
 use crate::node::simulation::cluster::{Happening, Task};
 use crate::node::simulation::tcp::Cluster;
@@ -34,6 +34,83 @@ fn write(cluster: &mut Cluster, nodes: &[usize]) -> (Duration, usize) {
 /// Whether a node has taken in all of the ring, without a read of its program.
 fn has_pulled(cluster: &Cluster, at: usize) -> bool {
     !cluster.host(at).expect("a running node").lock().begin_read().expect("a host").is_behind()
+}
+
+/// Starts a node, and returns the time until it is ready.
+fn start(cluster: &mut Cluster, at: usize) -> Duration {
+    let start = cluster.now;
+    cluster.start(at);
+    while cluster.answer(at).is_none() && cluster.now < start + 20 * SECOND {
+        cluster.advance(MS);
+    }
+    cluster.now - start
+}
+
+/// Returns two machines with room for `count` nodes each. Only the seed runs, on the second one.
+fn beside_seed(count: usize) -> Cluster {
+    let mut cluster = Cluster::switched_off(2, count, 1);
+    (cluster.network.delay, cluster.network.records) = (MS, Some(vec![1]));
+    start(&mut cluster, count);
+    cluster
+}
+
+#[track_caller]
+fn assert_outsiders(cluster: &Cluster, at: usize, count: u64, cause: &str) {
+    let problems = cluster.mailbox(at).status(|it| it.problems.list());
+    let problem = problems.iter().find(|it| it.contains("shares no memory"));
+    assert_eq!(cluster.mailbox(at).stats().ring.outsiders, count, "node {at}");
+    assert_eq!(problem.map(|it| it.contains(cause)), (count > 0).then_some(true), "{problems:?}");
+}
+
+#[test]
+fn siblings_that_do_not_listen_are_ready_at_once_and_report_that_they_share_no_ring() {
+    let mut cluster = beside_seed(3);
+    for at in [1, 2] {
+        cluster.nodes[at].port = None;
+        let time = start(&mut cluster, at);
+        assert!(time < 100 * MS, "{time:?}");
+    }
+    cluster.advance(4 * SECOND);
+    (1..3).for_each(|at| assert_outsiders(&cluster, at, 1, "`listen` is empty"));
+    cluster.start(0);
+    cluster.advance(4 * SECOND);
+    (0..3).for_each(|at| assert_outsiders(&cluster, at, 0, ""));
+}
+
+#[test]
+fn a_full_door_delays_a_node_only_for_a_moment() {
+    let mut cluster = beside_seed(2);
+    start(&mut cluster, 0);
+    cluster.nodes[1].setbacks = vec![Setback::Lost; 3];
+    let time = start(&mut cluster, 1);
+    assert!(time < 120 * MS && cluster.ring(1).is_some(), "{time:?}");
+}
+
+#[test]
+fn the_ring_of_a_stranger_delays_nobody() {
+    let mut cluster = beside_seed(4);
+    for at in [2, 3] {
+        (cluster.nodes[at].config.cluster, cluster.nodes[at].seeds) = (b"other".into(), Vec::new());
+    }
+    let [_, plain, _, time] = [2, 3, 0, 1].map(|at| start(&mut cluster, at));
+    assert!(cluster.ring(1).is_some() && cluster.ring(3).is_some());
+    assert!(time < plain + 20 * MS, "{time:?} {plain:?}");
+}
+
+#[test]
+fn a_shortage_of_descriptors_delays_nobody_and_all_report_it_until_it_passes() {
+    for poor in [0, 7] {
+        let mut cluster = beside_seed(8);
+        cluster.nodes[poor].setbacks = vec![Setback::Shortage; 1_000];
+        let times = Vec::from_iter((0..8).map(|at| start(&mut cluster, at)));
+        assert!(times.iter().all(|time| *time < 150 * MS), "{poor}: {times:?}");
+        cluster.advance(10 * SECOND);
+        assert_outsiders(&cluster, poor, 7, "quota exceeded");
+        (1..7).for_each(|at| assert_outsiders(&cluster, at, 1, "has failed in that node"));
+        cluster.nodes[poor].setbacks.clear();
+        cluster.advance(3 * SECOND);
+        (0..8).for_each(|at| assert_outsiders(&cluster, at, 0, ""));
+    }
 }
 
 #[test]
@@ -176,6 +253,9 @@ fn nodes_without_shared_memory_get_each_push_once() {
     let (longest, copies) = write(&mut cluster, &[0, 1, 2, 3, 4, 5]);
     assert!(rings == [1, 2, 4, 5] && longest < 3 * MS && copies == 2, "{longest:?} {copies}");
     assert_eq!([1, 3].map(|at| cluster.mailbox(at).stats().ring.outsiders), [2, 5]);
+    cluster.advance(3 * SECOND);
+    assert_outsiders(&cluster, 0, 5, "permission denied");
+    assert_outsiders(&cluster, 3, 5, "this node has `shared_memory` off");
 }
 
 #[test]

@@ -8,7 +8,21 @@ use std::sync::atomic::AtomicU64;
 use std::{io, ptr, slice};
 
 use rustix::fs::{SealFlags, fcntl_get_seals, fstat};
+use rustix::io::Errno;
 use rustix::mm::{MapFlags, ProtFlags, mmap, munmap};
+
+/// Adds the name of a system call to its error. Each shortage that can pass gets one kind.
+pub(super) fn failed(call: &'static str) -> impl Fn(Errno) -> io::Error {
+    move |errno| {
+        let kind = match errno {
+            Errno::MFILE | Errno::NFILE | Errno::TOOMANYREFS | Errno::NOBUFS | Errno::NOMEM => {
+                io::ErrorKind::QuotaExceeded
+            }
+            _ => errno.kind(),
+        };
+        io::Error::new(kind, format!("{call} has failed: {errno}"))
+    }
+}
 
 #[derive(Debug)]
 pub(crate) struct Mapping {
@@ -24,14 +38,15 @@ unsafe impl Sync for Mapping {}
 impl Mapping {
     /// Fails unless the file has this size for good. An access beyond its end would be fatal.
     pub(super) fn new(file: BorrowedFd<'_>, bytes: usize) -> io::Result<Self> {
-        let is_sealed = fcntl_get_seals(file)?.contains(SealFlags::SHRINK);
+        let is_sealed = fcntl_get_seals(file).map_err(failed("fcntl"))?.contains(SealFlags::SHRINK);
         if !is_sealed || usize::try_from(fstat(file)?.st_size) != Ok(bytes) {
             return Err(io::Error::other("the memory can shrink, or has another size"));
         }
         let access = ProtFlags::READ | ProtFlags::WRITE;
         let flags = MapFlags::SHARED | MapFlags::POPULATE;
         // SAFETY: The kernel chooses a free address, so the mapping replaces nothing.
-        let start = unsafe { mmap(ptr::null_mut(), bytes, access, flags, file, 0) }?;
+        let start = unsafe { mmap(ptr::null_mut(), bytes, access, flags, file, 0) }
+            .map_err(failed("mmap"))?;
         Ok(Mapping { start: start.cast(), bytes })
     }
 }

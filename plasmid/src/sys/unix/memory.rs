@@ -6,7 +6,7 @@
 use std::io::{self, IoSlice, IoSliceMut};
 use std::mem::MaybeUninit;
 use std::os::fd::{AsFd as _, AsRawFd as _, OwnedFd};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use mio::unix::SourceFd;
@@ -17,21 +17,17 @@ use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fs::{MemfdFlags, SealFlags, fcntl_add_seals, ftruncate, memfd_create};
 use rustix::io::Errno;
 use rustix::net::{
-    AddressFamily, RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer,
-    SendAncillaryMessage, SendFlags, SocketAddrUnix, SocketFlags, SocketType,
+    AddressFamily, RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, ReturnFlags,
+    SendAncillaryBuffer, SendAncillaryMessage, SendFlags, SocketAddrUnix, SocketFlags, SocketType,
 };
 
 use super::flag::Flag;
 use super::fork::Registration;
 pub(crate) use super::mapping::Mapping;
+use super::mapping::failed;
 use crate::sys::wakeup::{Bell, Sleep};
 
 pub(crate) const IS_AVAILABLE: bool = true;
-
-/// Whether the process or the system lacks descriptors, which can pass.
-pub(crate) fn is_temporary(error: &io::Error) -> bool {
-    matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
-}
 
 /// The space for the four descriptors of a [`Segment`] in a datagram.
 const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(4));
@@ -48,6 +44,8 @@ pub(crate) struct Segment {
     claim: OwnedFd,
     /// The poll in which the readers of this process wait for the bell, once one has done so.
     readers: OnceLock<Option<(Registration, OwnedFd)>>,
+    /// The last failure of a call for the bells. Any thread can make those.
+    failure: Mutex<Option<io::Error>>,
 }
 
 impl Segment {
@@ -55,26 +53,49 @@ impl Segment {
     pub(crate) fn create(bytes: usize, name: u64) -> io::Result<Option<Self>> {
         // A stream socket that does not listen receives nothing.
         let flags = SocketFlags::CLOEXEC;
-        let claim = rustix::net::socket_with(AddressFamily::UNIX, SocketType::STREAM, flags, None)?;
+        let claim = rustix::net::socket_with(AddressFamily::UNIX, SocketType::STREAM, flags, None)
+            .map_err(failed("socket"))?;
         match rustix::net::bind(&claim, &address(name)?) {
             Err(Errno::ADDRINUSE) => return Ok(None),
-            result => result?,
+            result => result.map_err(failed("bind"))?,
         }
         // A larger file would get the process killed.
         if usize::try_from(getrlimit(Resource::RLIMIT_FSIZE)?.0).is_ok_and(|limit| limit < bytes) {
-            return Err(io::ErrorKind::FileTooLarge.into());
+            return Err(failed("ftruncate")(Errno::FBIG));
         }
-        let file = memfd_create("plasmid", MemfdFlags::CLOEXEC | MemfdFlags::ALLOW_SEALING)?;
-        ftruncate(&file, bytes as u64)?;
-        fcntl_add_seals(&file, SealFlags::SHRINK | SealFlags::GROW | SealFlags::SEAL)?;
-        let counter = || eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK);
+        let file = memfd_create("plasmid", MemfdFlags::CLOEXEC | MemfdFlags::ALLOW_SEALING)
+            .map_err(failed("memfd_create"))?;
+        ftruncate(&file, bytes as u64).map_err(failed("ftruncate"))?;
+        fcntl_add_seals(&file, SealFlags::SHRINK | SealFlags::GROW | SealFlags::SEAL)
+            .map_err(failed("fcntl"))?;
+        let counter = || {
+            eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK).map_err(failed("eventfd2"))
+        };
         Ok(Some(Segment::new([file, counter()?, counter()?, claim])))
     }
 
     fn new(descriptors: [OwnedFd; 4]) -> Self {
         let _closed_on_fork = descriptors.each_ref().map(Registration::new);
         let [file, bell, alarm, claim] = descriptors;
-        Segment { _closed_on_fork, file, bell, alarm, claim, readers: OnceLock::new() }
+        Segment {
+            _closed_on_fork,
+            file,
+            bell,
+            alarm,
+            claim,
+            readers: OnceLock::new(),
+            failure: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn take_failure(&self) -> Option<io::Error> {
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+
+    /// Keeps an error for [`take_failure`](Segment::take_failure).
+    fn check<T>(&self, call: &'static str, result: rustix::io::Result<T>) -> Option<T> {
+        let keep = |it| *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = Some(it);
+        result.map_err(failed(call)).map_err(keep).ok()
     }
 
     /// Maps the memory, and lets the alarm make the poll of `registry` report `token`.
@@ -93,29 +114,28 @@ impl Segment {
         }
     }
 
-    /// Closing alone would leave the bells in the poll, because other processes keep them open.
-    pub(crate) fn leave(&self, poll: &Registry) {
-        let _ = self.listen(poll, None);
-        let _ = poll.deregister(&mut SourceFd(&self.alarm.as_raw_fd()));
+    /// Closing alone would leave the alarm in the poll, because other processes keep it open.
+    pub(crate) fn leave(&self, poll: &Registry) -> io::Result<()> {
+        poll.deregister(&mut SourceFd(&self.alarm.as_raw_fd()))
     }
 
     pub(crate) fn ring(&self, bell: Bell) {
         let counter = if bell == Bell::Alarm { &self.alarm } else { &self.bell };
-        // This fails only after 2^64 calls.
-        let _ = rustix::io::write(counter, &1_u64.to_ne_bytes());
+        self.check("write", rustix::io::write(counter, &1_u64.to_ne_bytes()));
     }
 
     /// Forgets the earlier rings of the bell, and asks `has_news`. If that says no, blocks until
-    /// the bell rings, `flag` is set, or `timeout` passes. Returns `None` if the process lacks a
-    /// descriptor for that.
+    /// the bell rings, `flag` is set, or `timeout` passes. Returns `None` if a system call fails.
     pub(crate) fn sleep(
         &self,
         flag: &Flag,
         timeout: Option<Duration>,
         has_news: impl FnOnce() -> bool,
     ) -> Option<Sleep> {
-        let (_, readers) = self.readers.get_or_init(|| self.new_poll().ok()).as_ref()?;
-        let _ = epoll::wait(readers, &mut [MaybeUninit::uninit()], Some(&Timespec::default()));
+        let (_, readers) =
+            self.readers.get_or_init(|| self.check("epoll", self.new_poll())).as_ref()?;
+        let (events, no_time) = (&mut [MaybeUninit::uninit()], Timespec::default());
+        self.check("epoll_pwait", epoll::wait(readers, events, Some(&no_time)))?;
         if has_news() {
             return Some(Sleep::Rung);
         }
@@ -125,17 +145,21 @@ impl Segment {
         let timeout = timeout.and_then(|time| Timespec::try_from(time).ok());
         Some(match (poll(&mut all, timeout.as_ref()), all.map(|one| !one.revents().is_empty())) {
             (Err(Errno::INTR), _) => Sleep::Interrupted,
+            (Err(error), _) => return self.check("ppoll", Err(error)),
             (_, [false, true]) => Sleep::Rung,
             _ => Sleep::Over,
         })
     }
 
-    fn new_poll(&self) -> io::Result<(Registration, OwnedFd)> {
+    fn new_poll(&self) -> rustix::io::Result<(Registration, OwnedFd)> {
         let poll = epoll::create(CreateFlags::CLOEXEC)?;
         epoll::add(&poll, &self.bell, EventData::new_u64(0), EventFlags::IN | EventFlags::ET)?;
         Ok((Registration::new(&poll), poll))
     }
 }
+
+/// Two numbers, and any segment. That is an error if its descriptors were lost on the way.
+type Datagram = ([u64; 2], Option<io::Result<Segment>>);
 
 /// A Unix socket with an abstract name. Its datagrams have two numbers, and perhaps a segment.
 #[derive(Debug)]
@@ -147,18 +171,18 @@ pub(crate) struct Door {
 impl Door {
     pub(crate) fn open(name: u64, poll: &Registry, token: Token) -> io::Result<Self> {
         let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
-        let socket = rustix::net::socket_with(AddressFamily::UNIX, SocketType::DGRAM, flags, None)?;
-        rustix::net::bind(&socket, &address(name)?)?;
+        let socket = rustix::net::socket_with(AddressFamily::UNIX, SocketType::DGRAM, flags, None)
+            .map_err(failed("socket"))?;
+        rustix::net::bind(&socket, &address(name)?).map_err(failed("bind"))?;
         poll.register(&mut SourceFd(&socket.as_raw_fd()), token, Interest::READABLE)?;
         let door = Door { _closed_on_fork: Registration::new(&socket), socket };
         // A sandbox can refuse each of the calls.
         door.send(name, [0; 2], None)?;
-        door.receive().ok_or_else(|| io::Error::other("sendmsg or recvmsg has failed"))?;
+        door.receive()?.ok_or_else(|| io::Error::other("sendmsg or recvmsg has failed"))?;
         Ok(door)
     }
 
-    /// Sends a datagram to another door. It is lost if that one is full or gone. Fails if a sandbox
-    /// stands between the two.
+    /// Sends a datagram to another door. This also fails if that one is full or gone.
     pub(crate) fn send(
         &self,
         to: u64,
@@ -177,28 +201,58 @@ impl Door {
         let result = address(to).and_then(|to| {
             rustix::net::sendmsg_addr(&self.socket, &to, &parts, &mut control, SendFlags::NOSIGNAL)
         });
-        match result {
-            Err(error @ (Errno::PERM | Errno::ACCESS)) => Err(error.into()),
-            _ => Ok(()),
-        }
+        result.map(drop).map_err(failed("sendmsg"))
     }
 
     /// Returns the next datagram. Any process of the machine can have sent it.
-    pub(crate) fn receive(&self) -> Option<([u64; 2], Option<Segment>)> {
+    pub(crate) fn receive(&self) -> io::Result<Option<Datagram>> {
         let (mut bytes, mut space) = ([[0; 8]; 2], [MaybeUninit::uninit(); CONTROL_BYTES]);
         let mut control = RecvAncillaryBuffer::new(&mut space);
         let parts = &mut [IoSliceMut::new(bytes.as_flattened_mut())];
-        rustix::net::recvmsg(&self.socket, parts, &mut control, RecvFlags::CMSG_CLOEXEC).ok()?;
+        let flags = match rustix::net::recvmsg(
+            &self.socket,
+            parts,
+            &mut control,
+            RecvFlags::CMSG_CLOEXEC,
+        ) {
+            Err(Errno::AGAIN) => return Ok(None),
+            result => result.map_err(failed("recvmsg"))?.flags,
+        };
         let segment = control.drain().find_map(|message| match message {
             RecvAncillaryMessage::ScmRights(mut all) => {
                 Some(Segment::new([all.next()?, all.next()?, all.next()?, all.next()?]))
             }
             _ => None,
         });
-        Some((bytes.map(u64::from_be_bytes), segment))
+        let loss = flags.contains(ReturnFlags::CTRUNC).then(|| {
+            let text = "recvmsg has dropped descriptors: too many files are open, or a sandbox \
+                        forbids them";
+            Err(io::Error::new(io::ErrorKind::QuotaExceeded, text))
+        });
+        Ok(Some((bytes.map(u64::from_be_bytes), loss.or(segment.map(Ok)))))
     }
 }
 
 fn address(name: u64) -> rustix::io::Result<SocketAddrUnix> {
     SocketAddrUnix::new_abstract_name(format!("plasmid-{name:016x}").as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A process with too many open files gets the same flag as one that is sent too many.
+    #[test]
+    fn dropped_descriptors_are_an_error() -> io::Result<()> {
+        let (poll, name) = (mio::Poll::new()?, getrandom::u64()?);
+        let door = Door::open(name, poll.registry(), Token(0))?;
+        let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(32))];
+        let descriptors = [door.socket.as_fd(); 32];
+        let mut control = SendAncillaryBuffer::new(&mut space);
+        control.push(SendAncillaryMessage::ScmRights(&descriptors));
+        let (to, parts) = (address(name)?, [IoSlice::new(&[0; 16])]);
+        rustix::net::sendmsg_addr(&door.socket, &to, &parts, &mut control, SendFlags::empty())?;
+        assert!(matches!(door.receive()?, Some((_, Some(Err(_))))));
+        Ok(())
+    }
 }

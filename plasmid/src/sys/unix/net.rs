@@ -1,6 +1,8 @@
 //! The name of the machine, and the behaviour of sockets.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, BufRead as _, BufReader};
+use std::net::IpAddr;
 use std::time::Duration;
 
 use nix::sys::resource::{Resource, getrlimit};
@@ -45,6 +47,25 @@ pub(crate) fn machine() -> Option<String> {
     }
     let kernel = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
     Some(kernel + &std::fs::read_link("/proc/thread-self/ns/net").ok()?.to_string_lossy())
+}
+
+/// The addresses on which sockets listen with this port, as far as the system tells.
+pub(crate) fn listeners_on(port: u16) -> Vec<IpAddr> {
+    let tables = ["tcp", "tcp6"].map(|name| File::open(format!("/proc/thread-self/net/{name}")));
+    // The listeners come first, after a heading.
+    let rows = |table| BufReader::new(table).lines().skip(1).map_while(|it| listener(&it.ok()?));
+    let all = tables.into_iter().flatten().flat_map(rows);
+    all.filter(|(_, other)| *other == port).map(|(ip, _)| ip).collect()
+}
+
+/// Reads a row such as `0: 0100007F:1D67 00000000:0000 0A`, if its state is that of a listener.
+fn listener(row: &str) -> Option<(IpAddr, u16)> {
+    let [_, local, _, "0A", ..] = Vec::from_iter(row.split_whitespace())[..] else { return None };
+    let (ip, port) = local.split_once(':')?;
+    let word = |at: usize| Some(u32::from_str_radix(ip.get(at..at + 8)?, 16).ok()?.to_ne_bytes());
+    let bytes = Vec::from_iter([0, 8, 16, 24].into_iter().map_while(word).flatten());
+    let ip = <[u8; 16]>::try_from(bytes).map_or(IpAddr::from(word(0)?), IpAddr::from);
+    Some((ip.to_canonical(), u16::from_str_radix(port, 16).ok()?))
 }
 
 /// Limits the bytes that wait in the kernel, but not those that are under way. Other systems cannot

@@ -39,3 +39,8 @@ pub(crate) const fn limit_unsent(_: &Socket, _: u32) {}
 pub(crate) const fn allow_rebinding(_: &Socket) -> io::Result<()> {
     Ok(())
 }
+
+/// The system does not tell on which addresses sockets listen.
+pub(crate) const fn listeners_on(_: u16) -> Vec<std::net::IpAddr> {
+    Vec::new()
+}

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use plasmid_core::wire::ShortId;
 
+use crate::node::card::mapped::Mapped;
 use crate::node::engine::membership::position::{CLUSTER, MACHINE, Position, ZONE};
 use crate::node::engine::membership::roster::{Member, Roster};
 
@@ -81,6 +82,7 @@ impl Plan {
         let siblings = roster.members().iter().filter(|it| it.is_sibling && !it.card.is_stopped);
         let mut sharers = siblings.filter(|it| it.card.place.shares_memory).peekable();
         let has_sharer = sharers.peek().is_some();
+        let mut sharers = sharers.filter(|it| it.card.mapped != Some(Mapped::Failed));
         let is_eldest =
             is_settled && !sharers.any(|it| it.is_up() && it.generation < own.rank.generation);
         let flags = [has_earlier_node, has_sharer, is_eldest];

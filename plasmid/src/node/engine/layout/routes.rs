@@ -53,7 +53,7 @@ impl Routes {
         }
     }
 
-    pub(super) fn reads_ring(&self, peer: ShortId) -> bool {
+    pub(crate) fn reads_ring(&self, peer: ShortId) -> bool {
         self.on_ring.as_ref().is_some_and(|all| all.contains(&peer))
     }
 

@@ -22,7 +22,7 @@ impl Process {
     }
 
     fn serve(&mut self) -> Option<(Memory, Invitation)> {
-        mapped(self.0.serve_door(self.1.registry()))
+        mapped(self.0.serve_door(self.1.registry()).into_iter().next())
     }
 
     fn join(&mut self, owner: &mut Process, invitation: Invitation) -> Option<Memory> {
@@ -95,4 +95,23 @@ fn a_machine_gets_a_second_ring_of_a_cluster_only_by_force_or_after_the_last_use
     assert!(other.step(create(false)).is_none() && other.step(create(true)).is_some());
     drop(guest);
     assert!(start().step(create(false)).is_some());
+}
+
+#[test]
+fn a_full_door_and_an_answer_without_memory_are_reported() {
+    if !IS_AVAILABLE {
+        return skip("this system shares no memory");
+    }
+    let (mut owner, mut guest) = (Process::new(), Process::new());
+    let invitation = owner.step(RingStep::Create { is_forced: true }).expect("memory").1;
+    let event =
+        (0..100_000).find_map(|_| guest.0.perform(RingStep::Join(invitation), guest.1.registry()));
+    let Some(Event::RingFailed(Setback::Lost, error)) = event else { panic!("no loss") };
+    assert!(error.to_string().contains("sendmsg"), "{error}");
+
+    let [(door, _), (_, name)] = [&owner, &guest].map(|it| it.0.door.as_ref().expect("a door"));
+    door.send(*name, [invitation.ring, invitation.door], None).expect("an empty door");
+    let events = guest.0.serve_door(guest.1.registry());
+    assert!(matches!(events[..], [Event::RingFailed(Setback::Shortage, _)]));
+    assert!(guest.join(&mut owner, invitation).is_some());
 }
