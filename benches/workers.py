@@ -34,15 +34,13 @@ ROWS: list[tuple[str, str, str, float]] = [
 ]
 
 
-def run(
-    system: str, count: int, options: str = "", library: str = "", cases: tuple[str, ...] = CASES
-) -> Figures:
-    # The directory must be on a disk, or the system counts no bytes.
+def run(system: str, count: int, options: str = "", library: str = "") -> Figures:
+    # The directory must be on a disk, so that a sync has its real cost.
     with tempfile.TemporaryDirectory(dir=Path(sys.argv[1]).parent) as directory:
         secret = os.urandom(32).hex() if "secret" in options else ""
         command = [sys.argv[1], system, str(count), secret, directory * ("data_dir" in options)]
         environment = os.environ | {"LD_LIBRARY_PATH": library}
-        return dict(json.loads(subprocess.check_output([*command, *cases], env=environment)))
+        return dict(json.loads(subprocess.check_output([*command, *CASES], env=environment)))
 
 
 def compare(count: int) -> None:
@@ -67,12 +65,3 @@ with subprocess.Popen(["redis-server", "--save", ""], stdout=subprocess.DEVNULL)
             compare(int(processes))
     finally:
         server.kill()
-
-print("\n| writes a second | disk, 8 workers by 1 | earlier | target |\n" + "|---" * 4 + "|")
-for rate in "100", "10000":
-    ratios = []
-    for library in "", sys.argv[2]:
-        one, many = (run("shared", n, "data_dir", library, ("0", rate)) for n in (1, 8))
-        ratios.append(many[f"{rate} disk"] / one[f"{rate} disk"])
-    outcome = "met" if ratios[0] <= 2 else "MISSED"
-    print(f"| {rate} | {ratios[0]:.2f} | {ratios[1]:.2f} | 2: {outcome} |")

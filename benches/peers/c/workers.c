@@ -29,7 +29,7 @@ typedef struct {
 
 /* The answer to an order. `figure` is a time of the calls, or the value that was read. */
 typedef struct {
-  double figure, cpu, wakeups, disk;
+  double figure, cpu, wakeups;
 } Answer;
 
 /* The bare ring has one writer, and wakes nobody. A worker copies it into its table. */
@@ -154,8 +154,7 @@ static double obey(Order order) {
 static Answer usage(void) {
   struct rusage used;
   getrusage(RUSAGE_SELF, &used);
-  return (Answer){0, seconds(CLOCK_PROCESS_CPUTIME_ID), (double)used.ru_nvcsw,
-                  512. * (double)used.ru_oublock};
+  return (Answer){0, seconds(CLOCK_PROCESS_CPUTIME_ID), (double)used.ru_nvcsw};
 }
 
 static void open_store(int index, char **args) {
@@ -189,8 +188,7 @@ static void work(int index, char **args) {
     Answer before = usage();
     double figure = obey(order);
     answer = usage();
-    answer = (Answer){figure, answer.cpu - before.cpu, answer.wakeups - before.wakeups,
-                      answer.disk - before.disk};
+    answer = (Answer){figure, answer.cpu - before.cpu, answer.wakeups - before.wakeups};
   }
   _exit(0);
 }
@@ -211,13 +209,12 @@ static void measure(const char *name, int count, int writer, int rate, Kind kind
   for (int index = 0; index < count; index++) {
     Answer one = hear(index);
     if (index == writer) own = one;
-    else sum = (Answer){sum.figure + one.figure, sum.cpu + one.cpu, sum.wakeups + one.wakeups,
-                        sum.disk + one.disk};
+    else sum = (Answer){sum.figure + one.figure, sum.cpu + one.cpu, sum.wakeups + one.wakeups};
   }
   double others = count > 1 ? count - 1 : 1;
-  printf("\"%s cpu\": %g, \"%s wakeups\": %g, \"%s read\": %g, \"%s set\": %g, \"%s disk\": %g, ",
+  printf("\"%s cpu\": %g, \"%s wakeups\": %g, \"%s read\": %g, \"%s set\": %g, ",
          name, 100 * sum.cpu / others / SECONDS, name, sum.wakeups / others / SECONDS, name,
-         1e6 * sum.figure / others, name, 1e6 * own.figure, name, sum.disk + own.disk);
+         1e6 * sum.figure / others, name, 1e6 * own.figure);
 }
 
 int main(int argc, char **args) {
