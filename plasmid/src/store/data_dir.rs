@@ -5,8 +5,8 @@
 //! The process that finds such a file merges it into its own, and then deletes it.
 //!
 //! Each file has all shared keys of its process at some moment, with their ledger. So any one of
-//! them is a backup. The file with the lowest name is only ever replaced, and never deleted. So a
-//! program that lists the directory, and copies the files later, gets at least that one.
+//! them is a backup. While the directory is in use, the file with the lowest name is replaced, but
+//! never deleted. So a program that lists the directory, and copies the files later, gets that one.
 //!
 //! A write only appends, unless the file has run out of [`space`]. Whatever waits for the disk runs
 //! beside the writes, in [`maintain`](DataDir::maintain).
@@ -26,9 +26,10 @@ use plasmid_core::wire::cluster_hash;
 use crate::error::Error;
 use crate::lock::Lock;
 pub(crate) use crate::store::data_dir::merge::Findings;
-use crate::store::data_dir::merge::Merge;
+use crate::store::data_dir::merge::{Company, Merge, rename_unused};
 use crate::store::data_dir::own_file::{Limits, OwnFile};
 use crate::store::data_dir::place::Place;
+use crate::store::data_dir::space::Space;
 use crate::sys::files;
 
 /// This process's view of a data directory.
@@ -45,6 +46,8 @@ pub(crate) struct DataDir {
 #[derive(Debug)]
 struct Turn {
     is_closed: bool,
+    /// Whether a new file takes the name of one that it replaces.
+    keeps_names: bool,
 }
 
 impl DataDir {
@@ -56,8 +59,11 @@ impl DataDir {
 
     fn open_at(place: Place, host: &Lock) -> Result<(DataDir, Findings), Error> {
         let mut merge = Merge::all(&place, host)?;
-        let dir = DataDir { place, own: None.into(), turn: Turn { is_closed: false }.into() };
+        let turn = Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease };
+        let (dir, company) =
+            (DataDir { place, own: None.into(), turn: turn.into() }, merge.company);
         let created = dir.take_over(&*dir.turn()?, &mut merge, host);
+        dir.turn()?.keeps_names = company != Company::EarlierRelease;
         match created {
             Ok(()) => {}
             // The process can work with the keys that it has read. Each save tries again.
@@ -90,15 +96,18 @@ impl DataDir {
 
     /// Whether [`maintain`](DataDir::maintain) should run now, to make the file smaller.
     pub(crate) fn is_oversized(&self) -> bool {
-        self.own().as_ref().is_some_and(|own| own.is_oversized() && !own.is_postponed())
+        self.space().is_some_and(|space| space.is_oversized() && !space.is_postponed())
     }
 
     /// Makes the keys survive a power cut, and keeps the file small. Also takes over the files of
     /// processes that have ended. They can have writes that were never sent.
     pub(crate) fn maintain(&self, host: &Lock) -> Result<Findings, Error> {
-        let turn = self.turn()?;
+        let mut turn = self.turn()?;
         match Merge::orphans(&self.place, self.own_path().as_deref(), host) {
-            Ok(mut merge) => self.take_over(&turn, &mut merge, host).map(|()| merge.findings),
+            Ok(mut merge) => {
+                turn.keeps_names = merge.company != Company::EarlierRelease;
+                self.take_over(&turn, &mut merge, host).map(|()| merge.findings)
+            }
             // The sync creates a deleted directory again.
             Err(_) if !self.place.path.exists() => {
                 self.sync(&turn, 0, host).and(Ok(Findings::default()))
@@ -110,9 +119,11 @@ impl DataDir {
     /// Stores everything, and leaves the file to the other processes.
     pub(crate) fn close(&self, host: &Lock) -> Result<(), Error> {
         let Ok(mut turn) = self.turn() else { return Ok(()) };
-        let has_file = self.own().is_some();
-        let result = if has_file { self.sync(&turn, 0, host) } else { Ok(()) };
+        let has_written = host.read(|host| host.shared_write_count() > 0).unwrap_or(true);
+        let result =
+            if has_written || self.space().is_some() { self.sync(&turn, 0, host) } else { Ok(()) };
         (turn.is_closed, *self.own()) = (true, None);
+        rename_unused(&self.place);
         result
     }
 
@@ -129,8 +140,7 @@ impl DataDir {
     fn sync(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
         self.own().iter_mut().filter(|own| !own.is_untouched()).for_each(OwnFile::give_up);
         self.save_in_turn(turn, orphans, host)?;
-        let is_oversized = self.own().as_ref().is_some_and(OwnFile::is_oversized);
-        if is_oversized {
+        if self.space().is_some_and(|space| space.is_oversized()) {
             self.replace_or_append(turn, orphans, host)?;
         }
         let unsynced = self.own().as_mut().and_then(OwnFile::take_unsynced);
@@ -154,14 +164,17 @@ impl DataDir {
 
     /// Saves in a new file. If there can be none, the old one serves for as long as it can.
     fn replace_or_append(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+        let _queue = self.place.queue(self.space().map_or(0, |space| space.claimed()));
         let Err(error) = self.replace(turn, orphans, host) else { return Ok(()) };
-        self.own().iter_mut().for_each(OwnFile::postpone);
-        if self.append(Limits::Reserve, host)? { Ok(()) } else { Err(error) }
+        self.own().iter_mut().for_each(|own| own.space().postpone());
+        let is_lost = self.space().is_some_and(|it| it.has_lost_reserve(self.place.free_bytes()));
+        let limits = if is_lost { Limits::None } else { Limits::Reserve(orphans) };
+        if self.append(limits, host)? { Ok(()) } else { Err(error) }
     }
 
     /// Replaces this process's file by a new one with all keys of `host`.
     fn replace(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
-        let replaced = orphans + self.own().as_ref().map_or(0, OwnFile::len);
+        let replaced = orphans + self.space().map_or(0, |space| space.claimed());
         let mut new = OwnFile::create(&self.place, host, replaced)?;
         // Writes have gone to the old file meanwhile. No further one may come before the swap.
         let mut own = self.own();
@@ -182,10 +195,13 @@ impl DataDir {
         Ok(())
     }
 
-    /// Puts this process's file in the place of the one at `path`, if that has a lower name. Returns
-    /// whether it has done so. Not every file system can replace an open file.
-    fn take_name(&self, _: &Turn, path: &Path) -> bool {
-        let own = self.own_path().filter(|own| path < own.as_path());
+    /// Puts this process's file in the place of the one at `path`, if that has a lower name.
+    /// Returns whether it has done so. Not every file system can replace an open file.
+    fn take_name(&self, turn: &Turn, path: &Path) -> bool {
+        let Some(number) = self.place.number(path).filter(|_| turn.keeps_names) else {
+            return false;
+        };
+        let own = self.own_path().filter(|own| Some(number) < self.place.number(own));
         let is_taken = own.is_some_and(|own| fs::rename(own, path).is_ok());
         self.own().iter_mut().filter(|_| is_taken).for_each(|own| own.set_path(path));
         is_taken
@@ -197,6 +213,10 @@ impl DataDir {
             self.own().iter_mut().for_each(OwnFile::give_up);
             self.place.error("sync", &error)
         })
+    }
+
+    fn space(&self) -> Option<Space> {
+        self.own().as_mut().map(|own| *own.space())
     }
 
     fn own_path(&self) -> Option<PathBuf> {

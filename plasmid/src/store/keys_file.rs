@@ -32,6 +32,12 @@ pub(super) fn is_keys_file(bytes: &[u8]) -> bool {
     bytes.starts_with(MAGIC)
 }
 
+/// Whether a file starts like one of this release.
+pub(super) fn has_empty_frame(mut source: impl Read) -> bool {
+    let mut start = [0; MAGIC.len() + size_of::<u32>() + HEAD_LEN];
+    source.read_exact(&mut start).is_ok() && start.ends_with(&frame(&[]))
+}
+
 /// Wraps records in a frame. They come from memory that is limited to far less than 4 GiB.
 pub(super) fn frame(records: &[u8]) -> Vec<u8> {
     let len = (records.len() as u32).to_le_bytes();

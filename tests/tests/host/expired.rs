@@ -171,7 +171,9 @@ fn hosts_that_agree_about_an_expiry_do_not_repeat_its_stub() {
     // With few keys, a Syn has a digest. With many, it has a sketch.
     for others in [0, 40] {
         let (mut a, mut b, mut c) = (host(b'a', 100), host(b'b', 90), host(b'c', 80));
-        (0..others).for_each(|key| drop(a.set_shared(&[key], b"", None)));
+        for key in 0..others {
+            a.set_shared(&[key], b"", None).expect("a small value");
+        }
         cache(&mut a, "page", 10);
         tick(&mut a, 120);
         sync(&mut b, &mut a);

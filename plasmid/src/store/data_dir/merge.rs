@@ -8,9 +8,9 @@ use plasmid_core::persist;
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::store::data_dir::place::{DAMAGED, Place, has_keys, io_error};
+use crate::store::data_dir::place::{DAMAGED, KEYS, Place, has_keys, io_error};
 use crate::store::held_file::HeldFile;
-use crate::store::keys_file::Frames;
+use crate::store::keys_file::{Frames, has_empty_frame};
 use crate::store::paths::with_suffix;
 use crate::sys::files;
 
@@ -23,11 +23,22 @@ pub(crate) struct Findings {
     pub(crate) warnings: Vec<String>,
 }
 
+/// The other processes that use a directory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Company {
+    #[default]
+    Nobody,
+    ThisRelease,
+    /// Such a process takes a replaced file for an orphan, and deletes whatever has its name then.
+    EarlierRelease,
+}
+
 /// One pass through the files.
 #[derive(Debug, Default)]
 pub(super) struct Merge {
     /// The files of ended processes. Their locks keep other processes from merging them too.
     orphans: Vec<Other>,
+    pub(super) company: Company,
     pub(super) findings: Findings,
 }
 
@@ -86,6 +97,11 @@ impl Merge {
         });
         // A running process also releases a file when a new one has taken its name.
         let is_orphan = is_unclaimed && file.is_at(path);
+        if !is_orphan && has_keys(path) {
+            let is_current = has_empty_frame(&*file);
+            let owner = if is_current { Company::ThisRelease } else { Company::EarlierRelease };
+            self.company = self.company.max(owner);
+        }
         // An unfinished file can hold the room that this process needs.
         if is_orphan && !has_keys(path) && fs::remove_file(path).is_ok() {
             return Ok(None);
@@ -169,10 +185,22 @@ impl Other {
     }
 }
 
+/// Gives the files new names if no process uses them, so that a restored copy replaces none.
+pub(super) fn rename_unused(place: &Place) -> Option<()> {
+    let mut paths = place.list().ok()?;
+    // Of several processes that close at once, only one gets the first file.
+    paths.sort();
+    let open = |path: &PathBuf| Merge::default().open(path).ok()?.filter(|it| it.is_orphan);
+    let all: Option<Vec<Other>> = paths.iter().filter(|it| has_keys(it)).map(open).collect();
+    let rename = |it: &Other| fs::rename(&it.path, with_suffix(&place.new_name().ok()?, KEYS)).ok();
+    all?.iter().try_for_each(rename)
+}
+
 /// Adds the keys of a file to `host`. Returns the offset of its first damage.
 fn merge(mut file: &File, path: &Path, host: &Lock) -> Result<Option<usize>, Error> {
     let failed = |error| io_error(path, "read", &error);
     let open = |part| Frames::new(part).map_err(failed)?.map_err(|it| Error::file(Some(path), it));
+    file.rewind().map_err(failed)?;
     let (mut merge, mut frames) = (persist::Merge::default(), open(file.take(u64::MAX))?);
     let len = frames.read(|records| merge.survey(records).is_ok()).map_err(failed)?;
     // The file of a running process can grow meanwhile.

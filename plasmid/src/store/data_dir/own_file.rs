@@ -22,9 +22,9 @@ use crate::sys::files;
 pub(super) enum Limits {
     /// The size of the file, and the reserve of the volume.
     All,
-    /// Only the reserve, because the file cannot be replaced.
-    Reserve,
-    /// None, because the file is unfinished.
+    /// Only the reserve, because the file cannot be replaced. Files with this many bytes are about
+    /// to go.
+    Reserve(u64),
     None,
 }
 
@@ -34,7 +34,6 @@ pub(super) struct OwnFile {
     path: PathBuf,
     /// The file has all changes up to here. `None` if it takes no more, and must be replaced.
     position: Option<SharedPosition>,
-    len: u64,
     space: Space,
     is_synced: bool,
 }
@@ -51,8 +50,8 @@ impl OwnFile {
             return Err(place.full());
         }
         let (file, path) = create_and_claim(place)?;
-        let (file, position, space) = (file.into(), Some(position), Space::new(keys));
-        let mut new = OwnFile { file, path, position, len: 0, space, is_synced: true };
+        let (file, position, space) = (file.into(), Some(position), Space::new(0, keys));
+        let mut new = OwnFile { file, path, position, space, is_synced: true };
         new.fill(&place.path, &view).map_err(|error| place.error("write to", &error))?;
         Ok(new)
     }
@@ -70,14 +69,14 @@ impl OwnFile {
 
     fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         (&**self.file).write_all(bytes)?;
-        self.len += bytes.len() as u64;
+        self.space.len += bytes.len() as u64;
         Ok(())
     }
 
     /// Lets other processes read the file. Returns the file, whose name the caller must sync.
     pub(super) fn finish(&mut self, place: &Place, replaced: u64) -> Result<Arc<HeldFile>, Error> {
         // Other processes can have taken the same room.
-        if !may_stay(self.len, place.free_bytes(), replaced) {
+        if !may_stay(self.space.len, place.free_bytes(), replaced) {
             return Err(place.full());
         }
         let path = with_suffix(&self.path.with_extension(""), KEYS);
@@ -95,40 +94,54 @@ impl OwnFile {
         host: &Lock,
     ) -> Result<bool, Error> {
         let Some(mut position) = self.position else { return Ok(false) };
-        let records = host.write(|host| {
-            self.space.set_keys(persist::all_shared_len(host.view()));
-            persist::shared_since(host, &mut position)
-        });
-        let Some(records) = records? else { return Ok(false) };
-        if !records.is_empty() {
-            let (frame, len) = (keys_file::frame(&records), self.len);
-            if limits == Limits::All && self.space.is_overdue(len + frame.len() as u64) {
+        let (records, keys) = host.write(|host| {
+            (persist::shared_since(host, &mut position), persist::all_shared_len(host.view()))
+        })?;
+        let Some(records) = records else { return Ok(false) };
+        let frame = if records.is_empty() { records } else { keys_file::frame(&records) };
+        let mut after = self.space.after(frame.len() as u64, keys);
+        if !frame.is_empty() {
+            if limits == Limits::All && after.is_overdue() {
                 return Ok(false);
             }
-            (self.position, self.is_synced) = (None, false);
-            if let Err(error) = self.write_frame(&frame, limits, place) {
-                // This only frees room. Readers ignore an incomplete last frame.
-                let _ = self.file.set_len(len);
-                self.len = len;
-                return Err(place.error("write to", &error));
+            let before = self.position.take();
+            self.is_synced = false;
+            if let Err(error) = self.write_frame(&frame, &mut after, limits, place) {
+                let error = place.error("write to", &error);
+                // No reader has taken the incomplete frame, so the file can go on without it.
+                let is_undone = error.is_shortage() && self.file.set_len(self.space.len).is_ok();
+                self.position = before.filter(|_| is_undone);
+                return Err(error);
             }
         }
-        self.position = Some(position);
+        (self.position, self.space) = (Some(position), after);
         Ok(true)
     }
 
-    fn write_frame(&mut self, frame: &[u8], limits: Limits, place: &Place) -> io::Result<()> {
-        if limits == Limits::None || !self.space.needs_look(self.len + frame.len() as u64) {
-            return self.write(frame);
-        }
-        // Processes that look first could all see the same room. So the frame takes its room before
-        // the look, and becomes valid after it.
-        let (most, last) = frame.split_at(frame.len() - 1);
-        self.write(most)?;
-        match self.space.look(self.len, place.free_bytes()) {
-            true => self.write(last),
+    fn write_frame(
+        &self,
+        frame: &[u8],
+        after: &mut Space,
+        limits: Limits,
+        place: &Place,
+    ) -> io::Result<()> {
+        let mut file = &**self.file;
+        let freed = match limits {
+            Limits::All if after.needs_look() => 0,
+            Limits::Reserve(freed) => freed,
+            _ => return file.write_all(frame),
+        };
+        let mut fits = |free: u64| match after.look(free.saturating_add(freed), &self.space) {
+            true => Ok(()),
             false => Err(files::disk_full()),
-        }
+        };
+        fits(place.free_bytes().checked_sub(frame.len() as u64).ok_or_else(files::disk_full)?)?;
+        // Other processes can have seen the same room. So the frame takes its room before a second
+        // look, and becomes valid after that.
+        let (most, last) = frame.split_at(frame.len() - 1);
+        file.write_all(most)?;
+        fits(place.free_bytes())?;
+        file.write_all(last)
     }
 
     /// Returns the file if it needs a sync, which the caller then owes.
@@ -153,24 +166,11 @@ impl OwnFile {
 
     /// Whether the file is as this process has left it.
     pub(super) fn is_untouched(&self) -> bool {
-        self.path().is_some() && self.file.metadata().is_ok_and(|file| file.len() == self.len)
+        self.path().is_some() && self.file.metadata().is_ok_and(|file| file.len() == self.space.len)
     }
 
-    pub(super) const fn len(&self) -> u64 {
-        self.len
-    }
-
-    pub(super) const fn is_oversized(&self) -> bool {
-        self.space.is_oversized(self.len)
-    }
-
-    /// Lets the file grow further, because it could not be replaced.
-    pub(super) const fn postpone(&mut self) {
-        self.space.postpone(self.len);
-    }
-
-    pub(super) const fn is_postponed(&self) -> bool {
-        self.space.is_postponed(self.len)
+    pub(super) const fn space(&mut self) -> &mut Space {
+        &mut self.space
     }
 }
 

@@ -1,11 +1,14 @@
 //! The path of a data directory, and the names of one cluster's files in it.
 
-use std::fs;
+use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
 
 use crate::error::{Error, FileError};
 use crate::process::random;
+use crate::store::held_file::HeldFile;
 use crate::store::paths::resolve;
 use crate::sys::files;
 
@@ -13,6 +16,8 @@ use crate::sys::files;
 pub(super) const KEYS: &str = ".keys";
 pub(super) const NEW: &str = ".new";
 pub(super) const DAMAGED: &str = ".damaged";
+
+const MAX_QUEUE_MS: u32 = 1000;
 
 #[derive(Debug)]
 pub(super) struct Place {
@@ -46,12 +51,28 @@ impl Place {
         (self.gauge)(&self.path).unwrap_or(u64::MAX)
     }
 
-    /// Returns the path of a new file, without its suffix. It sorts after those of all other files.
+    /// If not all processes have room to replace their files of `len` bytes at once, waits a while
+    /// for this one's turn. The turn lasts until the result is dropped.
+    pub(super) fn queue(&self, len: u64) -> Option<HeldFile> {
+        let is_tight = self.free_bytes() / 2 < len.saturating_mul(self.list().ok()?.len() as u64);
+        let directory = HeldFile::new(is_tight.then(|| File::open(&self.path))?.ok()?);
+        for _ in 0..MAX_QUEUE_MS {
+            match directory.try_lock() {
+                Err(TryLockError::WouldBlock) => thread::sleep(Duration::from_millis(1)),
+                result => return result.ok().map(|()| directory),
+            }
+        }
+        None
+    }
+
+    /// The number in the name of a file. `None` if a user has chosen the name.
+    pub(super) fn number(&self, path: &Path) -> Option<u64> {
+        u64::from_str_radix(path.file_stem()?.to_str()?.strip_prefix(&self.prefix)?, 16).ok()
+    }
+
+    /// Returns the path of a new file, without its suffix. It has the highest number.
     pub(super) fn new_name(&self) -> Result<PathBuf, Error> {
-        let number = |path: &PathBuf| {
-            u64::from_str_radix(path.file_stem()?.to_str()?.strip_prefix(&self.prefix)?, 16).ok()
-        };
-        let last = self.list()?.iter().filter_map(number).max().unwrap_or(0);
+        let last = self.list()?.iter().filter_map(|path| self.number(path)).max().unwrap_or(0);
         // Other processes can be choosing a name too.
         let next = last.wrapping_add(1 + (random()? >> 20));
         Ok(self.path.join(format!("{}{next:016x}", self.prefix)))

@@ -15,21 +15,27 @@ const ROUNDING: u64 = 8 << 10;
 /// This many processes can append at once, each to its next look at the volume.
 const MAX_PROCESSES: u64 = 1024;
 
-/// The reserve for keys of this size. They can grow a little before the new file is written.
+/// The reserve for keys of this size.
 const fn reserve(keys: u64) -> u64 {
-    keys + keys / 4 + ROUNDING
+    keys + keys / 8 + ROUNDING
+}
+
+/// The room that further keys or files must leave. Rewrites and deletes can use the difference.
+const fn reserve_of_growth(keys: u64) -> u64 {
+    reserve(keys) + keys / 8
 }
 
 /// Whether a new file of size `len` may stay. It has left `free` bytes on the volume, and takes the
 /// place of files with `replaced` bytes.
 pub(super) const fn may_stay(len: u64, free: u64, replaced: u64) -> bool {
-    len <= replaced || free.saturating_add(replaced) >= reserve(len)
+    len <= replaced || free.saturating_add(replaced) >= reserve_of_growth(len)
 }
 
-/// The limits of one file.
-#[derive(Debug)]
+/// The size of one file, and its limits.
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Space {
-    /// The size of the keys, and their greatest size since the file was created.
+    pub(super) len: u64,
+    /// The size of the keys in the file, and their greatest size so far.
     keys: u64,
     most_keys: u64,
     /// The free bytes beyond the reserve, at the last look at the volume.
@@ -41,44 +47,60 @@ pub(super) struct Space {
 }
 
 impl Space {
-    pub(super) const fn new(keys: u64) -> Self {
-        Space { keys, most_keys: keys, spare: u64::MAX, next_look: 0, postponed_to: 0 }
+    pub(super) const fn new(len: u64, keys: u64) -> Self {
+        Space { len, keys, most_keys: keys, spare: u64::MAX, next_look: 0, postponed_to: 0 }
     }
 
-    pub(super) fn set_keys(&mut self, keys: u64) {
-        (self.keys, self.most_keys) = (keys, self.most_keys.max(keys));
+    /// The file after an append of `added` bytes, with keys of this size.
+    pub(super) fn after(self, added: u64, keys: u64) -> Self {
+        Space { len: self.len + added, keys, most_keys: self.most_keys.max(keys), ..self }
     }
 
-    /// Whether a sync should replace a file of this size.
-    pub(super) const fn is_oversized(&self, len: u64) -> bool {
-        len > 2 * self.keys + SLACK
+    /// The size up to which a new file takes no more room than this one.
+    pub(super) fn claimed(&self) -> u64 {
+        self.len.max(self.keys)
     }
 
-    /// Whether a file must be replaced before it has this size. On a small volume, its replaced
+    /// Whether a sync should replace the file.
+    pub(super) const fn is_oversized(&self) -> bool {
+        self.len > 2 * self.keys + SLACK
+    }
+
+    /// Whether the file must be replaced before it is this large. On a small volume, its replaced
     /// values take no more room than is left.
-    pub(super) fn is_overdue(&self, len: u64) -> bool {
+    pub(super) fn is_overdue(&self) -> bool {
         let max = (3 * self.most_keys + MAX_SLACK).min(self.keys.saturating_add(self.spare));
-        len > max && !self.is_postponed(len)
+        self.len > max && !self.is_postponed()
     }
 
-    /// Lets a file of this size grow further, because it could not be replaced.
-    pub(super) const fn postpone(&mut self, len: u64) {
-        self.postponed_to = len + len / 4;
+    /// Lets the file grow further, because it could not be replaced.
+    pub(super) const fn postpone(&mut self) {
+        self.postponed_to = self.len + self.len / 4;
     }
 
-    pub(super) const fn is_postponed(&self, len: u64) -> bool {
-        len <= self.postponed_to
+    pub(super) const fn is_postponed(&self) -> bool {
+        self.len <= self.postponed_to
     }
 
-    /// Whether the file can reach this size only with a [`look`](Space::look).
-    pub(super) const fn needs_look(&self, len: u64) -> bool {
-        len > self.next_look
+    /// Whether the file can be this large only after a [`look`](Space::look).
+    pub(super) const fn needs_look(&self) -> bool {
+        self.len > self.next_look
     }
 
-    /// Records the `free` bytes beside a file of size `len`. Returns whether the reserve is left.
-    pub(super) fn look(&mut self, len: u64, free: u64) -> bool {
+    /// Records that an append has left `free` bytes. Returns whether that append may stay.
+    pub(super) fn look(&mut self, free: u64, before: &Space) -> bool {
         self.spare = free.saturating_sub(reserve(self.keys));
-        self.next_look = len + (self.spare / MAX_PROCESSES).min(SLACK);
-        self.spare > 0
+        self.next_look = self.len + (self.spare / MAX_PROCESSES).min(SLACK);
+        if self.keys > before.most_keys {
+            free >= reserve_of_growth(self.keys)
+        } else {
+            self.spare > 0
+        }
+    }
+
+    /// Whether `free` bytes are too few for a copy of these keys. Another program has then taken
+    /// the reserve, and refusing a write would gain nothing.
+    pub(super) const fn has_lost_reserve(&self, free: u64) -> bool {
+        free < self.keys
     }
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 use fastrand::Rng;
 
 use super::{Temporary, Worker};
+use crate::store::keys_file;
 
 const VOLUME: u64 = 1 << 20;
 
@@ -18,6 +19,10 @@ fn used(path: &Path) -> u64 {
 
 fn start(dir: &Temporary, id: u64) -> Worker {
     Worker::start_on(&dir.0, id, |_| None)
+}
+
+fn start_on_volume(dir: &Temporary, id: u64) -> Worker {
+    Worker::start_on(&dir.0, id, |path| Some(VOLUME.saturating_sub(used(path))))
 }
 
 /// Starts a worker from copies of those `files` that still exist. The copies have random times.
@@ -158,7 +163,7 @@ fn a_file_has_a_limit_although_no_sync_comes() {
 #[test]
 fn workers_recover_from_a_volume_that_they_have_filled() {
     let dir = Temporary::new("volume");
-    let start = |id| Worker::start_on(&dir.0, id, |path| Some(VOLUME.saturating_sub(used(path))));
+    let start = |id| start_on_volume(&dir, id);
     let mut workers = Vec::from_iter((1..=3).map(start));
     let mut seconds = 0..;
     let mut step = |workers: &[Worker], key: u8, value: Option<&[u8]>| {
@@ -182,4 +187,60 @@ fn workers_recover_from_a_volume_that_they_have_filled() {
         assert_eq!(start(7).keys().len(), 5);
         workers.iter().for_each(|worker| drop(worker.maintain()));
     }
+}
+
+#[test]
+fn the_last_worker_on_a_full_volume_gets_the_room_of_the_others() {
+    let dir = Temporary::new("last");
+    let mut workers = Vec::from_iter((1..=5).map(|id| start_on_volume(&dir, id)));
+    let set = |key: u8| write(&workers, usize::from(key % 5), 0, &[key], Some(&[7; 10_000]));
+    assert!((0..30).filter(|key| !set(*key)).count() > 10);
+    workers.truncate(1);
+    workers[0].maintain();
+    assert_eq!(start(&dir, 6).keys().len(), 30);
+}
+
+#[test]
+fn writes_use_the_room_that_another_program_has_left() {
+    let dir = Temporary::new("neighbour");
+    let mut worker = start_on_volume(&dir, 1);
+    worker.write(0, b"page", Some(&[7; 300_000]));
+    fs::write(dir.0.join("log"), vec![0; 600_000]).expect("a file");
+    worker.write(1, b"sale", Some(b"on"));
+    // This worker has no room for a file.
+    let late = start_on_volume(&dir, 2);
+    assert_eq!(late.keys(), worker.keys());
+    late.change(2, b"sale", None);
+    assert!(late.dir.close(&late.host).is_err_and(|error| error.is_shortage()));
+}
+
+#[test]
+fn a_copy_that_is_put_back_after_a_close_or_a_restart_replaces_no_newer_write() {
+    for closes in [false, true] {
+        let dir = Temporary::new("put-back");
+        let mut worker = start(&dir, 1);
+        worker.write(0, b"sale", Some(b"on"));
+        let path = dir.files().remove(0);
+        let backup = fs::read(&path).expect("a file");
+        worker.write(1, b"sale", None);
+        closes.then(|| worker.dir.close(&worker.host).expect("a working disk"));
+        drop(worker);
+        drop((!closes).then(|| start(&dir, 2)));
+        fs::write(path, backup).expect("a file");
+        assert!(start(&dir, 3).keys().is_empty());
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn no_name_is_used_again_beside_an_earlier_release() {
+    let dir = Temporary::new("earlier");
+    let mut worker = start(&dir, 1);
+    let (first, theirs) = (dir.files().remove(0), dir.0.join(format!("{0:016x}-{0:016x}.keys", 0)));
+    fs::write(&theirs, keys_file::header()).expect("a file");
+    let theirs = File::open(theirs).expect("a file");
+    theirs.lock().expect("a lock");
+    (0..4).for_each(|second| worker.write(second, b"page", Some(&[7; 100_000])));
+    worker.maintain();
+    assert!(!first.exists());
 }
