@@ -101,9 +101,14 @@ impl Verdicts {
         });
         let proof = |tag: Tag, since| Some((facts.proof(tag, since, cx)?, tag));
         let first_link = watched.iter().filter_map(|tag| proof(*tag, Duration::ZERO)).max();
-        // The answers of a sibling say nothing about the network.
+        // The answers of a sibling say nothing about the network. They count only for a node that
+        // leaves the network to its siblings.
         let remote = cx.peers().filter(|it| chain.covers(it) && !it.is_sibling);
         let remote_link = remote.filter_map(|it| proof(it.tag, Duration::ZERO)).max();
+        let has_remote_link = cx.links.iter().any(|link| match link.peer() {
+            Some(id) => roster.with_id(id).is_some_and(|it| !it.is_sibling),
+            None => link.is_outbound() && !link.ends.is_local(),
+        });
         let (vouched, has_earlier) = (chain.vouched(), roster.up().any(Member::is_earlier_node));
         let turn = times::URGENT_TURNS.mul_f64(facts.turn);
         self.all.retain(|tag, verdict| {
@@ -124,7 +129,7 @@ impl Verdicts {
                     || lines < WITNESSES && deadline.is_due(verdict.list_at + turn));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
-            let link = remote_link.filter(|_| !member.is_sibling).or(first_link);
+            let link = if member.is_sibling || !has_remote_link { first_link } else { remote_link };
             let path = link.filter(|_| is_covered && !verdict.is_asked).or(direct);
             let Some((heard_at, peer)) = path else {
                 verdict.damping = None;
