@@ -515,6 +515,8 @@ impl Engine {
         if arrival.has_shared_key {
             if arrival.link.is_some() || !self.siblings.is_pooled() {
                 self.storage.on_shared_change();
+            } else {
+                self.storage.on_pooled_change();
             }
             self.commands.extend(self.search.on_shared_key().then_some(Command::ReadCards));
         }

@@ -120,8 +120,11 @@ impl DataDir {
     pub(crate) fn close(&self, host: &Lock) -> Result<(), Error> {
         let Ok(mut turn) = self.turn() else { return Ok(()) };
         let has_written = host.read(|host| host.shared_write_count() > 0).unwrap_or(true);
-        let result =
-            if has_written || self.space().is_some() { self.sync(&turn, 0, host) } else { Ok(()) };
+        let result = if has_written || self.space().is_some() {
+            self.sync(&turn, 0, host).map(drop)
+        } else {
+            Ok(())
+        };
         (turn.is_closed, *self.own()) = (true, None);
         rename_unused(&self.place);
         result
@@ -129,22 +132,26 @@ impl DataDir {
 
     /// Syncs the keys of `host`, and then removes the orphans that it has merged.
     fn take_over(&self, turn: &Turn, merge: &mut Merge, host: &Lock) -> Result<(), Error> {
-        self.sync(turn, merge.orphans_len(), host)?;
+        let failure = self.sync(turn, merge.orphans_len(), host)?;
+        let problem = |error| format!("{error}. Until then, a file keeps its replaced values");
+        merge.findings.problems.extend(failure.map(problem));
         if let Some(Ok(own)) = self.own_path().map(fs::metadata) {
             merge.remove_orphans(&own, |path| self.take_name(turn, path));
         }
         Ok(())
     }
 
-    /// Saves, and waits for the disk. Files with `orphans` bytes are removed afterwards.
-    fn sync(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+    /// Saves, and waits for the disk. Files with `orphans` bytes are removed afterwards. Returns
+    /// the reason if the file stays oversized.
+    fn sync(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<Option<Error>, Error> {
         self.own().iter_mut().filter(|own| !own.is_untouched()).for_each(OwnFile::give_up);
         self.save_in_turn(turn, orphans, host)?;
-        if self.space().is_some_and(|space| space.is_oversized()) {
-            self.replace_or_append(turn, orphans, host)?;
-        }
+        let is_oversized = self.space().is_some_and(|space| space.is_oversized());
+        let failure =
+            if is_oversized { self.replace_or_append(turn, orphans, host)? } else { None };
         let unsynced = self.own().as_mut().and_then(OwnFile::take_unsynced);
-        self.check_sync(unsynced.map_or(Ok(()), |file| files::sync(&file)))
+        self.check_sync(unsynced.map_or(Ok(()), |file| files::sync(&file)))?;
+        Ok(failure)
     }
 
     fn save_in_turn(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
@@ -162,14 +169,20 @@ impl DataDir {
         }
     }
 
-    /// Saves in a new file. If there can be none, the old one serves for as long as it can.
-    fn replace_or_append(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+    /// Saves in a new file. If there can be none, the old one serves for as long as it can, and the
+    /// result has the reason.
+    fn replace_or_append(
+        &self,
+        turn: &Turn,
+        orphans: u64,
+        host: &Lock,
+    ) -> Result<Option<Error>, Error> {
         let _queue = self.place.queue(self.space().map_or(0, |space| space.claimed()));
-        let Err(error) = self.replace(turn, orphans, host) else { return Ok(()) };
+        let Err(error) = self.replace(turn, orphans, host) else { return Ok(None) };
         self.own().iter_mut().for_each(|own| own.space().postpone());
         let is_lost = self.space().is_some_and(|it| it.has_lost_reserve(self.place.free_bytes()));
         let limits = if is_lost { Limits::None } else { Limits::Reserve(orphans) };
-        if self.append(limits, host)? { Ok(()) } else { Err(error) }
+        if self.append(limits, host)? { Ok(Some(error)) } else { Err(error) }
     }
 
     /// Replaces this process's file by a new one with all keys of `host`.

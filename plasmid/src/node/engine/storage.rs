@@ -92,6 +92,13 @@ impl Storage {
         }
     }
 
+    /// A sibling has stored this change, so it waits for the next sync, but not for a slow one.
+    pub(super) fn on_pooled_change(&mut self) {
+        if self.sync.running.is_some() {
+            self.append.schedule(self.append.started_at.max(self.sync.started_at) + TICK);
+        }
+    }
+
     /// The number that the next request gets.
     pub(super) const fn next_request(&self) -> u64 {
         self.requested + 1
@@ -156,5 +163,20 @@ impl Storage {
         let was_broken =
             std::mem::replace(&mut self.had_file_problem, result.file_problem.is_some());
         result.file_problem.clone().or(was_broken.then(|| "the state file works again".to_owned()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_writes_of_siblings_wait_for_a_sync_but_not_for_a_slow_one() {
+        let mut storage = Storage::new(false, true);
+        storage.on_pooled_change();
+        assert!(matches!(storage.next_job(Vec::new, TICK), Some(Job::Sync { .. })));
+        storage.on_pooled_change();
+        assert_eq!(storage.next_at(), 2 * TICK);
+        assert!(matches!(storage.next_job(Vec::new, 2 * TICK), Some(Job::Append)));
     }
 }

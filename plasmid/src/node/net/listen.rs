@@ -160,7 +160,7 @@ pub(super) fn open(address: SocketAddr) -> io::Result<TcpListener> {
     Ok(socket.into())
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
 mod tests {
     use super::*;
 
@@ -168,7 +168,10 @@ mod tests {
     fn a_node_that_names_its_port_knocks_at_a_borrower_on_any_address() {
         // Nodes take the lowest free port, so those of other tests are far away.
         let port = ports().end - 20;
-        let borrower = TcpListener::bind(("127.0.0.2", port)).expect("a free port");
+        let borrower = TcpListener::bind(("127.0.0.2", port));
+        let (Ok(borrower), false) = (borrower, SHARES_PORTS) else {
+            return crate::skip::skip("this platform does not list its listeners");
+        };
         thread::spawn(move || {
             let knock = borrower.accept();
             drop((borrower, knock));

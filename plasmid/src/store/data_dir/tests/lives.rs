@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, UNIX_EPOCH};
 
 use fastrand::Rng;
 
 use super::{Temporary, Worker};
+use crate::skip::skip;
 use crate::store::keys_file;
+use crate::sys::files;
 
 const VOLUME: u64 = 1 << 20;
 
@@ -31,7 +33,7 @@ fn restore(dir: &Temporary, files: &[PathBuf], rng: &mut Rng) -> Worker {
     fs::create_dir(&copy.0).expect("a new directory");
     for file in files.iter().filter(|file| file.exists()) {
         let to = copy.0.join(file.file_name().expect("a name"));
-        let time = SystemTime::UNIX_EPOCH + Duration::from_secs(rng.u64(..1 << 30));
+        let time = UNIX_EPOCH + Duration::from_secs(rng.u64(..1 << 30));
         fs::copy(file, &to).expect("a copy");
         File::options().write(true).open(to).and_then(|it| it.set_modified(time)).expect("a time");
     }
@@ -106,12 +108,14 @@ fn a_purge_holds_beside_the_file_of_a_frozen_worker() {
     }
 }
 
-#[cfg(unix)]
 #[test]
 fn a_copy_is_whole_however_long_ago_its_files_were_listed() {
     let (dir, mut rng) = (Temporary::new("listing"), Rng::with_seed(1));
     let mut workers = vec![start(&dir, 1), start(&dir, 2)];
     let listed = dir.files();
+    if files::identity(&fs::metadata(&dir.0).expect("a directory")).is_none() {
+        return skip("this platform may not be able to replace an open file");
+    }
     for second in 3..40 {
         // A successor starts before or after the end of a worker.
         let ended = rng.bool().then(|| workers.remove(0)).filter(|_| rng.bool());
@@ -137,7 +141,6 @@ fn a_copy_that_ends_within_its_first_keys_says_so() {
     assert!(matches!(&worker.findings.warnings[..], [text] if text.contains("incomplete")));
 }
 
-#[cfg(unix)]
 #[test]
 fn a_file_that_a_backup_has_overwritten_is_written_again() {
     let dir = Temporary::new("overwritten");
@@ -205,8 +208,10 @@ fn writes_use_the_room_that_another_program_has_left() {
     let dir = Temporary::new("neighbour");
     let mut worker = start_on_volume(&dir, 1);
     worker.write(0, b"page", Some(&[7; 300_000]));
+    worker.write(1, b"page", Some(&[7; 100_000]));
     fs::write(dir.0.join("log"), vec![0; 600_000]).expect("a file");
     worker.write(1, b"sale", Some(b"on"));
+    assert!(matches!(&worker.maintain().problems[..], [text] if text.contains("replaced values")));
     // This worker has no room for a file.
     let late = start_on_volume(&dir, 2);
     assert_eq!(late.keys(), worker.keys());
@@ -231,15 +236,14 @@ fn a_copy_that_is_put_back_after_a_close_or_a_restart_replaces_no_newer_write() 
     }
 }
 
-#[cfg(unix)]
 #[test]
 fn no_name_is_used_again_beside_an_earlier_release() {
     let dir = Temporary::new("earlier");
     let mut worker = start(&dir, 1);
     let (first, theirs) = (dir.files().remove(0), dir.0.join(format!("{0:016x}-{0:016x}.keys", 0)));
     fs::write(&theirs, keys_file::header()).expect("a file");
-    let theirs = File::open(theirs).expect("a file");
-    theirs.lock().expect("a lock");
+    let theirs = File::options().write(true).open(theirs).expect("a file");
+    files::claim(&theirs).expect("a lock");
     (0..4).for_each(|second| worker.write(second, b"page", Some(&[7; 100_000])));
     worker.maintain();
     assert!(!first.exists());
