@@ -214,11 +214,18 @@ impl SharedMap {
     ///
     /// Raises the errors of `set`.
     fn clear(&self, py: Python<'_>) -> Result<(), CallError> {
-        self.host.change_detached(py, |host| {
-            let all = host.view().shared_entries();
-            let all: Vec<Vec<u8>> = all.iter().map(|entry| entry.key.to_vec()).collect();
-            all.iter().try_for_each(|key| host.delete_shared(key).map(drop))
-        })
+        // Each portion is pushed and stored before the host forgets its deletes.
+        const PORTION: usize = 4096;
+        let all: Vec<Vec<u8>> = self.host.change_detached(py, |host| {
+            Ok(host.view().shared_entries().iter().map(|entry| entry.key.to_vec()).collect())
+        })?;
+        let results = all.chunks(PORTION).map(|keys| {
+            self.host.change_detached(py, |host| {
+                keys.iter().try_for_each(|key| host.delete_shared(key).map(drop))
+            })
+        });
+        // On a full disk, a portion fails but takes effect. The later ones free more room.
+        results.reduce(Result::and).unwrap_or(Ok(()))
     }
 
     /// The number of keys that this host has dropped from its gossip before they expired, because

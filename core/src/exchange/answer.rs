@@ -383,8 +383,13 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
         Request::Want(_) | Request::Nothing if is_stream => 0,
         _ => space_for_updates(&missing, space, max_delta),
     };
-    let start = out.len();
-    out.within(space - for_updates, |out| describe(out, view, &request, peer, rng, is_stream));
+    // The digest of a large state would fill the message. A want must stay whole.
+    let for_objections = match request {
+        Request::Want(_) => 0,
+        _ => vouching.objections_len().min(max_delta.saturating_sub(for_updates) / 2),
+    };
+    let (start, for_request) = (out.len(), space - for_updates - for_objections);
+    out.within(for_request, |out| describe(out, view, &request, peer, rng, is_stream));
     // The delta must precede the request and status sections on the wire, so set those aside. Most
     // messages have no delta and skip this copy.
     let has_more = !missing.is_empty() || until.is_some();

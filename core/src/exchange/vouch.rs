@@ -70,6 +70,11 @@ impl Vouching {
         }
     }
 
+    /// The room that the objections need. The ledger can take as much again.
+    pub(crate) const fn objections_len(&self) -> usize {
+        2 * self.objections.len() * MAX_LINE_LEN
+    }
+
     /// Appends the sections, as far as the message has room. `seed` picks the first span.
     pub(crate) fn put(&self, out: &mut Writer, view: &View, seed: u64) {
         if self.has_outline {

@@ -283,3 +283,15 @@ fn malformed_sections_do_no_harm() {
     rounds(&mut peer, &mut restored, 2);
     assert!(has(&peer, "kept"));
 }
+
+#[test]
+fn the_digests_of_a_large_state_leave_room_for_objections() {
+    let (time, config) = (Time::new(), Config { remembered: 20_000, ..config() });
+    let [mut member, mut away] =
+        ["member", "away"].map(|id| time.start_with(id, config.clone(), 0));
+    (0..6_000).for_each(|key| _ = set(&mut member, &key.to_string()));
+    rounds(&mut away, &mut member, 1);
+    (0..26_000).for_each(|key| delete(&mut member, &key.to_string()));
+    rounds(&mut away, &mut member, 5);
+    assert_eq!(away.view().shared_len(), 0);
+}
