@@ -60,7 +60,7 @@ use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
 use crate::node::engine::addresses::Addresses;
 use crate::node::engine::addresses::own::OwnAddresses;
-use crate::node::engine::context::{Command, Context, Urgency};
+use crate::node::engine::context::{Command, Context};
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep, Setback};
@@ -436,7 +436,7 @@ impl Engine {
         match event {
             LinkEvent::Changed(arrival) => self.on_arrival(arrival)?,
             LinkEvent::Sign(id, sign) => self.on_sign(id, sign)?,
-            LinkEvent::NeedsRound(id) => self.rounds.request(id, Urgency::Paced),
+            LinkEvent::NeedsRound(id) => self.rounds.on_needed(id, cx),
             LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
             LinkEvent::CallFailed(address, error, time) => {
                 if error.kind() == ErrorKind::ConnectionRefused {

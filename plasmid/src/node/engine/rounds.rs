@@ -25,6 +25,10 @@ use crate::node::engine::times::{PROMPT, TICK};
 /// The bucket sustains this many rounds in a tick, and holds half as many.
 const ROUNDS_PER_TICK: u32 = 50;
 
+/// A new sibling is ready only after a few rounds. A gateway can have dozens of them at once, so
+/// it starts this many rounds with each without a token.
+const ENTRY_ROUNDS: u64 = 12;
+
 /// More changes than this between two periodic rounds are a flood. A sketch can tell about as many
 /// differences apart.
 const FLOOD_CHANGES: u64 = 2_500;
@@ -82,6 +86,13 @@ impl Rounds {
             self.wanted.insert(link, urgency);
             self.next_at = Duration::ZERO;
         }
+    }
+
+    /// Schedules a round for which the peer has asked, or which a lost push makes necessary.
+    pub(super) fn on_needed(&mut self, id: LinkId, cx: &Context) {
+        let is_new_sibling = |link: &Link| link.ends.is_local() && link.rounds() < ENTRY_ROUNDS;
+        let is_urgent = cx.links.get(id).is_some_and(is_new_sibling);
+        self.request(id, if is_urgent { Urgency::Now } else { Urgency::Paced });
     }
 
     /// Whether a change would start a round.

@@ -157,7 +157,7 @@ impl Siblings {
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
         if let Some((_, left @ 1..)) = self.rounds.as_mut().filter(|(id, _)| *id == link.id) {
             *left -= 1;
-            cx.ask_if(*left > 0, Command::Round(link.id, Urgency::Paced));
+            cx.ask_if(*left > 0, Command::Round(link.id, Urgency::Now));
         }
     }
 
@@ -181,7 +181,7 @@ impl Siblings {
             // One round may be under way. A peer that starts them may have begun the next one.
             let left = if link.is_outbound() { 1 + u8::from(link.is_in_round()) } else { 3 };
             self.rounds = Some((link.id, left));
-            cx.ask(Command::Round(link.id, Urgency::Paced));
+            cx.ask(Command::Round(link.id, Urgency::Now));
         }
         if !cx.phase.is_settled() {
             return self.entry = Entry::Searching;

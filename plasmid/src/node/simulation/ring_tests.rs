@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crate::node::engine::io::{Event, Setback};
+use crate::node::seeds::Seed;
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
 use crate::node::simulation::cluster::{Happening, Task};
 use crate::node::simulation::tcp::Cluster;
@@ -84,6 +85,21 @@ fn a_full_door_delays_a_node_only_for_a_moment() {
     cluster.nodes[1].setbacks = vec![Setback::Lost; 3];
     let time = start(&mut cluster, 1);
     assert!(time < 120 * MS && cluster.ring(1).is_some(), "{time:?}");
+}
+
+#[test]
+fn a_gateway_that_has_called_all_its_siblings_keeps_none_waiting() {
+    let mut cluster = Cluster::switched_off(1, 32, 1);
+    cluster.nodes.iter_mut().for_each(|node| node.seeds.clear());
+    let ports = cluster.nodes[1..].iter().flat_map(|node| node.port);
+    cluster.nodes[0].seeds =
+        ports.map(|port| Seed::Address(([127, 0, 0, 1], port).into())).collect();
+    cluster.nodes[0].place.is_preferred = true;
+    (1..32).for_each(|at| cluster.start(at));
+    cluster.start(0);
+    let are_ready = |cluster: &Cluster| (0..32).all(|at| cluster.answer(at).is_some());
+    cluster.run_until(5 * SECOND, are_ready);
+    assert!(cluster.now <= 300 * MS, "{:?}", cluster.now);
 }
 
 #[test]
