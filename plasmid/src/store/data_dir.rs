@@ -187,7 +187,8 @@ impl DataDir {
 
     /// Replaces this process's file by a new one with all keys of `host`.
     fn replace(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
-        let replaced = orphans + self.space().map_or(0, |space| space.claimed());
+        // The estimate of a first file can be a little above the orphan whose keys it has.
+        let replaced = orphans + self.space().map_or(orphans / 8, |space| space.claimed());
         let mut new = OwnFile::create(&self.place, host, replaced)?;
         // Writes have gone to the old file meanwhile. No further one may come before the swap.
         let mut own = self.own();

@@ -248,3 +248,12 @@ fn no_name_is_used_again_beside_an_earlier_release() {
     worker.maintain();
     assert!(!first.exists());
 }
+
+#[test]
+fn a_restart_needs_only_the_room_for_one_file() {
+    let dir = Temporary::new("restart");
+    let mut worker = start(&dir, 1);
+    (0..=255).for_each(|key| worker.write(0, &[key], Some(&[7; 1_900])));
+    drop(worker);
+    (2..4).for_each(|id| assert_eq!(start_on_volume(&dir, id).findings.warnings, [""; 0]));
+}
