@@ -1,6 +1,6 @@
 //! The data directory, in which any number of processes keep the shared keys.
 //!
-//! Each process appends to a file of its own, which it locks. So no process ever waits for another.
+//! Each process appends to a file of its own, which it locks. So no append waits for another one.
 //! A new process reads all files. A file without a lock is that of a process that has ended.
 //! The process that finds such a file merges it into its own, and then deletes it.
 //!
@@ -67,7 +67,7 @@ impl DataDir {
         match created {
             Ok(()) => {}
             // The process can work with the keys that it has read. Each save tries again.
-            Err(error) if error.is_shortage() => merge.findings.warnings.push(error.to_string()),
+            Err(error) if error.is_shortage() => merge.keep_orphans(&error),
             Err(error) => {
                 dir.own_path().into_iter().for_each(|path| drop(fs::remove_file(path)));
                 return Err(error);
@@ -180,9 +180,7 @@ impl DataDir {
         let _queue = self.place.queue(self.space().map_or(0, |space| space.claimed()));
         let Err(error) = self.replace(turn, orphans, host) else { return Ok(None) };
         self.own().iter_mut().for_each(|own| own.space().postpone());
-        let is_lost = self.space().is_some_and(|it| it.has_lost_reserve(self.place.free_bytes()));
-        let limits = if is_lost { Limits::None } else { Limits::Reserve(orphans) };
-        if self.append(limits, host)? { Ok(Some(error)) } else { Err(error) }
+        if self.append(Limits::Reserve(orphans), host)? { Ok(Some(error)) } else { Err(error) }
     }
 
     /// Replaces this process's file by a new one with all keys of `host`.

@@ -141,6 +141,16 @@ impl Merge {
         intact.flat_map(|orphan| orphan.file.metadata()).map(|file| file.len()).sum()
     }
 
+    /// Warns that no new file has taken the keys of the orphans, and of the damage in them.
+    pub(super) fn keep_orphans(&mut self, error: &Error) {
+        let damaged = self.orphans.iter().filter(|orphan| orphan.damaged_at.is_some());
+        let describe = |orphan: &Other| {
+            let path = orphan.path.display();
+            format!("'{path}' is damaged or an incomplete copy, so some keys may be missing or old")
+        };
+        self.findings.warnings.extend(damaged.map(describe).chain([error.to_string()]));
+    }
+
     /// Removes the orphans. Call this when their keys are on the disk, in the file `successor`.
     /// `take_name` returns whether that file has replaced the orphan with a given path.
     pub(super) fn remove_orphans(
@@ -177,12 +187,16 @@ impl Other {
         };
         let kept = with_suffix(&self.path, DAMAGED);
         fs::rename(&self.path, &kept)?;
-        Ok(Some(format!(
-            "a file of shared keys is damaged at byte {at}, or is an incomplete copy, so some keys \
-             may be missing or old: check the disk, and then delete '{}'",
-            kept.display()
-        )))
+        Ok(Some(describe_damage(&kept, at)))
     }
+}
+
+fn describe_damage(path: &Path, at: usize) -> String {
+    format!(
+        "a file of shared keys is damaged at byte {at}, or is an incomplete copy, so some keys may \
+         be missing or old: check the disk, and then delete '{}'",
+        path.display()
+    )
 }
 
 /// Gives the files new names if no process uses them, so that a restored copy replaces none.

@@ -25,6 +25,7 @@ pub(super) enum Limits {
     /// Only the reserve, because the file cannot be replaced. Files with this many bytes are about
     /// to go.
     Reserve(u64),
+    /// None, because the file is unfinished.
     None,
 }
 
@@ -50,7 +51,7 @@ impl OwnFile {
             return Err(place.full());
         }
         let (file, path) = create_and_claim(place)?;
-        let (file, position, space) = (file.into(), Some(position), Space::new(0, keys));
+        let (file, position, space) = (file.into(), Some(position), Space::new(keys));
         let mut new = OwnFile { file, path, position, space, is_synced: true };
         new.fill(&place.path, &view).map_err(|error| place.error("write to", &error))?;
         Ok(new)
@@ -128,7 +129,9 @@ impl OwnFile {
         let mut file = &**self.file;
         let freed = match limits {
             Limits::All if after.needs_look() => 0,
-            Limits::Reserve(freed) => freed,
+            Limits::Reserve(freed) if !place.list().is_ok_and(|it| after.overdraw(it.len())) => {
+                freed
+            }
             _ => return file.write_all(frame),
         };
         let mut fits = |free: u64| match after.look(free.saturating_add(freed), &self.space) {

@@ -40,15 +40,24 @@ pub(super) struct Space {
     most_keys: u64,
     /// The free bytes beyond the reserve, at the last look at the volume.
     spare: u64,
-    /// The size of the file at which the next look is due.
+    /// The size of the file at the last look that has found the reserve, and at the next look.
+    fitted: u64,
     next_look: u64,
     /// The size up to which no write tries again to replace the file.
     postponed_to: u64,
 }
 
 impl Space {
-    pub(super) const fn new(len: u64, keys: u64) -> Self {
-        Space { len, keys, most_keys: keys, spare: u64::MAX, next_look: 0, postponed_to: 0 }
+    pub(super) const fn new(keys: u64) -> Self {
+        Space {
+            len: 0,
+            keys,
+            most_keys: keys,
+            spare: u64::MAX,
+            fitted: keys,
+            next_look: 0,
+            postponed_to: 0,
+        }
     }
 
     /// The file after an append of `added` bytes, with keys of this size.
@@ -90,6 +99,7 @@ impl Space {
     /// Records that an append has left `free` bytes. Returns whether that append may stay.
     pub(super) fn look(&mut self, free: u64, before: &Space) -> bool {
         self.spare = free.saturating_sub(reserve(self.keys));
+        self.fitted = self.len;
         self.next_look = self.len + (self.spare / MAX_PROCESSES).min(SLACK);
         if self.keys > before.most_keys {
             free >= reserve_of_growth(self.keys)
@@ -98,9 +108,11 @@ impl Space {
         }
     }
 
-    /// Whether `free` bytes are too few for a copy of these keys. Another program has then taken
-    /// the reserve, and refusing a write would gain nothing.
-    pub(super) const fn has_lost_reserve(&self, free: u64) -> bool {
-        free < self.keys
+    /// Whether one of `files` files may be this large without a look, because it cannot be
+    /// replaced. Small writes then go on while another program or a rewrite has the reserve.
+    /// Together, the files take only half of the reserve's margin.
+    pub(super) fn overdraw(&mut self, files: usize) -> bool {
+        self.next_look = self.fitted + self.keys / 16 / files.max(1) as u64;
+        !self.needs_look()
     }
 }

@@ -136,7 +136,9 @@ fn a_copy_that_ends_within_its_first_keys_says_so() {
     drop(start(&dir, 2));
     let file = File::options().write(true).open(&dir.files()[0]);
     file.and_then(|file| file.set_len(150_000)).expect("a file");
-    let worker = start(&dir, 3);
+    let without_room = Worker::start_on(&dir.0, 3, |_| Some(0));
+    assert!(without_room.findings.warnings[0].contains("incomplete"));
+    let worker = start(&dir, 4);
     assert_eq!(worker.keys().len(), 2);
     assert!(matches!(&worker.findings.warnings[..], [text] if text.contains("incomplete")));
 }
@@ -210,13 +212,18 @@ fn writes_use_the_room_that_another_program_has_left() {
     worker.write(0, b"page", Some(&[7; 300_000]));
     worker.write(1, b"page", Some(&[7; 100_000]));
     fs::write(dir.0.join("log"), vec![0; 600_000]).expect("a file");
-    worker.write(1, b"sale", Some(b"on"));
+    worker.write(1, b"sale", Some(&[7; 2_000]));
     assert!(matches!(&worker.maintain().problems[..], [text] if text.contains("replaced values")));
     // This worker has no room for a file.
     let late = start_on_volume(&dir, 2);
     assert_eq!(late.keys(), worker.keys());
     late.change(2, b"sale", None);
     assert!(late.dir.close(&late.host).is_err_and(|error| error.is_shortage()));
+    // The worker leaves enough for a new file after the log has become a little shorter.
+    let workers = [worker];
+    assert!(!(3..50).all(|second| write(&workers, 0, second, b"sale", Some(&[7; 2_000]))));
+    fs::write(dir.0.join("log"), vec![0; 530_000]).expect("a file");
+    assert_eq!(workers[0].maintain().problems, [""; 0]);
 }
 
 #[test]
