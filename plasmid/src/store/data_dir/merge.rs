@@ -187,16 +187,12 @@ impl Other {
         };
         let kept = with_suffix(&self.path, DAMAGED);
         fs::rename(&self.path, &kept)?;
-        Ok(Some(describe_damage(&kept, at)))
+        Ok(Some(format!(
+            "a file of shared keys is damaged at byte {at}, or is an incomplete copy, so some keys \
+             may be missing or old: check the disk, and then delete '{}'",
+            kept.display()
+        )))
     }
-}
-
-fn describe_damage(path: &Path, at: usize) -> String {
-    format!(
-        "a file of shared keys is damaged at byte {at}, or is an incomplete copy, so some keys may \
-         be missing or old: check the disk, and then delete '{}'",
-        path.display()
-    )
 }
 
 /// Gives the files new names if no process uses them, so that a restored copy replaces none.

@@ -80,6 +80,8 @@ pub(super) struct Losses {
     paths: BTreeMap<Tag, Path>,
     /// The last time at which this node has learned of a kill, from a call or from a report.
     killed_at: Option<Duration>,
+    /// The last time at which a late connection to another machine has ended.
+    cut_at: Option<Duration>,
 }
 
 impl Losses {
@@ -90,6 +92,11 @@ impl Losses {
     /// Whether some process has just been killed. Uncovered members may have ended with it.
     pub(super) fn is_killing(&self, now: Duration) -> bool {
         self.killed_at.is_some_and(|at| now < at + RECENT)
+    }
+
+    /// The time until which this node is between two connections to other machines.
+    pub(super) fn reconnects_until(&self) -> Option<Duration> {
+        self.cut_at.map(|at| at + GIVE_UP)
     }
 
     fn path(&mut self, member: Tag) -> &mut Path {
@@ -139,6 +146,9 @@ impl Losses {
         cx: &mut Context,
     ) {
         let (now, was_late) = (cx.now, cx.health.is_late(link.id));
+        if was_late && !link.ends.is_local() {
+            self.cut_at = Some(now);
+        }
         let called = cx.roster.at(link.address).filter(|_| link.is_outbound()).map(|it| it.tag);
         let is_old = link.received.is_some_and(|(first, _)| first + GIVE_UP / 2 <= now);
         if (reason == CloseReason::TimedOut || was_late || is_old) && !link.is_proven {

@@ -109,6 +109,9 @@ impl Verdicts {
             Some(id) => roster.with_id(id).is_some_and(|it| !it.is_sibling),
             None => link.is_outbound() && !link.ends.is_local(),
         });
+        let is_reconnecting =
+            facts.losses.reconnects_until().is_some_and(|at| !deadline.is_due(at));
+        let uses_network = has_remote_link || is_reconnecting;
         let (vouched, has_earlier) = (chain.vouched(), roster.up().any(Member::is_earlier_node));
         let turn = times::URGENT_TURNS.mul_f64(facts.turn);
         self.all.retain(|tag, verdict| {
@@ -129,7 +132,7 @@ impl Verdicts {
                     || lines < WITNESSES && deadline.is_due(verdict.list_at + turn));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
-            let link = if member.is_sibling || !has_remote_link { first_link } else { remote_link };
+            let link = if member.is_sibling || !uses_network { first_link } else { remote_link };
             let path = link.filter(|_| is_covered && !verdict.is_asked).or(direct);
             let Some((heard_at, peer)) = path else {
                 verdict.damping = None;
