@@ -286,12 +286,12 @@ fn malformed_sections_do_no_harm() {
 
 #[test]
 fn the_digests_of_a_large_state_leave_room_for_objections() {
-    let (time, config) = (Time::new(), Config { remembered: 20_000, ..config() });
+    let (time, config) = (Time::new(), Config::default());
     let [mut member, mut away] =
         ["member", "away"].map(|id| time.start_with(id, config.clone(), 0));
-    (0..6_000).for_each(|key| _ = set(&mut member, &key.to_string()));
+    (0..14_000).for_each(|key| _ = set(&mut member, &key.to_string()));
     rounds(&mut away, &mut member, 1);
-    (0..26_000).for_each(|key| delete(&mut member, &key.to_string()));
-    rounds(&mut away, &mut member, 5);
+    (0..80_000).for_each(|key| delete(&mut member, &key.to_string()));
+    rounds(&mut away, &mut member, 10);
     assert_eq!(away.view().shared_len(), 0);
 }
