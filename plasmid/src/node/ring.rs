@@ -220,7 +220,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     fn store(&self, at: u64, values: impl Iterator<Item = u64>) -> Option<()> {
         let capacity = self.capacity();
         values.zip(self.words_from(at)).try_for_each(|(value, word)| {
-            // Whoever sees a word must also see the reservation of its writer.
+            // A thread that sees a word must also see the reservation of its writer.
             let checked = |_| (self.age(at) < capacity).then_some(value);
             word.fetch_update(AcqRel, Acquire, checked).ok().map(drop)
         })
