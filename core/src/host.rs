@@ -1,9 +1,10 @@
 //! The [`Host`] type, which is the entry point of the crate.
 //!
-//! [`protocol`](crate::protocol) shows how a host handles messages. The files in `host/` contain
+//! [`protocol`](crate::host::protocol) shows how a host handles messages. The files in `host/` contain
 //! everything else that it does.
 
 // The documentation of `Host` shows its methods in the order of these modules.
+mod protocol;
 mod write;
 
 mod shared;
@@ -17,10 +18,7 @@ mod tick;
 
 mod pace;
 
-pub(crate) mod change;
 pub(crate) mod changes;
-pub(crate) mod cursor;
-pub(crate) mod durable;
 mod generation;
 mod learn;
 mod ledger;
@@ -28,11 +26,8 @@ mod mark;
 mod own;
 mod packs;
 pub(crate) mod peers;
-mod read_ahead;
 pub(crate) mod refused;
 mod secrets;
-mod sent;
-mod slots;
 mod stamp;
 mod visitors;
 
@@ -48,21 +43,21 @@ use fastrand::Rng;
 
 use crate::config::{Config, Process};
 use crate::error::{Error, Limit};
-use crate::exchange::describe::Opening;
-use crate::exchange::terms::{Pushes, Terms};
-use crate::flow::Flow;
-use crate::host::durable::Durable;
+use crate::feed::read_ahead::ReadAhead;
 use crate::host::peers::PeerRecords;
-use crate::host::read_ahead::ReadAhead;
 use crate::host::refused::RefusedMessages;
-use crate::host::sent::SentVersions;
-use crate::host::slots::Slots;
-use crate::push::outbox::Outbox;
-use crate::replica::copies::copy::Replica;
-use crate::replica::copies::participant::Participant;
-use crate::replica::copies::status::Status;
-use crate::replica::state::State;
-use crate::replica::view::View;
+use crate::maps::copy::Replica;
+use crate::maps::participant::Participant;
+use crate::maps::sent::SentVersions;
+use crate::maps::status::Status;
+use crate::messages::slots::Slots;
+use crate::persist::queue::Durable;
+use crate::round::describe::Opening;
+use crate::round::flow::Flow;
+use crate::round::terms::{Pushes, Terms};
+use crate::state::State;
+use crate::state::view::View;
+use crate::stream::outbox::Outbox;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::short::{ShortId, short_id};
 

@@ -48,22 +48,21 @@ extern crate std;
 mod batch;
 mod config;
 mod error;
-mod exchange;
-mod flow;
-mod frame;
+mod feed;
 mod host;
-mod log;
+mod maps;
+mod messages;
 #[doc(hidden)]
 pub mod persist;
-mod protocol;
-mod push;
 mod random;
 mod read_count;
-mod record;
-mod replica;
+mod round;
 mod seal;
+mod shared;
 mod sketch;
+mod state;
 mod stream;
+mod totals;
 pub mod wire;
 
 // This module comes last, so that the documentation of each type ends with its methods.
@@ -72,39 +71,42 @@ mod deprecated;
 pub use batch::Batch;
 pub use config::{Compression, Config, Digests, Limits, LocalState, Ordering, Process};
 pub use error::{Error, Limit};
-pub use exchange::answer::Answer;
-pub use exchange::apply::Applied;
-pub use exchange::describe::Opening;
-#[doc(hidden)]
-pub use exchange::lack::Lack;
-pub use exchange::terms::{StreamTerms, Terms};
+pub use feed::change::{Change, Filter, Origin};
+pub use feed::cursor::MAX_CURSOR_BYTES;
 pub use host::Host;
-pub use host::change::{Change, Filter, Origin};
 pub use host::changes::Changes;
-pub use host::cursor::MAX_CURSOR_BYTES;
 pub use host::refused::RefusedMessages;
-pub use log::subject::Update;
+pub use maps::log::subject::Update;
+pub use maps::member_state::MemberState;
+pub use maps::participant::Participant;
+pub use maps::status::Status;
+pub use messages::message::{Message, MessageKind};
+pub use messages::queues::ReaderId;
+pub use round::answer::Answer;
+pub use round::apply::Applied;
+pub use round::describe::Opening;
 #[doc(hidden)]
-pub use push::receipt::{Objection, Question, Receipt};
-#[doc(hidden)]
-pub use push::{broadcast::Broadcast, notice::Invitation, notice::Notice, outbox::Source};
-#[doc(hidden)]
-pub use push::{control::Control, pusher::Pusher};
-pub use replica::copies::member_state::MemberState;
-pub use replica::copies::participant::Participant;
-pub use replica::copies::status::Status;
-pub use replica::messages::message::{Message, MessageKind};
-pub use replica::messages::queues::ReaderId;
-pub use replica::shared::refusal::Refusal;
-#[doc(hidden)]
-pub use replica::shared::write::SharedWrite;
-pub use replica::view::View;
+pub use round::lack::Lack;
+pub use round::terms::{StreamTerms, Terms};
 pub use seal::Secret;
 pub use seal::text::SecretError;
+pub use shared::refusal::Refusal;
+#[doc(hidden)]
+pub use shared::write::SharedWrite;
+pub use state::view::View;
 pub use stream::{Exchange, Mode, Rounds, Stream};
+#[doc(hidden)]
+pub use stream::{control::Control, pusher::Pusher};
+#[doc(hidden)]
+pub use wire::receipt::{Objection, Question, Receipt};
 #[doc(hidden)]
 pub use wire::scope::Scope;
 pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
+#[doc(hidden)]
+pub use {
+    stream::broadcast::Broadcast, stream::outbox::Source, wire::notice::Invitation,
+    wire::notice::Notice,
+};
 
 #[doc(hidden)]
 #[allow(deprecated)]

@@ -42,10 +42,14 @@
 //! [`Host::restore`]: crate::Host::restore
 
 mod checkpoint;
+pub(crate) mod ledger;
+pub(crate) mod queue;
+pub(crate) mod record;
 mod recovery;
 mod saving;
 mod shared_keys;
 mod snapshot;
+pub(crate) mod stored;
 
 #[doc(hidden)]
 pub use crate::deprecated::lag::{catch_up, set_lagging, shared_due};

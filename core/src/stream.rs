@@ -6,19 +6,32 @@
 //!
 //! Neither end owns or borrows the host. The program passes the host to each call, so one host can
 //! serve many connections.
+//!
+//! A stream can also carry *pushes*: messages that deliver changes at once, outside of any round. A
+//! push is only a shortcut. If one is lost or cannot be applied, a round delivers its updates.
+//!
+//! 1. [`outbox`] records which shared keys and copies have changed.
+//! 2. [`pusher`] tracks how far one stream has got, and builds its next push.
+//! 3. [`control`] lists what else nodes tell each other in a push.
+//! 4. [`fanout`] builds and applies the pushes that many hosts read.
 
+pub(crate) mod broadcast;
+pub(crate) mod control;
 mod endpoint;
+pub(crate) mod frame;
+pub(crate) mod outbox;
+pub(crate) mod pusher;
 
 use alloc::vec::Vec;
 use core::convert::Infallible;
 
 use crate::error::Error;
-use crate::exchange::answer::Answer;
-use crate::exchange::terms::StreamTerms;
 use crate::host::Host;
-use crate::push::outbox::Source;
-use crate::push::pusher::Pusher;
+use crate::round::answer::Answer;
+use crate::round::terms::StreamTerms;
 use crate::stream::endpoint::Endpoint;
+use crate::stream::outbox::Source;
+use crate::stream::pusher::Pusher;
 use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
 

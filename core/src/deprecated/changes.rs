@@ -1,6 +1,6 @@
 //! The former way to tell changes apart.
 
-use crate::host::change::Change;
+use crate::feed::change::Change;
 
 /// The kind of a [`Change`].
 #[deprecated(note = "match on the variants of `Change`")]

@@ -9,7 +9,7 @@ use crate::persist::{self, StoredCopies};
 // ambiguous in a program that imports `*` from both the crate and `persist`.
 #[deprecated(note = "use the type of the same name in `persist`")]
 pub use crate::persist::{Checkpoint, Recovery, Unsaved};
-use crate::replica::view::View;
+use crate::state::view::View;
 
 /// The former name of `persist::StoredCopies`.
 #[deprecated(note = "use `persist::StoredCopies`")]

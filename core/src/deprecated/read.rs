@@ -4,10 +4,10 @@ use alloc::vec::Vec;
 
 use crate::config::millis;
 use crate::host::Host;
-use crate::log::subject::Update;
+use crate::maps::log::subject::Update;
+use crate::maps::status::Status;
 use crate::persist;
-use crate::replica::copies::status::Status;
-use crate::replica::view::View;
+use crate::state::view::View;
 
 /// Defines the methods that [`Host`] and [`View`] have in common.
 macro_rules! participant_methods {

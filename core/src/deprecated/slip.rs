@@ -2,10 +2,10 @@
 
 use alloc::vec::Vec;
 
-use crate::push::control::Control;
-use crate::push::notice::Notice;
-use crate::push::pusher::Pusher;
-use crate::push::receipt::{Question, Receipt};
+use crate::stream::control::Control;
+use crate::stream::pusher::Pusher;
+use crate::wire::notice::Notice;
+use crate::wire::receipt::{Question, Receipt};
 
 /// The latest question, receipt, doubts and notice that have arrived on a stream.
 #[deprecated(note = "use `Control`")]

@@ -7,17 +7,17 @@
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
+use crate::feed::change::{Change, Filter, Origin};
+use crate::feed::cursor::{Cursor, Progress, Start};
+use crate::feed::journal::{CopyState, Forgotten, ForgottenKind};
+use crate::feed::read_ahead::{Position, ReadAhead};
 use crate::host::Host;
-use crate::host::change::{Change, Filter, Origin};
-use crate::host::cursor::{Cursor, Progress, Start};
-use crate::host::read_ahead::{Position, ReadAhead};
-use crate::replica::copies::copy::Replica;
-use crate::replica::copies::member_state::MemberState;
-use crate::replica::copies::status::Status;
-use crate::replica::held::Held;
-use crate::replica::journal::{CopyState, Forgotten, ForgottenKind};
-use crate::replica::shared::key::SharedKey;
-use crate::replica::state::State;
+use crate::maps::copy::Replica;
+use crate::maps::member_state::MemberState;
+use crate::maps::status::Status;
+use crate::shared::key::SharedKey;
+use crate::state::State;
+use crate::state::held::Held;
 use crate::wire::digest::Range;
 use crate::wire::entry::Entry;
 use crate::wire::envelope::is_reserved;

@@ -6,8 +6,8 @@ use core::mem;
 
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::log::memory::Size;
-use crate::log::subject::Subject;
+use crate::maps::log::memory::Size;
+use crate::maps::log::subject::Subject;
 use crate::wire::entry::{self, Op};
 
 /// An upper bound for the size of a compaction entry, in bytes.

@@ -9,11 +9,11 @@
 //! minute. The twin has the higher generation and continues.
 
 use crate::error::{Error, Limit};
-use crate::host::sent::SentVersions;
 use crate::host::{Host, Identity, RenewalReason};
-use crate::replica::copies::change::OwnChange;
-use crate::replica::copies::former::SILENCE_MS;
-use crate::replica::copies::status::Status;
+use crate::maps::change::OwnChange;
+use crate::maps::former::SILENCE_MS;
+use crate::maps::sent::SentVersions;
+use crate::maps::status::Status;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::short::short_id;
 

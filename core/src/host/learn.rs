@@ -5,12 +5,12 @@
 
 use core::time::Duration;
 
-use crate::exchange::answer::{Answer, Learned};
 use crate::host::Host;
-use crate::log::checksum::Checksum;
-use crate::replica::copies::status::Status;
-use crate::replica::shared::losses::FIRST_REAL_MS;
-use crate::replica::shared::refusal::Refusal;
+use crate::maps::log::checksum::Checksum;
+use crate::maps::status::Status;
+use crate::round::answer::{Answer, Learned};
+use crate::shared::losses::FIRST_REAL_MS;
+use crate::shared::refusal::Refusal;
 use crate::wire::bounds::EVICTED;
 use crate::wire::lines::{Acked, Refused};
 use crate::wire::message::{Message, Sender};

@@ -2,11 +2,11 @@
 
 use alloc::string::String;
 
-use crate::exchange::answer::Answer;
 use crate::host::Host;
-use crate::push::section::Push;
+use crate::round::answer::Answer;
 use crate::wire::ledger::{Objection, Span};
 use crate::wire::message::{Kind, Message};
+use crate::wire::push::Push;
 
 impl Host {
     /// Describes the shared keys that this host has set aside, if there are any.

@@ -1,8 +1,8 @@
 //! Lets the program's failure detector record which participants are alive.
 
 use crate::host::Host;
-use crate::replica::copies::member_state::MemberState;
-use crate::replica::copies::status::Status;
+use crate::maps::member_state::MemberState;
+use crate::maps::status::Status;
 
 impl Host {
     /// A number that grows with every change that concerns a failure detector: another participant

@@ -7,10 +7,10 @@ use alloc::vec::Vec;
 
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::host::slots::KEPT_MS;
-use crate::replica::copies::status::Status;
-use crate::replica::messages::message::Message;
-use crate::replica::messages::queues::ReaderId;
+use crate::maps::status::Status;
+use crate::messages::message::Message;
+use crate::messages::queues::ReaderId;
+use crate::messages::slots::KEPT_MS;
 use crate::wire::entry::Op;
 use crate::wire::envelope::{self, Content, Envelope, MARKER, Stamp};
 

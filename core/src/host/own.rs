@@ -5,12 +5,12 @@ use alloc::vec::Vec;
 
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::host::durable::Durable;
-use crate::record::Record;
-use crate::replica::copies::change::OwnChange;
-use crate::replica::copies::copy::Replica;
-use crate::replica::copies::expiry::Expiry;
-use crate::replica::copies::status::Status;
+use crate::maps::change::OwnChange;
+use crate::maps::copy::Replica;
+use crate::maps::expiry::Expiry;
+use crate::maps::status::Status;
+use crate::persist::queue::Durable;
+use crate::persist::record::Record;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::entry::{self, Entry, Op};
 

@@ -1,11 +1,11 @@
-//! Connects the host with its [flow control](crate::flow).
+//! Connects the host with its [flow control](crate::round::flow).
 
 use core::time::Duration;
 
-use crate::exchange::answer::Answer;
-use crate::exchange::terms::Terms;
-use crate::flow::{Flow, Round};
 use crate::host::Host;
+use crate::round::answer::Answer;
+use crate::round::flow::{Flow, Round};
+use crate::round::terms::Terms;
 use crate::wire::message::{Kind, Message};
 use crate::wire::rates::Rates;
 

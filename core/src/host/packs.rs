@@ -1,4 +1,4 @@
-//! Keeps the shares of totals in the gossip when their [carriers](crate::replica::totals::carriers)
+//! Keeps the shares of totals in the gossip when their [carriers](crate::totals::carriers)
 //! go. A *pack* is a shared key with many shares, which lasts as long as they do.
 //!
 //! | A host packs the shares of | When |
@@ -16,8 +16,8 @@ use core::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::replica::copies::status::Status;
-use crate::replica::totals::carriers::Carrier;
+use crate::maps::status::Status;
+use crate::totals::carriers::Carrier;
 use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::message::Sender;
 use crate::wire::share::{self, Name, PACK_OVERHEAD, SUFFIX_LEN, Share};

@@ -6,8 +6,8 @@
 
 use alloc::collections::BTreeMap;
 
-use crate::exchange::describe::Request;
-use crate::exchange::terms::{Pushes, Terms};
+use crate::round::describe::Request;
+use crate::round::terms::{Pushes, Terms};
 use crate::wire::message::Sender;
 use crate::wire::short::{STEP, ShortId};
 use crate::wire::sketch::MAX_CELLS;
@@ -193,8 +193,8 @@ mod tests {
     use alloc::sync::Arc;
 
     use super::*;
-    use crate::replica::copies::copy::Replica;
-    use crate::replica::state::State;
+    use crate::maps::copy::Replica;
+    use crate::state::State;
 
     fn open(peers: &mut PeerRecords) -> Request {
         let host = State::new(Replica::new(b"a", 1), 1, Arc::default(), 1);

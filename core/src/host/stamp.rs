@@ -11,7 +11,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::replica::shared::key::SharedKey;
+use crate::shared::key::SharedKey;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::shared::{HASH_BITS, Stamp, time_of};
 

@@ -8,12 +8,12 @@ use core::time::Duration;
 
 use crate::config::millis;
 use crate::host::Host;
-use crate::record::put_copy;
-use crate::replica::clock::{Clock, TimeSource};
-use crate::replica::copies::change::OwnChange;
-use crate::replica::copies::evidence::Evidence;
-use crate::replica::copies::member_state::MemberState;
-use crate::replica::copies::status::Status;
+use crate::maps::change::OwnChange;
+use crate::maps::evidence::Evidence;
+use crate::maps::member_state::MemberState;
+use crate::maps::status::Status;
+use crate::persist::record::put_copy;
+use crate::state::clock::{Clock, TimeSource};
 use crate::wire::short::{ShortId, short_id};
 
 /// The factor by which `evict_after` is extended for a participant that was stopped on purpose,

@@ -4,13 +4,13 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::host::Host;
+use crate::maps::copy::Replica;
+use crate::persist::ledger::LedgerMark;
+use crate::persist::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger};
 use crate::persist::saving::stored_view;
-use crate::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger};
-use crate::replica::clock::Clock;
-use crate::replica::copies::copy::Replica;
-use crate::replica::held::Held;
-use crate::replica::shared::stored_ledger::LedgerMark;
-use crate::replica::view::View;
+use crate::state::clock::Clock;
+use crate::state::held::Held;
+use crate::state::view::View;
 use crate::wire::short::ShortId;
 
 /// Records are concatenated into chunks of about this many bytes.

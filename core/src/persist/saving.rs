@@ -3,12 +3,12 @@
 use alloc::vec::Vec;
 
 use crate::host::Host;
-use crate::push::outbox::{Item, Source};
-use crate::record::Record;
-use crate::replica::copies::change::OwnChange;
-use crate::replica::shared::key::SharedKey;
-use crate::replica::stored::Stored;
-use crate::replica::view::View;
+use crate::maps::change::OwnChange;
+use crate::persist::record::Record;
+use crate::persist::stored::Stored;
+use crate::shared::key::SharedKey;
+use crate::state::view::View;
+use crate::stream::outbox::{Item, Source};
 use crate::wire::reader::Reader;
 use crate::wire::short::shared_short_id;
 

@@ -3,16 +3,16 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::exchange::answer::Answer;
-use crate::exchange::resume::{Position, Progress};
-use crate::exchange::terms::{OUT_OF_TURN, Pushes, StreamTerms};
-use crate::frame::{HELLO_COMPRESSED, Inbound, MAX_STREAM_MESSAGE, Outbound};
 use crate::host::Host;
-use crate::push::outbox::Source;
-use crate::push::pusher::Pusher;
-use crate::push::section::Features;
+use crate::round::answer::Answer;
+use crate::round::resume::{Position, Progress};
+use crate::round::terms::{OUT_OF_TURN, Pushes, StreamTerms};
 use crate::seal::SEALED;
+use crate::stream::frame::{HELLO_COMPRESSED, Inbound, MAX_STREAM_MESSAGE, Outbound};
+use crate::stream::outbox::Source;
+use crate::stream::pusher::Pusher;
 use crate::wire::message::Kind;
+use crate::wire::push::Features;
 use crate::wire::short::ShortId;
 
 const NO_HELLO: Error = Error::Malformed("the stream does not start with a hello");

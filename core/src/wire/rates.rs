@@ -1,4 +1,4 @@
-//! `rates := <desired (Varint)> <allowed (Varint)>`: the section of [flow control](crate::flow).
+//! `rates := <desired (Varint)> <allowed (Varint)>`: the section of [flow control](crate::round::flow).
 
 use super::message::{Message, Writer, tag};
 use super::reader::Reader;

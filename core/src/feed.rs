@@ -1,0 +1,6 @@
+//! The change feed.
+
+pub(crate) mod change;
+pub(crate) mod cursor;
+pub(crate) mod journal;
+pub(crate) mod read_ahead;

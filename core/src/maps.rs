@@ -1,0 +1,23 @@
+//! The participants' maps. Each has one writer, its owner, and the other hosts hold copies of it.
+//!
+//! Start with [`Replica`](copy::Replica), which is one copy. The owner writes through [`change`],
+//! and programs read through [`Participant`](participant::Participant). [`catch_up`] has the rules
+//! for a copy that has missed a compaction.
+
+mod alive;
+pub(crate) mod catch_up;
+pub(crate) mod change;
+pub(crate) mod copy;
+pub(crate) mod evidence;
+pub(crate) mod expiry;
+pub(crate) mod extras;
+mod forget;
+pub(crate) mod former;
+pub(crate) mod id;
+pub(crate) mod log;
+pub(crate) mod member_state;
+pub(crate) mod participant;
+pub(crate) mod sent;
+pub(crate) mod status;
+pub(crate) mod suspects;
+pub(crate) mod table;

@@ -1,0 +1,130 @@
+//! Changes of the host's own participant. Live writes and recovery from a file apply them with the
+//! same code.
+
+use alloc::sync::Arc;
+
+use crate::maps::copy::{Replica, Settings};
+use crate::maps::expiry::Expiry;
+use crate::maps::log::index::KeyHasher;
+use crate::maps::status::Status;
+use crate::wire::entry::{Body, Entry};
+
+/// One change of the host's own participant.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum OwnChange<'a> {
+    /// An entry was added to the map.
+    Entry(Entry<'a>),
+    /// The value with this version got a deadline.
+    Deadline { version: u64, deadline: u64 },
+    /// The participant's generation or status changed. If it left, `leave_entry` is its `Leave`
+    /// entry.
+    Membership { generation: u64, status: Status, leave_entry: Option<Entry<'a>> },
+    /// The clock was set for the first time.
+    Start { now_ms: u64, wall_ms: u64 },
+    /// The participant switched to another id and a newer generation.
+    Rename { id: &'a [u8], generation: u64 },
+}
+
+impl OwnChange<'_> {
+    /// Returns whether this change is valid for the state `own`. A corrupt file may contain invalid
+    /// changes.
+    pub(crate) fn can_follow(&self, own: &Replica) -> bool {
+        match self {
+            OwnChange::Deadline { version, .. } => (1..=own.max_version).contains(version),
+            OwnChange::Entry(entry) => {
+                let is_next = entry.version > own.max_version;
+                is_next && own.status == Status::Present && entry.body != Body::Leave
+            }
+            OwnChange::Membership { generation, status, leave_entry } => {
+                let leaves = *status == Status::Left && own.status == Status::Present;
+                let is_valid_leave = leave_entry.is_none_or(|leave_entry| {
+                    leave_entry.body == Body::Leave && leave_entry.version > own.max_version
+                });
+                *generation >= own.generation && leaves == leave_entry.is_some() && is_valid_leave
+            }
+            OwnChange::Start { .. } => true,
+            OwnChange::Rename { generation, .. } => *generation > own.generation,
+        }
+    }
+
+    /// Applies the change to `own`. Call [`apply_to_expiry`](OwnChange::apply_to_expiry) first,
+    /// because it needs the state before the change.
+    pub(crate) fn apply(&self, own: &mut Replica, settings: Settings<'_>) {
+        match self {
+            OwnChange::Entry(entry) => append(own, entry, settings),
+            OwnChange::Membership { generation, status, leave_entry } => {
+                let first = own.first_generation();
+                own.generation = *generation;
+                if own.status != *status {
+                    own.depart(*status, settings.hasher);
+                } else {
+                    own.extras.change(|extras| extras.first_generation = Some(first));
+                }
+                if let Some(leave_entry) = leave_entry {
+                    own.max_version = leave_entry.version;
+                    own.log.append(leave_entry, true, settings.hasher);
+                }
+            }
+            OwnChange::Rename { id, generation } => {
+                (own.id, own.generation) = ((*id).into(), *generation);
+            }
+            OwnChange::Deadline { .. } | OwnChange::Start { .. } => {}
+        }
+    }
+
+    /// Applies the change to the deadlines of the participant's values.
+    pub(crate) fn apply_to_expiry(
+        &self,
+        expiry: &mut Arc<Expiry>,
+        own: &Replica,
+        hasher: &KeyHasher,
+    ) {
+        match self {
+            OwnChange::Entry(entry) => cancel_deadlines(expiry, own, entry, hasher),
+            OwnChange::Deadline { version, deadline } => {
+                Arc::make_mut(expiry).insert(*version, *deadline);
+            }
+            OwnChange::Membership { status, .. } => {
+                if *status != own.status && !expiry.is_empty() {
+                    *expiry = Arc::default();
+                }
+            }
+            OwnChange::Start { now_ms, .. } => {
+                if !expiry.is_empty() {
+                    Arc::make_mut(expiry).start(*now_ms);
+                }
+            }
+            OwnChange::Rename { .. } => {}
+        }
+    }
+}
+
+/// Appends an entry to the participant's map.
+#[inline(always)]
+pub(crate) fn append(own: &mut Replica, entry: &Entry<'_>, settings: Settings<'_>) {
+    own.log.append(entry, settings.config.state.history, settings.hasher);
+    own.max_version = entry.version;
+    own.horizon = entry.version;
+    if let Body::Compact { up_to } = entry.body {
+        own.compact(up_to, settings.hasher);
+    }
+}
+
+/// Cancels the deadlines of the values that a new entry replaces.
+#[inline(always)]
+pub(crate) fn cancel_deadlines(
+    expiry: &mut Arc<Expiry>,
+    own: &Replica,
+    entry: &Entry<'_>,
+    hasher: &KeyHasher,
+) {
+    if expiry.is_empty() {
+        return;
+    }
+    for op in entry.ops() {
+        let older = own.log.get(op.key, hasher).map(|older| older.version);
+        if let Some(older) = older.filter(|older| expiry.has(*older)) {
+            Arc::make_mut(expiry).cancel(older);
+        }
+    }
+}

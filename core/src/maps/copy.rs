@@ -1,0 +1,302 @@
+//! One copy of a participant's state, and the limits on it.
+
+use core::ops::{AddAssign, SubAssign};
+
+use crate::config::Config;
+use crate::error::{Error, Limit};
+use crate::maps::extras::LazyExtras;
+use crate::maps::id::Id;
+use crate::maps::log::Log;
+use crate::maps::log::index::KeyHasher;
+use crate::maps::log::memory::Size;
+use crate::maps::log::subject::Subject;
+use crate::maps::member_state::MemberState;
+use crate::maps::status::Status;
+use crate::sketch::Numbers;
+use crate::wire::bounds::EVICTED;
+use crate::wire::entry::{Body, Entry};
+use crate::wire::envelope::{Envelope, MARKER, is_reserved};
+use crate::wire::keep::CatchUp;
+
+/// The approximate memory of a copy without its entries, in bytes: the struct, and its records in
+/// the table, the journal and the list of peers. It counts towards `state_bytes`, so a peer cannot
+/// bypass that limit with many empty participants.
+pub(crate) const COPY_COST: usize = 220;
+
+/// The approximate size of a stored copy in bytes, without its id and its entries.
+pub(crate) const COPY_LEN: usize = 24;
+
+/// The size of one or more copies, in memory and on disk.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Cost {
+    /// The bytes that count towards `state_bytes`.
+    pub(crate) memory: usize,
+    /// The approximate number of bytes in a checkpoint.
+    pub(crate) stored: usize,
+}
+
+impl AddAssign for Cost {
+    fn add_assign(&mut self, more: Cost) {
+        self.memory += more.memory;
+        self.stored += more.stored;
+    }
+}
+
+impl SubAssign for Cost {
+    fn sub_assign(&mut self, less: Cost) {
+        self.memory -= less.memory;
+        self.stored -= less.stored;
+    }
+}
+
+/// The settings of the host that concern every copy.
+#[derive(Clone, Copy)]
+pub(crate) struct Settings<'a> {
+    pub(crate) config: &'a Config,
+    pub(crate) hasher: &'a KeyHasher,
+}
+
+/// One copy of a participant's state. A large log is copy-on-write, so cloning is cheap.
+#[derive(Clone, Debug)]
+pub(crate) struct Replica {
+    pub(crate) id: Id,
+    pub(crate) generation: u64,
+    pub(crate) status: Status,
+    /// The copy holds every update up to this version, or one that replaced it.
+    pub(crate) max_version: u64,
+    /// The copy is compacted up to this version, so it has no tombstones up to here.
+    pub(crate) gc_version: u64,
+    /// The highest version that the owner is known to have reached. While `max_version` is below
+    /// it, entries of this copy may have been replaced by updates that have not arrived yet.
+    pub(crate) horizon: u64,
+    pub(crate) log: Log,
+    pub(crate) extras: LazyExtras,
+    /// The journal position of the copy's latest record.
+    pub(crate) changed_at: u64,
+}
+
+impl Replica {
+    pub(crate) fn new(id: &[u8], generation: u64) -> Self {
+        Replica {
+            id: id.into(),
+            generation,
+            status: Status::Present,
+            max_version: 0,
+            gc_version: 0,
+            horizon: 0,
+            log: Log::default(),
+            extras: LazyExtras::default(),
+            changed_at: 0,
+        }
+    }
+
+    /// The generation and version of the copy. A greater pair is newer. An eviction counts as a
+    /// version above all others.
+    pub(crate) const fn reached(&self) -> (u64, u64) {
+        let version = match self.status {
+            Status::Evicted => EVICTED,
+            Status::Present | Status::Left => self.max_version,
+        };
+        (self.generation, version)
+    }
+
+    /// The (generation, version) that the copy contributes to a sketch. A participant that has
+    /// never written contributes (0, 0), because it is not gossiped.
+    pub(crate) const fn numbers(&self) -> Numbers {
+        let (generation, version) = self.reached();
+        if version == 0 { (0, 0) } else { (generation, version) }
+    }
+
+    /// The progress of the catch-up after a missed compaction, if one is running.
+    pub(crate) fn catch_up(&self) -> Option<CatchUp> {
+        self.extras.missed.as_ref()?.catch_up
+    }
+
+    /// Whether the copy is catching up, or has a partly received update.
+    pub(crate) fn is_unfinished(&self) -> bool {
+        self.extras.partial.is_some() || self.catch_up().is_some()
+    }
+
+    /// The checksum of the map, or 0 if it is not tracked or the copy may be incomplete.
+    pub(crate) fn checksum(&self) -> u32 {
+        let is_complete = self.extras.missed.is_none() && self.horizon <= self.max_version;
+        self.log.checksum().filter(|_| is_complete).map_or(0, |checksum| checksum.0)
+    }
+
+    /// Whether this is the ordinary case: a present participant, with no catch-up and no suspects.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.status == Status::Present && self.extras.missed.is_none()
+    }
+
+    /// The oldest generation that the current map continues without a reset. Readers that last saw
+    /// that generation or a later one need no `Replace`.
+    pub(crate) fn first_generation(&self) -> u64 {
+        self.extras.first_generation.unwrap_or(self.generation)
+    }
+
+    /// Resets the copy to an empty map in a newer generation.
+    pub(crate) fn restart(&mut self, generation: u64) {
+        let id = core::mem::take(&mut self.id);
+        *self = Replica { id, changed_at: self.changed_at, ..Replica::new(&[], generation) };
+    }
+
+    /// Sets `max_version`, and drops a partly received update that this makes obsolete.
+    pub(crate) fn advance_to(&mut self, version: u64) {
+        self.max_version = version;
+        if self.extras.partial.as_ref().is_some_and(|partial| partial.version() <= version) {
+            self.extras.clear(|extras| extras.partial = None);
+        }
+    }
+
+    /// Records that the participant left or was evicted. Its generation and version are kept. The
+    /// messages of one that has left stay too, because other hosts may still lack them.
+    pub(crate) fn depart(&mut self, status: Status, hasher: &KeyHasher) {
+        if status == Status::Left && self.is_sender(hasher) {
+            self.log.retain(hasher, |entry| Envelope::of(entry).is_some());
+        } else {
+            self.log = Log::default();
+        }
+        (self.status, self.gc_version, self.horizon) = (status, 0, 0);
+        self.extras = LazyExtras::default();
+    }
+
+    /// Whether the participant is present, and not marked as failed or stopped.
+    pub(crate) fn is_running(&self) -> bool {
+        self.status == Status::Present
+            && matches!(self.extras.member_state, MemberState::Alive | MemberState::Suspect)
+    }
+
+    /// Whether the process that ran in `generation` has failed, or was evicted or replaced.
+    pub(crate) fn has_broken_off(&self, generation: u64) -> bool {
+        self.generation != generation
+            || self.status == Status::Evicted
+            || self.extras.member_state == MemberState::Failed
+    }
+
+    /// Whether the participant has ever sent a message.
+    pub(crate) fn is_sender(&self, hasher: &KeyHasher) -> bool {
+        self.log.get(&MARKER, hasher).is_some()
+    }
+
+    pub(crate) fn has_messages(&self) -> bool {
+        self.log.after(0).any(|entry| Envelope::of(&entry).is_some_and(|it| it.content.is_some()))
+    }
+
+    /// Records that the owner compacted up to `up_to`. The copy is compacted later, once it has
+    /// received all entries before the compaction.
+    pub(crate) fn schedule_compaction(&mut self, up_to: u64) {
+        if up_to > self.gc_version.max(self.extras.compact_to) {
+            self.extras.change(|extras| extras.compact_to = up_to);
+        }
+    }
+
+    /// Raises `gc_version` to `up_to`, and clears a scheduled compaction that this covers.
+    pub(crate) fn mark_compacted(&mut self, up_to: u64) {
+        self.gc_version = self.gc_version.max(up_to);
+        if self.extras.compact_to <= self.gc_version {
+            self.extras.clear(|extras| extras.compact_to = 0);
+        }
+    }
+
+    /// Compacts the log up to version `up_to`.
+    pub(crate) fn compact(&mut self, up_to: u64, hasher: &KeyHasher) {
+        self.mark_compacted(up_to);
+        let deleted = self.log.compact(self.gc_version, hasher);
+        self.forget_deletes(deleted);
+    }
+
+    /// Records that tombstones up to version `up_to` are gone. Readers that are behind that version
+    /// get the whole map again.
+    pub(crate) fn forget_deletes(&mut self, up_to: u64) {
+        if up_to > self.extras.forgotten_deletes {
+            self.extras.change(|extras| extras.forgotten_deletes = up_to);
+        }
+    }
+
+    /// The size of the copy.
+    pub(crate) fn cost(&self) -> Cost {
+        let stored = COPY_LEN + self.id.len() + self.log.len();
+        Cost { memory: COPY_COST + self.id.len() + self.log.memory(), stored }
+    }
+
+    /// Checks that appending `entry` stays within the limits. `state_free` is the unused part of
+    /// `state_bytes`. `overhead` is memory outside of the log that counts towards
+    /// `participant_bytes`.
+    ///
+    /// Entries that make the copy smaller are always accepted: a `Leave`, a compaction, and
+    /// tombstones of keys that have a value. Otherwise a full copy could never be emptied.
+    #[inline]
+    pub(crate) fn check_limits(
+        &self,
+        entry: &Entry<'_>,
+        settings: Settings<'_>,
+        state_free: u64,
+        overhead: usize,
+    ) -> Result<(), Error> {
+        let limits = &settings.config.limits;
+        let values = match entry.body {
+            Body::One(op) => u64::from(op.value.is_some()),
+            _ => entry.ops().filter(|op| op.value.is_some()).count() as u64,
+        };
+        let max_growth = Size::of(entry).max_growth() as u64;
+        let free = limits.participant_bytes.saturating_sub((self.log.memory() + overhead) as u64);
+        if self.log.keys() as u64 + values <= limits.keys_per_participant
+            && max_growth <= free.min(state_free)
+        {
+            return Ok(());
+        }
+        self.check_limits_exactly(entry, values, settings, state_free, overhead)
+    }
+
+    /// The slow path of `check_limits`, used near a limit. It accounts for the older entries that
+    /// `entry` replaces.
+    #[cold]
+    fn check_limits_exactly(
+        &self,
+        entry: &Entry<'_>,
+        values: u64,
+        Settings { config, hasher }: Settings<'_>,
+        state_free: u64,
+        overhead: usize,
+    ) -> Result<(), Error> {
+        let limits = &config.limits;
+        let (mut keys, mut freed) = (self.log.keys() as u64, Size::default());
+        let mut shrinks = matches!(entry.body, Body::Leave | Body::Compact { .. }) || values == 0;
+        for op in entry.ops() {
+            let older = self.log.get(op.key, hasher);
+            let had_value = older.is_some_and(|older| older.value.is_some());
+            match op.value {
+                _ if is_reserved(op.key) => {}
+                Some(_) => keys += u64::from(!had_value),
+                None => keys -= u64::from(had_value),
+            }
+            shrinks &= had_value;
+            if !config.state.history && matches!(entry.body, Body::One(_)) {
+                freed = self.log.freed_by(Subject::Key(op.key), hasher);
+            }
+        }
+        if let Body::Card(_) = entry.body {
+            freed = self.log.freed_by(Subject::Card, hasher);
+        }
+        if shrinks && !matches!(entry.body, Body::Evict { .. } | Body::Card(_)) {
+            return Ok(());
+        }
+        Limit::KeysPerParticipant.check(keys, 0, limits.keys_per_participant)?;
+        let size = self.log.size();
+        let after = (size + Size::of(entry) - freed).memory();
+        Limit::ParticipantBytes.check((after + overhead) as u64, 0, limits.participant_bytes)?;
+        Limit::StateBytes.check(after.saturating_sub(size.memory()) as u64, 0, state_free)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The size of the struct dominates memory use when many participants have few updates each.
+    #[cfg(target_pointer_width = "64")]
+    #[test]
+    fn a_copy_is_small() {
+        assert!(size_of::<Replica>() <= 128, "{}", size_of::<Replica>());
+    }
+}

@@ -1,0 +1,105 @@
+//! The optional fields of a copy. They share one lazy allocation, which keeps each of the very many
+//! copies small.
+
+use alloc::boxed::Box;
+use alloc::sync::Arc;
+use core::ops::Deref;
+
+use crate::maps::evidence::Evidence;
+use crate::maps::member_state::MemberState;
+use crate::maps::suspects::Suspects;
+use crate::state::fragments::PartialUpdate;
+use crate::wire::keep::CatchUp;
+
+/// [`Extras`] that are allocated only while a field differs from its default. Dereferences to the
+/// defaults otherwise.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LazyExtras(Option<Box<Extras>>);
+
+/// The optional fields of a copy.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Extras {
+    /// Set while the copy recovers from a missed compaction.
+    pub(crate) missed: Option<Box<MissedCompaction>>,
+    /// The version up to which a pending compaction will compact this copy, or 0 if none is
+    /// pending.
+    pub(crate) compact_to: u64,
+    /// The highest version of a delete whose tombstone is gone. A reader that is behind this
+    /// version gets the whole map again.
+    pub(crate) forgotten_deletes: u64,
+    /// The next update, if only some of its fragments have arrived.
+    pub(crate) partial: Option<Arc<PartialUpdate>>,
+    /// The evidence that the participant is alive. Only hosts with a clock have it.
+    pub(crate) evidence: Option<Evidence>,
+    /// See [`Replica::first_generation`](super::copy::Replica::first_generation).
+    pub(crate) first_generation: Option<u64>,
+    /// The liveness of the participant, as set by `Host::mark`.
+    pub(crate) member_state: MemberState,
+}
+
+/// The work that is left for a copy that missed a compaction.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MissedCompaction {
+    /// The progress of the catch-up. `None` once it has ended, and only the suspects remain to be
+    /// dropped.
+    pub(crate) catch_up: Option<CatchUp>,
+    /// The entries that the owner may have deleted.
+    pub(crate) suspects: Suspects,
+}
+
+static EMPTY: Extras = Extras {
+    missed: None,
+    compact_to: 0,
+    forgotten_deletes: 0,
+    partial: None,
+    evidence: None,
+    first_generation: None,
+    member_state: MemberState::Alive,
+};
+
+impl LazyExtras {
+    /// Calls `change` on the fields, allocating them if needed. Frees them afterwards if all have
+    /// their default values.
+    pub(crate) fn change<R>(&mut self, change: impl FnOnce(&mut Extras) -> R) -> R {
+        let extras = self.0.get_or_insert_default();
+        let result = change(extras);
+        if extras.is_empty() {
+            self.0 = None;
+        }
+        result
+    }
+
+    /// Like [`change`](LazyExtras::change), for a closure that only resets fields. Does nothing if
+    /// the fields are not allocated.
+    pub(crate) fn clear(&mut self, clear: impl FnOnce(&mut Extras)) {
+        if self.0.is_some() {
+            self.change(clear);
+        }
+    }
+}
+
+impl Extras {
+    fn is_empty(&self) -> bool {
+        let Extras {
+            missed,
+            compact_to,
+            forgotten_deletes,
+            partial,
+            evidence,
+            first_generation,
+            member_state,
+        } = self;
+        let has_numbers = *compact_to > 0 || *forgotten_deletes > 0 || first_generation.is_some();
+        let is_marked = *member_state != MemberState::Alive;
+        let has_more = missed.is_some() || partial.is_some() || evidence.is_some();
+        !has_numbers && !is_marked && !has_more
+    }
+}
+
+impl Deref for LazyExtras {
+    type Target = Extras;
+
+    fn deref(&self) -> &Extras {
+        self.0.as_deref().unwrap_or(&EMPTY)
+    }
+}

@@ -1,0 +1,130 @@
+//! Removes the entries that a log no longer needs: replaced values and tombstones.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::maps::log::Log;
+use crate::maps::log::index::{Index, KeyHasher};
+use crate::maps::log::store::EntryStore;
+use crate::maps::log::subject::{Subject, survives_compaction};
+use crate::maps::log::tally::Tally;
+use crate::wire::entry::{Body, Entry, Op};
+use crate::wire::envelope::is_reserved;
+
+impl Log {
+    /// Returns whether a compaction up to `up_to` would remove anything.
+    pub(crate) fn has_removable(&self, up_to: u64, hasher: &KeyHasher) -> bool {
+        self.removable(up_to, hasher).next().is_some()
+    }
+
+    /// Returns the number of entries that a full compaction would remove.
+    pub(crate) fn removable_count(&self, hasher: &KeyHasher) -> usize {
+        self.removable(u64::MAX, hasher).count()
+    }
+
+    /// Returns the entries that a compaction up to `up_to` removes: replaced entries, tombstones
+    /// and evictions.
+    fn removable<'a>(
+        &'a self,
+        up_to: u64,
+        hasher: &'a KeyHasher,
+    ) -> impl Iterator<Item = Entry<'a>> {
+        let stays = |entry: &Entry<'_>| {
+            let mut stays = matches!(entry.body, Body::Leave);
+            Subject::each(entry, |subject, op| {
+                stays |= survives_compaction(subject, op)
+                    && self.is_newest(subject, entry.version, hasher);
+            });
+            stays
+        };
+        let has_dead = self.tally.dead > 0;
+        let upto = self.after(0).take_while(move |entry| entry.version <= up_to && has_dead);
+        upto.filter(move |entry| !stays(entry))
+    }
+
+    /// Compacts the log up to version `up_to`. Returns the highest version of a removed tombstone,
+    /// or 0. A reader whose cursor is older than that version may have missed a delete.
+    pub(crate) fn compact(&mut self, up_to: u64, hasher: &KeyHasher) -> u64 {
+        if self.tally.dead == 0 {
+            return 0;
+        }
+        if let (EntryStore::Large(index), true) = (&mut self.store, self.tally.batches.is_empty()) {
+            return compact_in_place(Arc::make_mut(index), &mut self.tally, up_to, hasher);
+        }
+        let mut deleted = 0;
+        let mut removed: Vec<u64> = Vec::new();
+        for entry in self.removable(up_to, hasher) {
+            removed.push(entry.version);
+            let is_tombstone = |op: Op<'_>| {
+                let subject = Subject::Key(op.key);
+                op.value.is_none()
+                    && !is_reserved(op.key)
+                    && self.is_newest(subject, entry.version, hasher)
+            };
+            if entry.ops().any(is_tombstone) {
+                deleted = entry.version;
+            }
+        }
+        self.remove(&removed, hasher);
+        deleted
+    }
+
+    /// Removes replaced entries, but keeps the tombstone of each deleted key. This never changes
+    /// the visible map, even if the log is incomplete.
+    ///
+    /// A large log is left alone unless replaced entries make up more than an eighth of it.
+    /// Otherwise a peer could trigger a full scan with each small update.
+    pub(crate) fn drop_superseded(&mut self, hasher: &KeyHasher) {
+        if let EntryStore::Large(index) = &self.store
+            && index.superseded() <= index.len() / 8
+        {
+            return;
+        }
+        let is_superseded = |entry: &Entry<'_>| {
+            let mut is_newest = matches!(entry.body, Body::Leave);
+            Subject::each(entry, |subject, _| {
+                is_newest |= self.is_newest(subject, entry.version, hasher);
+            });
+            !is_newest
+        };
+        let removed: Vec<u64> =
+            self.after(0).filter(is_superseded).map(|entry| entry.version).collect();
+        self.remove(&removed, hasher);
+    }
+
+    /// Removes the entries with these versions, which are in ascending order.
+    fn remove(&mut self, versions: &[u64], hasher: &KeyHasher) {
+        if !versions.is_empty() {
+            let mut next = versions.iter().peekable();
+            self.retain(hasher, |entry| next.next_if_eq(&&entry.version).is_none());
+        }
+    }
+}
+
+/// Compacts a large log that has no batches, and returns the same as [`Log::compact`]. If there is
+/// little to remove, this reads only the removed entries and those added since the last compaction.
+/// So a peer cannot trigger a full scan with each small message.
+///
+/// This does not work with batches: after a tombstone is removed, a remaining batch may hold an
+/// older change of the same key, which the index would have to find.
+fn compact_in_place(index: &mut Index, tally: &mut Tally, up_to: u64, hasher: &KeyHasher) -> u64 {
+    let before = index.len();
+    let deleted = if tally.dead as usize > before / 8 {
+        // If the only subjects are live keys, the last compaction and the card, there are no
+        // tombstones or evictions to search for.
+        let others = [Subject::Compaction, Subject::Card];
+        let others = others.into_iter().filter_map(|of| index.find(&tally.batches, of, hasher));
+        let is_all_values = index.subjects() <= tally.keys as usize + others.count();
+        index.remove_all_dead(up_to, is_all_values, hasher)
+    } else {
+        index.find_dead();
+        let dead: Vec<usize> = index.dead_up_to(up_to).collect();
+        dead.into_iter().filter_map(|at| index.remove_dead(at, hasher)).max()
+    };
+    tally.dead -= (before - index.len()) as u32;
+    // Closing the holes costs a pass over the whole log, so wait until they add up.
+    if index.holes() > index.len() / 8 {
+        index.close_holes();
+    }
+    deleted.unwrap_or(0)
+}

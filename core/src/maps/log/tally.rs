@@ -1,0 +1,110 @@
+//! The running totals of a log, updated as entries are added and removed.
+
+use crate::maps::log::batches::{Batches, Superseded};
+use crate::maps::log::checksum::Checksum;
+use crate::maps::log::subject::{Subject, survives_compaction};
+use crate::wire::entry::{Body, Entry};
+use crate::wire::envelope::is_reserved;
+
+/// The running totals of a log.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tally {
+    /// The number of keys that have a value, without those that carry messages.
+    pub(crate) keys: u32,
+    /// The number of bytes that a full compaction would free: those of replaced entries and of
+    /// tombstones.
+    pub(crate) dead: u32,
+    /// The checksum of the current values and the card. `None` until it is first needed.
+    pub(crate) checksum: Option<Checksum>,
+    pub(crate) batches: Batches,
+}
+
+impl Tally {
+    /// Counts a new entry. It is the newest entry about all of its subjects.
+    #[inline(always)]
+    pub(crate) fn add(&mut self, entry: &Entry<'_>) {
+        let values = match entry.body {
+            Body::One(op) => u32::from(op.value.is_some()),
+            Body::Batch(ops) => {
+                let (ops, values) = ops.fold((0, 0), |(ops, values), op| {
+                    (ops + 1, values + u32::from(op.value.is_some()))
+                });
+                self.batches.insert(entry, ops, values);
+                values
+            }
+            Body::Leave | Body::Compact { .. } => return,
+            Body::Card(_) => {
+                if let Some(checksum) = &mut self.checksum {
+                    checksum.add(entry, |_| true);
+                }
+                return;
+            }
+            Body::Evict { .. } => 0,
+        };
+        if !matches!(entry.body, Body::One(op) if is_reserved(op.key)) {
+            self.keys += values;
+        }
+        if values == 0 {
+            self.dead += entry.bytes.len() as u32;
+        } else if let Some(checksum) = &mut self.checksum {
+            checksum.add(entry, |_| true);
+        }
+    }
+
+    /// Updates the totals after the encoded `Set` entry `set` of `key` was replaced. Returns
+    /// whether that entry stays in the log.
+    #[inline]
+    pub(crate) fn supersede_value(&mut self, key: &[u8], set: &[u8], history: bool) -> bool {
+        // A message is no key, and has no history.
+        let history = history && !is_reserved(key);
+        self.keys -= u32::from(!is_reserved(key));
+        if let Some(checksum) = &mut self.checksum {
+            checksum.remove_entry(set);
+        }
+        self.dead += if history { set.len() as u32 } else { 0 };
+        history
+    }
+
+    /// Counts `older` as replaced by a newer entry about `subject`. Returns whether the log keeps
+    /// `older`. Without `history`, the log keeps it only if it is still the newest entry about
+    /// another key.
+    pub(crate) fn supersede(
+        &mut self,
+        subject: Subject<'_>,
+        older: &Entry<'_>,
+        history: bool,
+    ) -> bool {
+        let len = older.bytes.len() as u32;
+        let Subject::Key(key) = subject else {
+            // `older` is removed now. If it is an eviction, `add` had counted it as dead.
+            self.dead -= if survives_compaction(subject, None) { 0 } else { len };
+            if let (Subject::Card, Some(checksum)) = (subject, &mut self.checksum) {
+                checksum.remove_entry(older.bytes);
+            }
+            return false;
+        };
+        let superseded = match older.body {
+            Body::Batch(_) => {
+                let op = self.batches.op(older, key);
+                if let (Some(checksum), Some(op)) = (&mut self.checksum, op) {
+                    checksum.remove_op(older.version, op);
+                }
+                self.batches.supersede(older, key)
+            }
+            Body::One(op) if op.value.is_some() => {
+                return self.supersede_value(key, older.bytes, history);
+            }
+            _ => Superseded::default(),
+        };
+        self.keys -= u32::from(superseded.had_value);
+        self.dead += if superseded.was_last_value { len } else { 0 };
+        if superseded.is_needed || history && !is_reserved(key) {
+            return true;
+        }
+        self.dead -= len;
+        if matches!(older.body, Body::Batch(_)) {
+            self.batches.remove(older.version);
+        }
+        false
+    }
+}

@@ -1,0 +1,103 @@
+//! Stores the ledger in the form of a shared key, so that earlier releases can read the file.
+//!
+//! They ignore the generation of a stored shared key, which is otherwise 0. So it marks the
+//! records of the ledger. An earlier release takes such a record for a key that has expired in
+//! 1970. Its value is `<forgotten (Version)> <Span>*`.
+
+use alloc::vec::Vec;
+
+use crate::persist::stored::{LEDGER, put_key};
+use crate::shared::key::SharedKey;
+use crate::shared::ledger::Ledger;
+use crate::state::State;
+use crate::state::view::View;
+use crate::wire::bounds::MAX_ID_BYTES;
+use crate::wire::ledger::Span;
+use crate::wire::reader::Reader;
+use crate::wire::shared::{SharedValue, Stamp};
+use crate::wire::short::ShortId;
+use crate::wire::varint;
+
+const KEY: &[u8] = b"\0plasmid-ledger";
+
+/// The state of a ledger that a store has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LedgerMark {
+    changes: u64,
+    own: Option<Span>,
+    forgotten: u64,
+}
+
+impl View {
+    pub(crate) fn ledger_mark(&self) -> LedgerMark {
+        let Ledger { spans, own, settled, .. } = &self.ledger;
+        let mark = LedgerMark { changes: spans.changes, own: *own, forgotten: *settled };
+        if self.shares_ledger() { mark } else { LedgerMark::default() }
+    }
+
+    /// Returns the ledger, or its changes since `mark`, if there is anything to store. It must
+    /// follow the keys in the store, because it promises that they are there.
+    pub(crate) fn stored_ledger(&self, mark: Option<LedgerMark>) -> Option<Vec<u8>> {
+        if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
+            return None;
+        }
+        let spans = self.ledger.spans.since(mark.map_or(0, |mark| mark.changes));
+        Some(self.stored_spans(spans.chain(self.ledger.own)))
+    }
+
+    /// Returns the part of the ledger to store with an own write that replaces `old`. The store may
+    /// not have the value of another writer yet, so a recovery would not see it replaced.
+    pub(crate) fn stored_succession(&self, key: ShortId, old: &SharedKey<'_>) -> Option<Vec<u8>> {
+        let write = old.write().filter(|it| it.is_permanent() && it.writer != self.id())?;
+        let span =
+            Span { key, writer: self.short(write.writer), from: old.version, to: old.version };
+        let is_kept = old.withheld.is_none() && self.would_share_ledger();
+        is_kept.then(|| self.stored_spans([span].into_iter()))
+    }
+
+    fn stored_spans(&self, spans: impl Iterator<Item = Span>) -> Vec<u8> {
+        let mut value = Vec::new();
+        varint::put(&mut value, self.ledger.forgotten);
+        spans.for_each(|span| span.put(&mut value));
+        self.ledger_record(1, Some(&value))
+    }
+
+    /// Returns a delete to follow [`stored_ledger`](View::stored_ledger). An earlier release then
+    /// keeps and gossips a few bytes instead of the spans.
+    pub(crate) fn ledger_end(&self) -> Vec<u8> {
+        self.ledger_record(2, None)
+    }
+
+    fn ledger_record(&self, version: u64, value: Option<&[u8]>) -> Vec<u8> {
+        let (mut bytes, stamp) = (Vec::new(), Stamp { lowest: version, bits: 0 });
+        // An earlier release can have gossiped such a record, and a snapshot has no key twice.
+        let mut key = KEY.to_vec();
+        while key.len() < MAX_ID_BYTES && self.shared_key(&key).is_some() {
+            key.push(b'+');
+        }
+        SharedValue { writer: b"-", end_ms: 1, value }.put(&mut bytes, &key, stamp);
+        let mut out = Vec::new();
+        put_key(&mut out, &SharedKey::new(&key, &bytes), LEDGER);
+        out
+    }
+}
+
+impl State {
+    /// Takes over spans from a peer or a file.
+    pub(crate) fn inherit_ledger(&mut self, forgotten: u64, spans: impl Iterator<Item = Span>) {
+        let spans: Vec<Span> = spans.filter(|span| self.too_far_ahead(span.to).is_none()).collect();
+        self.view_mut().ledger.inherit(forgotten, spans.into_iter());
+    }
+
+    pub(crate) fn adopt_ledger(&mut self, stored: &SharedKey<'_>) {
+        if let Some((forgotten, spans)) = read_ledger(stored) {
+            self.inherit_ledger(forgotten, spans);
+        }
+    }
+}
+
+/// Returns the highest forgotten version and the spans in a record of a ledger.
+pub(crate) fn read_ledger(stored: &SharedKey<'_>) -> Option<(u64, impl Iterator<Item = Span>)> {
+    let mut reader = Reader::new(stored.write()?.value?);
+    Some((reader.version().ok()?, Span::all(reader)))
+}

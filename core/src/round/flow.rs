@@ -1,0 +1,190 @@
+//! Flow control: finds how fast a host can write without a backlog (Scuttlebutt paper, §4).
+//!
+//! 1. **Share.** In each round, the two hosts divide the sum of their allowed rates fairly.
+//! 2. **Adapt.** A host lowers its rate after some rounds in a row have overflowed their messages.
+//!    It raises the rate after as many have not. It halves the rate while nobody answers.
+//!
+//! A host remembers nothing about a peer. A lost or repeated message, a restart and a departure
+//! each change the sum of all rates a little, and adapting undoes that.
+//!
+//! All rates are in bytes per 1,000 seconds, so a large value makes its writer wait longer.
+
+mod bucket;
+
+use crate::round::flow::bucket::{BYTE, Bucket};
+use crate::wire::rates::{MAX_RATE, Rates};
+
+/// A host adapts after this many rounds in a row with overflow, or without.
+const STREAK: u32 = 5;
+
+/// Adapting takes an eighth off the rate, or adds a tenth. These are half of the paper's steps,
+/// because both hosts of a round adapt.
+const DECREASE: u64 = 8;
+const INCREASE: u64 = 10;
+
+/// A host may always use this part of an even share, so that no wait is endless.
+const FLOOR: u64 = 16;
+
+/// The rate of a host that knows no budget yet: one usual datagram a second.
+const FIRST_RATE: u64 = 1200 * 1000;
+
+/// The shortest period that the estimates assume. The hub of a star has far more rounds than the
+/// hosts that must keep up.
+const MIN_PERIOD_MS: u64 = 1000;
+
+/// The number of periods for which a host waits for an answer, and over which it averages its load.
+const PATIENCE: u64 = 4;
+
+/// The weight of a new value in a moving average is one in this many.
+const SMOOTHING: u64 = 8;
+
+/// The start of a round in datagrams, as either of its hosts sees it.
+pub(crate) struct Round {
+    pub(crate) peer: Option<Rates>,
+    pub(crate) budget: u64,
+    pub(crate) participants: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Flow {
+    pub(crate) writes_per_minute: u64,
+    /// The mean size of a write, in parts of a byte. `None` before the first write.
+    write_size: Option<u64>,
+    allowed: u64,
+    bucket: Bucket,
+    /// The budget in the last round, in parts of a byte.
+    budget: u64,
+    /// An estimate of each host's rate if all write alike. `None` before the first message.
+    even_share: Option<u64>,
+    /// The time since the last round, and the mean time between two rounds.
+    idle_ms: u64,
+    gap_ms: u64,
+    /// The time since this host sent the first Syn after the last round.
+    unanswered_ms: Option<u64>,
+    /// Whether a message since the start of the last round has omitted updates.
+    has_overflow: bool,
+    /// Whether the last judged round overflowed, and how many in a row had the same result.
+    streak: (bool, u32),
+}
+
+impl Flow {
+    pub(crate) fn rates(&self) -> Rates {
+        // A host that writes little must not hoard. All could then start at once, and far too fast.
+        let even_share = self.even_share.unwrap_or(FIRST_RATE);
+        let needed = self.bucket.need(self.pace()).saturating_add(even_share);
+        Rates { desired: self.wish().min(needed), allowed: self.allowed }
+    }
+
+    /// The rate of the program's option.
+    fn wish(&self) -> u64 {
+        let size = self.write_size.unwrap_or(u64::MAX);
+        (self.writes_per_minute.saturating_mul(size) / 60_000).clamp(1, MAX_RATE)
+    }
+
+    /// The rate at which the host should write. It is never 0.
+    pub(crate) fn pace(&self) -> u64 {
+        let floor = self.even_share.map_or(FIRST_RATE, |share| share.div_ceil(FLOOR));
+        self.wish().min(self.allowed.max(floor))
+    }
+
+    pub(crate) fn delay_ms(&self) -> u64 {
+        self.bucket.delay_ms(self.pace())
+    }
+
+    /// The time in which a host takes part in two rounds: its own, and that of a peer.
+    fn period_ms(&self) -> u64 {
+        (2 * self.gap_ms).max(MIN_PERIOD_MS)
+    }
+
+    pub(crate) fn on_write(&mut self, bytes: usize) {
+        let size = bytes as u64 * BYTE;
+        self.write_size = Some(self.write_size.map_or(size, |mean| smooth(mean, size)));
+        // A program that has ignored the advice waits for one message, not for all its writes.
+        self.bucket.take(size, self.pace(), self.budget);
+    }
+
+    pub(crate) fn on_time(&mut self, step_ms: u64) {
+        let patience_ms = PATIENCE * self.period_ms();
+        self.bucket.refill(step_ms, self.pace(), patience_ms);
+        // A pause of the process or of the network says little about the usual period.
+        self.idle_ms = self.idle_ms.saturating_add(step_ms).min(patience_ms).min(1 << 32);
+        self.unanswered_ms = self.unanswered_ms.map(|ms| ms.saturating_add(step_ms));
+    }
+
+    /// Records that this host starts a round in datagrams.
+    pub(crate) fn on_syn(&mut self, budget: u64, participants: u64) {
+        self.even_share = self.even_share.or(Some(self.even_share_of(budget, participants)));
+        if *self.unanswered_ms.get_or_insert(0) >= PATIENCE * self.period_ms() {
+            (self.allowed, self.unanswered_ms) = (self.allowed / 2, Some(0));
+        }
+    }
+
+    /// The rate of one message in each period.
+    fn rate_of(&self, budget: u64) -> u64 {
+        (budget * BYTE).div_ceil(self.period_ms())
+    }
+
+    /// Rates settle where the hosts together write about 1.25 messages in a period.
+    fn even_share_of(&self, budget: u64, participants: u64) -> u64 {
+        (self.rate_of(budget) * 5).div_ceil(4 * participants)
+    }
+
+    pub(crate) const fn on_overflow(&mut self) {
+        self.has_overflow = true;
+    }
+
+    pub(crate) fn on_round(&mut self, Round { peer, budget, participants }: Round) {
+        let own = self.rates();
+        (self.budget, self.unanswered_ms) = (budget * BYTE, None);
+        self.gap_ms = smooth(self.gap_ms, core::mem::take(&mut self.idle_ms));
+        let even_share = self.even_share_of(budget, participants);
+        self.even_share = Some(even_share);
+        if let Some(peer) = peer {
+            // A peer can claim any rate, so one round adds at most one message in a period.
+            self.allowed = share(own, peer).min(own.allowed + self.rate_of(budget));
+        }
+        self.adapt(even_share);
+    }
+
+    /// Judges the round before the one that starts. All its messages have arrived by now.
+    fn adapt(&mut self, even_share: u64) {
+        let has_overflow = core::mem::take(&mut self.has_overflow);
+        let count = if self.streak.0 == has_overflow { self.streak.1 + 1 } else { 1 };
+        self.streak = (has_overflow, count % STREAK);
+        let Rates { desired, mut allowed } = self.rates();
+        if count == STREAK && has_overflow {
+            allowed -= allowed.div_ceil(DECREASE);
+        } else if count == STREAK && allowed <= desired {
+            allowed += allowed.max(even_share).div_ceil(INCREASE);
+        }
+        // No round has tested a rate that nobody uses.
+        self.allowed = allowed.min(2 * desired).min(MAX_RATE);
+    }
+}
+
+/// Returns a host's part of the two allowed rates. The peer computes the other part.
+fn share(own: Rates, peer: Rates) -> u64 {
+    let sum = own.allowed + peer.allowed;
+    match sum.checked_sub(own.desired + peer.desired) {
+        Some(surplus) => own.desired + surplus / 2,
+        None => own.desired.min((sum / 2).max(sum.saturating_sub(peer.desired))),
+    }
+}
+
+const fn smooth(mean: u64, value: u64) -> u64 {
+    (mean * (SMOOTHING - 1) + value) / SMOOTHING
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sharing_keeps_the_sum_and_serves_the_lower_desire_first() {
+        for (desired, parts) in [([10, 30], [40, 60]), ([10, 900], [10, 90]), ([60, 900], [50, 50])]
+        {
+            let [p, q] = [0, 1].map(|at| Rates { desired: desired[at], allowed: [70, 30][at] });
+            assert_eq!([share(p, q), share(q, p)], parts);
+        }
+    }
+}

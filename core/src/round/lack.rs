@@ -1,0 +1,63 @@
+//! The updates that a peer lacks. One that it still lacks after a complete round, it has refused.
+
+use crate::round::compare::Missing;
+use crate::round::decide::Payload;
+use crate::state::view::View;
+use crate::wire::bounds::EVICTED;
+use crate::wire::short::ShortId;
+
+/// Some updates or the eviction of one participant, or one write of a shared key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Lack {
+    /// The short id of the participant or key, and the generation or the version of the write.
+    pub subject: (ShortId, u64),
+    /// The version that the peer has.
+    pub from: u64,
+    /// The version that this host has.
+    pub to: u64,
+    /// Whether the subject is a shared key.
+    pub is_shared: bool,
+}
+
+impl Lack {
+    pub(super) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
+        // A peer whose clock is behind ignores a stub for a while. It has lost nothing by that.
+        if copy.write().is_some_and(|write| write.is_stub()) {
+            return None;
+        }
+        let (copy, is_shared) = (copy.head(), copy.is_key());
+        let to = copy.max_version;
+        match *payload {
+            _ if is_shared => Some(Lack { subject: (*short, to), from: 0, to, is_shared }),
+            Payload::Updates(from) | Payload::WithKeepList { from, .. } => {
+                Some(Lack { subject: (*short, copy.generation), from, to, is_shared })
+            }
+            Payload::HeaderOnly(EVICTED) => {
+                Some(Lack { subject: (*short, copy.generation), from: 0, to: EVICTED, is_shared })
+            }
+            Payload::HeaderOnly(_) => None,
+        }
+    }
+}
+
+impl View {
+    /// The generation and the visible version of the host's own map.
+    #[doc(hidden)]
+    pub fn reached(&self) -> (u64, u64) {
+        self.own().reached()
+    }
+
+    /// Returns the short id of a participant.
+    #[doc(hidden)]
+    pub fn short_id(&self, id: &[u8]) -> ShortId {
+        self.short(id)
+    }
+
+    /// Returns the id of the participant with this short id, or the shared key and its writer.
+    #[doc(hidden)]
+    pub fn subject(&self, short: ShortId) -> Option<(&[u8], Option<&[u8]>)> {
+        let copy = self.held(short)?;
+        Some((copy.head().id, copy.write().map(|write| write.writer)))
+    }
+}

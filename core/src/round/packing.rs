@@ -1,0 +1,97 @@
+//! Packs outgoing messages and unpacks incoming ones.
+//!
+//! Packing compresses large messages on a stream, or pads datagrams. If the host has secrets, it
+//! then seals the result.
+
+use alloc::borrow::Cow;
+use alloc::vec::Vec;
+
+use crate::error::{Error, Limit};
+use crate::round::terms::Terms;
+use crate::seal::SEALED;
+use crate::stream::frame::{compress, decompress};
+use crate::wire::bounds::MIN_BUDGET;
+use crate::wire::message::{CRC_LEN, Writer, tag};
+use crate::wire::short::keyed_hash;
+
+/// With [`pad_datagrams`](crate::Config::pad_datagrams), an answer is at most this many times as
+/// long as the message that it answers.
+const MAX_AMPLIFICATION: usize = 3;
+
+/// The maximum size of a datagram, in bytes. A larger budget implies another transport, such as a
+/// message queue, which is assumed to deliver answers to the real sender. Amplification is not
+/// limited there.
+const MAX_DATAGRAM: usize = 65_535;
+
+impl Terms {
+    /// Pads a request so that [`MAX_AMPLIFICATION`] allows the peer to answer with the full budget.
+    /// If `expects_in_sync` is set, pads only enough for an answer with the minimum budget.
+    pub(crate) fn pad(&self, out: &mut Writer, expects_in_sync: bool) {
+        if self.config.pad_datagrams && !self.is_stream() {
+            let is_short = expects_in_sync || self.full_budget > MAX_DATAGRAM;
+            let answer_len = if is_short { MIN_BUDGET } else { self.full_budget };
+            let seal_len = self.config.seal_len();
+            let min_len = (answer_len + seal_len).div_ceil(MAX_AMPLIFICATION) - seal_len;
+            let missing = min_len.saturating_sub(out.len() + CRC_LEN);
+            out.section(tag::PADDING, usize::MAX, missing, |out, space| {
+                out.resize(out.len() + missing.min(space), 0);
+            });
+        }
+    }
+
+    /// Compresses and seals `message` as configured. `seed` determines the nonce, and must be a
+    /// fresh random number for each message.
+    pub(crate) fn pack(&self, message: Vec<u8>, has_updates: bool, seed: u64) -> Vec<u8> {
+        // Only updates are worth compressing.
+        let can_compress = has_updates && self.stream.is_some_and(|end| end.accepts_compressed);
+        let compression = self.config.compression.as_ref().filter(|_| can_compress);
+        let compressed = compression.and_then(|compression| compress(&message, compression));
+        let packed = compressed.unwrap_or(message);
+        match self.config.secrets.first() {
+            Some(secret) if self.is_sealed => secret.seal(&packed, nonce(seed)),
+            _ => packed,
+        }
+    }
+
+    /// Opens and decompresses received bytes as needed, and returns the plain message.
+    ///
+    /// Also adjusts the terms of the answer. A short datagram can reduce the budget. An unsealed
+    /// message gets an unsealed answer, because the peer may have no secret.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Limit`] if the message is too large, [`Error::Unsealed`], [`Error::UnknownSecret`],
+    /// and [`Error::Malformed`] if the message was damaged.
+    pub fn unpack<'b>(&mut self, bytes: &'b [u8]) -> Result<Cow<'b, [u8]>, Error> {
+        Limit::MessageBytes.check(bytes.len() as u64, 0, self.message_bytes)?;
+        let config = &*self.config;
+        if self.config.pad_datagrams && !self.is_stream() && self.budget <= MAX_DATAGRAM {
+            let max_len = (MAX_AMPLIFICATION * bytes.len()).saturating_sub(self.config.seal_len());
+            self.budget = Some(self.budget.min(max_len))
+                .filter(|max_len| *max_len >= MIN_BUDGET)
+                .unwrap_or(0);
+        }
+        self.is_sealed = bytes.first() == Some(&SEALED);
+        let opened = if self.is_sealed {
+            let secret = config.secrets.iter().find(|secret| secret.has_sealed(bytes));
+            Cow::Owned(secret.ok_or(Error::UnknownSecret)?.open(bytes)?)
+        } else if config.secrets.is_empty() || config.accept_unsealed {
+            Cow::Borrowed(bytes)
+        } else {
+            return Err(Error::Unsealed);
+        };
+        match &config.compression {
+            Some(compression) if self.is_stream() => {
+                decompress(opened, compression, self.message_bytes)
+            }
+            _ => Ok(opened),
+        }
+    }
+}
+
+/// Derives the nonce of a sealed message from `seed`. The nonce is sent in the clear, so the seed
+/// is hashed to keep it private.
+fn nonce(seed: u64) -> [u8; 12] {
+    let [a, b] = [0, 1].map(|half| keyed_hash(seed, half, b"").to_be_bytes());
+    core::array::from_fn(|at| if at < 8 { a[at] } else { b[at - 8] })
+}

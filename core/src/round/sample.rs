@@ -1,0 +1,67 @@
+//! Limits the number of copies that a host compares for one message. Otherwise a tiny message, such
+//! as an empty digest, could make the host scan all of its copies.
+
+use fastrand::Rng;
+
+use crate::state::view::View;
+use crate::wire::digest::{Digest, Range};
+use crate::wire::short::ShortId;
+
+/// The assumed minimum size of a participant delta, in bytes. Used to estimate how many
+/// participants fit into an answer.
+const MIN_PARTICIPANT_DELTA_LEN: usize = 16;
+
+/// Chooses the copies to compare: as many as fit into an answer, but at least one.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Sample {
+    max_copies: usize,
+    seed: u64,
+    is_stream: bool,
+}
+
+impl Sample {
+    /// Creates a sample for an answer of at most `budget` bytes. `seed` determines which copies are
+    /// chosen.
+    pub(crate) fn new(budget: usize, is_stream: bool, seed: u64) -> Self {
+        Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, is_stream }
+    }
+
+    /// Whether a comparison on a stream has found enough for one answer, after this many copies and
+    /// bytes of missing shared keys. The next message continues where it ends.
+    pub(super) fn is_full(&self, digest: &Digest<'_>, copies: usize, key_bytes: usize) -> bool {
+        self.is_stream
+            && (copies >= digest.len() + self.max_copies
+                || key_bytes / MIN_PARTICIPANT_DELTA_LEN > self.max_copies)
+    }
+
+    /// Returns the subrange of the digest's range in which to compare every local copy.
+    ///
+    /// For a datagram, it has at most `max_copies` copies, plus one for each byte of the digest. A
+    /// line uses several bytes, so the whole range is compared unless the peer lacks most copies.
+    pub(super) fn part(&self, view: &View, digest: &Digest<'_>) -> Range {
+        let (range, max_copies) = (digest.range, digest.len() + self.max_copies);
+        if self.is_stream
+            || view.total() <= max_copies
+            || view.in_range(range).nth(max_copies).is_none()
+        {
+            return range;
+        }
+        // The subrange starts at a random copy, so that none is starved.
+        let first = Some(self.random(view)).filter(|it| range.contains(*it)).unwrap_or(range.first);
+        let end = view.in_range(Range { first, ..range }).nth(max_copies);
+        Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
+    }
+
+    /// Returns up to `max_copies` of the copies that are catching up or have a partial update.
+    pub(super) fn unfinished(&self, view: &View) -> impl Iterator<Item = ShortId> {
+        let all = &view.unfinished;
+        let first = if all.len() > self.max_copies { self.random(view) } else { 0 };
+        all.range(first..).chain(all.range(..first)).copied().take(self.max_copies)
+    }
+
+    /// Returns the short id of a random copy. If a sample started at a random short id instead, an
+    /// attacker could crowd out a participant by placing many ids just before it.
+    fn random(&self, view: &View) -> ShortId {
+        view.random(&mut Rng::with_seed(self.seed))
+    }
+}

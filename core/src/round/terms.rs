@@ -1,0 +1,182 @@
+//! The parameters for handling one message, and step 1 of the protocol: decoding the message and
+//! checking it against them.
+
+use alloc::sync::Arc;
+
+use crate::config::Config;
+use crate::error::Error;
+use crate::round::compare::{Coverage, Summary};
+use crate::round::resume::{Position, Progress};
+use crate::state::view::View;
+use crate::wire::bounds::MIN_BUDGET;
+use crate::wire::message::{Kind, Message, tag};
+use crate::wire::push::{Features, Push};
+use crate::wire::short::ShortId;
+
+/// The parameters for handling one message and its answer: the size limits, the sealing, and the
+/// state of the stream, if any.
+#[derive(Clone, Debug)]
+pub struct Terms {
+    /// The host's configuration, for its secrets, compression and padding.
+    pub(crate) config: Arc<Config>,
+    cluster: u64,
+    /// The maximum size of a received message, in bytes.
+    pub(crate) message_bytes: u64,
+    /// The maximum size of the answer before sealing, in bytes. If it is 0, no answer is sent.
+    pub(crate) budget: usize,
+    /// The value of `budget` before the amplification limit reduced it for a short datagram.
+    pub(crate) full_budget: usize,
+    /// Whether to seal the answer. Sealing uses the first secret.
+    pub(crate) is_sealed: bool,
+    /// The state of the stream, or `None` for a datagram.
+    pub(crate) stream: Option<StreamTerms>,
+}
+
+/// The state of a stream that is needed to handle its next message. A [`Stream`](crate::Stream) or
+/// [`Exchange`](crate::Exchange) provides it, and [`View::stream_terms`] turns it into [`Terms`].
+#[derive(Clone, Copy, Debug)]
+pub struct StreamTerms {
+    /// The kind of message that must come next in a round, or `None` if only a push can come.
+    pub(crate) expected: Option<Kind>,
+    pub(crate) pushes: Pushes,
+    /// What this end announces until the other end has agreed.
+    pub(crate) offer: Features,
+    /// The maximum sizes of a message that this end sends, and of one that it accepts.
+    pub(crate) message_bytes: (usize, usize),
+    /// The position from which this end last requested the remaining updates.
+    pub(crate) asked: Option<Position>,
+    /// The state of the round, if the previous message of this end omitted updates.
+    pub(crate) progress: Option<Progress>,
+    /// Whether this end only receives updates.
+    pub(crate) is_pull: bool,
+    /// Whether this end only sends updates, and learns nothing from the other end.
+    pub(crate) is_read_only: bool,
+    /// Whether this end starts its rounds without a seal.
+    pub(crate) is_unsealed: bool,
+    /// The host at the other end, or `None` before its first message.
+    pub(crate) peer: Option<ShortId>,
+    /// Whether the other end accepts compressed messages.
+    pub(crate) accepts_compressed: bool,
+}
+
+/// Whether a stream carries pushes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pushes {
+    Off,
+    /// This end accepts pushes, but the other end has not announced that it does.
+    Offered,
+    Agreed,
+}
+
+pub(crate) const OUT_OF_TURN: Error = Error::Malformed("a message arrived out of turn");
+
+impl View {
+    /// Returns the terms for receiving a datagram and answering it in at most `budget` bytes. A
+    /// budget of 0 means no answer.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::BudgetTooSmall`] if `budget` is nonzero and below 512 bytes (545 if the host has
+    /// secrets).
+    pub fn datagram_terms(&self, budget: usize) -> Result<Terms, Error> {
+        if budget > 0 {
+            return self.syn_terms(budget);
+        }
+        Ok(self.terms(0, self.config.limits.message_bytes, None))
+    }
+
+    /// Returns the terms for sending a Syn in a datagram of at most `budget` bytes.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::BudgetTooSmall`] if `budget` is below 512 bytes (545 if the host has secrets).
+    pub fn syn_terms(&self, budget: usize) -> Result<Terms, Error> {
+        let needed = MIN_BUDGET + self.config.seal_len();
+        if budget < needed {
+            return Err(Error::BudgetTooSmall { needed });
+        }
+        let message_bytes = self.config.limits.message_bytes;
+        let budget = budget.min(usize::try_from(message_bytes).unwrap_or(usize::MAX));
+        Ok(self.terms(budget, message_bytes, None))
+    }
+
+    /// Returns the terms for a message on a stream and its answer.
+    #[inline]
+    pub fn stream_terms(&self, terms: StreamTerms) -> Terms {
+        self.terms(terms.message_bytes.0, terms.message_bytes.1 as u64, Some(terms))
+    }
+
+    fn terms(&self, budget: usize, message_bytes: u64, stream: Option<StreamTerms>) -> Terms {
+        let budget = budget.saturating_sub(self.config.seal_len());
+        Terms {
+            config: Arc::clone(&self.config),
+            cluster: self.cluster,
+            message_bytes,
+            budget,
+            full_budget: budget,
+            is_sealed: !self.config.secrets.is_empty() && !stream.is_some_and(|it| it.is_unsealed),
+            stream,
+        }
+    }
+}
+
+impl Terms {
+    /// Decodes and validates an [unpacked](Terms::unpack) message (step 1 of 4). This does not
+    /// change the host, so an invalid message has no effect. On a read-only exchange, the result
+    /// has no updates.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Malformed`] if the message is invalid or of an unexpected kind, and
+    /// [`Error::Foreign`] if it comes from another cluster.
+    pub fn decode<'m>(&self, bytes: &'m [u8]) -> Result<Message<'m>, Error> {
+        let mut message = Message::decode(bytes)?;
+        if message.cluster != self.cluster {
+            return Err(Error::Foreign);
+        }
+        if let Some(stream) = self.stream
+            && self.push_in(&message)?.is_none()
+            && stream.expected.ok_or(OUT_OF_TURN)? != message.kind
+        {
+            return Err(Error::Malformed("another kind of message was expected"));
+        }
+        if self.is_read_only() {
+            (message.delta, message.pull) = (None, message.kind == Kind::Syn);
+            message.skipped.retain(|section| section.0 != tag::OBJECTIONS);
+        }
+        Ok(message)
+    }
+
+    /// Whether the message arrives on a [read-only exchange](crate::Host::read_only_exchange).
+    pub fn is_read_only(&self) -> bool {
+        self.stream.is_some_and(|stream| stream.is_read_only)
+    }
+
+    /// Returns the section `push` of a message, if the stream carries pushes and this is one.
+    pub(crate) fn push_in(&self, message: &Message<'_>) -> Result<Option<Push>, Error> {
+        let is_agreed = self.stream.is_some_and(|stream| stream.pushes == Pushes::Agreed);
+        if is_agreed { Push::of(message) } else { Ok(None) }
+    }
+
+    /// Whether a [decoded](Terms::decode) message is a push. It needs no answer.
+    #[doc(hidden)]
+    pub fn is_push(&self, message: &Message<'_>) -> bool {
+        matches!(self.push_in(message), Ok(Some(_)))
+    }
+
+    /// Whether the comparison found enough of the differences to continue the round. In a datagram,
+    /// up to a tenth may be left for the next round. On a stream, a sketch must decode completely.
+    pub(crate) const fn is_sufficient(&self, summary: &Summary) -> bool {
+        match summary.coverage {
+            Coverage::Nothing => false,
+            Coverage::PartialSketch { undecoded } => {
+                undecoded * 9 <= summary.differences && !self.is_stream()
+            }
+            Coverage::PartialDigest | Coverage::Complete => true,
+        }
+    }
+
+    pub(crate) const fn is_stream(&self) -> bool {
+        self.stream.is_some()
+    }
+}

@@ -1,0 +1,125 @@
+//! Decides what a message says about the [ledger](crate::shared::ledger).
+//!
+//! A host may take spans only if it lacks none of the sender's permanent values. The responder's
+//! comparison shows that for both directions, and so does a question that finds equal states.
+
+use alloc::vec::Vec;
+use core::iter;
+
+use crate::round::compare::{Comparison, Coverage};
+use crate::round::terms::Terms;
+use crate::state::State;
+use crate::state::view::View;
+use crate::wire::ledger::{MAX_LINE_LEN, Objection, Outline, Page, put_ledger, put_objections};
+use crate::wire::message::{Kind, Message, Writer};
+use crate::wire::time::VISITOR_PREFIX;
+
+/// The size of the section `ledger`, unless the initiator has far fewer spans than the responder.
+const PAGE_LEN: usize = 4096;
+
+/// The contents of the sections `ledger` and `objections`.
+#[derive(Debug, Default)]
+pub(crate) struct Vouching {
+    has_outline: bool,
+    /// If the message has a page: the nonce for it, and the outline of the peer's ledger.
+    page: Option<(u64, Outline)>,
+    /// The number of spans that the peer is known to lack.
+    lacking: u64,
+    pub(crate) objections: Vec<Objection>,
+}
+
+impl Vouching {
+    pub(crate) fn for_syn(view: &View, terms: &Terms, objections: Vec<Objection>) -> Self {
+        let heard = view.ledger.heard;
+        let is_pull = terms.stream.is_some_and(|stream| stream.is_pull);
+        let has_page = view.shares_ledger() && !view.ledger.is_doubtful && !is_pull;
+        let has_outline = view.shares_ledger() || heard.is_some();
+        Vouching {
+            has_outline: has_outline && !view.id().starts_with(VISITOR_PREFIX),
+            page: has_page.then_some((0, heard.unwrap_or_default())),
+            lacking: 0,
+            objections,
+        }
+    }
+
+    pub(crate) fn for_answer(
+        view: &View,
+        message: &Message<'_>,
+        found: &Comparison<'_>,
+        terms: &Terms,
+    ) -> Self {
+        if view.ledger.is_empty() && !view.ledger.has_objections() || terms.is_read_only() {
+            return Vouching::default();
+        }
+        let objections = view.ledger.objections_for(message.sender.short);
+        let is_visitor = message.sender.id.starts_with(VISITOR_PREFIX);
+        if message.kind != Kind::Syn || !view.shares_ledger() || is_visitor {
+            return Vouching { objections, ..Vouching::default() };
+        }
+        let mut missing = found.missing.iter().filter_map(|missing| missing.copy.write());
+        let has_page = found.summary.coverage == Coverage::Complete
+            && !view.ledger.is_doubtful
+            && !missing.any(|write| write.is_permanent());
+        let theirs = message.ledger().map(|(outline, _)| outline);
+        let len = view.ledger.spans.outline().len;
+        Vouching {
+            has_outline: true,
+            page: has_page.then_some((message.sender.nonce, theirs.unwrap_or_default())),
+            lacking: theirs.map_or(0, |theirs| len.saturating_sub(theirs.len)),
+            objections,
+        }
+    }
+
+    /// The room that the objections need. The ledger can take as much again.
+    pub(crate) const fn objections_len(&self) -> usize {
+        2 * self.objections.len() * MAX_LINE_LEN
+    }
+
+    /// Appends the sections, as far as the message has room. `seed` picks the first span.
+    pub(crate) fn put(&self, out: &mut Writer, view: &View, seed: u64) {
+        if self.has_outline {
+            let (all, outline) = (view.ledger.spans.since(0), view.ledger.spans.outline());
+            let page = self.page.map(|(nonce, theirs)| {
+                let count = if theirs == outline { 0 } else { outline.len };
+                let start = seed.checked_rem(count).unwrap_or(0) as usize;
+                let spans = all.cycle().skip(start).take(count as usize);
+                Page { forgotten: view.ledger.forgotten, nonce, spans }
+            });
+            let room = out.remaining() / if self.objections.is_empty() { 1 } else { 2 };
+            let space = PAGE_LEN + self.lacking as usize * MAX_LINE_LEN;
+            put_ledger(out, space.min(room), outline, page);
+        }
+        if !self.objections.is_empty() {
+            put_objections(out, &self.objections);
+        }
+    }
+}
+
+impl View {
+    /// Whether `message` is the first SynAck with a ledger, and that differs from this host's. A
+    /// further round then brings the spans and the objections, before the peer can be replaced.
+    pub(crate) fn is_first_ledger(&self, message: &Message<'_>) -> bool {
+        message.kind == Kind::SynAck
+            && self.ledger.heard.is_none()
+            && message.ledger().is_some_and(|(theirs, _)| theirs != self.ledger.spans.outline())
+    }
+}
+
+impl State {
+    /// Appends the newest span of this process to a push with a question. A peer with the same
+    /// state takes it, so a confirmed delete does not depend on a later round.
+    pub(crate) fn put_own_span(&self, out: &mut Writer) {
+        let is_sure = self.remembered.ahead_len() == 0;
+        if let Some(own) = self.ledger.own.filter(|_| is_sure && self.shares_ledger()) {
+            let page = Page { forgotten: self.ledger.forgotten, nonce: 0, spans: iter::once(own) };
+            put_ledger(out, PAGE_LEN, self.ledger.spans.outline(), Some(page));
+        }
+    }
+}
+
+impl Comparison<'_> {
+    /// Whether the peer has no write of a shared key that this host lacks.
+    pub(crate) fn lacks_no_shared_key(&self) -> bool {
+        self.summary.coverage == Coverage::Complete && self.wants.iter().all(|wanted| wanted.is_map)
+    }
+}

@@ -1,0 +1,126 @@
+//! One shared key. Every host may write it, and the newest write wins at every host.
+//!
+//! In messages and files, a shared key looks like a participant with a single entry. Its version
+//! contains the time of the write.
+
+use core::cmp::Ordering;
+
+use crate::maps::copy::{COPY_COST, COPY_LEN, Cost};
+use crate::maps::log::memory::Size;
+use crate::shared::tie_cache::TieCache;
+use crate::wire::entry::Entry;
+use crate::wire::reader::Reader;
+use crate::wire::shared::{SharedValue, TIE_BITS, tie};
+
+/// The reason why a host stores a shared key, but does not gossip it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Withheld {
+    /// The key has not expired, but too many others were written later, and expire later.
+    Displaced,
+    /// The time of the write is too far ahead of the host's clock.
+    Ahead,
+    /// The value is set aside: a write that hosts have forgotten has replaced it.
+    Dead,
+}
+
+/// A shared key and its newest write. No history is kept, because each host sees other writes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SharedKey<'a> {
+    pub(crate) key: &'a [u8],
+    /// The valid entry of the write. It is empty while the first one arrives in fragments.
+    pub(crate) bytes: &'a [u8],
+    /// The version of that entry, or 0.
+    pub(crate) version: u64,
+    /// Set if the host treats the key as absent when it gossips.
+    pub(crate) withheld: Option<Withheld>,
+    /// Set for a [stub](super::freeing) whose value would be live by the host's clock.
+    pub(crate) is_early: bool,
+    /// The journal position of the key's latest record.
+    pub(crate) changed_at: u64,
+    pub(crate) tie: Option<&'a TieCache>,
+}
+
+impl<'a> SharedKey<'a> {
+    #[inline]
+    pub(crate) fn new(key: &'a [u8], bytes: &'a [u8]) -> Self {
+        let version = Reader::new(bytes).varint().unwrap_or(0);
+        SharedKey { key, bytes, version, withheld: None, is_early: false, changed_at: 0, tie: None }
+    }
+
+    pub(crate) const fn of(key: &'a [u8], entry: &Entry<'a>) -> Self {
+        let Entry { bytes, version, .. } = *entry;
+        SharedKey { key, bytes, version, withheld: None, is_early: false, changed_at: 0, tie: None }
+    }
+
+    pub(crate) const fn is_set_aside(&self) -> bool {
+        matches!(self.withheld, Some(Withheld::Dead))
+    }
+
+    pub(crate) fn entry(&self) -> Option<Entry<'a>> {
+        (self.version > 0).then(|| Entry::stored(self.bytes, 0))
+    }
+
+    /// The writer, the expiry time and the value.
+    #[inline]
+    pub(crate) fn write(&self) -> Option<SharedValue<'a>> {
+        SharedValue::in_valid(self.bytes, self.version)
+    }
+
+    /// The (version, tie-breaker). Of two writes, the one with the greater pair wins.
+    pub(crate) fn order(&self) -> (u64, u64) {
+        let compute = || self.entry().map_or(0, |entry| tie(self.key, &entry));
+        (self.version, self.tie.map_or_else(compute, |cache| cache.get_or(compute)))
+    }
+
+    /// The version in sketches: 0 if the key is withheld, and the one before for an early stub.
+    pub(crate) const fn gossiped_version(&self) -> u64 {
+        if self.withheld.is_some() { 0 } else { self.version - self.is_early as u64 }
+    }
+
+    /// The [order](SharedKey::order) in digests. An early stub comes just before its write.
+    #[inline]
+    pub(crate) fn gossiped_order(&self) -> (u64, u64) {
+        match self.order() {
+            (version, 0) if self.is_early => (version - 1, (1 << TIE_BITS) - 1),
+            (version, tie) => (version, tie - u64::from(self.is_early)),
+        }
+    }
+
+    /// Compares the [orders](SharedKey::order) of two writes of one key.
+    pub(crate) fn cmp_writes(&self, other: &SharedKey<'_>) -> Ordering {
+        // The tie-breakers are hashes of the whole values, and are rarely needed.
+        let by_tie = || match self.bytes == other.bytes {
+            true => Ordering::Equal,
+            false => self.order().1.cmp(&other.order().1),
+        };
+        self.version.cmp(&other.version).then_with(by_tie)
+    }
+
+    /// Compares this shared key with a peer's. `theirs` is the peer's (tie-breaker, version), or
+    /// `None` if the peer lacks the key. With `is_sketch`, only the versions are compared, because
+    /// a sketch has no tie-breakers.
+    pub(crate) fn compare(&self, theirs: Option<(u64, u64)>, is_sketch: bool) -> Ordering {
+        match theirs {
+            Some((tie, version))
+                if (version == self.version || self.is_early)
+                    && !is_sketch
+                    && self.withheld.is_none() =>
+            {
+                self.gossiped_order().cmp(&(version, tie))
+            }
+            theirs => self.gossiped_version().cmp(&theirs.map_or(0, |(_, version)| version)),
+        }
+    }
+
+    /// The size of the key. All releases must agree on what fits, so it counts like a participant.
+    pub(crate) fn cost(&self, write: Option<&SharedValue<'_>>) -> Cost {
+        let stored = COPY_LEN + self.key.len() + self.bytes.len();
+        // Deleted shared keys do not count towards `state_bytes`. A full host must still accept
+        // them, or peers would resend them forever.
+        if write.is_some_and(|write| write.value.is_none()) {
+            return Cost { memory: 0, stored };
+        }
+        let entry = Size { len: self.bytes.len(), entries: 1, keys: 1, batches: 0 };
+        Cost { memory: COPY_COST + self.key.len() + entry.memory(), stored }
+    }
+}

@@ -1,0 +1,191 @@
+//! The storage of the shared keys: a [table](KeyTable) of small rows, which point into [`Blocks`].
+//!
+//! ```text
+//! Record := <marks (Byte)> <changed at (8 bytes)> <key length (Byte)> <entry length (4 bytes)>
+//!           <key> <Entry>
+//! ```
+
+use alloc::sync::Arc;
+
+use crate::shared::blocks::Blocks;
+use crate::shared::key::{SharedKey, Withheld};
+use crate::shared::key_table::{KeyTable, Row};
+use crate::wire::short::{ShortId, shared_short_id};
+
+/// The length of the first two fields of a record, which can change without a write.
+const MARKS_LEN: usize = 9;
+
+/// The length of a record without its key and its entry.
+const HEAD_LEN: usize = MARKS_LEN + 5;
+
+/// The number of records that a scan loads together. Their order in memory is that of the writes.
+const LOAD_AHEAD: usize = 32;
+
+const WITHHELD: [Option<Withheld>; 4] =
+    [None, Some(Withheld::Displaced), Some(Withheld::Ahead), Some(Withheld::Dead)];
+
+/// The bit of the marks for an early stub. The lower bits are an index into [`WITHHELD`].
+const EARLY: u8 = 4;
+
+/// The shared keys, sorted by short id. A clone is cheap, and later changes do not affect it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KeyStore {
+    parts: Arc<Parts>,
+    len: usize,
+    /// The size of all records.
+    bytes: usize,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Parts {
+    rows: KeyTable,
+    blocks: Blocks,
+}
+
+impl KeyStore {
+    pub(crate) const fn len(&self) -> usize {
+        self.len
+    }
+
+    pub(crate) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, short: ShortId) -> Option<SharedKey<'_>> {
+        self.parts.rows.get(short).map(|row| read(row, &self.parts.blocks))
+    }
+
+    /// Returns the short id of the key at position `nth`.
+    pub(crate) fn nth(&self, nth: usize) -> Option<ShortId> {
+        self.parts.rows.nth(nth)
+    }
+
+    /// Returns the keys from `first` to `last`, both included.
+    pub(crate) fn range(
+        &self,
+        first: ShortId,
+        last: ShortId,
+    ) -> impl Iterator<Item = (ShortId, SharedKey<'_>)> {
+        let (mut rows, mut loaded) = (self.parts.rows.range(first, last), 0);
+        core::iter::from_fn(move || {
+            if loaded == 0 {
+                self.parts.blocks.load(rows.clone().take(LOAD_AHEAD).map(Row::address));
+                loaded = LOAD_AHEAD;
+            }
+            loaded -= 1;
+            rows.next().map(|row| (row.short, read(row, &self.parts.blocks)))
+        })
+    }
+
+    /// Stores a key. `note` gets the one that it replaces, and returns the new `changed_at`.
+    #[inline]
+    pub(super) fn put(
+        &mut self,
+        short: ShortId,
+        new: &SharedKey<'_>,
+        note: impl FnOnce(Option<SharedKey<'_>>) -> u64,
+    ) {
+        let Parts { rows, blocks } = Arc::make_mut(&mut self.parts);
+        rows.put(short, |row| {
+            self.len += usize::from(row.is_none());
+            let old = row.map(|row| read(row, blocks));
+            let place = row.map(Row::address).zip(old.as_ref().map(len));
+            self.bytes = self.bytes + len(new) - place.map_or(0, |(_, len)| len);
+            let marks = marks(new.withheld, new.is_early, note(old));
+            let (address, record) = blocks.replace(place, len(new));
+            let (head, body) = record.split_at_mut(HEAD_LEN);
+            head[..MARKS_LEN].copy_from_slice(&marks);
+            head[MARKS_LEN] = new.key.len() as u8;
+            head[MARKS_LEN + 1..].copy_from_slice(&(new.bytes.len() as u32).to_le_bytes());
+            let (key, entry) = body.split_at_mut(new.key.len());
+            key.copy_from_slice(new.key);
+            entry.copy_from_slice(new.bytes);
+            address
+        });
+    }
+
+    /// Changes all about a key but its write.
+    pub(super) fn mark(
+        &mut self,
+        short: ShortId,
+        withheld: Option<Withheld>,
+        is_early: bool,
+        changed_at: u64,
+    ) {
+        if let Some(address) = self.parts.rows.get(short).map(Row::address) {
+            let record = Arc::make_mut(&mut self.parts).blocks.at_mut(address);
+            record[..MARKS_LEN].copy_from_slice(&marks(withheld, is_early, changed_at));
+        }
+    }
+
+    pub(super) fn remove(&mut self, short: ShortId) {
+        let Parts { rows, blocks } = Arc::make_mut(&mut self.parts);
+        if let Some(address) = rows.remove(short) {
+            let len = len(&decode(blocks.at(address)));
+            blocks.release(address, len);
+            (self.len, self.bytes) = (self.len - 1, self.bytes - len);
+        }
+    }
+
+    /// Frees the memory of replaced and removed keys. The short ids are those of `cluster`.
+    #[inline]
+    pub(super) fn tidy(&mut self, cluster: u64) {
+        if self.parts.blocks.may_have_sparse() {
+            let parts = Arc::make_mut(&mut self.parts);
+            while let Some((block, bytes, end)) = parts.blocks.next_sparse() {
+                parts.move_out(block, &bytes[..end], cluster);
+            }
+        }
+    }
+}
+
+impl Parts {
+    /// Moves the records of a block that are still in use to the open block.
+    fn move_out(&mut self, block: u32, records: &[u8], cluster: u64) {
+        let mut offset = 0;
+        while offset < records.len() {
+            let (key, address) = (decode(&records[offset..]), (block, offset as u16));
+            let (short, len) = (shared_short_id(cluster, key.key), len(&key));
+            if self.rows.get(short).is_some_and(|row| row.address() == address) {
+                self.blocks.release(address, len);
+                let (address, record) = self.blocks.replace(None, len);
+                record.copy_from_slice(&records[offset..][..len]);
+                self.rows.put(short, |_| address);
+            }
+            offset += len;
+        }
+    }
+}
+
+#[inline]
+fn read<'a>(row: &'a Row, blocks: &'a Blocks) -> SharedKey<'a> {
+    SharedKey { tie: Some(&row.tie), ..decode(blocks.at(row.address())) }
+}
+
+#[inline]
+fn decode(record: &[u8]) -> SharedKey<'_> {
+    let (head, rest) = record.split_first_chunk::<HEAD_LEN>().expect("a block has whole records");
+    let [marks, changed_at @ .., key_len, a, b, c, d] = *head;
+    let (key, rest) = rest.split_at(key_len.into());
+    SharedKey {
+        withheld: WITHHELD[usize::from(marks % EARLY)],
+        is_early: marks >= EARLY,
+        changed_at: u64::from_le_bytes(changed_at),
+        ..SharedKey::new(key, &rest[..u32::from_le_bytes([a, b, c, d]) as usize])
+    }
+}
+
+fn marks(withheld: Option<Withheld>, is_early: bool, changed_at: u64) -> [u8; MARKS_LEN] {
+    let index = withheld.map_or(0, |reason| reason as u8 + 1);
+    let mut marks = [index + EARLY * u8::from(is_early); MARKS_LEN];
+    marks[1..].copy_from_slice(&changed_at.to_le_bytes());
+    marks
+}
+
+const fn len(key: &SharedKey<'_>) -> usize {
+    HEAD_LEN + key.key.len() + key.bytes.len()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,229 @@
+//! Finds the record of a shared key: a map sorted by short id, in copy-on-write chunks with gaps.
+//!
+//! Short ids are hashes, so a row is near the slot that its short id suggests, and a gap is near
+//! each row. A lookup or an insertion therefore touches about one cache line of a large table. Only
+//! the speed relies on that. With any other short ids, an operation takes one pass over a chunk.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::iter::repeat_with;
+use core::ops::Range;
+
+use crate::read_count;
+use crate::shared::blocks::Address;
+use crate::shared::tie_cache::TieCache;
+use crate::wire::short::ShortId;
+
+/// The maximum number of rows in a new chunk. With smaller chunks, cloning the table takes longer.
+/// With larger ones, the first write after a clone takes longer.
+const MAX_ROWS: usize = 192;
+
+/// The percentage of a new chunk's slots that have a row.
+const NEW_LOAD: usize = 66;
+
+/// A chunk is rebuilt when that percentage falls below the first bound, or exceeds the second.
+const MIN_LOAD: usize = 30;
+const MAX_LOAD: usize = 88;
+
+/// Marks a slot without a row. The lowest bits of a short id are zero.
+const GAP: ShortId = ShortId::MAX;
+
+#[derive(Clone, Debug)]
+pub(super) struct Row {
+    pub(super) short: ShortId,
+    block: u32,
+    offset: u16,
+    pub(super) tie: TieCache,
+}
+
+impl Row {
+    pub(super) fn new(short: ShortId, (block, offset): Address) -> Self {
+        Row { short, block, offset, tie: TieCache::default() }
+    }
+
+    pub(super) const fn address(&self) -> Address {
+        (self.block, self.offset)
+    }
+
+    const fn is_gap(&self) -> bool {
+        self.short == GAP
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Chunk {
+    /// The rows in ascending order, with gaps anywhere.
+    slots: Arc<[Row]>,
+    /// The number of rows, which is not 0.
+    len: usize,
+    /// The number of slots for a difference of 2⁶⁴ between two short ids.
+    scale: u64,
+}
+
+impl Chunk {
+    /// Spreads sorted rows over a new chunk.
+    fn new(rows: &[Row]) -> Self {
+        let (first, last, len) = (rows[0].short, rows[rows.len() - 1].short, rows.len());
+        let size = len * 100 / NEW_LOAD + 2;
+        let slots = repeat_with(|| Row::new(GAP, (0, 0))).take(size).collect();
+        let scale = u64::MAX / ((last - first) / size as u64 + 1);
+        let (mut chunk, mut free) = (Chunk { slots, len, scale }, 0);
+        let slots = Arc::make_mut(&mut chunk.slots);
+        for (row, latest) in rows.iter().zip(size - len..) {
+            let at = guess(row.short - first, scale).max(free).min(latest);
+            (slots[at], free) = (row.clone(), at + 1);
+        }
+        chunk
+    }
+
+    fn rows(&self) -> impl Iterator<Item = &Row> {
+        self.slots.iter().filter(|row| !row.is_gap())
+    }
+}
+
+/// The slot of a short id that lies `distance` above the first one of its chunk.
+#[inline]
+fn guess(distance: u64, scale: u64) -> usize {
+    usize::try_from((u128::from(distance) * u128::from(scale)) >> 64).unwrap_or(usize::MAX)
+}
+
+/// The place in the table where a short id is, or would be inserted.
+#[derive(Clone, Copy)]
+struct Place {
+    chunk: usize,
+    /// The slot that the short id suggests.
+    guess: usize,
+    /// The slot of the first row that is not below the short id, or the number of slots.
+    slot: usize,
+}
+
+/// The rows of all shared keys. A clone is cheap, and later changes do not affect it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct KeyTable {
+    /// The lowest short id that each chunk had when it was built. A short id below all of these
+    /// belongs to the first chunk.
+    firsts: Vec<ShortId>,
+    chunks: Vec<Chunk>,
+}
+
+impl KeyTable {
+    #[inline]
+    pub(super) fn get(&self, short: ShortId) -> Option<&Row> {
+        read_count::add(1);
+        self.row_at(self.search(short)?, short)
+    }
+
+    /// Stores the row of `short`. `write` gets the one that it replaces, and returns its address.
+    #[inline]
+    pub(super) fn put(&mut self, short: ShortId, write: impl FnOnce(Option<&Row>) -> Address) {
+        let place = self.search(short);
+        let old = place.and_then(|place| self.row_at(place, short));
+        let (is_new, row) = (old.is_none(), Row::new(short, write(old)));
+        match place {
+            Some(place) if is_new => self.insert(place, row),
+            Some(place) => Arc::make_mut(&mut self.chunks[place.chunk].slots)[place.slot] = row,
+            None => self.rebuild(0..0, Some(row)),
+        }
+    }
+
+    pub(super) fn remove(&mut self, short: ShortId) -> Option<Address> {
+        let place @ Place { chunk: at, slot, .. } = self.search(short)?;
+        let address = self.row_at(place, short)?.address();
+        let chunk = &mut self.chunks[at];
+        Arc::make_mut(&mut chunk.slots)[slot].short = GAP;
+        chunk.len -= 1;
+        if chunk.len * 100 < chunk.slots.len() * MIN_LOAD {
+            // Small chunks merge with their neighbours.
+            self.rebuild(at.saturating_sub(1)..self.chunks.len().min(at + 2), None);
+        }
+        Some(address)
+    }
+
+    /// Returns the short id of the row at position `nth`.
+    pub(super) fn nth(&self, mut nth: usize) -> Option<ShortId> {
+        for chunk in &self.chunks {
+            if nth < chunk.len {
+                return chunk.rows().nth(nth).map(|row| row.short);
+            }
+            nth -= chunk.len;
+        }
+        None
+    }
+
+    /// Returns the rows from `first` to `last`, both included.
+    pub(super) fn range(
+        &self,
+        first: ShortId,
+        last: ShortId,
+    ) -> impl Iterator<Item = &Row> + Clone {
+        let (chunk, slot) = self.search(first).map_or((0, 0), |place| (place.chunk, place.slot));
+        let slots = self.chunks[chunk..].iter().flat_map(|chunk| &*chunk.slots).skip(slot);
+        let rows = slots.filter(|row| !row.is_gap()).inspect(|_| read_count::add(1));
+        rows.take_while(move |row| row.short <= last)
+    }
+
+    /// Finds the place of a short id. Returns `None` if the table is empty.
+    #[inline]
+    fn search(&self, short: ShortId) -> Option<Place> {
+        let chunk = self.firsts.partition_point(|first| *first <= short).saturating_sub(1);
+        let Chunk { slots, scale, .. } = self.chunks.get(chunk)?;
+        let guess = guess(short.saturating_sub(self.firsts[chunk]), *scale).min(slots.len() - 1);
+        let mut slot = guess;
+        while slot > 0 && (slots[slot].short > short || slots[slot].is_gap()) {
+            slot -= 1;
+        }
+        while slots.get(slot).is_some_and(|row| row.short < short || row.is_gap()) {
+            slot += 1;
+        }
+        Some(Place { chunk, guess, slot })
+    }
+
+    #[inline]
+    fn row_at(&self, place: Place, short: ShortId) -> Option<&Row> {
+        self.chunks[place.chunk].slots.get(place.slot).filter(|row| row.short == short)
+    }
+
+    fn insert(&mut self, Place { chunk: at, guess, slot: next }: Place, row: Row) {
+        let chunk = &mut self.chunks[at];
+        if (chunk.len + 1) * 100 > chunk.slots.len() * MAX_LOAD {
+            return self.rebuild(at..at + 1, Some(row));
+        }
+        chunk.len += 1;
+        let slots = Arc::make_mut(&mut chunk.slots);
+        // The rows between `next` and the nearest gap move by one slot.
+        let up = slots[next..].iter().position(Row::is_gap);
+        let mut below = slots[..next].iter().rev().take(up.map_or(next, |up| up + 1));
+        let slot = match (below.position(Row::is_gap), up) {
+            (Some(0), _) => {
+                let gaps = slots[guess.min(next - 1)..next].iter().rev();
+                next - gaps.take_while(|row| row.is_gap()).count()
+            }
+            (Some(moved), _) => {
+                slots[next - 1 - moved..next].rotate_left(1);
+                next - 1
+            }
+            (None, moved) => {
+                slots[next..=next + moved.expect("a chunk has gaps")].rotate_right(1);
+                next
+            }
+        };
+        slots[slot] = row;
+    }
+
+    /// Replaces some chunks by new ones with the same rows, and `added`.
+    fn rebuild(&mut self, range: Range<usize>, added: Option<Row>) {
+        let old = &self.chunks[range.clone()];
+        let mut rows = Vec::with_capacity(1 + old.iter().map(|chunk| chunk.len).sum::<usize>());
+        old.iter().for_each(|chunk| rows.extend(chunk.rows().cloned()));
+        if let Some(added) = added {
+            rows.insert(rows.partition_point(|row| row.short < added.short), added);
+        }
+        let count = rows.len().div_ceil(MAX_ROWS).max(1);
+        let parts = rows.chunks(rows.len().div_ceil(count).max(1));
+        self.firsts.splice(range.clone(), parts.clone().map(|part| part[0].short));
+        self.chunks.splice(range, parts.map(Chunk::new));
+    }
+}
+
+#[cfg(test)]
+mod tests;

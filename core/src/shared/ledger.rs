@@ -1,0 +1,135 @@
+//! The ledger, which tells a new value of a shared key from one whose delete is forgotten.
+//!
+//! It keeps one promise: **the host holds each permanent value that its ledger covers, or that
+//! value was replaced.** So a covered value that the host lacks is dead. The promise has three
+//! sources. The host has seen the value replaced. Or this process has written it. Or the host has
+//! taken the span from a peer, at a time when it lacked none of that peer's permanent values.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::shared::spans::Spans;
+use crate::wire::ledger::{Objection, Outline, Span};
+use crate::wire::shared::HASH_BITS;
+use crate::wire::short::ShortId;
+
+/// The maximum number of objections that wait for a message. A peer repeats the value if one is
+/// dropped.
+const MAX_OBJECTIONS: usize = 8192;
+
+/// The ledger of a host, and the state of its exchange with peers.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Ledger {
+    pub(crate) spans: Arc<Spans>,
+    /// The newest span of this process. It can grow with each write, so it enters `spans` later.
+    pub(crate) own: Option<Span>,
+    /// The highest version of a shared key that this host, or one before it, has forgotten.
+    pub(crate) forgotten: u64,
+    /// The value of `forgotten` at the last [`settle`](Ledger::settle).
+    pub(crate) settled: u64,
+    /// Whether the host has taken spans from a peer or a file.
+    pub(crate) is_inherited: bool,
+    /// Set while the host withholds writes that are too far ahead. They may never take effect, so
+    /// no peer may learn that they have replaced anything.
+    pub(crate) is_doubtful: bool,
+    /// The outline in the last SynAck. `None` until one has had a ledger.
+    pub(crate) heard: Option<Outline>,
+    /// The objections to send, each with its peer.
+    objections: Arc<Vec<(ShortId, Objection)>>,
+}
+
+impl Ledger {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.own.is_none() && self.spans.outline().len == 0
+    }
+
+    pub(crate) fn add(&mut self, span: Span) {
+        if self.spans.lacks(&span) {
+            Arc::make_mut(&mut self.spans).add(span);
+        }
+    }
+
+    /// Takes over a part of another ledger.
+    pub(crate) fn inherit(&mut self, forgotten: u64, spans: impl Iterator<Item = Span>) {
+        self.forgotten = self.forgotten.max(forgotten);
+        for span in spans {
+            self.is_inherited = true;
+            self.add(span);
+        }
+    }
+
+    /// Brings the table up to date, before it is compared with a peer's.
+    pub(crate) fn settle(&mut self) {
+        self.settled = self.forgotten;
+        if let Some(own) = self.own {
+            self.add(own);
+        }
+        if !self.spans.is_trim() {
+            Arc::make_mut(&mut self.spans).trim();
+        }
+    }
+
+    /// The span of `writer` that covers `version`.
+    fn of_writer(&self, writer: ShortId, version: u64) -> Option<Span> {
+        let covers = |own: &Span| own.writer == writer && (own.from..=own.to).contains(&version);
+        self.spans.of_writer(writer, version).or(self.own.filter(covers))
+    }
+
+    /// If a span of `writer` covers `version`, returns a version after which a whole millisecond is
+    /// free.
+    pub(crate) fn covered_until(&self, writer: ShortId, version: u64) -> Option<u64> {
+        let mut end = self.of_writer(writer, version)?.to;
+        while let Some(next) = self.spans.last_of(writer, end + (2 << HASH_BITS))
+            && next.to > end
+        {
+            end = next.to;
+        }
+        Some(end)
+    }
+
+    /// Returns the objection to a permanent value that the host lacks, if that value is dead.
+    pub(crate) fn judge(&self, key: ShortId, writer: ShortId, version: u64) -> Option<Objection> {
+        if self.spans.of_key(key).is_some_and(|span| version <= span.to) {
+            return Some(Objection { key, version, span: (version, version) });
+        }
+        let span = self.of_writer(writer, version)?;
+        Some(Objection { key, version, span: (span.from, span.to) })
+    }
+
+    pub(crate) fn object(&mut self, peer: ShortId, objection: Objection) {
+        let objections = Arc::make_mut(&mut self.objections);
+        if objections.len() == MAX_OBJECTIONS {
+            objections.drain(..MAX_OBJECTIONS / 2);
+        }
+        objections.push((peer, objection));
+    }
+
+    pub(crate) fn objections_for(&self, peer: ShortId) -> Vec<Objection> {
+        self.objections.iter().filter(|(to, _)| *to == peer).map(|(_, one)| *one).collect()
+    }
+
+    pub(crate) fn has_objections(&self) -> bool {
+        !self.objections.is_empty()
+    }
+
+    pub(crate) fn take_objections(&mut self, peer: ShortId) -> Vec<Objection> {
+        let taken = self.objections_for(peer);
+        if !taken.is_empty() {
+            Arc::make_mut(&mut self.objections).retain(|(to, _)| *to != peer);
+        }
+        taken
+    }
+}
+
+/// The shared writes that this process has made under its current id.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct OwnWrites {
+    /// The bounds of their versions, and of the spans that this process has made.
+    pub(crate) versions: Option<(u64, u64)>,
+    /// The clock has run steadily from the first of these versions to the second. The process
+    /// knows all its writes in between, and no further one will be there.
+    pub(crate) steady: (u64, u64),
+    pub(crate) writer: ShortId,
+    /// An upper bound on the number of its values that are newer than its span.
+    pub(crate) uncovered: u32,
+}

@@ -1,0 +1,152 @@
+//! The shared writes that clocks and limits have cost, and the warnings about them.
+
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use crate::shared::refusal::Refusals;
+
+/// The minimum time between two warnings of one kind.
+const REPEAT_MS: u64 = 60_000;
+
+/// A time in the year 1970 comes from no real clock.
+pub(crate) const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
+
+/// The occurrences of one kind of problem.
+#[derive(Debug, Default)]
+pub(crate) struct Tally {
+    pub(crate) count: u64,
+    /// The count at the last warning.
+    warned: u64,
+    /// The running time of the host before which no further warning is due.
+    quiet_until: u64,
+}
+
+impl Tally {
+    /// If a warning is due, returns the number of occurrences since the last one.
+    fn take(&mut self, elapsed_ms: u64) -> Option<u64> {
+        if self.count == self.warned || elapsed_ms < self.quiet_until {
+            return None;
+        }
+        self.quiet_until = elapsed_ms.saturating_add(REPEAT_MS);
+        Some(self.count - core::mem::replace(&mut self.warned, self.count))
+    }
+}
+
+/// A write of this host that has lost to a write from a clock that is ahead.
+#[derive(Debug, Default)]
+pub(crate) struct Overruled {
+    pub(crate) key: Vec<u8>,
+    /// The writer of the winning write.
+    pub(crate) winner: Vec<u8>,
+    pub(crate) ahead_ms: u64,
+}
+
+/// The shared writes that a process has made before its first tick.
+#[derive(Debug, Default)]
+pub(crate) struct Untimed {
+    /// The number of these writes.
+    count: u64,
+    /// The number of those that the program must be told of.
+    due: Tally,
+}
+
+impl Untimed {
+    /// Counts a write. `needs_time` is whether it needs one even in a cluster without clocks.
+    pub(crate) const fn add(&mut self, needs_time: bool) {
+        self.count += 1;
+        if needs_time {
+            self.due.count = self.count;
+        }
+    }
+
+    /// Records the time of the first tick, or that of a received write. A cluster without any clock
+    /// only counts its writes, so it gets no warning.
+    pub(crate) const fn note_time(&mut self, time_ms: u64) {
+        if time_ms > FIRST_REAL_MS {
+            self.due.count = self.count;
+        }
+    }
+}
+
+/// The problems with shared keys that the program should know of.
+#[derive(Debug, Default)]
+pub(crate) struct Losses {
+    /// The keys that the limit on keys with a TTL has dropped before they expired.
+    pub(crate) dropped: Tally,
+    /// The number of keys that were too far ahead of the host's clock at the last check.
+    ahead: u64,
+    /// A copy of the count in `Refusals`.
+    refused: Tally,
+    /// The writes that were overruled, and the last of them.
+    pub(crate) overruled: (Tally, Overruled),
+    pub(crate) untimed: Untimed,
+    /// The messages that a host without a node has ignored, because its clock is in 1970.
+    pub(crate) early: Tally,
+    /// The highest version of a live key with a TTL that arrived too late to be stored.
+    pub(crate) newest_missed: u64,
+    /// Whether some keys were set aside at the last check.
+    pub(crate) has_set_aside: bool,
+}
+
+impl Losses {
+    /// Returns the warnings that are due. `max` is the limit on keys with a TTL, and `ahead` is the
+    /// number of keys that are too far ahead of the host's clock.
+    pub(crate) fn take_warnings(
+        &mut self,
+        elapsed_ms: u64,
+        max: usize,
+        ahead: u64,
+        refusals: &Refusals,
+    ) -> Vec<String> {
+        let dropped = self.dropped.take(elapsed_ms).map(|count| {
+            format!(
+                "{count} shared keys were dropped from the gossip before they expired, because it \
+                 carries only {max} unexpired keys with a TTL, deleted or not. Nodes that lack \
+                 these keys will not get them. Write fewer keys with a TTL, or use shorter TTLs"
+            )
+        });
+        let ahead = (ahead > core::mem::replace(&mut self.ahead, ahead)).then(|| {
+            format!(
+                "{ahead} shared keys were written far ahead of this machine's clock, so this node \
+                 keeps them but does not send them. If the clock is behind, correct it. If it was \
+                 ahead and is right now, write the keys again"
+            )
+        });
+        self.refused.count = refusals.count;
+        let refused = self.refused.take(elapsed_ms).and(refusals.last.as_ref());
+        let refused = refused.map(ToString::to_string);
+        let lost = self.take_lost_writes(elapsed_ms);
+        [dropped, ahead, refused, lost].into_iter().flatten().collect()
+    }
+
+    /// Returns the warning about the writes of this host that a wrong time may have cost.
+    pub(crate) fn take_lost_writes(&mut self, elapsed_ms: u64) -> Option<String> {
+        if self.early.take(elapsed_ms).is_some() {
+            let text = "this host learns nothing from its peers, because its clock is far behind: \
+                        `tick` needs the time since 1970, and a number must be in milliseconds";
+            return Some(text.into());
+        }
+        let (overruled, last) = (self.overruled.0.take(elapsed_ms), &self.overruled.1);
+        if let Some(count) = self.untimed.due.take(elapsed_ms) {
+            let what =
+                if count == 1 { "a shared write".into() } else { format!("{count} shared writes") };
+            return Some(format!(
+                "this host has made {what} before its first tick. Such a write has no right time: \
+                 it can lose to older writes, and its TTL can end at once. Call `tick`, then write \
+                 again"
+            ));
+        }
+        overruled.map(|count| {
+            let (key, winner) = (last.key.escape_ascii(), last.winner.escape_ascii());
+            let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
+            format!(
+                "this host's write of the shared key '{key}'{more} has lost to a write of {winner} \
+                 whose time is {} s ahead of this machine's clock. Check both clocks. Then write \
+                 the key again: a write wins over the value that its host holds. A new node holds \
+                 it after `wait_joined`",
+                last.ahead_ms / 1000
+            )
+        })
+    }
+}

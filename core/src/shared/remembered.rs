@@ -1,0 +1,351 @@
+//! Retention of the shared keys that hosts eventually forget: deleted keys, and keys with an expiry
+//! time, after which hosts hide the value.
+//!
+//! A deleted key is kept as a tombstone, so that hosts that missed the delete learn of it. Every
+//! host keeps the same fixed number of the newest tombstones, regardless of their age. Of the keys
+//! with a TTL, it keeps as many that were written last, and as many that expire last. No rule reads
+//! a clock. So hosts that are in sync forget the same keys, and do not send them to each other.
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+use crate::shared::key::Withheld;
+use crate::shared::ranking::Ranking;
+use crate::wire::shared::{SharedValue, time_of};
+use crate::wire::short::ShortId;
+
+/// The typical memory of a key without a value, if it has no TTL, and if it has one.
+const DELETED_BYTES: usize = 130;
+const EXPIRED_BYTES: usize = 230;
+
+/// The properties of a shared key that determine when hosts forget it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Retention {
+    version: u64,
+    /// The expiry time, or 0 if the key has no TTL.
+    end_ms: u64,
+    has_value: bool,
+    withheld: Option<Withheld>,
+}
+
+impl Retention {
+    pub(crate) fn new(version: u64, shared: &SharedValue<'_>, withheld: Option<Withheld>) -> Self {
+        let has_value = shared.value.is_some();
+        Retention { version, end_ms: shared.expiry_ms(), has_value, withheld }
+    }
+
+    /// Whether the key has a value and no TTL, and is gossiped. Hosts never forget such a key.
+    pub(crate) const fn is_permanent(&self) -> bool {
+        self.has_value && self.end_ms == 0 && self.withheld.is_none()
+    }
+
+    /// The key as it is ranked, if it has a TTL and is gossiped.
+    fn ranked(&self, short: ShortId) -> Option<Expiring> {
+        (self.end_ms > 0 && self.withheld.is_none()).then_some(self.expiring(short))
+    }
+
+    /// The key as it is listed among the values with a TTL, if it is one.
+    fn valued(&self, short: ShortId) -> Option<Expiring> {
+        (self.end_ms > 0 && self.has_value).then_some(self.expiring(short))
+    }
+
+    const fn expiring(&self, short: ShortId) -> Expiring {
+        Expiring { end_ms: self.end_ms, version: self.version, short }
+    }
+}
+
+/// A key with a TTL. These sort by their expiry times.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Expiring {
+    pub(crate) end_ms: u64,
+    pub(crate) version: u64,
+    pub(crate) short: ShortId,
+}
+
+impl Expiring {
+    /// The first key that expires after `time_ms`.
+    const fn after(time_ms: u64) -> Self {
+        Expiring { end_ms: time_ms.saturating_add(1), version: 0, short: 0 }
+    }
+
+    const fn by_version(self) -> (u64, ShortId, u64) {
+        (self.version, self.short, self.end_ms)
+    }
+}
+
+/// Short ids, sorted by a version or by a time.
+type Sorted = BTreeSet<(u64, ShortId)>;
+
+/// An index of the deleted and the expiring shared keys, in the order in which they are forgotten.
+#[derive(Debug, Default)]
+pub(crate) struct Remembered {
+    /// The number of keys that each list keeps.
+    max: usize,
+    /// The number of keys with a value and no TTL, which are never forgotten.
+    pub(crate) permanent: u64,
+    /// The deleted keys that had no TTL, sorted by version.
+    deleted: Sorted,
+    /// The keys with a TTL, each with the time at which it has arrived from a peer, or 0. They stay
+    /// here when deleted, so that short-lived keys do not displace the tombstones in `deleted`.
+    by_version: Ranking<(u64, ShortId, u64), u64>,
+    /// The same keys. An expired one ranks below all that are live.
+    by_end: Ranking<Expiring, ()>,
+    /// The keys that have lost their place on top of one ranking, and may have none in the other.
+    demoted: Vec<Expiring>,
+    /// The keys with a TTL that have a value, withheld or not.
+    values: BTreeSet<Expiring>,
+    /// The keys that are [`Withheld::Displaced`], sorted by expiry time.
+    displaced: Sorted,
+    /// The keys that are [`Withheld::Ahead`], sorted by version.
+    ahead: Sorted,
+    /// The keys that are [`Withheld::Dead`], sorted by version.
+    dead: Sorted,
+    /// The latest time of arrival in `by_version`.
+    last_arrival_ms: u64,
+    /// The value of `last_arrival_ms` when [`note_arrival`](Remembered::note_arrival) last found a
+    /// gap. Arrivals up to then are no evidence of another gap.
+    gap_ms: u64,
+}
+
+impl Remembered {
+    pub(crate) fn new(max: usize) -> Self {
+        Remembered { max, ..Remembered::default() }
+    }
+
+    /// Records that a key has changed from `before` to `after`.
+    pub(crate) fn change(
+        &mut self,
+        short: ShortId,
+        before: Option<Retention>,
+        after: Option<Retention>,
+    ) {
+        if before == after {
+            return;
+        }
+        before.into_iter().for_each(|before| self.set_listed(short, before, false));
+        after.into_iter().for_each(|after| self.set_listed(short, after, true));
+        let [before, after] = [before, after].map(|it| it?.ranked(short));
+        if before != after {
+            self.rank(before, after);
+        }
+    }
+
+    fn rank(&mut self, before: Option<Expiring>, after: Option<Expiring>) {
+        if let Some(key) = after {
+            let old = self.by_version.insert(key.by_version(), 0, self.max);
+            let old = old.map(|(version, short, end_ms)| Expiring { end_ms, version, short });
+            self.demoted.extend(old.into_iter().chain(self.by_end.insert(key, (), self.max)));
+        }
+        if let Some(key) = before {
+            self.by_version.remove(&key.by_version());
+            self.by_end.remove(&key);
+        }
+    }
+
+    /// Adds a key to the lists that it belongs on, or removes it from them.
+    fn set_listed(&mut self, short: ShortId, retention: Retention, is_listed: bool) {
+        let Retention { version, end_ms, has_value, withheld } = retention;
+        let set = |list: &mut Sorted, number: u64| {
+            if is_listed {
+                list.insert((number, short))
+            } else {
+                list.remove(&(number, short))
+            };
+        };
+        match retention.valued(short) {
+            Some(key) if is_listed => drop(self.values.insert(key)),
+            Some(key) => drop(self.values.remove(&key)),
+            None => {}
+        }
+        match withheld {
+            Some(Withheld::Displaced) => set(&mut self.displaced, end_ms),
+            Some(Withheld::Ahead) => set(&mut self.ahead, version),
+            Some(Withheld::Dead) => set(&mut self.dead, version),
+            None if end_ms > 0 => {}
+            None if !has_value => set(&mut self.deleted, version),
+            None if is_listed => self.permanent += 1,
+            None => self.permanent -= 1,
+        }
+    }
+
+    /// Returns the oldest of the recently written keys, if there are at least `len`. These are the
+    /// keys with a TTL, or the deleted ones if `end_ms` is 0.
+    fn oldest(&self, end_ms: u64, len: usize) -> Option<(u64, ShortId)> {
+        if end_ms > 0 {
+            self.by_version.lowest(len).map(|(version, short, _)| (version, short))
+        } else {
+            (self.deleted.len() >= len).then(|| self.deleted.first().copied())?
+        }
+    }
+
+    /// The keys with a TTL below this (version, short id) stay only for their late expiry.
+    pub(crate) fn oldest_recent(&self) -> (u64, ShortId) {
+        self.oldest(1, self.max).unwrap_or_default()
+    }
+
+    /// Returns whether a write would be gossiped rather than forgotten immediately.
+    pub(crate) fn would_keep(&self, short: ShortId, retention: Retention) -> bool {
+        // Equality counts, because the write may replace the oldest key itself with the same
+        // version.
+        let is_recent = || {
+            let oldest = self.oldest(retention.end_ms, self.max);
+            oldest.is_none_or(|oldest| oldest <= (retention.version, short))
+        };
+        let is_lasting = |key| self.by_end.lowest(self.max).is_none_or(|lowest| lowest <= key);
+        retention.is_permanent()
+            || self.max > 0 && (is_recent() || retention.ranked(short).is_some_and(is_lasting))
+    }
+
+    /// Returns whether there is room for a displaced value that expires at `end_ms`.
+    pub(crate) fn would_withhold(&self, short: ShortId, end_ms: u64) -> bool {
+        self.displaced.len() < self.max || self.displaced.first() < Some(&(end_ms, short))
+    }
+
+    /// Returns the version that a delete or an expiring write must exceed in order not to be
+    /// forgotten immediately. Returns 0 if its list has room.
+    pub(crate) fn floor(&self, end_ms: u64) -> u64 {
+        self.oldest(end_ms, self.max).map_or(0, |(version, _)| version)
+    }
+
+    /// Returns the highest version in the list for this expiry time, if that list is at least half
+    /// full. Otherwise returns 0.
+    pub(crate) fn newest_if_crowded(&self, end_ms: u64) -> u64 {
+        let newest = if end_ms > 0 { self.newest() } else { self.deleted.last().map(|it| it.0) };
+        self.oldest(end_ms, self.max / 2).and(newest).unwrap_or(0)
+    }
+
+    /// The highest version of a key with a TTL.
+    fn newest(&self) -> Option<u64> {
+        self.by_version.top.keys().next_back().map(|newest| newest.0)
+    }
+
+    /// Returns the next key to forget, which the caller must remove or withhold.
+    pub(crate) fn take_surplus(&mut self) -> Option<(u64, ShortId)> {
+        while let Some(key) = self.demoted.pop() {
+            if self.by_version.rest.contains_key(&key.by_version())
+                && self.by_end.rest.contains_key(&key)
+            {
+                return Some((key.version, key.short));
+            }
+        }
+        self.oldest(0, self.max.saturating_add(1))
+    }
+
+    /// Returns the displaced key that expires first, if there are too many.
+    pub(crate) fn spare_displaced(&self) -> Option<ShortId> {
+        self.displaced.first().filter(|_| self.displaced.len() > self.max).map(|first| first.1)
+    }
+
+    /// The number of keys that are [`Withheld::Ahead`].
+    pub(crate) fn ahead_len(&self) -> usize {
+        self.ahead.len()
+    }
+
+    /// The number of keys that are [`Withheld::Dead`], and the newest of them.
+    pub(crate) fn dead(&self) -> Option<(usize, ShortId)> {
+        self.dead.last().map(|(_, short)| (self.dead.len(), *short))
+    }
+
+    /// The lowest version among the keys that are [`Withheld::Ahead`], and its key.
+    pub(crate) fn first_ahead(&self) -> Option<(u64, ShortId)> {
+        self.ahead.first().copied()
+    }
+
+    /// Records that a write with a TTL has arrived from a peer. Returns whether there may be a gap:
+    /// keys that the peers have dropped before this host got them.
+    ///
+    /// A host with a gap has caught up from a full list. So the oldest key of its own list arrived
+    /// after all others had been written. The test is wider than that, to allow for skewed clocks:
+    /// the key arrived in the second half of the time that the list covers.
+    pub(crate) fn note_arrival(&mut self, key: Expiring, now_ms: u64) -> bool {
+        let (newest_ms, recent) = (self.newest().map_or(0, time_of), &mut self.by_version.top);
+        if let Some(arrival_ms) = recent.get_mut(&key.by_version()) {
+            *arrival_ms = now_ms.max(newest_ms).max(self.gap_ms + 1);
+            self.last_arrival_ms = self.last_arrival_ms.max(*arrival_ms);
+        }
+        let oldest = recent.first_key_value().filter(|_| recent.len() >= self.max);
+        let is_gap = oldest.is_some_and(|((version, ..), arrival_ms)| {
+            *arrival_ms > self.gap_ms && *arrival_ms >= time_of(*version).midpoint(newest_ms)
+        });
+        if is_gap {
+            self.gap_ms = self.last_arrival_ms;
+        }
+        is_gap
+    }
+
+    /// The approximate memory of the keys without a value, in bytes.
+    pub(crate) fn valueless_memory(&self) -> usize {
+        let with_ttl = self.by_end.top.len() + self.by_end.rest.len() + self.displaced.len();
+        DELETED_BYTES * self.deleted.len()
+            + EXPIRED_BYTES * with_ttl.saturating_sub(self.values.len())
+    }
+
+    /// Whether any value has a TTL.
+    pub(crate) fn has_expiries(&self) -> bool {
+        !self.values.is_empty()
+    }
+
+    /// Returns the values that expire between two times, given in either order. The earlier time is
+    /// exclusive, and the later one inclusive.
+    pub(crate) fn expiring_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
+        self.values.range(Expiring::after(one.min(other))..Expiring::after(one.max(other))).copied()
+    }
+
+    /// Like [`expiring_between`](Remembered::expiring_between), for the gossiped keys that have no
+    /// value.
+    pub(crate) fn valueless_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
+        let (from, to) = (Expiring::after(one.min(other)), Expiring::after(one.max(other)));
+        let keys = self.by_end.rest.range(from..to).chain(self.by_end.top.range(from..to));
+        keys.map(|(key, ())| *key).filter(|key| !self.values.contains(key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn retention(version: u64, end_ms: u64, has_value: bool) -> Retention {
+        Retention { version, end_ms, has_value, withheld: None }
+    }
+
+    #[test]
+    fn deleted_and_expiring_keys_have_separate_limits() {
+        let mut all = Remembered::new(1);
+        all.change(1, None, Some(retention(10, 0, false)));
+        all.change(2, None, Some(retention(20, 500, true)));
+        all.change(3, None, Some(retention(30, 0, true)));
+        assert_eq!((all.permanent, all.take_surplus()), (1, None));
+        assert!(!all.would_keep(4, retention(9, 0, false)), "the delete is older");
+        assert!(all.would_keep(4, retention(11, 0, false)));
+        assert!(!all.would_keep(4, retention(11, 500, false)), "it is older than the expiring key");
+        assert!(all.would_keep(4, retention(11, 501, false)), "it expires later");
+        assert!(all.would_keep(4, retention(1, 0, true)), "hosts never forget it");
+
+        all.change(2, Some(retention(20, 500, true)), Some(retention(21, 500, false)));
+        all.change(4, None, Some(retention(15, 900, true)));
+        assert_eq!(all.take_surplus(), None, "one was written last, and one expires last");
+        all.change(5, None, Some(retention(22, 600, true)));
+        assert_eq!(all.take_surplus(), Some((21, 2)));
+    }
+
+    #[test]
+    fn a_value_is_visible_until_it_expires() {
+        let mut all = Remembered::new(1);
+        let count = |all: &Remembered, one, other| all.expiring_between(one, other).count();
+        all.change(1, None, Some(retention(10, 500, true)));
+        assert_eq!(count(&all, 499, 500), 1);
+        assert_eq!(count(&all, 500, 499), 1, "the clock was set back");
+        assert_eq!((count(&all, 500, 900), count(&all, 0, 499)), (0, 0));
+        all.change(1, Some(retention(10, 500, true)), None);
+        assert_eq!(count(&all, 0, 900), 0);
+    }
+
+    /// Two hosts can delete a key at the same time. Then the versions of the deletes can be equal.
+    #[test]
+    fn the_oldest_delete_can_be_replaced_by_one_of_the_same_version() {
+        let mut all = Remembered::new(1);
+        all.change(7, None, Some(retention(5, 0, false)));
+        assert!(all.would_keep(7, retention(5, 0, false)));
+        assert!(!all.would_keep(6, retention(5, 0, false)), "it would be forgotten first");
+    }
+}

@@ -1,0 +1,189 @@
+//! Reassembly of large updates that arrive in fragments.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::maps::log::memory::reserve_tight;
+use crate::wire::delta::Fragment;
+use crate::wire::entry::Entry;
+use crate::wire::reader::Reader;
+
+/// A partial update may be discarded after this many consecutive fragments of other updates of the
+/// same participant. By then, probably no peer has that update any more.
+const MAX_UNRELATED_FRAGMENTS: u8 = 8;
+
+/// The approximate memory overhead of a partial update, in bytes.
+pub(crate) const PARTIAL_UPDATE_COST: usize = 200;
+
+/// The bytes received so far of a participant's next update.
+#[derive(Clone, Debug)]
+pub(crate) struct PartialUpdate {
+    version: u64,
+    total: u64,
+    bytes: Vec<u8>,
+    /// The number of fragments of other updates that have arrived since the last fragment of this
+    /// one.
+    unrelated: u8,
+    /// The value of [`Capacity::refusals`] when the latest fragment arrived. Used to detect stalled
+    /// updates.
+    touched: u64,
+}
+
+/// The result of adding a fragment.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Reassembly {
+    /// The fragment was added.
+    Added,
+    /// The fragment is a duplicate, would leave a gap, or belongs to another update.
+    Ignored,
+    /// The fragment does not fit into the memory that is currently free.
+    Full,
+    /// The complete update would exceed the maximum size.
+    TooLarge,
+}
+
+impl PartialUpdate {
+    /// The version of the update.
+    pub(crate) const fn version(&self) -> u64 {
+        self.version
+    }
+
+    /// The number of bytes received so far.
+    pub(crate) fn len(&self) -> usize {
+        self.bytes.len()
+    }
+
+    /// The number of bytes that count towards `fragment_bytes`.
+    pub(crate) fn memory(&self) -> usize {
+        PARTIAL_UPDATE_COST + self.bytes.len()
+    }
+
+    /// The value of [`Capacity::refusals`] when the latest fragment arrived.
+    pub(crate) const fn touched(&self) -> u64 {
+        self.touched
+    }
+
+    /// The update, if all of its fragments have arrived.
+    pub(crate) fn whole(&self) -> Option<&[u8]> {
+        (self.bytes.len() as u64 == self.total).then_some(&self.bytes)
+    }
+}
+
+/// The memory limits that apply when a fragment is added.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Capacity {
+    /// The size to which this participant's partial update may currently grow.
+    pub(crate) free_bytes: u64,
+    /// The maximum size of a complete update.
+    pub(crate) max_update_bytes: u64,
+    /// The number of fragments that the host has refused for lack of memory. It serves as a logical
+    /// clock.
+    pub(crate) refusals: u64,
+}
+
+/// Adds `fragment` to the partial update, or starts a new one, within the limits of `capacity`.
+pub(crate) fn add(
+    partial: &mut Option<Arc<PartialUpdate>>,
+    fragment: &Fragment<'_>,
+    capacity: Capacity,
+) -> Reassembly {
+    let Fragment { version, total, offset, bytes } = *fragment;
+    if total > capacity.max_update_bytes {
+        return Reassembly::TooLarge;
+    }
+    let is_other = partial.as_ref().is_none_or(|s| (s.version, s.total) != (version, total));
+    if is_other {
+        if let Some(partial) = partial {
+            let partial = Arc::make_mut(partial);
+            partial.unrelated = partial.unrelated.saturating_add(1);
+            if partial.unrelated < MAX_UNRELATED_FRAGMENTS {
+                return Reassembly::Ignored;
+            }
+        }
+        if offset > 0 {
+            return Reassembly::Ignored;
+        }
+        *partial = None;
+    }
+    if capacity.free_bytes < offset + bytes.len() as u64 {
+        return Reassembly::Full;
+    }
+    let partial = partial.get_or_insert_with(|| {
+        Arc::new(PartialUpdate { version, total, bytes: Vec::new(), unrelated: 0, touched: 0 })
+    });
+    let known = partial.bytes.len() as u64;
+    let Some(skip) = known.checked_sub(offset).and_then(|skip| usize::try_from(skip).ok()) else {
+        return Reassembly::Ignored;
+    };
+    let Some(more) = bytes.get(skip..).filter(|more| !more.is_empty()) else {
+        return Reassembly::Ignored;
+    };
+    let partial = Arc::make_mut(partial);
+    reserve_tight(&mut partial.bytes, more.len());
+    partial.bytes.extend_from_slice(more);
+    partial.unrelated = 0;
+    partial.touched = capacity.refusals;
+    Reassembly::Added
+}
+
+/// Decodes a reassembled update. Returns `None` unless `bytes` are exactly one entry with the given
+/// version.
+pub(crate) fn entry(version: u64, bytes: &[u8]) -> Option<Entry<'_>> {
+    let mut reader = Reader::new(bytes);
+    let entry = Entry::read(&mut reader).ok()?;
+    (reader.is_empty() && entry.version == version).then_some(entry)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CAPACITY: Capacity = Capacity { free_bytes: 100, max_update_bytes: 100, refusals: 0 };
+
+    fn fragment(version: u64, offset: u64, bytes: &[u8]) -> Fragment<'_> {
+        Fragment { version, total: 6, offset, bytes }
+    }
+
+    #[test]
+    fn fragments_may_overlap_repeat_and_arrive_out_of_order() {
+        let mut partial = None;
+        let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
+        assert_eq!(put(&fragment(3, 2, b"cd")), Reassembly::Ignored);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Added);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Ignored);
+        assert_eq!(put(&fragment(3, 3, b"d")), Reassembly::Ignored);
+        assert_eq!(put(&fragment(3, 1, b"bcd")), Reassembly::Added);
+        assert_eq!(put(&fragment(3, 4, b"ef")), Reassembly::Added);
+        assert_eq!(partial.as_ref().and_then(|partial| partial.whole()), Some(&b"abcdef"[..]));
+    }
+
+    #[test]
+    fn a_stalled_partial_update_is_discarded() {
+        let mut partial = None;
+        let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Added);
+        for _ in 1..MAX_UNRELATED_FRAGMENTS {
+            assert_eq!(put(&fragment(5, 0, b"AB")), Reassembly::Ignored);
+        }
+        assert_eq!(put(&fragment(5, 0, b"AB")), Reassembly::Added);
+        assert_eq!(partial.map(|partial| partial.version()), Some(5));
+    }
+
+    #[test]
+    fn a_refused_fragment_changes_nothing() {
+        let mut partial = None;
+        assert_eq!(
+            add(&mut partial, &fragment(3, 0, b"abc"), Capacity { free_bytes: 2, ..CAPACITY }),
+            Reassembly::Full
+        );
+        assert_eq!(
+            add(
+                &mut partial,
+                &fragment(3, 0, b"abc"),
+                Capacity { max_update_bytes: 5, ..CAPACITY }
+            ),
+            Reassembly::TooLarge
+        );
+        assert!(partial.is_none());
+    }
+}

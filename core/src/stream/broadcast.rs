@@ -1,0 +1,121 @@
+//! Pushes that many hosts read, such as those in shared memory. They carry changes and nothing
+//! else, and no stream belongs to them.
+
+use alloc::vec::Vec;
+
+use crate::host::Host;
+use crate::round::apply::Applied;
+use crate::round::terms::{Pushes, StreamTerms, Terms};
+use crate::stream::frame::MAX_LONG_MESSAGE;
+use crate::stream::outbox::Source;
+use crate::stream::pusher::Pusher;
+use crate::wire::message::Message;
+use crate::wire::push::Features;
+use crate::wire::short::ShortId;
+
+/// A push has space for the largest key and value that the default limits allow. No round could
+/// bring them once their writer is killed.
+const SHARE_BYTES: usize = (1 << 20) + (4 << 10);
+
+const MAX_REPEATED_BYTES: usize = 64 << 10;
+
+/// The pushes of one host to all readers.
+#[derive(Debug)]
+pub struct Broadcast {
+    pusher: Pusher,
+    /// The version before the latest *run* of the own map: entries that each replace the last one.
+    run_from: u64,
+}
+
+impl Broadcast {
+    /// Stands for the writer and for all readers, wherever a peer is named.
+    pub const PEER: ShortId = 0;
+
+    /// Starts after all changes so far. A small own map goes out whole with the first push, so a
+    /// reader can apply that without a round.
+    pub fn new(host: &mut Host) -> Self {
+        let mut pusher = Pusher::new(host);
+        pusher.share.bytes = SHARE_BYTES;
+        pusher.on_features(pusher.offer);
+        pusher.on_round_completed();
+        if host.view().own_bytes() <= MAX_REPEATED_BYTES {
+            pusher.repeat_own();
+        }
+        Broadcast { run_from: pusher.own_sent(), pusher }
+    }
+
+    /// Builds a push with the next changes from the sources that `wants` accepts.
+    pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
+        self.pusher.follow_generation(host);
+        let before = self.pusher.own_sent();
+        let push = self.pusher.next(host, stream_terms(), false, wants);
+        if self.pusher.own_from.take().is_none() && self.pusher.own_sent() != before {
+            self.run_from = self.pusher.own_sent().saturating_sub(1);
+        }
+        push
+    }
+
+    /// Returns the subject of the next push, if that is one write of a key. A later push of this
+    /// host with that subject makes this one needless. So a push of a run covers the whole run.
+    #[inline]
+    pub fn choose_subject(&mut self, host: &Host) -> Option<u64> {
+        self.pusher.own_from = self.pusher.is_sole_rewrite(host).then_some(self.run_from);
+        let run = self.pusher.own_from.map(|from| host.generation().rotate_left(32) ^ from);
+        run.or_else(|| self.pusher.sole_item(host).filter(|it| host.view().at(*it).is_none()))
+    }
+
+    /// Whether changes are left for another push.
+    #[inline]
+    pub fn has_changes(&self, host: &Host) -> bool {
+        self.pusher.has_changes(host)
+    }
+
+    /// Returns whether some change fits into no push. Rounds must then carry all changes so far.
+    #[inline]
+    pub fn take_need_for_rounds(&mut self, host: &mut Host) -> bool {
+        let needs_rounds = self.pusher.needs_round();
+        if needs_rounds {
+            *self = Broadcast::new(host);
+        }
+        needs_rounds
+    }
+
+    /// The terms with which a reader unpacks and decodes a push.
+    #[inline]
+    pub fn terms(host: &Host) -> Terms {
+        host.view().stream_terms(stream_terms())
+    }
+
+    /// Applies the changes of a push. Returns `false` if some are new, but cannot be applied.
+    pub fn apply(host: &mut Host, push: &Message<'_>) -> bool {
+        let source = Source { host: Self::PEER, is_push: true };
+        let mut applied = Applied {
+            // Only an answer needs this field, and a broadcast gets none. Setting it saves lookups.
+            is_news: true,
+            peer: push.sender.short,
+            source: host.outbox.relays(Self::PEER).then_some(source),
+            seed: host.rng.u64(..),
+            ..Applied::default()
+        };
+        if let Some(delta) = push.delta {
+            delta.participants().for_each(|updates| host.apply_updates(&updates, &mut applied));
+        }
+        !applied.has_skipped
+    }
+}
+
+fn stream_terms() -> StreamTerms {
+    StreamTerms {
+        expected: None,
+        pushes: Pushes::Agreed,
+        offer: Features::default(),
+        message_bytes: (MAX_LONG_MESSAGE, MAX_LONG_MESSAGE),
+        asked: None,
+        progress: None,
+        is_pull: false,
+        is_read_only: false,
+        is_unsealed: false,
+        peer: None,
+        accepts_compressed: false,
+    }
+}

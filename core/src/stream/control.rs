@@ -1,0 +1,60 @@
+//! The control messages: what two nodes tell each other in a push, beside the changes.
+//!
+//! The core only carries them. A node decides when to send one, and what to do about it.
+
+use alloc::vec::Vec;
+use core::mem::discriminant;
+
+use crate::state::view::View;
+use crate::wire::doubts;
+use crate::wire::message::Message;
+use crate::wire::notice::Notice;
+use crate::wire::receipt::{Question, Receipt};
+use crate::wire::short::ShortId;
+
+/// One control message. It replaces an earlier one of its kind that is still waiting.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Control {
+    /// Asks the peer to relay changes between the sender and all hosts other than these. `None`
+    /// withdraws the request.
+    Relay(Option<Vec<ShortId>>),
+    /// Says where the sender stands in the layout.
+    Notice(Notice),
+    /// Asks whether the peer holds all changes so far.
+    Question(Question),
+    /// Answers that.
+    Receipt(Receipt),
+    /// The incarnations that have failed or are under suspicion, with their remaining milliseconds.
+    Suspicions(Vec<(u64, u64)>),
+}
+
+/// The control messages that wait in one direction of a stream.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Controls(Vec<Control>);
+
+impl Controls {
+    /// Reads the sections of a push whose updates `view` has applied. Skips an invalid section.
+    pub(crate) fn read(message: &Message<'_>, view: &View) -> Self {
+        let all = [
+            Notice::read(message).map(Control::Notice),
+            Question::read(message, view).map(Control::Question),
+            Receipt::read(message).map(Control::Receipt),
+            doubts::read(message).map(Control::Suspicions),
+        ];
+        Controls(all.into_iter().flatten().collect())
+    }
+
+    pub(crate) fn add(&mut self, control: Control) {
+        self.0.retain(|other| discriminant(other) != discriminant(&control));
+        self.0.push(control);
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Control> {
+        self.0.iter()
+    }
+
+    /// Takes the oldest message that `is_due`.
+    pub(crate) fn take(&mut self, is_due: impl Fn(&Control) -> bool) -> Option<Control> {
+        Some(self.0.remove(self.0.iter().position(is_due)?))
+    }
+}

@@ -1,0 +1,479 @@
+//! The pushes of one end of a stream.
+//!
+//! A complete round shows that the peer has everything up to a [`Mark`]. Each push carries the
+//! changes after the mark, and advances it. If a push cannot carry them, the end asks for a round,
+//! and pushes nothing until that round has given it a new mark.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::mem;
+
+use crate::host::Host;
+use crate::maps::log::scan::Quota;
+use crate::round::compare::Missing;
+use crate::round::decide::Payload;
+use crate::round::describe::put_acked;
+use crate::round::put::Fit;
+use crate::round::terms::StreamTerms;
+use crate::shared::key::SharedKey;
+use crate::state::held::Held;
+use crate::state::view::View;
+use crate::stream::control::{Control, Controls};
+use crate::stream::frame::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
+use crate::stream::outbox::{Item, Outbox, Source};
+use crate::wire::delta::{Trailer, put_header};
+use crate::wire::doubts;
+use crate::wire::entry::{Body, Entry};
+use crate::wire::message::{Kind, Writer, tag};
+use crate::wire::notice::Notice;
+use crate::wire::push::{Features, MAX_DIRECT, Push, Relay};
+use crate::wire::short::ShortId;
+use crate::wire::varint;
+
+/// The space in a push for the host's own map, and again for all other changes. Two of these and
+/// the longest other sections fit into a message on a stream.
+const SHARE: Quota = Quota { bytes: 120 << 10, entries: 2048 };
+
+/// A point in the changes of a host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Mark {
+    /// The generation and version of the host's own map.
+    own: (u64, u64),
+    /// The position in the host's outbox.
+    outbox: u64,
+}
+
+impl Mark {
+    /// The end of the changes that are visible now. A durable write is visible once it is stored.
+    fn of(host: &Host) -> Self {
+        Mark { own: host.state.own().reached(), outbox: host.outbox.end() }
+    }
+}
+
+/// Some changes cannot be pushed, because they are too large or are no longer listed.
+struct NeedsRound;
+
+/// The pushes of one end of a stream.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Pusher {
+    /// What this end announces.
+    pub(crate) offer: Features,
+    /// What both ends have announced.
+    agreed: Features,
+    /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
+    sent: Option<Mark>,
+    /// The host's mark at the last attempt to push.
+    latest: Mark,
+    /// A mark that is not later than the start of the current round.
+    round_start: Mark,
+    /// Whether the peer's last message of a round was sealed.
+    pub(crate) is_peer_sealing: bool,
+    /// Whether a push has failed, in either direction, and only a round can repair that.
+    needs_round: bool,
+    /// Whether this end has yet to send a ping.
+    must_ping: bool,
+    /// Whether this end has yet to answer a ping.
+    must_answer: bool,
+    /// Whether the answer to a ping has arrived.
+    has_answer: bool,
+    /// The control messages that this end has yet to send, and those that it has received.
+    outgoing: Controls,
+    incoming: Controls,
+    /// This end's latest notice, and the latest requests to relay. They hold until the next one.
+    notice: Option<Notice>,
+    relay: Relay,
+    peer_relay: Relay,
+    message_bytes: usize,
+    /// The space in a push, which is [`SHARE`] on a stream.
+    pub(super) share: Quota,
+    /// The `from` of the next push of the own map, if that has no entries between it and `sent`.
+    pub(super) own_from: Option<u64>,
+}
+
+impl Pusher {
+    pub(crate) fn new(host: &mut Host) -> Self {
+        host.outbox.is_used = true;
+        Pusher {
+            offer: Features { accepts_pushes: true, ..Features::default() },
+            agreed: Features::default(),
+            sent: None,
+            latest: Mark::of(host),
+            round_start: Mark::of(host),
+            is_peer_sealing: true,
+            needs_round: false,
+            must_ping: false,
+            must_answer: false,
+            has_answer: false,
+            outgoing: Controls::default(),
+            incoming: Controls::default(),
+            notice: None,
+            relay: None,
+            peer_relay: None,
+            message_bytes: MAX_STREAM_MESSAGE,
+            share: SHARE,
+            own_from: None,
+        }
+    }
+
+    /// Whether both ends have announced that they accept pushes.
+    pub const fn is_agreed(&self) -> bool {
+        self.agreed.accepts_pushes
+    }
+
+    /// Announces that this end answers questions. With `is_required`, it accepts pushes only from
+    /// a peer that does so too.
+    pub const fn offer_receipts(&mut self, is_required: bool) {
+        (self.offer.gives_receipts, self.offer.accepts_pushes) = (true, !is_required);
+    }
+
+    /// Whether both ends have announced that they answer questions.
+    pub const fn has_receipts(&self) -> bool {
+        self.agreed.gives_receipts
+    }
+
+    /// Sends a control message with the next push. Returns `false` if the peer has it already, or
+    /// would not understand it.
+    ///
+    /// A question waits for all changes so far. Suspicions get a push of their own.
+    pub fn send(&mut self, mut control: Control) -> bool {
+        let is_new = match &mut control {
+            Control::Relay(direct) => {
+                if let Some(direct) = direct {
+                    direct.sort_unstable();
+                    direct.dedup();
+                    direct.truncate(MAX_DIRECT);
+                }
+                mem::replace(&mut self.relay, direct.clone()) != *direct
+            }
+            _ if !self.has_receipts() => false,
+            Control::Notice(notice) => self.notice.replace(notice.clone()).as_ref() != Some(notice),
+            Control::Suspicions(lines) => !lines.is_empty(),
+            Control::Question(_) | Control::Receipt(_) => true,
+        };
+        if is_new {
+            self.outgoing.add(control);
+        }
+        is_new
+    }
+
+    /// Takes the next control message that has arrived.
+    pub fn receive(&mut self) -> Option<Control> {
+        self.incoming.take(|_| true)
+    }
+
+    /// The control messages that this end has yet to send.
+    pub(crate) fn unsent(&self) -> impl Iterator<Item = &Control> {
+        self.outgoing.iter()
+    }
+
+    /// Sends a [`Control::Notice`].
+    pub fn notify(&mut self, notice: Notice) {
+        self.send(Control::Notice(notice));
+    }
+
+    /// Takes the [`Control::Notice`] that has arrived.
+    pub fn take_notice(&mut self) -> Option<Notice> {
+        let control = self.incoming.take(|it| matches!(it, Control::Notice(_)));
+        if let Some(Control::Notice(notice)) = control { Some(notice) } else { None }
+    }
+
+    /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
+    pub const fn set_message_bytes(&mut self, bytes: usize) {
+        self.message_bytes = bytes;
+    }
+
+    /// The maximum sizes of a message that this end sends, and of one that it accepts.
+    pub(crate) fn message_bytes(&self) -> (usize, usize) {
+        let limit = if self.has_receipts() { MAX_LONG_MESSAGE } else { MAX_STREAM_MESSAGE };
+        (self.message_bytes.clamp(MAX_STREAM_MESSAGE, limit), limit)
+    }
+
+    /// Records what the peer has announced in a message of a round.
+    pub(crate) const fn on_features(&mut self, peer: Features) {
+        if !self.is_agreed() {
+            self.agreed = self.offer.agree(peer);
+        }
+    }
+
+    /// Records that only a round can show what the peer has.
+    pub const fn ask_for_round(&mut self) {
+        self.needs_round = true;
+    }
+
+    /// Makes the next push ask the peer for a sign of life.
+    pub const fn ping(&mut self) {
+        self.must_ping = true;
+    }
+
+    /// Makes the next push go out even if it is empty.
+    pub const fn show_life(&mut self) {
+        self.must_answer = true;
+    }
+
+    /// Whether the peer waits for a push as a sign of life.
+    pub const fn is_pinged(&self) -> bool {
+        self.must_answer
+    }
+
+    /// Returns whether the answer to a ping has arrived since the last call. Only a peer that
+    /// [gives receipts](Pusher::has_receipts) marks its answers.
+    pub fn take_answer(&mut self) -> bool {
+        mem::take(&mut self.has_answer)
+    }
+
+    /// Whether some changes of the host have been neither pushed nor skipped.
+    pub fn has_changes(&self, host: &Host) -> bool {
+        self.sent.is_some_and(|sent| sent != Mark::of(host))
+    }
+
+    /// Returns the shared key or the copy, if one change of it is all that is left to push.
+    pub(crate) fn sole_item(&self, host: &Host) -> Option<ShortId> {
+        let sent =
+            self.sent.filter(|it| Mark { outbox: it.outbox + 1, ..*it } == Mark::of(host))?;
+        Some(host.outbox.since(sent.outbox)?.next()?.short)
+    }
+
+    /// The version of the own map that the peer was sent.
+    pub(super) fn own_sent(&self) -> u64 {
+        self.sent.map_or(0, |sent| sent.own.1)
+    }
+
+    /// Whether all that is left to push is one write of the own key that was sent last.
+    pub(super) fn is_sole_rewrite(&self, host: &Host) -> bool {
+        let Some(Mark { own: (generation, sent @ 1..), outbox }) = self.sent else { return false };
+        let has_replaced = |it: Entry<'_>| it.version > sent && matches!(it.body, Body::One(_));
+        Mark { own: (generation, sent + 1), outbox } == Mark::of(host)
+            && host.state.own().log.after(sent - 1).next().is_some_and(has_replaced)
+    }
+
+    /// Passes over all changes so far, except those of the host's own map.
+    pub fn skip(&mut self, host: &Host) {
+        self.sent.iter_mut().for_each(|sent| sent.outbox = host.outbox.end());
+    }
+
+    /// Whether a round is needed to repair a push.
+    pub const fn needs_round(&self) -> bool {
+        self.needs_round
+    }
+
+    /// Returns whether a round is needed to repair a push, and clears that need.
+    pub fn take_need_for_round(&mut self) -> bool {
+        mem::take(&mut self.needs_round)
+    }
+
+    /// Sends a [`Control::Relay`].
+    pub fn set_relay(&mut self, direct: Option<Vec<ShortId>>) {
+        self.send(Control::Relay(direct));
+    }
+
+    /// The ascending short ids of the peer's direct peers, if it has asked this host to relay.
+    pub fn peer_relay(&self) -> Option<&[ShortId]> {
+        self.peer_relay.as_deref()
+    }
+
+    /// Lets the next push carry the host's own map from its start.
+    pub(crate) fn repeat_own(&mut self) {
+        self.sent.iter_mut().for_each(|sent| sent.own.1 = 0);
+    }
+
+    /// Lets the pushes carry a new generation from its start, in place of a round.
+    pub(crate) fn follow_generation(&mut self, host: &Host) {
+        let start = (host.state.own().generation, 0);
+        self.sent.iter_mut().for_each(|sent| sent.own = sent.own.max(start));
+    }
+
+    /// Records the host's current state. Every round that starts later covers it.
+    pub(crate) fn observe(&mut self, host: &Host) {
+        self.latest = Mark::of(host);
+    }
+
+    pub(crate) fn on_round_started(&mut self) {
+        self.round_start = self.latest;
+    }
+
+    pub(crate) fn on_round_completed(&mut self) {
+        let Mark { own, outbox } = self.round_start;
+        let sent = self.sent.unwrap_or(self.round_start);
+        let sent = Mark { own: sent.own.max(own), outbox: sent.outbox.max(outbox) };
+        self.sent = self.is_agreed().then_some(sent);
+    }
+
+    /// Handles the section of a received push.
+    pub(crate) fn on_push(&mut self, mut push: Push) {
+        self.needs_round |= push.asks_for_round;
+        self.must_answer |= push.is_ping;
+        self.has_answer |= push.is_answer;
+        if let Some(relay) = push.relay {
+            self.peer_relay.clone_from(&relay);
+            self.incoming.add(Control::Relay(relay));
+        }
+        while let Some(control) = push.controls.take(|_| self.has_receipts()) {
+            self.incoming.add(control);
+        }
+    }
+
+    /// Builds the next push, if there is anything to send. It has the changes from the sources
+    /// that `wants` accepts. Only the responder asks for rounds, because the initiator starts them.
+    pub(crate) fn next(
+        &mut self,
+        host: &mut Host,
+        stream: StreamTerms,
+        is_responder: bool,
+        wants: impl Fn(Source) -> bool,
+    ) -> Option<Vec<u8>> {
+        let has_changes = self.has_changes(host) && !stream.is_pull;
+        let has_requests = self.must_ping || self.needs_round && is_responder;
+        let has_requests = has_requests || self.outgoing.iter().next().is_some();
+        if !self.is_agreed() || !has_changes && !has_requests && !self.must_answer {
+            self.must_answer = false;
+            return None;
+        }
+        if self.outgoing.iter().any(|it| matches!(it, Control::Question(_))) {
+            host.state.track_full_sketch();
+        }
+        let (view, outbox) = (host.view(), &host.outbox);
+        let mut terms = view.stream_terms(stream);
+        // A peer that does not seal may have no secret. Its answers are not sealed either.
+        terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
+        let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
+        let suspicions = self.outgoing.take(|it| matches!(it, Control::Suspicions(_)));
+        if let Some(Control::Suspicions(lines)) = suspicions {
+            Push::default().put(&mut out);
+            doubts::put(&mut out, &lines);
+            return Some(terms.pack(out.finish(), false, host.rng.u64(..)));
+        }
+        let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
+        if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
+            let result = out.section(tag::DELTA, usize::MAX, 200, |out, _| {
+                if wants(Source::own(view.own_short())) {
+                    put_own(out, view, &mut sent.own, self.own_from, self.share)?;
+                }
+                put_outbox(out, view, outbox, &mut sent.outbox, self.share, wants)
+            });
+            if result.is_err() {
+                (self.sent, self.needs_round) = (None, true);
+            }
+        }
+        let has_updates = out.len() > start;
+        let is_complete = !self.has_changes(host);
+        let (mut relay, mut notice, mut question, mut receipt) = (None, None, None, None);
+        let is_due = |it: &Control| is_complete || !matches!(it, Control::Question(_));
+        while let Some(control) = self.outgoing.take(is_due) {
+            match control {
+                Control::Relay(it) => relay = Some(it),
+                Control::Notice(it) => notice = Some(it),
+                Control::Question(it) => question = Some(it),
+                Control::Receipt(it) => receipt = Some(it),
+                Control::Suspicions(_) => {}
+            }
+        }
+        let push = Push {
+            asks_for_round: is_responder && self.take_need_for_round(),
+            is_ping: mem::take(&mut self.must_ping),
+            is_answer: must_answer && self.has_receipts(),
+            relay,
+            controls: Controls::default(),
+        };
+        let has_sections = notice.is_some() || question.is_some() || receipt.is_some();
+        if !has_updates && !must_answer && !has_sections && push == Push::default() {
+            return None;
+        }
+        // The sections go in the order of their tags.
+        if receipt.is_some() {
+            put_acked(&mut out, stream.peer.and_then(|peer| view.at(peer)));
+        }
+        push.put(&mut out);
+        question.iter().for_each(|question| question.put(&mut out, view));
+        receipt.iter().for_each(|receipt| receipt.put(&mut out));
+        if question.is_some() {
+            host.state.put_own_span(&mut out);
+        }
+        notice.iter().for_each(|notice| notice.put(&mut out));
+        view.own_scope.iter().for_each(|scope| scope.put(&mut out));
+        if has_updates {
+            let own = host.state.own();
+            host.identity.sent.add(own.max_version, own.log.checksum());
+        }
+        Some(terms.pack(out.finish(), has_updates, host.rng.u64(..)))
+    }
+}
+
+/// Appends the updates of the host's own map after `sent`, and advances `sent`.
+fn put_own(
+    out: &mut Vec<u8>,
+    view: &View,
+    sent: &mut (u64, u64),
+    from: Option<u64>,
+    mut free: Quota,
+) -> Result<(), NeedsRound> {
+    let own = view.own();
+    if sent.0 != own.generation {
+        return Err(NeedsRound);
+    }
+    let Some(mut missing) = Missing::after(view.own_short(), own, sent.1) else {
+        return Ok(());
+    };
+    if let (Payload::Updates(held), Some(from)) = (&mut missing.payload, from) {
+        *held = from;
+    }
+    *sent = match missing.put(out, &mut free) {
+        Fit::All => own.reached(),
+        // After a missed compaction, only the peer can tell how much of the keep list it needs.
+        Fit::Part { to } if sent.1 >= own.gc_version => (own.generation, to),
+        Fit::Part { .. } | Fit::Nothing => return Err(NeedsRound),
+    };
+    Ok(())
+}
+
+/// Appends the current state of the items from `position` on, and advances `position`.
+fn put_outbox(
+    out: &mut Vec<u8>,
+    view: &View,
+    outbox: &Outbox,
+    position: &mut u64,
+    mut free: Quota,
+    wants: impl Fn(Source) -> bool,
+) -> Result<(), NeedsRound> {
+    let start = out.len();
+    // For each copy, the lowest version after which this push has its updates.
+    let mut written = BTreeMap::new();
+    for Item { short, source, version } in outbox.since(*position).ok_or(NeedsRound)? {
+        let before = out.len();
+        let fits = match wants(source).then(|| view.held(short)).flatten() {
+            None => true,
+            // Only the first fragments of the key have arrived.
+            Some(Held::Key(key)) if key.version == 0 => true,
+            // If the key was written again, a later item stands for it.
+            Some(Held::Key(key)) => key.version != version || put_shared(out, &key, &mut free),
+            // Only a round can tell the peer that nobody has heard this member.
+            Some(copy) if view.is_unheard(&copy) => true,
+            // An earlier item covers this one, unless a new generation has restarted the versions.
+            Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,
+            Some(Held::Map(copy)) => {
+                written.insert(short, version);
+                Missing::after(short, copy, version)
+                    .is_none_or(|missing| missing.put(out, &mut free) == Fit::All)
+            }
+        };
+        if !fits {
+            out.truncate(before);
+            return if before == start { Err(NeedsRound) } else { Ok(()) };
+        }
+        *position += 1;
+    }
+    Ok(())
+}
+
+/// Appends the write of a shared key, and subtracts it from `free`. Returns whether it fits.
+fn put_shared(out: &mut Vec<u8>, key: &SharedKey<'_>, free: &mut Quota) -> bool {
+    let (start, entry) = (out.len(), key.bytes);
+    if entry.len() > free.bytes {
+        return false;
+    }
+    put_header(out, key.key, 0, 0);
+    varint::put_bytes(out, entry);
+    Trailer { is_shared: true, ..Trailer::bare(key.version) }.put(out);
+    let rest = free.bytes.checked_sub(out.len() - start).zip(free.entries.checked_sub(1));
+    rest.map(|(bytes, entries)| *free = Quota { bytes, entries }).is_some()
+}
