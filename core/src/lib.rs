@@ -50,6 +50,7 @@ mod config;
 mod error;
 mod feed;
 mod host;
+mod internal;
 mod maps;
 mod messages;
 #[doc(hidden)]

@@ -29,6 +29,7 @@ pub(crate) mod doubts;
 pub(crate) mod entries;
 pub(crate) mod entry;
 pub(crate) mod envelope;
+pub(crate) mod extensions;
 pub(crate) mod keep;
 pub(crate) mod ledger;
 pub(crate) mod lines;

@@ -12,6 +12,7 @@ use crate::round::answer::{Answer, Learned};
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::refusal::Refusal;
 use crate::wire::bounds::EVICTED;
+use crate::wire::extensions::Extensions;
 use crate::wire::lines::{Acked, Refused};
 use crate::wire::message::{Message, Sender};
 
@@ -57,7 +58,10 @@ impl Host {
         }
         self.unheard.clear();
         self.note_refusal(message);
-        self.peers.permanent_keys = self.peers.permanent_keys.max(message.permanent_keys());
+        self.peers.permanent_keys = self
+            .peers
+            .permanent_keys
+            .max(Extensions::time(message).and_then(|time| time.permanent_keys));
         self.learn_ledger(message, answer);
         self.renew_if_due();
         self.peers.note_differences(differences);

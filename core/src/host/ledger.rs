@@ -4,9 +4,10 @@ use alloc::string::String;
 
 use crate::host::Host;
 use crate::round::answer::Answer;
+use crate::stream::control::ReceivedPush;
+use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{Objection, Span};
 use crate::wire::message::{Kind, Message};
-use crate::wire::push::Push;
 
 impl Host {
     /// Describes the shared keys that this host has set aside, if there are any.
@@ -45,16 +46,16 @@ impl Host {
         if answer.message.is_some() && self.state.ledger.has_objections() {
             self.state.view_mut().ledger.take_objections(message.sender.short);
         }
-        let section = message.ledger();
+        let section = Extensions::ledger(message);
         if message.kind == Kind::SynAck {
             let heard = &mut self.state.view_mut().ledger.heard;
-            *heard = section.map(|(outline, _)| outline).or(heard.map(|_| Default::default()));
+            *heard = section.map(|section| section.outline).or(heard.map(|_| Default::default()));
         }
-        let Some((_, Some(page))) = section else { return };
+        let Some(page) = section.and_then(|section| section.page) else { return };
         let may_take = match message.kind {
             Kind::Syn => answer.learned.lacks_no_shared_key,
             Kind::SynAck => page.nonce == self.state.nonce,
-            Kind::Ack => answer.push.as_ref().is_some_and(Push::has_found_same_state),
+            Kind::Ack => answer.push.as_ref().is_some_and(ReceivedPush::has_found_same_state),
         };
         if may_take {
             self.state.inherit_ledger(page.forgotten, Span::all(page.spans));

@@ -6,6 +6,7 @@ use crate::host::Host;
 use crate::round::answer::Answer;
 use crate::round::flow::{Flow, Round};
 use crate::round::terms::Terms;
+use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::rates::Rates;
 
@@ -53,7 +54,11 @@ impl Host {
         };
         if message.kind != Kind::Ack && budget > 0 {
             let participants = self.state.present() as u64;
-            flow.on_round(Round { peer: Rates::of(message), budget: budget as u64, participants });
+            flow.on_round(Round {
+                peer: Extensions::rates(message),
+                budget: budget as u64,
+                participants,
+            });
         }
         if answer.learned.has_omitted || message.more.is_some() {
             flow.on_overflow();

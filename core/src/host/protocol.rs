@@ -28,13 +28,12 @@ use crate::round::sample::Sample;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::round::vouch::Vouching;
 use crate::state::view::View;
-use crate::stream::control::Controls;
+use crate::stream::control::ReceivedPush;
 use crate::stream::outbox::{Item, Source};
 use crate::wire::delta::ParticipantDelta;
-use crate::wire::message::{Kind, Message, tag};
-use crate::wire::receipt::body;
-use crate::wire::scope::Scope;
-use crate::wire::unheard;
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message};
+use crate::wire::time::VISITOR_PREFIX;
 
 impl Host {
     /// Starts a round and returns its Syn, which has at most `budget` bytes. The host keeps no
@@ -111,8 +110,11 @@ impl Host {
         if message.kind == Kind::Syn {
             self.state.settle_ledger();
         }
-        message.objections().into_iter().flatten().for_each(|one| self.accept_objection(one));
-        if let Some(unheard) = unheard::read(message).filter(|_| self.state.is_node()) {
+        Extensions::objections(message)
+            .into_iter()
+            .flatten()
+            .for_each(|one| self.accept_objection(one));
+        if let Some(unheard) = Extensions::unheard(message).filter(|_| self.state.is_node()) {
             self.unheard = unheard;
         }
         let peer = message.sender.short;
@@ -121,7 +123,7 @@ impl Host {
         if has_whole_copies {
             self.state.track_checksums(peer);
         }
-        let source = || Source { host: peer, is_push: body(message, tag::PUSH).is_some() };
+        let source = || Source { host: peer, is_push: Extensions::has_push(message) };
         Applied {
             peer,
             source: (has_whole_copies && self.outbox.relays(peer)).then(source),
@@ -178,14 +180,16 @@ impl Host {
 }
 
 fn needs_sketch(message: &Message<'_>) -> bool {
-    message.sketch.is_some() || body(message, tag::QUESTION).is_some()
+    message.sketch.is_some() || Extensions::need_sketch(message)
 }
 
 impl View {
     /// Builds the answer to a message (step 3 of 4). This does not change the host.
     pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
         // A prefix costs a pass over all keys, which a follower must not be able to demand.
-        let scope = Scope::of(message).filter(|_| terms.is_stream() && !terms.is_read_only());
+        let scope = Extensions::scope(message)
+            .filter(|_| message.sender.id.starts_with(VISITOR_PREFIX))
+            .filter(|_| terms.is_stream() && !terms.is_read_only());
         let narrowed = scope.map(|scope| Box::new(self.narrowed(scope, needs_sketch(message))));
         let answer = narrowed.as_deref().unwrap_or(self).build_answer(message, applied, terms);
         Answer { is_news: applied.is_news, is_for_follower: terms.is_read_only(), ..answer }
@@ -195,7 +199,7 @@ impl View {
         if let Ok(Some(mut push)) = terms.push_in(message) {
             // A push is not answered. If it could not be applied, a round must repair that.
             push.asks_for_round |= applied.has_skipped;
-            push.controls = Controls::read(message, self);
+            let push = ReceivedPush::read(push, message, self);
             return Answer { push: Some(push), ..Answer::default() };
         }
         if *message.sender.id == *self.id() {
@@ -209,7 +213,7 @@ impl View {
         let lacks_no_shared_key = found.lacks_no_shared_key();
         let excerpts: Vec<_>;
         let Comparison { mut missing, wants, summary } = found;
-        if self.peer_scope.is_none() && body(message, tag::LASTING).is_none() {
+        if self.peer_scope.is_none() && !Extensions::keeps_lasting(message) {
             // The peer keeps only the keys with a TTL that were written last.
             missing.retain(|Missing { short, copy, .. }| {
                 (copy.reached().1, *short) >= applied.oldest_recent

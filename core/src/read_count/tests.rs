@@ -7,9 +7,10 @@ use super::READS;
 use crate::config::{Config, Limits, Process};
 use crate::host::Host;
 use crate::wire::delta::{Fragment, Trailer, put_header};
+use crate::wire::digest::Range;
 use crate::wire::entry::{put_compact, put_delete, put_set};
 use crate::wire::keep::{self, CatchUp};
-use crate::wire::message::{Kind, Sender, Writer, tag};
+use crate::wire::message::{Kind, RequestKind, Sender, Writer};
 use crate::wire::short::{cluster_hash, short_id};
 use crate::wire::sketch::CELL_LEN;
 use crate::wire::varint;
@@ -28,12 +29,16 @@ fn id(number: usize) -> [u8; 4] {
     (number as u32).to_be_bytes()
 }
 
-fn message(kind: Kind, tag: u64, body: &[u8]) -> Vec<u8> {
+fn message(kind: Kind, write: impl FnOnce(&mut Writer)) -> Vec<u8> {
     let cluster = cluster_hash(b"");
     let sender = Sender { id: b"x", short: short_id(cluster, b"x"), generation: 1, nonce: 0 };
     let mut out = Writer::new(kind, cluster, sender, 1 << 24);
-    out.section(tag, usize::MAX, body.len(), |out, _| out.extend_from_slice(body));
+    write(&mut out);
     out.finish()
+}
+
+fn syn(kind: RequestKind, body: &[u8]) -> Vec<u8> {
+    message(Kind::Syn, |out| out.request(kind, body, &[], &[]))
 }
 
 /// Encodes a participant delta that starts after version `from`.
@@ -53,7 +58,11 @@ fn written(put: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 
 /// Applies a delta, and returns the number of entries and copies that the host read.
 fn apply(host: &mut Host, delta: &[u8]) -> usize {
-    receive(host, &message(Kind::Ack, tag::DELTA, delta), 0)
+    receive(
+        host,
+        &message(Kind::Ack, |out| out.delta(usize::MAX, 1, |out, _| out.extend(delta))),
+        0,
+    )
 }
 
 /// Delivers a message, and returns the number of entries and copies that the host read.
@@ -174,7 +183,7 @@ fn a_short_digest_is_compared_with_few_copies() {
             let all =
                 (0..size).flat_map(|number| updates(&id(number), 0, &entry, Trailer::bare(1)));
             apply(&mut host, &all.collect::<Vec<_>>());
-            receive(&mut host, &message(Kind::Syn, tag::DIGEST, &[0]), budget)
+            receive(&mut host, &syn(RequestKind::Digest(Range::COMPLETE), &[]), budget)
         });
     }
 }
@@ -184,7 +193,7 @@ fn a_small_sketch_is_compared_with_few_unfinished_copies() {
     check(|size| {
         let mut host = host(Limits::default());
         apply(&mut host, &(0..size).flat_map(|number| fragment(number, 1)).collect::<Vec<_>>());
-        let sketch = message(Kind::Syn, tag::SKETCH, &[0; CELL_LEN]);
+        let sketch = syn(RequestKind::Sketch, &[0; CELL_LEN]);
         receive(&mut host, &sketch, 1_200);
         receive(&mut host, &sketch, 1_200)
     });

@@ -17,14 +17,15 @@ use crate::round::terms::{Pushes, StreamTerms, Terms};
 use crate::round::vouch::Vouching;
 use crate::state::held::Held;
 use crate::state::view::View;
+use crate::stream::control::ReceivedPush;
 use crate::wire::bounds::{EVICTED, MIN_BUDGET};
-use crate::wire::message::{FLAG_LEN, Kind, Message, More, Writer, tag};
-use crate::wire::push::{Features, Push};
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message, More, Writer};
+use crate::wire::push::Features;
 use crate::wire::rates::Rates;
-use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
-use crate::wire::time::{TIME_LEN, VISITOR_PREFIX, put_time};
-use crate::wire::unheard::{self, MAX_UNHEARD};
+use crate::wire::time::{Time, VISITOR_PREFIX};
+use crate::wire::unheard::MAX_UNHEARD;
 
 /// The minimum budget at which space is always reserved for the status sections (`heard` and
 /// `acked`). With a smaller budget, only the request has reserved space.
@@ -36,9 +37,6 @@ const MIN_DESCRIPTION_LEN: usize = MIN_REQUEST_LEN + MAX_STATUS_LEN;
 /// The maximum size of the updates in a Syn, in bytes. It is small because the peer may already
 /// have received these updates from another host.
 const MAX_SYN_DELTA_LEN: usize = 4096;
-
-/// The maximum size of the `more` section, in bytes.
-const MORE_LEN: usize = 20;
 
 impl View {
     /// Builds the Syn that starts a round.
@@ -106,7 +104,7 @@ pub struct Answer {
     /// Whether the received message was the first to show a ledger that this host lacks.
     pub(crate) is_first_ledger: bool,
     /// Set if the received message was a push.
-    pub(crate) push: Option<Push>,
+    pub(crate) push: Option<ReceivedPush>,
     /// On a stream, the updates that the received message has shown the peer to lack.
     pub(crate) lacks: Vec<Lack>,
 }
@@ -191,7 +189,8 @@ impl AnswerBuilder<'_, '_> {
         let again = self.applied.is_news && self.message.more.is_some();
         let differences = differences(self.message, self.summary);
         let learned = Learned { own: self.summary.own, differences, ..Learned::default() };
-        let features = terms.stream.map(|_| Features::of(self.message)).unwrap_or_default();
+        let features =
+            terms.stream.and_then(|_| Extensions::features(self.message)).unwrap_or_default();
         if terms.stream.is_some_and(|stream| stream.is_pull) {
             // In pull mode, the initiator sends no updates.
             self.missing.clear();
@@ -238,7 +237,9 @@ impl AnswerBuilder<'_, '_> {
             until,
             announces: announces.unwrap_or_default(),
             time: time_ms.map(|ms| (ms, view.peer_scope.as_ref().map(|_| applied.permanent_keys))),
-            rates: applied.rates.filter(|_| kind == Kind::SynAck && Rates::of(message).is_some()),
+            rates: applied
+                .rates
+                .filter(|_| kind == Kind::SynAck && Extensions::rates(message).is_some()),
             progress,
             request,
             vouching,
@@ -360,7 +361,7 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
     if kind == Kind::Syn && terms.stream.is_some_and(|stream| stream.is_pull) {
-        out.flag(tag::PULL);
+        out.pull();
     }
     let scope = view.own_scope.as_ref().filter(|_| is_stream);
     let rates = contents.rates.filter(|_| !is_stream);
@@ -368,12 +369,18 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     let keeps_lasting = view.is_node() || view.shared.len() >= view.config.remembered;
     let unheard = missing.iter().filter(|missing| is_stream && view.is_unheard(&missing.copy));
     let unheard = Vec::from_iter(unheard.map(|missing| missing.short).take(MAX_UNHEARD));
-    let last_len = scope.map_or(0, |_| Scope::LEN)
-        + rates.map_or(0, |_| Rates::LEN)
-        + usize::from(keeps_lasting) * FLAG_LEN
-        + unheard::len(&unheard);
-    let trailers = announces.len() + time.map_or(0, |_| TIME_LEN) + last_len;
-    let space = out.remaining() - MORE_LEN - trailers;
+    let mut extensions = Extensions {
+        features: announces,
+        time: time.map(|(wall_ms, permanent_keys)| Time { wall_ms, permanent_keys }),
+        ledger: vouching.section(view, seed),
+        objections: vouching.objections,
+        scope,
+        rates,
+        keeps_lasting,
+        unheard,
+        ..Extensions::default()
+    };
+    let space = out.remaining() - More::LEN - extensions.required_len();
     let reserved =
         if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
     let max_delta = space - reserved;
@@ -384,11 +391,11 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
         _ => space_for_updates(&missing, space, max_delta),
     };
     // The digest of a large state would fill the message. A want must stay whole.
-    let for_objections = match request {
+    let for_extensions = match request {
         Request::Want(_) => 0,
-        _ => vouching.objections_len().min(max_delta.saturating_sub(for_updates) / 2),
+        _ => extensions.wanted_len().min(max_delta.saturating_sub(for_updates) / 2),
     };
-    let (start, for_request) = (out.len(), space - for_updates - for_objections);
+    let (start, for_request) = (out.len(), space - for_updates - for_extensions);
     out.within(for_request, |out| describe(out, view, &request, peer, rng, is_stream));
     // The delta must precede the request and status sections on the wire, so set those aside. Most
     // messages have no delta and skip this copy.
@@ -401,22 +408,12 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     let omitted = select(&mut out, missing, order, rng, delta_budget, progress);
     let has_updates = out.len() > start;
     let more = more(&omitted, until, is_stream);
-    if let Some(more) = &more {
-        out.section(tag::MORE, MORE_LEN, 1, |out, _| more.put(out));
-    }
+    more.into_iter().for_each(|more| out.more(more));
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {
-        out.within(out.remaining() - last_len, |out| terms.pad(out, request.expects_in_sync()));
+        extensions.padded_len = terms.padded_len(request.expects_in_sync());
     }
-    announces.put(&mut out);
-    time.into_iter().for_each(|time| put_time(&mut out, time));
-    out.within(out.remaining() - last_len, |out| vouching.put(out, view, seed));
-    scope.into_iter().for_each(|scope| scope.put(&mut out));
-    rates.into_iter().for_each(|rates| rates.put(&mut out));
-    if keeps_lasting {
-        out.flag(tag::LASTING);
-    }
-    unheard::put(&mut out, &unheard);
+    extensions.put(&mut out);
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;

@@ -12,11 +12,11 @@ use crate::random;
 use crate::round::compare::{Coverage, Wanted};
 use crate::sketch::round_up_size;
 use crate::state::view::View;
-use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
+use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
 use crate::wire::ledger::Objection;
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
-use crate::wire::message::{INITIAL_CAPACITY, Message, Writer, tag};
+use crate::wire::message::{INITIAL_CAPACITY, Message, RequestKind, Writer};
 use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
@@ -51,9 +51,6 @@ const MAX_HEARD_LEN: usize = 64;
 const ACKED_LEN: usize = 24;
 const HORIZON_LEN: usize = 9;
 
-/// The maximum size of the body of the `refused` section, in bytes.
-const REFUSED_LEN: usize = 2 + MAX_ID_BYTES + 9;
-
 /// The space reserved for the `heard` and `acked` sections, in bytes. The `refused` section is
 /// rare, and is written only if space is left.
 pub(crate) const MAX_STATUS_LEN: usize = MAX_HEARD_LEN + 2 + ACKED_LEN;
@@ -77,24 +74,17 @@ pub(crate) fn describe(
     let request_space =
         if space < MIN_REQUEST_LEN + status_len { space } else { space - status_len };
     if let Some(lines) = request.sections(view, rng, request_space, is_stream) {
-        lines.put(out);
+        out.request(lines.kind, &lines.body, &lines.catch_up, &lines.fragments);
     }
-    let rest = out.remaining();
     let copy = peer.and_then(|(peer, _)| Some((peer, view.at(peer)?)));
     // If the local copy has a newer generation than the peer itself, another process uses the
     // peer's id. The peer needs to know whether that process is still alive.
     let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
-    out.section(tag::HEARD, rest, MAX_HEARD_LEN, |out, space| heard(view, twin, rng, out, space));
+    out.heard(|out, space| heard(view, twin, rng, out, space));
     put_acked(out, copy.map(|(_, copy)| copy));
     if let Some(refusal) = view.refusals.recent(view.id(), view.now_ms().unwrap_or(0)) {
         let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
-        let refused = Refused { writer, ahead_ms };
-        let rest = out.remaining();
-        out.section(tag::REFUSED, rest, REFUSED_LEN, |out, space| {
-            if space >= REFUSED_LEN {
-                refused.put(out);
-            }
-        });
+        out.refused(Refused { writer, ahead_ms });
     }
 }
 
@@ -114,8 +104,7 @@ pub(crate) fn put_acked(out: &mut Writer, copy: Option<&Replica>) {
         let horizon = if is_free { MAX_VERSION } else { copy.horizon };
         let horizon = if has_space { horizon.max(version) } else { version };
         let (generation, checksum) = (copy.generation, copy.checksum());
-        let acked = Acked { generation, version, checksum, horizon };
-        out.section(tag::ACKED, usize::MAX, 1, |out, _| acked.put(out));
+        out.acked(Acked { generation, version, checksum, horizon });
     }
 }
 
@@ -232,7 +221,7 @@ fn sketch(
         return Some(digest);
     }
     let (_, cells) = view.sketch(size).filter(|_| view.config.digests != Digests::Plain)?;
-    let mut lines = RequestSections::new(tag::SKETCH, space);
+    let mut lines = RequestSections::new(RequestKind::Sketch, space);
     let cells = |out: &mut Vec<u8>| cells.iter().for_each(|cell| cell.put(out));
     let fits = lines.add(None, cells)
         && view.unfinished.iter().all(|short| lines.add(Some((*short, view)), |_| {}));
@@ -274,7 +263,8 @@ fn complete_digest(view: &View, space: usize) -> Option<RequestSections> {
 fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Option<ShortId>) {
     // The encoded range uses 17 bytes, or one byte if it is complete.
     let range_len = if range == Range::COMPLETE { 1 } else { 17 };
-    let mut lines = RequestSections::new(tag::DIGEST, space.saturating_sub(range_len));
+    let mut lines =
+        RequestSections::new(RequestKind::Digest(range), space.saturating_sub(range_len));
     let mut before = digest::LineCodec::start(range);
     let mut end = None;
     for (short, copy) in view.in_range(range) {
@@ -289,7 +279,7 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
         before = next;
     }
     let last = end.map_or(range.last, |end| end.wrapping_sub(1));
-    lines.range = Some(Range { last, ..range });
+    lines.kind = RequestKind::Digest(Range { last, ..range });
     (lines, end)
 }
 
@@ -297,7 +287,7 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
 fn want(view: &View, wanted: &[Wanted], rng: &mut Rng, space: usize) -> RequestSections {
     let write = |wanted: &[Wanted]| {
         let (mut lines, mut before) =
-            (RequestSections::new(tag::WANT, space), want::LineCodec::default());
+            (RequestSections::new(RequestKind::Want, space), want::LineCodec::default());
         let fits = |wanted: &&Wanted| {
             let copy = wanted.is_held.then_some((wanted.line.short, view));
             let mut next = before;
@@ -324,10 +314,7 @@ fn want(view: &View, wanted: &[Wanted], rng: &mut Rng, space: usize) -> RequestS
 /// lines for the same copies. They share one size limit.
 #[derive(Debug)]
 struct RequestSections {
-    /// The section tag for `body`: digest, sketch or want.
-    tag: u64,
-    /// The range that the digest covers. `None` for a sketch or a want.
-    range: Option<Range>,
+    kind: RequestKind,
     body: Vec<u8>,
     catch_up: Vec<u8>,
     fragments: Vec<u8>,
@@ -335,16 +322,9 @@ struct RequestSections {
 }
 
 impl RequestSections {
-    fn new(tag: u64, space: usize) -> Self {
+    fn new(kind: RequestKind, space: usize) -> Self {
         let body = Vec::with_capacity(INITIAL_CAPACITY);
-        RequestSections {
-            tag,
-            range: None,
-            body,
-            catch_up: Vec::new(),
-            fragments: Vec::new(),
-            space,
-        }
+        RequestSections { kind, body, catch_up: Vec::new(), fragments: Vec::new(), space }
     }
 
     /// Calls `line` to extend the body, and adds the catch-up and fragment lines of `copy`, if any.
@@ -369,18 +349,6 @@ impl RequestSections {
             fragments.truncate(before.2);
         }
         fits
-    }
-
-    /// Appends the non-empty sections to the message.
-    fn put(self, out: &mut Writer) {
-        let RequestSections { tag, range, body, catch_up, fragments, .. } = self;
-        out.section(tag, usize::MAX, body.len(), |out, _| {
-            range.iter().for_each(|range| range.put(out));
-            out.extend_from_slice(&body);
-        });
-        for (tag, lines) in [(tag::CATCH_UP, catch_up), (tag::FRAGMENTS, fragments)] {
-            out.section(tag, usize::MAX, lines.len(), |out, _| out.extend_from_slice(&lines));
-        }
     }
 }
 

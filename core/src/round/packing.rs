@@ -11,7 +11,6 @@ use crate::round::terms::Terms;
 use crate::seal::SEALED;
 use crate::stream::frame::{compress, decompress};
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::message::{CRC_LEN, Writer, tag};
 use crate::wire::short::keyed_hash;
 
 /// With [`pad_datagrams`](crate::Config::pad_datagrams), an answer is at most this many times as
@@ -24,19 +23,16 @@ const MAX_AMPLIFICATION: usize = 3;
 const MAX_DATAGRAM: usize = 65_535;
 
 impl Terms {
-    /// Pads a request so that [`MAX_AMPLIFICATION`] allows the peer to answer with the full budget.
-    /// If `expects_in_sync` is set, pads only enough for an answer with the minimum budget.
-    pub(crate) fn pad(&self, out: &mut Writer, expects_in_sync: bool) {
-        if self.config.pad_datagrams && !self.is_stream() {
-            let is_short = expects_in_sync || self.full_budget > MAX_DATAGRAM;
-            let answer_len = if is_short { MIN_BUDGET } else { self.full_budget };
-            let seal_len = self.config.seal_len();
-            let min_len = (answer_len + seal_len).div_ceil(MAX_AMPLIFICATION) - seal_len;
-            let missing = min_len.saturating_sub(out.len() + CRC_LEN);
-            out.section(tag::PADDING, usize::MAX, missing, |out, space| {
-                out.resize(out.len() + missing.min(space), 0);
-            });
+    /// Returns the length of a request at which [`MAX_AMPLIFICATION`] allows the peer to answer
+    /// with the full budget. With `expects_in_sync`, the minimum budget is enough.
+    pub(crate) fn padded_len(&self, expects_in_sync: bool) -> usize {
+        if !self.config.pad_datagrams || self.is_stream() {
+            return 0;
         }
+        let is_short = expects_in_sync || self.full_budget > MAX_DATAGRAM;
+        let answer_len = if is_short { MIN_BUDGET } else { self.full_budget };
+        let seal_len = self.config.seal_len();
+        (answer_len + seal_len).div_ceil(MAX_AMPLIFICATION) - seal_len
     }
 
     /// Compresses and seals `message` as configured. `seed` determines the nonce, and must be a

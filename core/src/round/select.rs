@@ -14,8 +14,8 @@ use crate::random;
 use crate::round::compare::Missing;
 use crate::round::put::{EncodedKeepList, Fit};
 use crate::round::resume::Progress;
-use crate::stream::frame::MAX_STREAM_MESSAGE;
-use crate::wire::message::{Writer, tag};
+use crate::wire::bounds::MAX_STREAM_MESSAGE;
+use crate::wire::message::Writer;
 use crate::wire::short::ShortId;
 
 /// A summary of the updates that did not fit into a delta.
@@ -74,7 +74,7 @@ pub(crate) fn select(
         return Omitted::default();
     }
     let expected = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
-    out.section(tag::DELTA, share.bytes, expected.min(share.bytes), |out, bytes| match progress {
+    out.delta(share.bytes, expected.min(share.bytes), |out, bytes| match progress {
         Some(progress) => {
             let free = Quota {
                 bytes,

@@ -9,7 +9,8 @@ use crate::round::compare::{Coverage, Summary};
 use crate::round::resume::{Position, Progress};
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::message::{Kind, Message, tag};
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message};
 use crate::wire::push::{Features, Push};
 use crate::wire::short::ShortId;
 
@@ -142,7 +143,7 @@ impl Terms {
         }
         if self.is_read_only() {
             (message.delta, message.pull) = (None, message.kind == Kind::Syn);
-            message.skipped.retain(|section| section.0 != tag::OBJECTIONS);
+            Extensions::remove_changes(&mut message);
         }
         Ok(message)
     }
@@ -155,7 +156,7 @@ impl Terms {
     /// Returns the section `push` of a message, if the stream carries pushes and this is one.
     pub(crate) fn push_in(&self, message: &Message<'_>) -> Result<Option<Push>, Error> {
         let is_agreed = self.stream.is_some_and(|stream| stream.pushes == Pushes::Agreed);
-        if is_agreed { Push::of(message) } else { Ok(None) }
+        if is_agreed { Extensions::push(message) } else { Ok(None) }
     }
 
     /// Whether a [decoded](Terms::decode) message is a push. It needs no answer.

@@ -4,14 +4,16 @@
 //! comparison shows that for both directions, and so does a question that finds equal states.
 
 use alloc::vec::Vec;
-use core::iter;
 
 use crate::round::compare::{Comparison, Coverage};
 use crate::round::terms::Terms;
 use crate::state::State;
 use crate::state::view::View;
-use crate::wire::ledger::{MAX_LINE_LEN, Objection, Outline, Page, put_ledger, put_objections};
-use crate::wire::message::{Kind, Message, Writer};
+use crate::wire::extensions::Extensions;
+use crate::wire::ledger::{
+    LedgerSection, MAX_LINE_LEN, MIN_SPAN_LEN, Objection, Outline, Page, Span,
+};
+use crate::wire::message::{Kind, Message};
 use crate::wire::time::VISITOR_PREFIX;
 
 /// The size of the section `ledger`, unless the initiator has far fewer spans than the responder.
@@ -60,7 +62,7 @@ impl Vouching {
         let has_page = found.summary.coverage == Coverage::Complete
             && !view.ledger.is_doubtful
             && !missing.any(|write| write.is_permanent());
-        let theirs = message.ledger().map(|(outline, _)| outline);
+        let theirs = Extensions::ledger(message).map(|section| section.outline);
         let len = view.ledger.spans.outline().len;
         Vouching {
             has_outline: true,
@@ -70,28 +72,21 @@ impl Vouching {
         }
     }
 
-    /// The room that the objections need. The ledger can take as much again.
-    pub(crate) const fn objections_len(&self) -> usize {
-        2 * self.objections.len() * MAX_LINE_LEN
-    }
-
-    /// Appends the sections, as far as the message has room. `seed` picks the first span.
-    pub(crate) fn put(&self, out: &mut Writer, view: &View, seed: u64) {
-        if self.has_outline {
-            let (all, outline) = (view.ledger.spans.since(0), view.ledger.spans.outline());
-            let page = self.page.map(|(nonce, theirs)| {
-                let count = if theirs == outline { 0 } else { outline.len };
-                let start = seed.checked_rem(count).unwrap_or(0) as usize;
-                let spans = all.cycle().skip(start).take(count as usize);
-                Page { forgotten: view.ledger.forgotten, nonce, spans }
-            });
-            let room = out.remaining() / if self.objections.is_empty() { 1 } else { 2 };
-            let space = PAGE_LEN + self.lacking as usize * MAX_LINE_LEN;
-            put_ledger(out, space.min(room), outline, page);
-        }
-        if !self.objections.is_empty() {
-            put_objections(out, &self.objections);
-        }
+    /// Returns the section `ledger`, and its maximum size. `seed` picks the first span.
+    pub(crate) fn section(
+        &self,
+        view: &View,
+        seed: u64,
+    ) -> Option<(LedgerSection<Vec<Span>>, usize)> {
+        let (all, outline) = (view.ledger.spans.since(0), view.ledger.spans.outline());
+        let max_len = PAGE_LEN + self.lacking as usize * MAX_LINE_LEN;
+        let page = self.page.map(|(nonce, theirs)| {
+            let count = if theirs == outline { 0 } else { outline.len };
+            let start = seed.checked_rem(count).unwrap_or(0) as usize;
+            let spans = all.cycle().skip(start).take(count as usize).take(max_len / MIN_SPAN_LEN);
+            Page { forgotten: view.ledger.forgotten, nonce, spans: spans.collect() }
+        });
+        self.has_outline.then_some((LedgerSection { outline, page }, max_len))
     }
 }
 
@@ -101,19 +96,19 @@ impl View {
     pub(crate) fn is_first_ledger(&self, message: &Message<'_>) -> bool {
         message.kind == Kind::SynAck
             && self.ledger.heard.is_none()
-            && message.ledger().is_some_and(|(theirs, _)| theirs != self.ledger.spans.outline())
+            && Extensions::ledger(message)
+                .is_some_and(|theirs| theirs.outline != self.ledger.spans.outline())
     }
 }
 
 impl State {
-    /// Appends the newest span of this process to a push with a question. A peer with the same
-    /// state takes it, so a confirmed delete does not depend on a later round.
-    pub(crate) fn put_own_span(&self, out: &mut Writer) {
+    /// Returns the section `ledger` with the newest span of this process, for a push with a
+    /// question. A peer with the same state takes it, so a confirmed delete needs no later round.
+    pub(crate) fn own_span(&self) -> Option<(LedgerSection<Vec<Span>>, usize)> {
         let is_sure = self.remembered.ahead_len() == 0;
-        if let Some(own) = self.ledger.own.filter(|_| is_sure && self.shares_ledger()) {
-            let page = Page { forgotten: self.ledger.forgotten, nonce: 0, spans: iter::once(own) };
-            put_ledger(out, PAGE_LEN, self.ledger.spans.outline(), Some(page));
-        }
+        let own = self.ledger.own.filter(|_| is_sure && self.shares_ledger())?;
+        let page = Some(Page { forgotten: self.ledger.forgotten, nonce: 0, spans: [own].into() });
+        Some((LedgerSection { outline: self.ledger.spans.outline(), page }, PAGE_LEN))
     }
 }
 

@@ -375,6 +375,11 @@ impl View {
         Some((full_sketch, full_sketch.sketch(size, self.own_short, self.own.numbers())))
     }
 
+    /// The [`sketch`](View::sketch) with one cell. Hosts with equal states have equal cells.
+    pub(crate) fn cell(&self) -> Option<Cell> {
+        self.sketch(1)?.1.first().copied()
+    }
+
     /// Returns whether a generation is further ahead of the host's clock than `generation_ahead`
     /// allows.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {

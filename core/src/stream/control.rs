@@ -6,9 +6,10 @@ use alloc::vec::Vec;
 use core::mem::discriminant;
 
 use crate::state::view::View;
-use crate::wire::doubts;
+use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::notice::Notice;
+use crate::wire::push::Push;
 use crate::wire::receipt::{Question, Receipt};
 use crate::wire::short::ShortId;
 
@@ -33,17 +34,6 @@ pub enum Control {
 pub(crate) struct Controls(Vec<Control>);
 
 impl Controls {
-    /// Reads the sections of a push whose updates `view` has applied. Skips an invalid section.
-    pub(crate) fn read(message: &Message<'_>, view: &View) -> Self {
-        let all = [
-            Notice::read(message).map(Control::Notice),
-            Question::read(message, view).map(Control::Question),
-            Receipt::read(message).map(Control::Receipt),
-            doubts::read(message).map(Control::Suspicions),
-        ];
-        Controls(all.into_iter().flatten().collect())
-    }
-
     pub(crate) fn add(&mut self, control: Control) {
         self.0.retain(|other| discriminant(other) != discriminant(&control));
         self.0.push(control);
@@ -56,5 +46,30 @@ impl Controls {
     /// Takes the oldest message that `is_due`.
     pub(crate) fn take(&mut self, is_due: impl Fn(&Control) -> bool) -> Option<Control> {
         Some(self.0.remove(self.0.iter().position(is_due)?))
+    }
+}
+
+/// All that a received push says beside its changes.
+#[derive(Debug)]
+pub(crate) struct ReceivedPush {
+    pub(super) section: Push,
+    pub(super) controls: Controls,
+}
+
+impl ReceivedPush {
+    /// Reads the control messages of a push whose updates `view` has applied. Skips invalid ones.
+    pub(crate) fn read(section: Push, message: &Message<'_>, view: &View) -> Self {
+        let all = [
+            Extensions::notice(message).map(Control::Notice),
+            Extensions::question(message, || view.cell()).map(Control::Question),
+            Extensions::receipt(message).map(Control::Receipt),
+            Extensions::doubts(message).map(Control::Suspicions),
+        ];
+        ReceivedPush { section, controls: Controls(all.into_iter().flatten().collect()) }
+    }
+
+    /// Whether the push has a question, and the two hosts had the same state.
+    pub(crate) fn has_found_same_state(&self) -> bool {
+        self.controls.iter().any(|it| matches!(it, Control::Question(it) if it.is_same))
     }
 }

@@ -12,12 +12,6 @@ use crate::error::{Error, Limit};
 use crate::wire::reader::Reader;
 use crate::wire::varint;
 
-/// The maximum size of a message on a stream, in bytes. More data is split over several messages.
-pub(crate) const MAX_STREAM_MESSAGE: usize = 256 << 10;
-
-/// Likewise, between two nodes. It exceeds the bytes that TCP has under way by default.
-pub(crate) const MAX_LONG_MESSAGE: usize = 8 << 20;
-
 /// The bit in the hello byte that is set if the sender accepts compressed messages. The other bits
 /// are 0, and reserved for later versions.
 pub(crate) const HELLO_COMPRESSED: u8 = 1;
@@ -167,6 +161,7 @@ pub(crate) fn decompress<'f>(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::wire::bounds::MAX_STREAM_MESSAGE;
 
     fn decompress<'f>(frame: Cow<'f, [u8]>, with: &Compression) -> Result<Cow<'f, [u8]>, Error> {
         super::decompress(frame, with, MAX_STREAM_MESSAGE as u64)

@@ -18,13 +18,13 @@ use crate::round::terms::StreamTerms;
 use crate::shared::key::SharedKey;
 use crate::state::held::Held;
 use crate::state::view::View;
-use crate::stream::control::{Control, Controls};
-use crate::stream::frame::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
+use crate::stream::control::{Control, Controls, ReceivedPush};
 use crate::stream::outbox::{Item, Outbox, Source};
+use crate::wire::bounds::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
 use crate::wire::delta::{Trailer, put_header};
-use crate::wire::doubts;
 use crate::wire::entry::{Body, Entry};
-use crate::wire::message::{Kind, Writer, tag};
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Writer};
 use crate::wire::notice::Notice;
 use crate::wire::push::{Features, MAX_DIRECT, Push, Relay};
 use crate::wire::short::ShortId;
@@ -300,7 +300,7 @@ impl Pusher {
     }
 
     /// Handles the section of a received push.
-    pub(crate) fn on_push(&mut self, mut push: Push) {
+    pub(crate) fn on_push(&mut self, ReceivedPush { section: push, mut controls }: ReceivedPush) {
         self.needs_round |= push.asks_for_round;
         self.must_answer |= push.is_ping;
         self.has_answer |= push.is_answer;
@@ -308,7 +308,7 @@ impl Pusher {
             self.peer_relay.clone_from(&relay);
             self.incoming.add(Control::Relay(relay));
         }
-        while let Some(control) = push.controls.take(|_| self.has_receipts()) {
+        while let Some(control) = controls.take(|_| self.has_receipts()) {
             self.incoming.add(control);
         }
     }
@@ -339,13 +339,14 @@ impl Pusher {
         let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
         let suspicions = self.outgoing.take(|it| matches!(it, Control::Suspicions(_)));
         if let Some(Control::Suspicions(lines)) = suspicions {
-            Push::default().put(&mut out);
-            doubts::put(&mut out, &lines);
+            let push = Push::default();
+            Extensions { push: Some(&push), doubts: Some(&lines), ..Extensions::default() }
+                .put(&mut out);
             return Some(terms.pack(out.finish(), false, host.rng.u64(..)));
         }
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
-            let result = out.section(tag::DELTA, usize::MAX, 200, |out, _| {
+            let result = out.delta(usize::MAX, 200, |out, _| {
                 if wants(Source::own(view.own_short())) {
                     put_own(out, view, &mut sent.own, self.own_from, self.share)?;
                 }
@@ -373,24 +374,24 @@ impl Pusher {
             is_ping: mem::take(&mut self.must_ping),
             is_answer: must_answer && self.has_receipts(),
             relay,
-            controls: Controls::default(),
         };
         let has_sections = notice.is_some() || question.is_some() || receipt.is_some();
         if !has_updates && !must_answer && !has_sections && push == Push::default() {
             return None;
         }
-        // The sections go in the order of their tags.
         if receipt.is_some() {
             put_acked(&mut out, stream.peer.and_then(|peer| view.at(peer)));
         }
-        push.put(&mut out);
-        question.iter().for_each(|question| question.put(&mut out, view));
-        receipt.iter().for_each(|receipt| receipt.put(&mut out));
-        if question.is_some() {
-            host.state.put_own_span(&mut out);
-        }
-        notice.iter().for_each(|notice| notice.put(&mut out));
-        view.own_scope.iter().for_each(|scope| scope.put(&mut out));
+        let extensions = Extensions {
+            push: Some(&push),
+            question: question.as_ref().and_then(|question| Some((question, view.cell()?))),
+            receipt: receipt.as_ref(),
+            ledger: question.as_ref().and_then(|_| host.state.own_span()),
+            notice: notice.as_ref(),
+            scope: view.own_scope.as_ref(),
+            ..Extensions::default()
+        };
+        extensions.put(&mut out);
         if has_updates {
             let own = host.state.own();
             host.identity.sent.add(own.max_version, own.log.checksum());

@@ -17,3 +17,9 @@ pub(crate) const MAX_VERSION: u64 = (1 << 60) - 1;
 /// The sentinel that replaces the version of an evicted participant. It is greater than every
 /// version, so an eviction compares as newer than any update of the same generation.
 pub(crate) const EVICTED: u64 = MAX_VERSION + 1;
+
+/// The maximum size of a message on a stream, in bytes. More data is split over several messages.
+pub(crate) const MAX_STREAM_MESSAGE: usize = 256 << 10;
+
+/// Likewise, between two nodes. It exceeds the bytes that TCP has under way by default.
+pub(crate) const MAX_LONG_MESSAGE: usize = 8 << 20;

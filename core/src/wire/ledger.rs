@@ -2,7 +2,6 @@
 
 use alloc::vec::Vec;
 
-use super::message::{Message, Writer, tag};
 use super::reader::Reader;
 use super::short::ShortId;
 use super::varint;
@@ -10,6 +9,9 @@ use crate::error::Error;
 
 /// The maximum size of an encoded [`Span`] or [`Objection`], in bytes.
 pub(crate) const MAX_LINE_LEN: usize = 35;
+
+/// The minimum size of an encoded [`Span`], in bytes.
+pub(crate) const MIN_SPAN_LEN: usize = 18;
 
 /// The maximum size of the section `ledger` without its spans, in bytes.
 const MAX_HEAD_LEN: usize = 34;
@@ -61,30 +63,41 @@ pub(crate) struct Page<S> {
     pub(crate) spans: S,
 }
 
-/// Appends the section `ledger` in at most `space` bytes, with as many spans as fit.
-pub(crate) fn put_ledger(
-    out: &mut Writer,
-    space: usize,
-    outline: Outline,
-    page: Option<Page<impl Iterator<Item = Span>>>,
-) {
-    out.section(tag::LEDGER, space, 1, |out, space| {
+/// The section `ledger`. `S` holds the spans.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LedgerSection<S> {
+    pub(crate) outline: Outline,
+    pub(crate) page: Option<Page<S>>,
+}
+
+impl<'a> LedgerSection<Reader<'a>> {
+    pub(super) fn read(mut body: Reader<'a>) -> Option<Self> {
+        let outline = Outline { checksum: body.u64().ok()?, len: body.varint().ok()? };
+        let head = body.version().ok().zip(body.u64().ok());
+        let page = head.map(|(forgotten, nonce)| Page { forgotten, nonce, spans: body });
+        Some(LedgerSection { outline, page })
+    }
+}
+
+impl LedgerSection<Vec<Span>> {
+    /// Appends at most `space` bytes, with as many spans as fit.
+    pub(super) fn put(&self, out: &mut Vec<u8>, space: usize) {
         if space < MAX_HEAD_LEN {
             return;
         }
         let end = out.len() + space;
-        out.extend_from_slice(&outline.checksum.to_be_bytes());
-        varint::put(out, outline.len);
-        if let Some(Page { forgotten, nonce, mut spans }) = page {
-            varint::put(out, forgotten);
-            out.extend_from_slice(&nonce.to_be_bytes());
-            while out.len() + MAX_LINE_LEN <= end
-                && let Some(span) = spans.next()
-            {
-                span.put(out);
+        out.extend_from_slice(&self.outline.checksum.to_be_bytes());
+        varint::put(out, self.outline.len);
+        let Some(Page { forgotten, nonce, spans }) = &self.page else { return };
+        varint::put(out, *forgotten);
+        out.extend_from_slice(&nonce.to_be_bytes());
+        for span in spans {
+            if out.len() + MAX_LINE_LEN > end {
+                break;
             }
+            span.put(out);
         }
-    });
+    }
 }
 
 /// Says that a value of a shared key was replaced by a write that hosts have forgotten.
@@ -96,9 +109,18 @@ pub(crate) struct Objection {
     pub(crate) span: (u64, u64),
 }
 
-/// Appends the section `objections`, with as many of them as fit.
-pub(crate) fn put_objections(out: &mut Writer, all: &[Objection]) {
-    out.section(tag::OBJECTIONS, usize::MAX, 1, |out, space| {
+impl Objection {
+    /// Decodes the section `objections`, up to the first invalid one.
+    pub(super) fn all(mut body: Reader<'_>) -> impl Iterator<Item = Objection> {
+        core::iter::from_fn(move || {
+            let (key, version) = (body.u64().ok()?, body.version().ok()?);
+            let from = version.checked_sub(body.version().ok()?)?;
+            Some(Objection { key, version, span: (from, version + body.version().ok()?) })
+        })
+    }
+
+    /// Appends as many objections as fit into `space` bytes.
+    pub(super) fn put_all(all: &[Objection], out: &mut Vec<u8>, space: usize) {
         let end = out.len() + space;
         for Objection { key, version, span } in all {
             if out.len() + MAX_LINE_LEN > end {
@@ -109,29 +131,5 @@ pub(crate) fn put_objections(out: &mut Writer, all: &[Objection]) {
                 varint::put(out, number);
             }
         }
-    });
-}
-
-impl<'a> Message<'a> {
-    fn section(&self, tag: u64) -> Option<Reader<'a>> {
-        self.skipped.iter().find(|section| section.0 == tag).map(|(_, body)| Reader::new(body))
-    }
-
-    /// The section `ledger`, if the message has a valid one.
-    pub(crate) fn ledger(&self) -> Option<(Outline, Option<Page<Reader<'a>>>)> {
-        let mut reader = self.section(tag::LEDGER)?;
-        let outline = Outline { checksum: reader.u64().ok()?, len: reader.varint().ok()? };
-        let head = reader.version().ok().zip(reader.u64().ok());
-        Some((outline, head.map(|(forgotten, nonce)| Page { forgotten, nonce, spans: reader })))
-    }
-
-    /// The objections in the message, up to the first invalid one.
-    pub(crate) fn objections(&self) -> Option<impl Iterator<Item = Objection> + use<'a>> {
-        let mut reader = self.section(tag::OBJECTIONS)?;
-        Some(core::iter::from_fn(move || {
-            let (key, version) = (reader.u64().ok()?, reader.version().ok()?);
-            let from = version.checked_sub(reader.version().ok()?)?;
-            Some(Objection { key, version, span: (from, version + reader.version().ok()?) })
-        }))
     }
 }

@@ -200,6 +200,9 @@ pub struct Refused<'a> {
 }
 
 impl<'a> Refused<'a> {
+    /// The maximum size of the section's body, in bytes.
+    pub(super) const MAX_LEN: usize = 2 + super::bounds::MAX_ID_BYTES + 9;
+
     pub(crate) fn decode(body: &'a [u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let refused = Refused { writer: reader.id()?, ahead_ms: reader.varint()? };

@@ -19,7 +19,7 @@ const WIRE_VERSION: u8 = 1;
 
 /// The tags of sections. A receiver refuses a message with an unknown odd tag, and skips a section
 /// with an unknown even tag. Reserved for later versions: 2, 6 and 14.
-pub(crate) mod tag {
+pub(super) mod tag {
     pub(crate) const PULL: u64 = 1;
     pub(crate) const DELTA: u64 = 3;
     pub(crate) const MORE: u64 = 4;
@@ -31,28 +31,21 @@ pub(crate) mod tag {
     pub(crate) const HEARD: u64 = 16;
     pub(crate) const ACKED: u64 = 18;
     pub(crate) const REFUSED: u64 = 20;
-    /// The decoder has no case for padding: it skips the section like any unknown even tag.
+
+    // The decoder skips all further sections. They are the `Extensions`.
     pub(crate) const PADDING: u64 = 22;
-    /// The decoder skips these two as well. Only a stream that accepts pushes reads them.
     pub(crate) const FEATURES: u64 = 24;
     pub(crate) const PUSH: u64 = 26;
-    /// The decoder skips this one too. Only a visitor reads it.
     pub(crate) const TIME: u64 = 28;
-    /// And these. They count only in a push.
     pub(crate) const QUESTION: u64 = 30;
     pub(crate) const RECEIPT: u64 = 32;
-    /// And these, which a host reads when it applies the message and learns from it.
     pub(crate) const LEDGER: u64 = 34;
     pub(crate) const OBJECTIONS: u64 = 36;
-    /// The decoder skips the doubts and the notice too. They count only in a push.
     pub(crate) const DOUBTS: u64 = 38;
     pub(crate) const NOTICE: u64 = 40;
     pub(crate) const INVITATION: u64 = 42;
-    /// And the scope, which counts only on a stream.
     pub(crate) const SCOPE: u64 = 44;
-    /// And the rates, which count only in a datagram.
     pub(crate) const RATES: u64 = 46;
-    /// And these two, which count only in a round.
     pub(crate) const LASTING: u64 = 48;
     pub(crate) const UNHEARD: u64 = 50;
 }
@@ -61,9 +54,6 @@ pub(crate) mod tag {
 const MAX_SECTIONS: usize = 32;
 
 pub(crate) const CRC_LEN: usize = 4;
-
-/// The size of a section without a body.
-pub(crate) const FLAG_LEN: usize = 2;
 
 /// The initial capacity of a message buffer, in bytes. Most messages fit without reallocation.
 pub(crate) const INITIAL_CAPACITY: usize = 256;
@@ -105,6 +95,9 @@ pub struct More {
 }
 
 impl More {
+    /// The maximum size of the section, in bytes.
+    pub(crate) const LEN: usize = 20;
+
     fn decode(body: &[u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let left = reader.varint()?;
@@ -327,6 +320,15 @@ fn put_sketch(out: &mut Vec<u8>, sketch: Sketch<'_>) {
     sketch.cells().for_each(|cell| cell.put(out));
 }
 
+/// The three forms in which a message asks for updates.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum RequestKind {
+    /// A digest of this range.
+    Digest(Range),
+    Sketch,
+    Want,
+}
+
 /// Builds a message section by section, without exceeding its budget.
 #[derive(Debug)]
 pub(crate) struct Writer {
@@ -370,8 +372,68 @@ impl Writer {
         self.out.len()
     }
 
+    pub(crate) fn pull(&mut self) {
+        self.flag(tag::PULL);
+    }
+
+    /// Appends the delta. The arguments are those of [`section`](Writer::section).
+    pub(crate) fn delta<R>(
+        &mut self,
+        space: usize,
+        expected: usize,
+        body: impl FnOnce(&mut Vec<u8>, usize) -> R,
+    ) -> R {
+        self.section(tag::DELTA, space, expected, body)
+    }
+
+    pub(crate) fn more(&mut self, more: More) {
+        self.section(tag::MORE, More::LEN, 1, |out, _| more.put(out));
+    }
+
+    /// Appends a request with these encoded lines or cells, and its catch-up and fragment lines.
+    pub(crate) fn request(
+        &mut self,
+        kind: RequestKind,
+        body: &[u8],
+        catch_up: &[u8],
+        fragments: &[u8],
+    ) {
+        let (tag, range) = match kind {
+            RequestKind::Digest(range) => (tag::DIGEST, Some(range)),
+            RequestKind::Sketch => (tag::SKETCH, None),
+            RequestKind::Want => (tag::WANT, None),
+        };
+        self.section(tag, usize::MAX, body.len(), |out, _| {
+            range.iter().for_each(|range| range.put(out));
+            out.extend_from_slice(body);
+        });
+        for (tag, lines) in [(tag::CATCH_UP, catch_up), (tag::FRAGMENTS, fragments)] {
+            if !lines.is_empty() {
+                self.section(tag, usize::MAX, lines.len(), |out, _| out.extend_from_slice(lines));
+            }
+        }
+    }
+
+    /// Appends the section `heard`. `lines` receives the buffer and the space that is left.
+    pub(crate) fn heard(&mut self, lines: impl FnOnce(&mut Vec<u8>, usize)) {
+        self.section(tag::HEARD, usize::MAX, 1, lines);
+    }
+
+    pub(crate) fn acked(&mut self, acked: Acked) {
+        self.section(tag::ACKED, usize::MAX, 1, |out, _| acked.put(out));
+    }
+
+    /// Appends the section `refused`, if the longest one would fit.
+    pub(crate) fn refused(&mut self, refused: Refused<'_>) {
+        self.section(tag::REFUSED, usize::MAX, Refused::MAX_LEN, |out, space| {
+            if space >= Refused::MAX_LEN {
+                refused.put(out);
+            }
+        });
+    }
+
     /// Appends a section without a body.
-    pub(crate) fn flag(&mut self, tag: u64) {
+    pub(super) fn flag(&mut self, tag: u64) {
         self.out.extend_from_slice(&[tag as u8, 0]);
     }
 
@@ -381,7 +443,7 @@ impl Writer {
     /// nothing, the section is omitted.
     ///
     /// `expected` is the estimated length of the body (see [`varint::put_prefixed`]).
-    pub(crate) fn section<R>(
+    pub(super) fn section<R>(
         &mut self,
         tag: u64,
         space: usize,

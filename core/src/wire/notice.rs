@@ -8,7 +8,6 @@
 
 use alloc::vec::Vec;
 
-use crate::wire::message::{Message, Writer, tag};
 use crate::wire::reader::Reader;
 use crate::wire::short::ShortId;
 
@@ -48,9 +47,11 @@ impl Invitation {
         Invitation { ring, door, password }
     }
 
-    fn read(message: &Message<'_>) -> Option<Self> {
-        let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::INVITATION)?;
-        let mut reader = Reader::new(body);
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
+        out.extend([self.ring, self.door, self.password].map(u64::to_be_bytes).as_flattened());
+    }
+
+    pub(super) fn read(mut reader: Reader<'_>) -> Option<Self> {
         Some(Invitation::new(reader.u64().ok()?, reader.u64().ok()?, reader.u64().ok()?))
     }
 }
@@ -59,27 +60,18 @@ impl Notice {
     /// The maximum length of a path.
     pub const MAX_PATH: usize = 32;
 
-    pub(crate) fn put(&self, out: &mut Writer) {
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
         let flags = [self.wants_guard, self.is_warning, self.is_full, self.is_spare];
-        out.section(tag::NOTICE, usize::MAX, 1 + 8 * self.path.len(), |out, _| {
-            out.push(flags.into_iter().rfold(0, |byte, is_set| byte << 1 | u8::from(is_set)));
-            out.extend(self.path.iter().take(Self::MAX_PATH).flat_map(|it| it.to_be_bytes()));
-        });
-        if let Some(Invitation { ring, door, password }) = self.invitation {
-            let bytes = [ring, door, password].map(u64::to_be_bytes);
-            out.section(tag::INVITATION, usize::MAX, 24, |out, _| out.extend(bytes.as_flattened()));
-        }
+        out.push(flags.into_iter().rfold(0, |byte, is_set| byte << 1 | u8::from(is_set)));
+        out.extend(self.path.iter().take(Self::MAX_PATH).flat_map(|it| it.to_be_bytes()));
     }
 
     /// Reads the section of a push. Ignores unknown flags, and all bytes after the path.
-    pub(crate) fn read(message: &Message<'_>) -> Option<Self> {
-        let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::NOTICE)?;
-        let mut reader = Reader::new(body);
+    pub(super) fn read(mut reader: Reader<'_>, invitation: Option<Invitation>) -> Option<Self> {
         let flags = reader.byte().ok()?;
         let [wants_guard, is_warning, is_full, is_spare] =
             [1, 2, 4, 8].map(|flag| flags & flag > 0);
         let path = core::iter::from_fn(|| reader.u64().ok()).take(Self::MAX_PATH).collect();
-        let invitation = Invitation::read(message);
         Some(Notice { path, wants_guard, is_warning, is_full, is_spare, invitation })
     }
 }

@@ -8,10 +8,9 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::stream::control::{Control, Controls};
-use crate::wire::message::{Kind, Message, Writer, tag};
+use crate::wire::message::{Kind, Message};
 use crate::wire::reader::Reader;
-use crate::wire::receipt::{body, flag};
+use crate::wire::receipt::flag;
 use crate::wire::short::ShortId;
 
 /// The flag in `features` by which a host announces that it accepts pushes on this stream.
@@ -34,6 +33,11 @@ const ENDS_RELAY: u8 = 4;
 const PING: u8 = 8;
 const ANSWER: u8 = 16;
 
+/// The rules that a stream with pushes checks, beyond those of the decoder.
+const NOT_AN_ACK: &str = "a push is not an Ack, or asks for an answer";
+const BAD_PEERS: &str = "a push lists too many peers, or not in order";
+const BAD_RELAY: &str = "a push has a contradictory request to relay";
+
 /// The maximum number of short ids in the section `push`.
 pub(crate) const MAX_DIRECT: usize = 1024;
 
@@ -52,8 +56,6 @@ pub(crate) struct Push {
     pub(crate) is_answer: bool,
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
-    /// In a received push: the sections that follow this one.
-    pub(crate) controls: Controls,
 }
 
 /// The section `features`: what one end of a stream announces about itself.
@@ -65,14 +67,14 @@ pub(crate) struct Features {
 }
 
 impl Features {
-    /// Reads what the sender of `message` announces.
-    pub(crate) fn of(message: &Message<'_>) -> Self {
-        let flags = body(message, tag::FEATURES).and_then(|body| Reader::new(body).varint().ok());
+    /// Reads what a message of this kind announces.
+    pub(super) fn read(mut body: Reader<'_>, kind: Kind) -> Self {
+        let flags = body.varint().ok();
         let has = |flag| flags.is_some_and(|flags| flags & u64::from(flag) > 0);
         Features {
-            accepts_pushes: has(ACCEPTS_PUSHES) && message.kind != Kind::Ack,
-            is_read_only: has(READ_ONLY) && message.kind == Kind::SynAck,
-            gives_receipts: has(GIVES_RECEIPTS) && message.kind != Kind::Ack,
+            accepts_pushes: has(ACCEPTS_PUSHES) && kind != Kind::Ack,
+            is_read_only: has(READ_ONLY) && kind == Kind::SynAck,
+            gives_receipts: has(GIVES_RECEIPTS) && kind != Kind::Ack,
         }
     }
 
@@ -83,43 +85,32 @@ impl Features {
         Features { accepts_pushes, is_read_only: self.is_read_only, gives_receipts }
     }
 
-    /// The number of bytes that [`put`](Features::put) appends.
+    /// The size of the section, in bytes. It is omitted if it would announce nothing.
     pub(crate) fn len(self) -> usize {
         if self == Features::default() { 0 } else { FEATURES_LEN }
     }
 
-    /// Appends the section to a message, unless it would announce nothing.
-    pub(crate) fn put(self, out: &mut Writer) {
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
         let flags = flag(self.accepts_pushes, ACCEPTS_PUSHES)
             | flag(self.is_read_only, READ_ONLY)
             | flag(self.gives_receipts, GIVES_RECEIPTS);
-        if flags > 0 {
-            out.section(tag::FEATURES, FEATURES_LEN, 1, |out, _| out.push(flags));
-        }
+        out.push(flags);
     }
 }
 
 impl Push {
-    /// Whether this received push has a question, and the two hosts had the same state.
-    pub(crate) fn has_found_same_state(&self) -> bool {
-        self.controls.iter().any(|it| matches!(it, Control::Question(it) if it.is_same))
-    }
-
-    /// Reads the section of a message. Returns `None` if the message is not a push.
-    pub(crate) fn of(message: &Message<'_>) -> Result<Option<Self>, Error> {
-        let Some(body) = body(message, tag::PUSH) else {
-            return Ok(None);
-        };
-        if message.kind != Kind::Ack || message.asks() {
-            return Err(Error::Malformed("a push is not an Ack, or asks for an answer"));
+    /// Reads the section of `message`. The decoder accepts an invalid one, because only a stream
+    /// with pushes gives it a meaning.
+    pub(super) fn read(mut reader: Reader<'_>, message: &Message<'_>) -> Result<Self, Error> {
+        if message.asks() || message.kind != Kind::Ack {
+            return Err(Error::Malformed(NOT_AN_ACK));
         }
-        let mut reader = Reader::new(body);
         let flags = reader.byte()?;
         let mut direct: Vec<ShortId> = Vec::new();
         while !reader.is_empty() {
             let short = reader.u64()?;
             if direct.len() == MAX_DIRECT || direct.last().is_some_and(|last| *last >= short) {
-                return Err(Error::Malformed("a push lists too many peers, or not in order"));
+                return Err(Error::Malformed(BAD_PEERS));
             }
             direct.push(short);
         }
@@ -127,24 +118,21 @@ impl Push {
             STARTS_RELAY => Some(Some(direct)),
             ENDS_RELAY if direct.is_empty() => Some(None),
             0 if direct.is_empty() => None,
-            _ => return Err(Error::Malformed("a push has a contradictory request to relay")),
+            _ => return Err(Error::Malformed(BAD_RELAY)),
         };
         let has = |flag| flags & flag > 0;
         let (asks_for_round, is_ping, is_answer) = (has(ASKS_FOR_ROUND), has(PING), has(ANSWER));
-        Ok(Some(Push { asks_for_round, is_ping, is_answer, relay, controls: Controls::default() }))
+        Ok(Push { asks_for_round, is_ping, is_answer, relay })
     }
 
-    /// Appends the section to a message.
-    pub(crate) fn put(&self, out: &mut Writer) {
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
         let (relay_flag, direct) = match &self.relay {
             None => (0, &[][..]),
             Some(None) => (ENDS_RELAY, &[][..]),
             Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
         };
-        out.section(tag::PUSH, usize::MAX, 1 + 8 * direct.len(), |out, _| {
-            let signs = flag(self.is_ping, PING) | flag(self.is_answer, ANSWER);
-            out.push(relay_flag | flag(self.asks_for_round, ASKS_FOR_ROUND) | signs);
-            out.extend(direct.iter().flat_map(|short| short.to_be_bytes()));
-        });
+        let signs = flag(self.is_ping, PING) | flag(self.is_answer, ANSWER);
+        out.push(relay_flag | flag(self.asks_for_round, ASKS_FOR_ROUND) | signs);
+        out.extend(direct.iter().flat_map(|short| short.to_be_bytes()));
     }
 }

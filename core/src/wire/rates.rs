@@ -1,6 +1,7 @@
 //! `rates := <desired (Varint)> <allowed (Varint)>`: the section of [flow control](crate::round::flow).
 
-use super::message::{Message, Writer, tag};
+use alloc::vec::Vec;
+
 use super::reader::Reader;
 use super::varint;
 
@@ -18,18 +19,13 @@ impl Rates {
     /// The maximum size of the section, in bytes.
     pub(crate) const LEN: usize = 16;
 
-    /// Returns the rates of the sender. Skips an invalid section.
-    pub(crate) fn of(message: &Message<'_>) -> Option<Rates> {
-        let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::RATES)?;
-        let mut reader = Reader::new(body);
-        let mut rate = || reader.varint().ok().filter(|rate| *rate <= MAX_RATE);
+    pub(super) fn read(mut body: Reader<'_>) -> Option<Rates> {
+        let mut rate = || body.varint().ok().filter(|rate| *rate <= MAX_RATE);
         Some(Rates { desired: rate()?, allowed: rate()? })
     }
 
-    pub(crate) fn put(self, out: &mut Writer) {
-        out.section(tag::RATES, Rates::LEN, 1, |out, _| {
-            varint::put(out, self.desired);
-            varint::put(out, self.allowed);
-        });
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
+        varint::put(out, self.desired);
+        varint::put(out, self.allowed);
     }
 }

@@ -2,9 +2,9 @@
 //! keys that it needs.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
-use super::message::{Message, Writer, tag};
-use super::time::VISITOR_PREFIX;
+use crate::wire::reader::Reader;
 
 /// Some keys, in the shared map and in the maps of all participants.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,22 +23,20 @@ impl Scope {
     /// The maximum size of the section, in bytes.
     pub(crate) const LEN: usize = MAX_BYTES + 4;
 
-    /// Returns the scope of a visitor's message. Skips an invalid section.
-    pub(crate) fn of(message: &Message<'_>) -> Option<Scope> {
-        let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::SCOPE)?;
-        match body.split_first().filter(|_| message.sender.id.starts_with(VISITOR_PREFIX))? {
+    pub(super) fn read(body: Reader<'_>) -> Option<Scope> {
+        match body.rest().split_first()? {
             (0, key) => Some(Scope::Key(key.into())),
             (1, prefix) => Some(Scope::Prefix(prefix.into())),
             _ => None,
         }
     }
 
-    pub(crate) fn put(&self, out: &mut Writer) {
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
         let (kind, bytes) = match self {
             Scope::Key(key) if key.len() <= MAX_BYTES => (0, &**key),
             Scope::Key(start) | Scope::Prefix(start) => (1, &start[..start.len().min(MAX_BYTES)]),
         };
-        out.section(tag::SCOPE, Scope::LEN, 1, |out, _| out.extend([kind].iter().chain(bytes)));
+        out.extend([kind].iter().chain(bytes));
     }
 
     pub(crate) fn has(&self, key: &[u8]) -> bool {

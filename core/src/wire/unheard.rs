@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-use super::message::{Message, Writer, tag};
 use super::short::ShortId;
+use crate::wire::reader::Reader;
 
 /// The maximum number of short ids. They fill a quarter of a message on a stream.
 pub(crate) const MAX_UNHEARD: usize = 8192;
@@ -13,20 +13,14 @@ pub(crate) const fn len(shorts: &[ShortId]) -> usize {
     if shorts.is_empty() { 0 } else { 4 + 8 * shorts.len() }
 }
 
-pub(crate) fn put(out: &mut Writer, shorts: &[ShortId]) {
-    if !shorts.is_empty() {
-        out.section(tag::UNHEARD, usize::MAX, 8 * shorts.len(), |out, _| {
-            out.extend(shorts.iter().flat_map(|short| short.to_be_bytes()));
-        });
-    }
+pub(super) fn put(shorts: &[ShortId], out: &mut Vec<u8>) {
+    out.extend(shorts.iter().flat_map(|short| short.to_be_bytes()));
 }
 
-/// Returns the short ids in ascending order, if the message has the section. Ignores a rest of
-/// fewer than 8 bytes.
-pub(crate) fn read(message: &Message<'_>) -> Option<Vec<ShortId>> {
-    let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::UNHEARD)?;
-    let lines = body.as_chunks().0.iter().take(MAX_UNHEARD);
+/// Returns the short ids in ascending order. Ignores a rest of fewer than 8 bytes.
+pub(super) fn read(body: Reader<'_>) -> Vec<ShortId> {
+    let lines = body.rest().as_chunks().0.iter().take(MAX_UNHEARD);
     let mut shorts = Vec::from_iter(lines.map(|line| ShortId::from_be_bytes(*line)));
     shorts.sort_unstable();
-    Some(shorts)
+    shorts
 }

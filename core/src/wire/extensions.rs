@@ -1,0 +1,198 @@
+//! The optional sections of a message. The decoder skips them, and so does a host that does not
+//! know them.
+//!
+//! A new section needs a tag, a type for its body, and its lines in this file.
+
+use alloc::vec::Vec;
+
+use crate::error::Error;
+use crate::wire::doubts;
+use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
+use crate::wire::message::{CRC_LEN, Message, Writer, tag};
+use crate::wire::notice::{Invitation, Notice};
+use crate::wire::push::{Features, Push};
+use crate::wire::rates::Rates;
+use crate::wire::reader::Reader;
+use crate::wire::receipt::{Question, Receipt};
+use crate::wire::scope::Scope;
+use crate::wire::short::ShortId;
+use crate::wire::sketch::Cell;
+use crate::wire::time::Time;
+use crate::wire::unheard;
+
+/// The size of a section without a body.
+const FLAG_LEN: usize = 2;
+
+/// The optional sections of an outgoing message, in the order of their tags.
+///
+/// The functions that take a message read one section of it. They return `None` if it is absent or
+/// invalid. So a section costs nothing unless some part asks for it.
+#[derive(Debug, Default)]
+pub(crate) struct Extensions<'a> {
+    /// The length to which the sections before these are padded.
+    pub(crate) padded_len: usize,
+    pub(crate) features: Features,
+    pub(crate) push: Option<&'a Push>,
+    pub(crate) time: Option<Time>,
+    /// A question, and the sketch with one cell of the sender's state.
+    pub(crate) question: Option<(&'a Question, Cell)>,
+    pub(crate) receipt: Option<&'a Receipt>,
+    /// The section `ledger`, and its maximum size in bytes.
+    pub(crate) ledger: Option<(LedgerSection<Vec<Span>>, usize)>,
+    pub(crate) objections: Vec<Objection>,
+    pub(crate) doubts: Option<&'a [doubts::Line]>,
+    /// A notice, which can have an invitation.
+    pub(crate) notice: Option<&'a Notice>,
+    pub(crate) scope: Option<&'a Scope>,
+    pub(crate) rates: Option<Rates>,
+    pub(crate) keeps_lasting: bool,
+    pub(crate) unheard: Vec<ShortId>,
+}
+
+// Reading.
+impl Extensions<'_> {
+    pub(crate) fn features(message: &Message<'_>) -> Option<Features> {
+        Some(Features::read(body(message, tag::FEATURES)?, message.kind))
+    }
+
+    pub(crate) fn has_push(message: &Message<'_>) -> bool {
+        body(message, tag::PUSH).is_some()
+    }
+
+    /// This is the only section that is an error if it is invalid.
+    pub(crate) fn push(message: &Message<'_>) -> Result<Option<Push>, Error> {
+        body(message, tag::PUSH).map(|body| Push::read(body, message)).transpose()
+    }
+
+    pub(crate) fn time(message: &Message<'_>) -> Option<Time> {
+        Time::read(body(message, tag::TIME)?)
+    }
+
+    /// Whether the receiver needs its sketch to read the sections.
+    pub(crate) fn need_sketch(message: &Message<'_>) -> bool {
+        body(message, tag::QUESTION).is_some()
+    }
+
+    /// `own` returns the sketch with one cell of the receiver's state.
+    pub(crate) fn question(
+        message: &Message<'_>,
+        own: impl FnOnce() -> Option<Cell>,
+    ) -> Option<Question> {
+        Question::read(body(message, tag::QUESTION)?, own()).ok()
+    }
+
+    pub(crate) fn receipt(message: &Message<'_>) -> Option<Receipt> {
+        Receipt::read(body(message, tag::RECEIPT)?).ok()
+    }
+
+    pub(crate) fn ledger<'m>(message: &Message<'m>) -> Option<LedgerSection<Reader<'m>>> {
+        LedgerSection::read(body(message, tag::LEDGER)?)
+    }
+
+    pub(crate) fn objections(message: &Message<'_>) -> Option<impl Iterator<Item = Objection>> {
+        body(message, tag::OBJECTIONS).map(Objection::all)
+    }
+
+    pub(crate) fn doubts(message: &Message<'_>) -> Option<Vec<doubts::Line>> {
+        doubts::read(body(message, tag::DOUBTS)?)
+    }
+
+    pub(crate) fn notice(message: &Message<'_>) -> Option<Notice> {
+        let notice = body(message, tag::NOTICE)?;
+        Notice::read(notice, body(message, tag::INVITATION).and_then(Invitation::read))
+    }
+
+    pub(crate) fn scope(message: &Message<'_>) -> Option<Scope> {
+        Scope::read(body(message, tag::SCOPE)?)
+    }
+
+    pub(crate) fn rates(message: &Message<'_>) -> Option<Rates> {
+        Rates::read(body(message, tag::RATES)?)
+    }
+
+    pub(crate) fn keeps_lasting(message: &Message<'_>) -> bool {
+        body(message, tag::LASTING).is_some()
+    }
+
+    pub(crate) fn unheard(message: &Message<'_>) -> Option<Vec<ShortId>> {
+        body(message, tag::UNHEARD).map(unheard::read)
+    }
+
+    /// Removes the sections that would change the receiver's data.
+    pub(crate) fn remove_changes(message: &mut Message<'_>) {
+        message.skipped.retain(|section| section.0 != tag::OBJECTIONS);
+    }
+}
+
+// Measuring, for a message of a round. A push leaves room for the longest sections.
+impl Extensions<'_> {
+    /// The space for the sections that must be in the message.
+    pub(crate) fn required_len(&self) -> usize {
+        self.features.len() + self.time.map_or(0, |_| Time::LEN) + self.last_len()
+    }
+
+    /// The space for the objections, which can be cut. The ledger can take as much again.
+    pub(crate) const fn wanted_len(&self) -> usize {
+        2 * self.objections.len() * MAX_LINE_LEN
+    }
+
+    /// The space for the required sections that follow those which can be cut.
+    fn last_len(&self) -> usize {
+        self.scope.map_or(0, |_| Scope::LEN)
+            + self.rates.map_or(0, |_| Rates::LEN)
+            + usize::from(self.keeps_lasting) * FLAG_LEN
+            + unheard::len(&self.unheard)
+    }
+}
+
+// Writing.
+impl Extensions<'_> {
+    /// Appends all sections. The padding, the ledger and the objections are cut to fit.
+    pub(crate) fn put(&self, out: &mut Writer) {
+        let free = |out: &Writer| out.remaining().saturating_sub(self.last_len());
+        if let missing @ 1.. = self.padded_len.saturating_sub(out.len() + CRC_LEN) {
+            out.section(tag::PADDING, free(out), missing, |out, space| {
+                out.resize(out.len() + missing.min(space), 0);
+            });
+        }
+        put(out, tag::FEATURES, Some(&self.features).filter(|it| it.len() > 0), Features::put);
+        put(out, tag::PUSH, self.push, Push::put);
+        put(out, tag::TIME, self.time.as_ref(), Time::put);
+        put(out, tag::QUESTION, self.question, |(question, own), out| question.put(out, own));
+        put(out, tag::RECEIPT, self.receipt, Receipt::put);
+        if let Some((ledger, max_len)) = &self.ledger {
+            let room = free(out) / if self.objections.is_empty() { 1 } else { 2 };
+            out.section(tag::LEDGER, room.min(*max_len), 1, |out, space| ledger.put(out, space));
+        }
+        if !self.objections.is_empty() {
+            out.section(tag::OBJECTIONS, free(out), 1, |out, space| {
+                Objection::put_all(&self.objections, out, space);
+            });
+        }
+        put(out, tag::DOUBTS, self.doubts, doubts::put);
+        put(out, tag::NOTICE, self.notice, Notice::put);
+        let invitation = self.notice.and_then(|notice| notice.invitation.as_ref());
+        put(out, tag::INVITATION, invitation, Invitation::put);
+        put(out, tag::SCOPE, self.scope, Scope::put);
+        put(out, tag::RATES, self.rates.as_ref(), Rates::put);
+        if self.keeps_lasting {
+            out.flag(tag::LASTING);
+        }
+        put(out, tag::UNHEARD, Some(&*self.unheard).filter(|it| !it.is_empty()), unheard::put);
+    }
+}
+
+fn body<'m>(message: &Message<'m>, tag: u64) -> Option<Reader<'m>> {
+    message.skipped.iter().find(|section| section.0 == tag).map(|(_, body)| Reader::new(body))
+}
+
+/// Appends a whole section, if there is one.
+#[inline]
+fn put<T>(out: &mut Writer, tag: u64, section: Option<T>, body: impl FnOnce(T, &mut Vec<u8>)) {
+    if let Some(section) = section {
+        out.section(tag, usize::MAX, 1, |out, _| body(section, out));
+    }
+}
+
+#[cfg(test)]
+mod tests;
