@@ -28,7 +28,6 @@ mod packs;
 pub(crate) mod peers;
 pub(crate) mod refused;
 mod secrets;
-mod stamp;
 mod visitors;
 
 use alloc::boxed::Box;
@@ -37,11 +36,11 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
-use core::time::Duration;
 
 use fastrand::Rng;
 
 use crate::config::{Config, Process};
+use crate::data::Sinks;
 use crate::error::{Error, Limit};
 use crate::feed::read_ahead::ReadAhead;
 use crate::host::peers::PeerRecords;
@@ -51,13 +50,11 @@ use crate::maps::participant::Participant;
 use crate::maps::sent::SentVersions;
 use crate::maps::status::Status;
 use crate::messages::slots::Slots;
-use crate::persist::queue::Durable;
 use crate::round::describe::Opening;
-use crate::round::flow::Flow;
 use crate::round::terms::{Pushes, Terms};
+use crate::shared::SharedMap;
 use crate::state::State;
 use crate::state::view::View;
-use crate::stream::outbox::Outbox;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::short::{ShortId, short_id};
 
@@ -79,11 +76,10 @@ pub struct Host {
     /// The value of [`Host::learned_count`].
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
-    pub(crate) outbox: Outbox,
+    pub(crate) shared: SharedMap,
+    pub(crate) sinks: Sinks,
     /// The section `unheard` of the message that is being applied.
     pub(crate) unheard: Vec<ShortId>,
-    /// `None` while flow control is off.
-    flow: Option<Box<Flow>>,
     /// `None` unless the host has sent messages.
     slots: Option<Box<Slots>>,
     /// Whether the host has looked for messages in the state with which it has started.
@@ -92,8 +88,6 @@ pub struct Host {
     adder: Option<Adder>,
     /// The buffer in which the host encodes its own entries.
     pub(crate) scratch: Vec<u8>,
-    /// The changes on their way to the store. `None` if the host has no file.
-    pub(crate) durable: Option<Box<Durable>>,
 }
 
 /// The number that names this process in its shares of totals, and the count of its adds.
@@ -158,14 +152,6 @@ pub(crate) struct Upkeep {
     pub(crate) awake_since: u64,
     /// The time at which the host last looked for silent participants.
     pub(crate) silence_checked_at: u64,
-    /// Set between a restore and the first tick after it. The TTLs of own values above this version
-    /// start at that tick.
-    pub(crate) untimed_above: Option<u64>,
-    /// The shared writes of this process that outlast all later ones: the count of writes up to
-    /// each, and its expiry time.
-    pub(crate) lasting_writes: Vec<(u64, u64)>,
-    /// The wall-clock time at which the host's node started. `None` if it has no node.
-    pub(crate) node_started: Option<Duration>,
 }
 
 impl Host {
@@ -184,6 +170,7 @@ impl Host {
         let own = Replica::new(id, generation);
         let state = State::new(own, nonce, Arc::new(config), rng.u64(..));
         let mut host = Host {
+            shared: SharedMap::new(&state.config),
             state,
             rng,
             identity: Identity::default(),
@@ -195,14 +182,13 @@ impl Host {
             skipped: 0,
             learned: 0,
             refused: RefusedMessages::default(),
-            outbox: Outbox::default(),
+            sinks: Sinks::default(),
             unheard: Vec::new(),
-            flow: None,
+
             slots: None,
             has_adopted_messages: false,
             adder: None,
             scratch: Vec::new(),
-            durable: None,
         };
         host.reset_instance_id();
         Ok(host)
@@ -302,8 +288,8 @@ impl Host {
     /// The approximate memory of all maps and shared keys, in bytes. It includes the deleted and
     /// the expired keys, which do not count towards any limit.
     pub fn memory(&self) -> u64 {
-        let valueless = self.state.remembered.valueless_memory();
-        (self.state.others_cost.memory + self.state.own().log.memory() + valueless) as u64
+        let valueless = self.shared.remembered().valueless_memory();
+        (self.state.usage.cost.memory + self.state.own().log.memory() + valueless) as u64
     }
 
     /// The number of messages that revealed another process with this host's id.
@@ -318,19 +304,19 @@ impl Host {
     /// Sets whether the changes that this host receives can be pushed on to other peers.
     #[doc(hidden)]
     pub const fn set_relaying(&mut self, is_relaying: bool) {
-        self.outbox.is_relaying = is_relaying;
+        self.sinks.outbox.is_relaying = is_relaying;
     }
 
     /// Stops recording the changes that this host receives, because no peer would get them.
     #[doc(hidden)]
     pub const fn relay_nothing(&mut self) {
-        self.outbox.is_relaying = false;
+        self.sinks.outbox.is_relaying = false;
     }
 
     /// Lets the changes that this host receives be pushed on, unless they come from `peers`.
     #[doc(hidden)]
     pub fn relay_all_but(&mut self, peers: BTreeSet<u64>) {
-        (self.outbox.is_relaying, self.outbox.unrelayed) = (true, peers);
+        (self.sinks.outbox.is_relaying, self.sinks.outbox.unrelayed) = (true, peers);
     }
 
     /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
@@ -350,10 +336,8 @@ impl Host {
             let own = self.state.own();
             self.identity.sent.add(own.max_version, own.log.checksum());
         }
-        self.state.settle_ledger();
         let peer = terms.stream.and_then(|stream| stream.peer);
-        let ledger = &mut self.state.view_mut().ledger;
-        let objections = peer.map(|peer| ledger.take_objections(peer)).unwrap_or_default();
+        let objections = self.shared.begin(&mut self.state, peer);
         Opening {
             request,
             held,

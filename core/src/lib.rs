@@ -47,6 +47,7 @@ extern crate std;
 
 mod batch;
 mod config;
+mod data;
 mod error;
 mod feed;
 mod host;

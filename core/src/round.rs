@@ -9,14 +9,12 @@
 
 pub(crate) mod answer;
 pub(crate) mod apply;
-mod apply_shared;
 pub(crate) mod compare;
 pub(crate) mod decide;
 pub(crate) mod describe;
 mod excerpt;
 pub(crate) mod excess;
 pub(crate) mod flow;
-mod fragment;
 pub(crate) mod lack;
 mod packing;
 pub(crate) mod put;
@@ -24,4 +22,3 @@ pub(crate) mod resume;
 pub(crate) mod sample;
 pub(crate) mod select;
 pub(crate) mod terms;
-pub(crate) mod vouch;

@@ -3,92 +3,51 @@
 pub(crate) mod clock;
 pub(crate) mod fragments;
 pub(crate) mod held;
+pub(crate) mod outcome;
+pub(crate) mod sink;
 pub(crate) mod tracking;
+pub(crate) mod usage;
 pub(crate) mod view;
 
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
-use core::cmp::Reverse;
 use core::ops::Deref;
 
 use crate::config::Config;
 use crate::feed::journal::{CopyState, Journal};
 use crate::maps::change::{self, OwnChange};
-use crate::maps::copy::{COPY_COST, Cost, Replica, Settings};
+use crate::maps::copy::{COPY_COST, Replica, Settings};
 use crate::maps::log::index::KeyHasher;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
 use crate::maps::table::Table;
 use crate::messages::Inbox;
 use crate::round::excess::Excess;
-use crate::shared::key_store::KeyStore;
-use crate::shared::ledger::{Ledger, OwnWrites};
-use crate::shared::losses::Losses;
-use crate::shared::refusal::Refusals;
-use crate::shared::remembered::Remembered;
-use crate::shared::stubs::Stubs;
+use crate::shared::view::SharedView;
+use crate::state::clock::{Clock, Step};
 use crate::state::fragments::PartialUpdate;
+use crate::state::usage::{OtherUsage, Usage};
 use crate::state::view::View;
 use crate::totals::Totals;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::short::{ShortId, cluster_hash, short_id};
 
-/// A partial update counts as stalled if it receives no fragment while the host refuses more than
-/// `MAX_REFUSALS` × n fragments, where n is the number of partial updates.
-const MAX_REFUSALS: u64 = 16;
-
-/// The number of partial updates to examine when choosing one to discard.
-const MAX_CANDIDATES: usize = 16;
-
-/// With this many partial updates, the host refuses fragments of unknown shared keys. Otherwise a
-/// peer could fill the host's memory by sending one byte each of many keys.
-const MAX_PARTIALS: usize = 1024;
-
-/// The memory use of all copies except the host's own and the one that is being changed.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct OtherUsage {
-    pub(crate) cost: Cost,
-    pub(crate) fragment_bytes: usize,
-    /// The number of fragments that the host has refused for lack of memory.
-    pub(crate) refusals: u64,
-}
-
-impl OtherUsage {
-    /// Returns the unused part of `state_bytes`. `copy` is the copy that is being changed.
-    pub(crate) fn free_bytes(&self, copy: &Replica, config: &Config) -> u64 {
-        config.limits.state_bytes.saturating_sub((self.cost.memory + copy.cost().memory) as u64)
-    }
-}
-
 /// A [`View`], to which it dereferences, plus the bookkeeping that is needed to change it.
 #[derive(Debug)]
 pub(crate) struct State {
     pub(crate) view: View,
-    /// The size of the copies of all other participants and of all shared keys.
-    pub(crate) others_cost: Cost,
-    /// The total memory of all partial updates, in bytes.
-    pub(crate) fragment_bytes: usize,
-    /// The copies that have a partial update.
-    with_partial: BTreeSet<ShortId>,
-    refusals: u64,
+    pub(crate) usage: Usage,
     /// The participants that left or were evicted, sorted by generation, without the host's own.
     departed: BTreeSet<(u64, ShortId)>,
-    pub(crate) remembered: Remembered,
-    pub(crate) stubs: Stubs,
-    pub(crate) own_writes: OwnWrites,
-    pub(crate) losses: Losses,
     /// The last received update that has exceeded a limit.
     pub(crate) excess: Option<Excess>,
-    /// The number of shared sets and deletes that this process has made.
-    pub(crate) shared_writes: u64,
-    /// The number of shared sets and deletes that this process has made or received.
-    pub(crate) shared_changes: u64,
     pub(crate) journal: Journal,
     pub(crate) inbox: Inbox,
     pub(crate) totals: Totals,
-    /// The time up to which the journal contains the expiries of shared keys.
-    pub(crate) feed_ms: u64,
+    /// Set between a restore and the first tick after it. The TTLs of own values above this version
+    /// start at that tick.
+    pub(crate) untimed_above: Option<u64>,
     /// The value of `Host::member_change_count`.
     pub(crate) member_changes: u64,
     /// Likewise for this host's own card, status and generation.
@@ -103,7 +62,6 @@ impl State {
         let own_short = short_id(cluster, &own.id);
         let mut journal = Journal::new(config.limits.change_records);
         let changed_at = journal.note(own_short, 0, CopyState::UNKNOWN);
-        let remembered = Remembered::new(config.remembered);
         State {
             view: View {
                 config,
@@ -114,11 +72,7 @@ impl State {
                 own_short,
                 others: Table::default(),
                 former: Arc::default(),
-                shared: KeyStore::default(),
-                partial_keys: Arc::default(),
-                newest_shared: 0,
-                ledger: Ledger::default(),
-                refusals: Refusals::default(),
+                shared: SharedView::default(),
                 clock: None,
                 time_source: None,
                 elapsed_ms: 0,
@@ -129,22 +83,14 @@ impl State {
                 peer_scope: None,
                 forgotten: 0,
             },
-            others_cost: Cost::default(),
-            fragment_bytes: 0,
-            with_partial: BTreeSet::new(),
-            refusals: 0,
+            usage: Usage::default(),
             departed: BTreeSet::new(),
-            remembered,
-            stubs: Stubs::default(),
-            own_writes: OwnWrites::default(),
-            losses: Losses::default(),
             excess: None,
-            shared_writes: 0,
-            shared_changes: 0,
+
             journal,
             inbox: Inbox::default(),
             totals: Totals::new(KeyHasher::with_seed(hash_seed)),
-            feed_ms: 0,
+            untimed_above: None,
             member_changes: 0,
             own_member_changes: 0,
             own_evicted: None,
@@ -153,6 +99,23 @@ impl State {
 
     pub(crate) const fn view(&self) -> &View {
         &self.view
+    }
+
+    /// Whether this process has not ticked yet. A restored host has an outdated clock until then.
+    pub(crate) const fn is_untimed(&self) -> bool {
+        self.view.clock.is_none() || self.untimed_above.is_some()
+    }
+
+    /// Sets the clock to the time of a tick.
+    pub(crate) fn set_clock(&mut self, wall_ms: u64) -> (Clock, Step) {
+        let clock = Clock::advance(self.clock, wall_ms);
+        let step = match self.clock.filter(|_| !self.is_untimed()) {
+            None => Step::First,
+            Some(before) if clock.wall_ms < before.wall_ms => Step::Back,
+            Some(_) => Step::Forward,
+        };
+        self.view.clock = Some(clock);
+        (clock, step)
     }
 
     /// Mutable access for changes that need no bookkeeping: clock, deadlines and options.
@@ -224,7 +187,6 @@ impl State {
         is_reported: bool,
         change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
-        let mut others = self.usage();
         let View { others: copies, config, hasher, full_sketch, former, .. } = &mut self.view;
         let settings = Settings { config, hasher };
         let copy = Arc::make_mut(copies.get_mut(short)?);
@@ -232,10 +194,7 @@ impl State {
             let shown = former.get(&short).map_or(&*copy, |(_, former)| former);
             copy.changed_at = self.journal.note(short, copy.changed_at, CopyState::of(shown));
         }
-        let partial_cost =
-            |copy: &Replica| copy.extras.partial.as_deref().map(PartialUpdate::memory);
-        others.cost -= copy.cost();
-        others.fragment_bytes -= partial_cost(copy).unwrap_or(0);
+        let others = self.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
         let (numbers_before, status, generation) = (copy.numbers(), copy.status, copy.generation);
         let (was_unfinished, was_running) = (copy.is_unfinished(), copy.is_running());
         let result = change(copy, settings, &others);
@@ -243,9 +202,7 @@ impl State {
             self.inbox.on_broken_off(short, &copy.id);
         }
 
-        self.others_cost = others.cost;
-        self.others_cost += copy.cost();
-        self.fragment_bytes = others.fragment_bytes;
+        self.usage.cost += copy.cost();
         if let Some(full_sketch) = full_sketch.as_mut().filter(|_| copy.numbers() != numbers_before)
         {
             Arc::make_mut(full_sketch).change(short, numbers_before, copy.numbers());
@@ -259,7 +216,8 @@ impl State {
                 self.departed.insert((copy.generation, short));
             }
         }
-        let (partial, is_unfinished) = (partial_cost(copy), copy.is_unfinished());
+        let partial = copy.extras.partial.as_deref().map(PartialUpdate::memory);
+        let is_unfinished = copy.is_unfinished();
         if was_unfinished || is_unfinished {
             self.add_partial(short, partial, is_unfinished);
         }
@@ -267,11 +225,6 @@ impl State {
             self.handle_return(short);
         }
         Some(result)
-    }
-
-    pub(crate) const fn usage(&self) -> OtherUsage {
-        let State { others_cost: cost, fragment_bytes, refusals, .. } = *self;
-        OtherUsage { cost, fragment_bytes, refusals }
     }
 
     /// Records the memory of a partial update, or that there is none.
@@ -282,31 +235,31 @@ impl State {
         memory: Option<usize>,
         is_unfinished: bool,
     ) {
-        self.fragment_bytes += memory.unwrap_or(0);
-        set_member(&mut self.with_partial, short, memory.is_some());
-        if is_unfinished != self.unfinished.contains(&short) {
-            set_member(Arc::make_mut(&mut self.view.unfinished), short, is_unfinished);
-        }
+        self.usage.add_partial(short, memory);
+        match (self.unfinished.contains(&short), is_unfinished) {
+            (false, true) => Arc::make_mut(&mut self.view.unfinished).insert(short),
+            (true, false) => Arc::make_mut(&mut self.view.unfinished).remove(&short),
+            _ => return,
+        };
     }
 
     /// Adds an empty copy of another participant. Its short id must be free.
     pub(crate) fn insert(&mut self, short: ShortId, empty: Replica) {
         let changed_at = self.journal.note(short, 0, CopyState::UNKNOWN);
         let copy = Replica { changed_at, ..empty };
-        self.others_cost += copy.cost();
+        self.usage.cost += copy.cost();
         self.member_changes += 1;
         self.view.others.get_or_insert(short, || Arc::new(copy));
     }
 
-    /// Removes another participant or a shared key, without a record in the journal.
+    /// Removes another participant, without a record in the journal.
     pub(crate) fn remove(&mut self, short: ShortId) {
         let Some(copy) = self.view.others.remove(short) else {
-            return self.remove_key(short);
+            return;
         };
         self.forget_former(short);
         self.inbox.forget(short);
-        self.others_cost -= copy.cost();
-        self.fragment_bytes -= copy.extras.partial.as_ref().map_or(0, |partial| partial.memory());
+        self.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
         self.add_partial(short, None, false);
         if let Some(full_sketch) = &mut self.view.full_sketch {
             Arc::make_mut(full_sketch).change(short, copy.numbers(), (0, 0));
@@ -373,49 +326,9 @@ impl State {
         }
     }
 
-    /// Discards another partial update to free memory for a fragment of the copy `short`. Without
-    /// this, partial updates could block each other forever. Returns whether one was discarded.
-    ///
-    /// The victim is a stalled update, or else the smallest one if it is smaller than that of
-    /// `short`, or else, at `MAX_PARTIALS`, the smallest shared key. Examining only
-    /// `MAX_CANDIDATES` updates still guarantees progress, because the largest partial update can
-    /// displace any other.
-    pub(crate) fn discard_partial(&mut self, short: ShortId) -> bool {
-        self.refusals += 1;
-        let partial = |short| self.partial(short);
-        let rank = |short| (partial(short).map_or(0, PartialUpdate::len), Reverse(short));
-        let threshold = MAX_REFUSALS * self.with_partial.len() as u64;
-        let is_idle = |short: &ShortId| {
-            partial(*short).is_some_and(|held| self.refusals - held.touched() > threshold)
-        };
-        let (before, after) = (self.with_partial.range(..short), self.with_partial.range(short..));
-        let others = after.chain(before).copied().filter(|other| *other != short);
-        let others = others.take(MAX_CANDIDATES);
-        let smallest = others.clone().min_by_key(|other| rank(*other));
-        let smaller = smallest.filter(|smallest| rank(*smallest) < rank(short));
-        let is_crowded = !self.can_start_partial();
-        let shared = others.clone().filter(|other| is_crowded && self.shared.get(*other).is_some());
-        let shared = shared.min_by_key(|other| rank(*other));
-        let victim = others.clone().find(is_idle).or(smaller).or(shared);
-        if let Some(victim) = victim.filter(|victim| self.partial_keys.contains_key(victim)) {
-            self.change_partial_key(victim, |partial, _, _| *partial = None);
-            self.remove_empty_shared(victim);
-        } else if let Some(victim) = victim {
-            self.change_quietly(victim, |copy, _, _| {
-                copy.extras.clear(|extras| extras.partial = None);
-            });
-        }
-        victim.is_some()
-    }
-
-    /// Whether the host may start to reassemble a shared key that it does not know yet.
-    pub(crate) fn can_start_partial(&self) -> bool {
-        self.with_partial.len() < MAX_PARTIALS
-    }
-
     /// Returns whether an empty copy for the new participant `id` fits into `state_bytes`.
     pub(crate) fn has_space_for(&self, id: &[u8]) -> bool {
-        let needed = self.others_cost.memory + COPY_COST + id.len();
+        let needed = self.usage.cost.memory + COPY_COST + id.len();
         needed as u64 <= self.config.limits.state_bytes
     }
 
@@ -429,14 +342,6 @@ impl State {
         let View { own, own_short, .. } = &mut self.view;
         let before = CopyState::of(own);
         own.changed_at = self.journal.note_conflict(*own_short, own.changed_at, before);
-    }
-}
-
-fn set_member(set: &mut BTreeSet<ShortId>, short: ShortId, is_member: bool) {
-    if is_member {
-        set.insert(short);
-    } else {
-        set.remove(&short);
     }
 }
 

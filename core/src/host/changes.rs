@@ -71,6 +71,7 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Changes<'_> {
+        let shared_ms = self.shared.report_expiries(&mut self.state);
         self.note_expiries();
         let instance_id = self.instance_id;
         let journal = &self.state.journal;
@@ -100,7 +101,7 @@ impl Host {
         self.state.journal.issue();
         let (state, lists, limit) = (&self.state, &mut self.read_ahead, limit.max(1));
         let read = lists.positions(pass.ahead[0]);
-        let mut page = Page { state, lists, read, pass, filter, limit, list };
+        let mut page = Page { state, shared_ms, lists, read, pass, filter, limit, list };
         let progress = page.fill();
         let Page { list, pass, .. } = page;
         let cursor = match progress {
@@ -135,6 +136,8 @@ impl Host {
 /// The builder for one page of changes.
 struct Page<'a, 'f> {
     state: &'a State,
+    /// The time at which the shared keys are judged.
+    shared_ms: u64,
     lists: &'a mut ReadAhead,
     /// The maps that the previous pass has read beyond the start of this one.
     read: BTreeMap<ShortId, Position>,
@@ -340,7 +343,7 @@ impl<'a> Page<'a, '_> {
         if self.wants(shared.writer) && self.has_prefix(key) {
             let origin =
                 Origin { participant: shared.writer, generation: 0, version, is_shared: true };
-            match self.state.shared_value_at(copy, || self.state.feed_ms) {
+            match self.state.shared_value_at(copy, || self.shared_ms) {
                 Some(value) => self.list.push(Change::Set { origin, key, value }),
                 None if is_new => {}
                 None => self.list.push(Change::Delete { origin, key }),

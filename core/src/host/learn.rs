@@ -3,17 +3,13 @@
 //! The host learns which participants are alive, which version of its map the peer holds, and
 //! whether another process uses its id.
 
-use core::time::Duration;
-
 use crate::host::Host;
 use crate::maps::log::checksum::Checksum;
 use crate::maps::status::Status;
 use crate::round::answer::{Answer, Learned};
-use crate::shared::losses::FIRST_REAL_MS;
-use crate::shared::refusal::Refusal;
 use crate::wire::bounds::EVICTED;
 use crate::wire::extensions::Extensions;
-use crate::wire::lines::{Acked, Refused};
+use crate::wire::lines::Acked;
 use crate::wire::message::{Message, Sender};
 
 /// The problem, if any, that a message reveals about the host's own participant.
@@ -44,11 +40,8 @@ impl Host {
             self.note_alive(message);
             self.note_peer(message, own);
             self.learn_flow(message, answer);
-        } else if let Some(clock) = self.state.clock.filter(|_| !self.state.is_node())
-            && clock.wall_ms < FIRST_REAL_MS
-            && self.is_too_early(Duration::from_millis(clock.wall_ms))
-        {
-            self.state.losses.early.count += 1;
+        } else {
+            self.shared.note_ignored(&self.state);
         }
         match self.look_for_conflict(message, own) {
             Finding::Nothing => {}
@@ -57,7 +50,6 @@ impl Host {
             Finding::BadCopy => self.request_renewal(),
         }
         self.unheard.clear();
-        self.note_refusal(message);
         self.peers.permanent_keys = self
             .peers
             .permanent_keys
@@ -93,16 +85,6 @@ impl Host {
             }
             let version = Some(line.version).filter(|version| *version > 0);
             self.state.note_alive(line.short, line.generation, line.age_ms, version);
-        }
-    }
-
-    /// Records the sender's report, if any, that it has refused a shared key written by this host.
-    fn note_refusal(&mut self, message: &Message<'_>) {
-        let refused = message.refused.filter(|refused| *refused.writer == *self.id());
-        if let Some(Refused { writer, ahead_ms }) = refused {
-            let refusal = Refusal::new(writer, message.sender.id, ahead_ms);
-            let now_ms = self.state.now_ms().unwrap_or(0);
-            self.state.view_mut().refusals.add(refusal, now_ms);
         }
     }
 

@@ -3,6 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::data::Sinks;
 use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::maps::change::OwnChange;
@@ -10,7 +11,6 @@ use crate::maps::copy::Replica;
 use crate::maps::expiry::Expiry;
 use crate::maps::status::Status;
 use crate::persist::queue::Durable;
-use crate::persist::record::Record;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::entry::{self, Entry, Op};
 
@@ -18,18 +18,18 @@ impl Host {
     /// The host's own participant, including unsaved changes that readers do not see yet.
     #[inline]
     pub(crate) fn own(&self) -> &Replica {
-        Durable::own(&self.durable, &self.state)
+        Durable::own(&self.sinks.queue, &self.state)
     }
 
     /// The deadlines of the host's own values.
     pub(crate) fn own_expiry(&self) -> &Expiry {
-        let written = self.durable.as_ref().and_then(|durable| durable.written.as_ref());
+        let written = self.sinks.queue.as_ref().and_then(|durable| durable.written.as_ref());
         written.map_or(&self.state.expiry, |written| &written.expiry)
     }
 
     /// Applies a change to the host's own participant. A host with a file also queues its record.
     pub(crate) fn change_own(&mut self, change: &OwnChange<'_>) {
-        let Host { state, durable, .. } = self;
+        let Host { state, sinks: Sinks { queue: durable, .. }, .. } = self;
         match durable {
             None => state.apply_own(change),
             Some(durable) => durable.change_own(state, change),
@@ -38,7 +38,7 @@ impl Host {
 
     /// Removes the deadline of the value with `version`, which no longer exists.
     pub(crate) fn cancel_deadline(&mut self, version: u64) {
-        let written = self.durable.as_mut().and_then(|durable| durable.written.as_mut());
+        let written = self.sinks.queue.as_mut().and_then(|durable| durable.written.as_mut());
         let shown = &mut self.state.view_mut().expiry;
         let expiry = written.map_or(shown, |written| &mut written.expiry);
         Arc::make_mut(expiry).cancel(version);
@@ -46,14 +46,7 @@ impl Host {
 
     /// Whether writes are permanently refused, because the file has failed or was closed.
     pub(crate) fn is_read_only(&self) -> bool {
-        self.durable.as_ref().is_some_and(|durable| durable.is_read_only())
-    }
-
-    /// Queues a record of the host's clock, if the host has a file.
-    pub(crate) fn record_clock(&mut self) {
-        if let Some((durable, clock)) = self.durable.as_mut().zip(self.state.clock) {
-            durable.push(|out| Record::Clock(clock).put(out));
-        }
+        self.sinks.queue.as_ref().is_some_and(|durable| durable.is_read_only())
     }
 
     pub(crate) fn check_writable(&self) -> Result<(), Error> {
@@ -108,14 +101,14 @@ impl Host {
         let max_len = self.config().limits.message_bytes;
         Limit::MessageBytes.check(self.scratch.len() as u64, 0, max_len)?;
         let deadlines = self.own_expiry().memory();
-        let Host { state, scratch, durable, .. } = self;
+        let Host { state, scratch, sinks: Sinks { queue: durable, .. }, .. } = self;
         let entry = Entry::written(version, ops, scratch);
         Durable::own(durable, state).check_limits(&entry, state.settings(), u64::MAX, deadlines)?;
         match durable {
             None => state.append(&entry),
             Some(durable) => durable.change_own(state, &OwnChange::Entry(entry)),
         }
-        if let Some(flow) = self.flow.as_mut().filter(|_| !ops.is_empty()) {
+        if let Some(flow) = self.sinks.flow.as_mut().filter(|_| !ops.is_empty()) {
             flow.on_write(self.scratch.len());
         }
         Ok(())

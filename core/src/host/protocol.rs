@@ -26,7 +26,7 @@ use crate::round::compare::{Comparison, Missing};
 use crate::round::describe::Request;
 use crate::round::sample::Sample;
 use crate::round::terms::{StreamTerms, Terms};
-use crate::round::vouch::Vouching;
+use crate::shared::vouch::Vouching;
 use crate::state::view::View;
 use crate::stream::control::ReceivedPush;
 use crate::stream::outbox::{Item, Source};
@@ -107,13 +107,7 @@ impl Host {
             // The answer step needs this host's sketch, but is read-only and cannot build it.
             self.state.track_full_sketch();
         }
-        if message.kind == Kind::Syn {
-            self.state.settle_ledger();
-        }
-        Extensions::objections(message)
-            .into_iter()
-            .flatten()
-            .for_each(|one| self.accept_objection(one));
+        self.shared.prepare(&mut self.state, &mut self.sinks, message);
         if let Some(unheard) = Extensions::unheard(message).filter(|_| self.state.is_node()) {
             self.unheard = unheard;
         }
@@ -126,9 +120,9 @@ impl Host {
         let source = || Source { host: peer, is_push: Extensions::has_push(message) };
         Applied {
             peer,
-            source: (has_whole_copies && self.outbox.relays(peer)).then(source),
-            permanent_keys: self.state.remembered.permanent,
-            oldest_recent: self.state.remembered.oldest_recent(),
+            source: (has_whole_copies && self.sinks.outbox.relays(peer)).then(source),
+            permanent_keys: self.shared.remembered().permanent,
+            oldest_recent: self.shared.remembered().oldest_recent(),
             rates: self.rates(),
             seed: self.rng.u64(..),
             ..Applied::default()
@@ -142,7 +136,7 @@ impl Host {
         let is_complete = if let Some(source) = applied.source {
             self.apply_and_record(updates, source, applied)
         } else {
-            apply::apply(&mut self.state, updates, applied)
+            apply::apply(&mut self.state, &mut self.shared, updates, applied)
         };
         applied.has_skipped |= !is_complete;
         self.skipped += u64::from(!is_complete);
@@ -168,12 +162,12 @@ impl Host {
     ) -> bool {
         let short = updates.short(self.state.cluster);
         let before = self.state.held(short).map(|held| held.reached());
-        let is_complete = apply::apply(&mut self.state, updates, applied);
+        let is_complete = apply::apply(&mut self.state, &mut self.shared, updates, applied);
         if let Some(copy) = self.state.held(short).filter(|copy| Some(copy.reached()) != before) {
             let (generation, newest) = copy.reached();
             let held = before.filter(|before| before.0 == generation).map_or(0, |held| held.1);
             let version = if copy.is_key() { newest } else { held };
-            self.outbox.add(Item { short, source, version });
+            self.sinks.outbox.add(Item { short, source, version });
         }
         is_complete
     }

@@ -12,8 +12,8 @@ use crate::maps::change::OwnChange;
 use crate::maps::evidence::Evidence;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
-use crate::persist::record::put_copy;
-use crate::state::clock::{Clock, TimeSource};
+use crate::state::clock::{Step, TimeSource};
+use crate::state::sink::Sink;
 use crate::wire::short::{ShortId, short_id};
 
 /// The factor by which `evict_after` is extended for a participant that was stopped on purpose,
@@ -24,8 +24,7 @@ impl Host {
     /// Whether a host whose clock shows `now` would refuse all peers that are as new as itself.
     #[doc(hidden)]
     pub fn is_too_early(&self, now: Duration) -> bool {
-        let started = Duration::from_millis(self.generation() >> 16);
-        self.config().generation_ahead.is_some_and(|ahead| started > now.saturating_add(ahead))
+        self.view().is_too_early(now)
     }
 
     /// Sets the clock of the host to `now`, the time since 1970, and runs periodic maintenance.
@@ -41,26 +40,18 @@ impl Host {
     /// another process with its id, it resumes writing when that process has been silent for a
     /// minute.
     pub fn tick(&mut self, now: Duration) {
-        let (before, is_first) = (self.state.clock, self.is_untimed());
-        let clock = Clock::advance(before, millis(now));
-        self.state.view_mut().clock = Some(clock);
-        self.state.note_expiries();
-        if is_first {
-            self.state.losses.untimed.note_time(clock.wall_ms);
-        }
-        if is_first || before.is_some_and(|before| clock.wall_ms < before.wall_ms) {
+        let before = self.state.clock;
+        let (clock, step) = self.state.set_clock(millis(now));
+        if step != Step::Forward {
             self.state.forget_future_generations();
-            self.withhold_future_writes();
             self.state.index_all_shares();
         }
-        self.state.release_future_writes();
-        self.state.review_expired(before.map(|before| before.wall_ms));
-        self.state.settle_ledger();
+        self.shared.tick(&mut self.state, &mut self.sinks, before, step);
         let now_ms = clock.now_ms;
         self.pass_time(clock.step_ms);
         self.renew_if_due();
         self.state.show_evictions(now_ms);
-        if let Some((before, version)) = before.zip(self.upkeep.untimed_above.take()) {
+        if let Some((before, version)) = before.zip(self.state.untimed_above.take()) {
             self.postpone_deadlines(version, now_ms - before.now_ms);
         }
         match before {
@@ -88,24 +79,7 @@ impl Host {
     #[doc(hidden)]
     pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
         self.state.view_mut().time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
-        self.upkeep.node_started = Some(self.state.shared_time());
-        // Reading the file has repeated the drops of earlier processes.
-        self.state.losses.dropped.count = 0;
-    }
-
-    /// Withholds the shared keys that are too far ahead of the clock. A file gets these keys again
-    /// after the clock, so that recovery withholds them too.
-    fn withhold_future_writes(&mut self) {
-        let ahead = self.state.withhold_future_writes();
-        if ahead.is_empty() || self.is_read_only() {
-            return;
-        }
-        self.record_clock();
-        if let Some(durable) = &mut self.durable {
-            for copy in ahead.into_iter().filter_map(|short| self.state.held(short)) {
-                durable.push(|out| put_copy(out, copy));
-            }
-        }
+        self.shared.on_node_started(&self.state);
     }
 
     /// `Config::evict_after` in milliseconds, or 0 if automatic eviction is disabled.
@@ -119,7 +93,7 @@ impl Host {
         if self.is_read_only() {
             return;
         }
-        self.record_clock();
+        self.sinks.on_clock_jump(&self.state, &[]);
         for (version, deadline) in self.own_expiry().above(version) {
             let deadline = deadline.saturating_add(by);
             self.change_own(&OwnChange::Deadline { version, deadline });
@@ -128,7 +102,6 @@ impl Host {
 
     /// Brings the change feed up to the current time, which on a node passes between ticks too.
     pub(super) fn note_expiries(&mut self) {
-        self.state.note_expiries();
         if let Some(clock) = self.state.deadlines().and_then(|_| self.state.current_clock()) {
             self.delete_expired(clock.now_ms);
         }

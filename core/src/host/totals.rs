@@ -56,7 +56,7 @@ impl Host {
         ttl: Duration,
     ) -> Result<i64, Error> {
         Limit::Ttl.check(millis(ttl), 1, u64::MAX)?;
-        if self.is_untimed() {
+        if self.state.is_untimed() {
             return Err(Error::Untimed);
         }
         let (whole, now_ms, adder) =

@@ -34,7 +34,7 @@ impl State {
             && self.at(short).is_some()
         {
             copy.extras.clear(|extras| extras.partial = None);
-            self.others_cost += copy.cost();
+            self.usage.cost += copy.cost();
             let until = now.saturating_add(SILENCE_MS);
             Arc::make_mut(&mut self.view_mut().former).insert(short, (until, copy));
         }
@@ -76,7 +76,7 @@ impl State {
     pub(crate) fn forget_former(&mut self, short: ShortId) -> Option<Replica> {
         self.former.get(&short)?;
         let (_, former) = Arc::make_mut(&mut self.view_mut().former).remove(&short)?;
-        self.others_cost -= former.cost();
+        self.usage.cost -= former.cost();
         Some(former)
     }
 

@@ -34,19 +34,19 @@ impl Checkpoint {
         let mut nonces = host.identity.earlier_nonces.clone();
         nonces.push(view.nonce);
         let mut is_relaxed = false;
-        if let Some(durable) = &mut host.durable {
+        if let Some(durable) = &mut host.sinks.queue {
             is_relaxed = durable.is_relaxed();
             if is_relaxed {
                 drop(durable.take_waiting());
                 durable.stored = durable.made;
             }
         }
-        Checkpoint { view, nonces, untimed_above: host.upkeep.untimed_above, is_relaxed }
+        Checkpoint { view, nonces, untimed_above: host.state.untimed_above, is_relaxed }
     }
 
     /// Returns the approximate size of a checkpoint of the host now, in bytes.
     pub fn expected_len(host: &Host) -> usize {
-        host.state.own().log.len() + host.state.others_cost.stored
+        host.state.own().log.len() + host.state.usage.cost.stored
     }
 
     /// Encodes the checkpoint. Each item is a chunk of one or more whole records.

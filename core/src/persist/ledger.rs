@@ -9,11 +9,9 @@ use alloc::vec::Vec;
 use crate::persist::stored::{LEDGER, put_key};
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
-use crate::state::State;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::ledger::Span;
-use crate::wire::reader::Reader;
 use crate::wire::shared::{SharedValue, Stamp};
 use crate::wire::short::ShortId;
 use crate::wire::varint;
@@ -30,7 +28,7 @@ pub(crate) struct LedgerMark {
 
 impl View {
     pub(crate) fn ledger_mark(&self) -> LedgerMark {
-        let Ledger { spans, own, settled, .. } = &self.ledger;
+        let Ledger { spans, own, settled, .. } = self.shared.ledger();
         let mark = LedgerMark { changes: spans.changes, own: *own, forgotten: *settled };
         if self.shares_ledger() { mark } else { LedgerMark::default() }
     }
@@ -41,8 +39,8 @@ impl View {
         if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
             return None;
         }
-        let spans = self.ledger.spans.since(mark.map_or(0, |mark| mark.changes));
-        Some(self.stored_spans(spans.chain(self.ledger.own)))
+        let spans = self.shared.ledger().spans.since(mark.map_or(0, |mark| mark.changes));
+        Some(self.stored_spans(spans.chain(self.shared.ledger().own)))
     }
 
     /// Returns the part of the ledger to store with an own write that replaces `old`. The store may
@@ -57,7 +55,7 @@ impl View {
 
     fn stored_spans(&self, spans: impl Iterator<Item = Span>) -> Vec<u8> {
         let mut value = Vec::new();
-        varint::put(&mut value, self.ledger.forgotten);
+        varint::put(&mut value, self.shared.ledger().forgotten);
         spans.for_each(|span| span.put(&mut value));
         self.ledger_record(1, Some(&value))
     }
@@ -80,24 +78,4 @@ impl View {
         put_key(&mut out, &SharedKey::new(&key, &bytes), LEDGER);
         out
     }
-}
-
-impl State {
-    /// Takes over spans from a peer or a file.
-    pub(crate) fn inherit_ledger(&mut self, forgotten: u64, spans: impl Iterator<Item = Span>) {
-        let spans: Vec<Span> = spans.filter(|span| self.too_far_ahead(span.to).is_none()).collect();
-        self.view_mut().ledger.inherit(forgotten, spans.into_iter());
-    }
-
-    pub(crate) fn adopt_ledger(&mut self, stored: &SharedKey<'_>) {
-        if let Some((forgotten, spans)) = read_ledger(stored) {
-            self.inherit_ledger(forgotten, spans);
-        }
-    }
-}
-
-/// Returns the highest forgotten version and the spans in a record of a ledger.
-pub(crate) fn read_ledger(stored: &SharedKey<'_>) -> Option<(u64, impl Iterator<Item = Span>)> {
-    let mut reader = Reader::new(stored.write()?.value?);
-    Some((reader.version().ok()?, Span::all(reader)))
 }

@@ -9,7 +9,6 @@
 //! can lose changes that peers have seen, so the host then starts a new generation.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem;
@@ -17,7 +16,13 @@ use core::mem;
 use crate::maps::change::OwnChange;
 use crate::maps::copy::Replica;
 use crate::maps::expiry::Expiry;
+use crate::persist::record::{Record, put_copy, put_spans};
+use crate::shared::key::SharedKey;
 use crate::state::State;
+use crate::state::held::Held;
+use crate::state::sink::Storage;
+use crate::state::view::View;
+use crate::wire::short::ShortId;
 
 /// The queue of changes that are not stored yet, and the status of the store.
 #[derive(Debug)]
@@ -29,9 +34,6 @@ pub(crate) struct Durable {
     pub(crate) is_starting: bool,
     /// The encoded records that the next `persist::unsaved` call returns.
     waiting: Vec<u8>,
-    /// The entries of the shared keys that were written, and are not stored yet. Always empty if
-    /// the host is relaxed.
-    pub(crate) shared: BTreeMap<Box<[u8]>, Vec<u8>>,
     /// The number of changes queued so far. The first `stored` of them are stored.
     pub(crate) made: u64,
     pub(crate) stored: u64,
@@ -56,7 +58,6 @@ impl Durable {
             written,
             is_starting: false,
             waiting: Vec::new(),
-            shared: BTreeMap::new(),
             made: 0,
             stored: 0,
             is_storing: false,
@@ -78,6 +79,32 @@ impl Durable {
     pub(crate) fn push(&mut self, put: impl FnOnce(&mut Vec<u8>)) {
         put(&mut self.waiting);
         self.made += 1;
+    }
+
+    pub(crate) const fn storage(&self) -> Storage {
+        match self.is_relaxed() {
+            _ if self.is_read_only() => Storage::Closed,
+            true => Storage::Relaxed,
+            false => Storage::Full,
+        }
+    }
+
+    /// Queues a shared write, and the part of the ledger about the value in `view` that it replaces.
+    pub(crate) fn push_shared(&mut self, view: &View, short: ShortId, new: &SharedKey<'_>) {
+        let old = view.shared.get(short).filter(|old| old.version < new.version);
+        self.push(|out| {
+            put_copy(out, Held::Key(*new));
+            put_spans(out, view, old.and_then(|old| view.stored_succession(short, &old)));
+        });
+    }
+
+    /// Queues the clock, and again the keys that are `ahead` of it. So a recovery withholds them.
+    pub(crate) fn push_clock(&mut self, view: &View, ahead: &[ShortId]) {
+        let Some(clock) = view.clock.filter(|_| self.storage() != Storage::Closed) else { return };
+        self.push(|out| Record::Clock(clock).put(out));
+        for key in ahead.iter().filter_map(|short| view.held(*short)) {
+            self.push(|out| put_copy(out, key));
+        }
     }
 
     /// Removes and returns the queued records.

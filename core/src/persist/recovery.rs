@@ -170,7 +170,7 @@ impl Recovery {
 
     fn read_next(&mut self, reader: &mut Reader<'_>) -> Result<(), Error> {
         let record = Record::read(reader)?;
-        let Host { state, identity, .. } = &mut self.host;
+        let Host { state, identity, shared, .. } = &mut self.host;
         // A store starts with a `Process` record and the host's own copy. Only another `Process`
         // record may follow an `End`.
         let can_follow = match record {
@@ -238,8 +238,9 @@ impl Recovery {
                         // Two ids have the same short id. The host must have forgotten the earlier
                         // one before it stored this one.
                         state.remove(short);
+                        shared.remove(state, short);
                     }
-                    state.adopt(stored)?;
+                    state.adopt(shared, stored)?;
                 }
             },
             Record::Deadlines => {
@@ -250,6 +251,7 @@ impl Recovery {
             Record::Forgotten(short) => {
                 if short != state.own_short() {
                     state.remove(short);
+                    shared.remove(state, short);
                 }
             }
             Record::Clock(clock) => {
@@ -307,7 +309,7 @@ impl Recovery {
                 OwnChange::Membership { generation, status, leave_entry: None }.put(out);
             }
         });
-        host.durable = Some(durable.into());
+        host.sinks.queue = Some(durable.into());
         Ok(host)
     }
 }

@@ -6,11 +6,8 @@ use crate::host::Host;
 use crate::maps::change::OwnChange;
 use crate::persist::record::Record;
 use crate::persist::stored::Stored;
-use crate::shared::key::SharedKey;
 use crate::state::view::View;
-use crate::stream::outbox::{Item, Source};
 use crate::wire::reader::Reader;
-use crate::wire::short::shared_short_id;
 
 /// Records that the program must store atomically, and then pass to [`saved`] or [`put_back`].
 #[derive(Debug)]
@@ -31,7 +28,7 @@ impl Unsaved {
 /// Takes the records of the changes since the last call. Returns `None` if there are none, if the
 /// previous records have not been passed to [`saved`] yet, or if the store has failed.
 pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
-    let durable = host.durable.as_mut().filter(|durable| !durable.is_storing)?;
+    let durable = host.sinks.queue.as_mut().filter(|durable| !durable.is_storing)?;
     if durable.waiting_len() == 0 || durable.has_failed {
         return None;
     }
@@ -41,7 +38,8 @@ pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
 
 /// Reports that the records are stored, which makes their changes visible to readers and peers.
 pub fn saved(host: &mut Host, unsaved: Unsaved) {
-    let Host { state, durable: Some(durable), outbox, .. } = host else {
+    let Host { state, shared, sinks, .. } = host;
+    let Some(durable) = &mut sinks.queue else {
         return;
     };
     durable.is_storing = false;
@@ -54,7 +52,10 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
         match record {
             Record::Own(change) => {
                 state.apply_own(&change);
-                durable.is_starting &= !matches!(change, OwnChange::Start { .. });
+                sinks
+                    .queue
+                    .iter_mut()
+                    .for_each(|it| it.is_starting &= !matches!(change, OwnChange::Start { .. }));
             }
             Record::Copy => {
                 let new = match Stored::read(&mut reader, state.settings()) {
@@ -62,13 +63,7 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                     Ok(Stored::Ledger(_)) => continue,
                     _ => return,
                 };
-                let is_last = |last: &Vec<u8>| SharedKey::new(new.key, last).version == new.version;
-                if durable.shared.get(new.key).is_some_and(is_last) {
-                    durable.shared.remove(new.key);
-                }
-                state.adopt_shared(&new);
-                let (short, version) = (shared_short_id(state.cluster, new.key), new.version);
-                outbox.add(Item { short, source: Source::own(state.own_short()), version });
+                shared.on_saved(state, sinks, &new);
             }
             _ => {}
         }
@@ -80,7 +75,7 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
 ///
 /// The changes keep their versions. So it does no harm if the failed attempt has reached the disk.
 pub fn put_back(host: &mut Host, unsaved: Unsaved) {
-    if let Some(durable) = &mut host.durable {
+    if let Some(durable) = &mut host.sinks.queue {
         durable.is_storing = false;
         durable.put_back(unsaved.records);
     }
@@ -89,7 +84,7 @@ pub fn put_back(host: &mut Host, unsaved: Unsaved) {
 /// Reports that the store has failed. It is then unknown which recent changes were stored, so all
 /// further writes fail with [`Error::Store`](crate::Error::Store). Reading still works.
 pub fn fail(host: &mut Host) {
-    if let Some(durable) = &mut host.durable {
+    if let Some(durable) = &mut host.sinks.queue {
         durable.has_failed = true;
         durable.written = None;
         drop(durable.take_waiting());
@@ -100,7 +95,7 @@ pub fn fail(host: &mut Host) {
 /// Closes the host for writing, and queues a record of the clean shutdown. If the program stores
 /// the remaining records, nothing is lost, and the next process continues in the same generation.
 pub fn end(host: &mut Host) {
-    if let Some(durable) = &mut host.durable {
+    if let Some(durable) = &mut host.sinks.queue {
         durable.push(|out| Record::End.put(out));
         durable.has_ended = true;
         host.identity.is_fenced = true;
@@ -110,7 +105,7 @@ pub fn end(host: &mut Host) {
 /// Returns the currently visible state of the host, in a form that is consistent for storing.
 pub fn stored_view(host: &Host) -> View {
     let mut view = host.view().clone();
-    if host.durable.as_ref().is_some_and(|durable| durable.is_starting) {
+    if host.sinks.queue.as_ref().is_some_and(|durable| durable.is_starting) {
         // Until the `Start` record is saved, the visible deadlines are still durations. With a
         // clock, recovery would mistake them for absolute times.
         view.clock = None;
@@ -120,15 +115,15 @@ pub fn stored_view(host: &Host) -> View {
 
 /// Returns the number of changes that the host has queued for its store so far.
 pub fn made(host: &Host) -> u64 {
-    host.durable.as_ref().map_or(0, |durable| durable.made)
+    host.sinks.queue.as_ref().map_or(0, |durable| durable.made)
 }
 
 /// Returns the number of changes that have been stored. At most [`made`].
 pub fn stored(host: &Host) -> u64 {
-    host.durable.as_ref().map_or(0, |durable| durable.stored)
+    host.sinks.queue.as_ref().map_or(0, |durable| durable.stored)
 }
 
 /// Returns the size of the changes that wait to be stored, in bytes.
 pub fn unsaved_len(host: &Host) -> usize {
-    host.durable.as_ref().map_or(0, |durable| durable.waiting_len())
+    host.sinks.queue.as_ref().map_or(0, |durable| durable.waiting_len())
 }

@@ -6,9 +6,9 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::persist::ledger::{LedgerMark, read_ledger};
+use crate::persist::ledger::LedgerMark;
 use crate::persist::record::{Record, put_copy, put_ledger};
-use crate::persist::stored::Stored;
+use crate::persist::stored::{Stored, read_ledger};
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::ledger::Ledger;
 use crate::state::held::Held;
@@ -55,7 +55,7 @@ pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
 /// Returns the approximate size of the records of [`all_shared`], in bytes.
 pub fn all_shared_len(view: &View) -> u64 {
     let keys = view.shared.bytes() + view.shared.len() * RECORD_OVERHEAD;
-    keys as u64 + view.ledger.spans.outline().len * MAX_LINE_LEN as u64
+    keys as u64 + view.shared.ledger().spans.outline().len * MAX_LINE_LEN as u64
 }
 
 /// Returns the records of the shared keys that have changed since `position`, and advances it.
@@ -172,8 +172,8 @@ fn adopt(
     is_wanted: impl Fn(&SharedKey<'_>) -> bool,
 ) -> Result<(), Error> {
     read(records, |stored| match stored {
-        Stored::Key(key) if is_wanted(&key) => host.state.adopt_shared(&key),
-        Stored::Ledger(record) if is_whole => host.state.adopt_ledger(&record),
+        Stored::Key(key) if is_wanted(&key) => host.shared.adopt(&mut host.state, &key),
+        Stored::Ledger(_) if is_whole => drop(host.state.adopt(&mut host.shared, stored)),
         _ => {}
     })
 }

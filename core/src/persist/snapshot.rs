@@ -134,7 +134,7 @@ impl Host {
             if stored.name(cluster).is_some_and(|(short, _)| host.state.held(short).is_some()) {
                 return Err(MALFORMED);
             }
-            host.state.adopt(stored)?;
+            host.state.adopt(&mut host.shared, stored)?;
         }
         let max_version = host.state.own().max_version;
         host.state.view_mut().expiry = Arc::new(Expiry::read(&mut reader, max_version)?);
@@ -147,7 +147,7 @@ impl Host {
     /// above that version have not started yet. This also indexes the restored totals.
     pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
         let max_version = self.state.own().max_version;
-        self.upkeep.untimed_above = self.state.clock.map(|_| untimed_above.unwrap_or(max_version));
+        self.state.untimed_above = self.state.clock.map(|_| untimed_above.unwrap_or(max_version));
         self.state.index_all_shares();
     }
 }

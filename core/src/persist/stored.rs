@@ -12,11 +12,13 @@ use crate::maps::copy::{Replica, Settings};
 use crate::maps::extras::MissedCompaction;
 use crate::maps::status::Status;
 use crate::maps::suspects::Suspects;
+use crate::shared::SharedMap;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::state::State;
 use crate::state::held::Held;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
+use crate::wire::ledger::Span;
 use crate::wire::reader::Reader;
 use crate::wire::shared::SharedValue;
 use crate::wire::short::{ShortId, shared_short_id, short_id};
@@ -212,11 +214,19 @@ impl State {
     }
 
     /// Takes in anything that was stored, except the host's own copy.
-    pub(crate) fn adopt(&mut self, stored: Stored<'_>) -> Result<(), Error> {
+    pub(crate) fn adopt(
+        &mut self,
+        shared: &mut SharedMap,
+        stored: Stored<'_>,
+    ) -> Result<(), Error> {
         match stored {
             Stored::Map(copy) => self.adopt_other(copy)?,
-            Stored::Key(key) => self.adopt_shared(&key),
-            Stored::Ledger(record) => self.adopt_ledger(&record),
+            Stored::Key(key) => shared.adopt(self, &key),
+            Stored::Ledger(record) => {
+                if let Some((forgotten, spans)) = read_ledger(&record) {
+                    shared.inherit_ledger(self, forgotten, spans);
+                }
+            }
         }
         Ok(())
     }
@@ -238,4 +248,10 @@ impl State {
         self.forget_departed();
         Ok(())
     }
+}
+
+/// Returns the highest forgotten version and the spans in a record of a ledger.
+pub(crate) fn read_ledger(stored: &SharedKey<'_>) -> Option<(u64, impl Iterator<Item = Span>)> {
+    let mut reader = Reader::new(stored.write()?.value?);
+    Some((reader.version().ok()?, Span::all(reader)))
 }

@@ -14,7 +14,7 @@ use crate::round::lack::Lack;
 use crate::round::resume::{Position, Progress};
 use crate::round::select::{DeltaBudget, Omitted, Order, select};
 use crate::round::terms::{Pushes, StreamTerms, Terms};
-use crate::round::vouch::Vouching;
+use crate::shared::vouch::Vouching;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::stream::control::ReceivedPush;

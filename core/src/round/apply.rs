@@ -13,12 +13,12 @@ use crate::maps::catch_up;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::log::memory::Size;
 use crate::maps::status::Status;
-use crate::round::apply_shared::apply_shared;
 use crate::round::excess::Excess;
-use crate::round::fragment::{Outcome, add_fragment};
-use crate::state::fragments;
+use crate::shared::SharedMap;
 use crate::state::held::Held;
-use crate::state::{OtherUsage, State};
+use crate::state::outcome::Outcome;
+use crate::state::usage::OtherUsage;
+use crate::state::{State, fragments};
 use crate::stream::outbox::Source;
 use crate::wire::bounds::EVICTED;
 use crate::wire::delta::{Fragment, ParticipantDelta};
@@ -61,23 +61,21 @@ pub struct Applied {
 /// Updates of this host's own map are ignored, because only the owner writes a map.
 pub(crate) fn apply(
     state: &mut State,
+    shared: &mut SharedMap,
     updates: &ParticipantDelta<'_>,
     applied: &mut Applied,
 ) -> bool {
     let short = updates.short(state.cluster);
-    if updates.is_shared && state.protects_future_write(short, applied.peer) {
-        return false;
-    }
     if updates.is_shared && updates.fragment.is_none() {
         // Spare a shared write the two lookups below. Among very many keys, each one is slow.
         let before = state.journal.changes();
-        let outcome = apply_shared(state, updates, short, applied.peer);
+        let outcome = shared.apply(state, updates, short, applied.peer);
         applied.is_news |= state.journal.changes() != before;
         return finish(state, updates, outcome);
     }
     // After the first news in a message, the progress of the other participants does not matter.
     let before = (!applied.is_news).then(|| progress(state, short));
-    let outcome = apply_with_retries(state, updates, short, applied);
+    let outcome = apply_with_retries(state, shared, updates, short, applied);
     applied.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
         // A partial update counts as progress only if it grew. It is dropped if the reassembled
         // update is refused, and that must not count.
@@ -115,6 +113,7 @@ const MAX_DISCARDED_PARTIALS: usize = 8;
 /// Applies the updates. At the fragment or participant limit, tries to free capacity and retries.
 fn apply_with_retries(
     state: &mut State,
+    shared: &mut SharedMap,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
     applied: &mut Applied,
@@ -122,7 +121,7 @@ fn apply_with_retries(
     let mut replaced = None;
     loop {
         let outcome = if updates.is_shared {
-            apply_shared(state, updates, short, applied.peer)
+            shared.apply(state, updates, short, applied.peer)
         } else {
             try_apply(state, updates, short, replaced)
         };
@@ -133,8 +132,14 @@ fn apply_with_retries(
             // Retry immediately after freeing memory, before another fragment can use it.
             Outcome::FragmentLimit => {
                 applied.discarded_partials += 1;
-                if !state.discard_partial(short) {
-                    return Outcome::Skipped;
+                match state.usage.pick_victim(&state.view, short) {
+                    None => return Outcome::Skipped,
+                    Some(key) if state.shared.partial(key).is_some() => {
+                        shared.drop_partial(state, key)
+                    }
+                    Some(map) => drop(state.change_quietly(map, |copy, _, _| {
+                        copy.extras.clear(|extras| extras.partial = None)
+                    })),
                 }
             }
             // Only the sender of the message may replace a silent participant.
@@ -414,7 +419,7 @@ impl Target<'_> {
         }
         let (config, others) = (self.settings.config, self.others);
         let added =
-            self.copy.extras.change(|it| add_fragment(&mut it.partial, fragment, config, others));
+            self.copy.extras.change(|it| others.add_fragment(&mut it.partial, fragment, config));
         let partial = match added {
             Ok(Some(partial)) => partial,
             Ok(None) => return Outcome::Complete,

@@ -142,6 +142,11 @@ impl<'a> Comparison<'a> {
         comparer.outdated(message);
         comparer.found
     }
+
+    /// Whether the peer has no write of a shared key that this host lacks.
+    pub(crate) fn lacks_no_shared_key(&self) -> bool {
+        self.summary.coverage == Coverage::Complete && self.wants.iter().all(|wanted| wanted.is_map)
+    }
 }
 
 impl<'a> Comparer<'a, '_> {

@@ -82,7 +82,7 @@ pub(crate) fn describe(
     let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
     out.heard(|out, space| heard(view, twin, rng, out, space));
     put_acked(out, copy.map(|(_, copy)| copy));
-    if let Some(refusal) = view.refusals.recent(view.id(), view.now_ms().unwrap_or(0)) {
+    if let Some(refusal) = view.shared.refusals().recent(view.id(), view.now_ms().unwrap_or(0)) {
         let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
         out.refused(Refused { writer, ahead_ms });
     }

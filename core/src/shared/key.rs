@@ -33,7 +33,7 @@ pub(crate) struct SharedKey<'a> {
     pub(crate) version: u64,
     /// Set if the host treats the key as absent when it gossips.
     pub(crate) withheld: Option<Withheld>,
-    /// Set for a [stub](super::freeing) whose value would be live by the host's clock.
+    /// Set for a [stub](super::stubs) whose value would be live by the host's clock.
     pub(crate) is_early: bool,
     /// The journal position of the key's latest record.
     pub(crate) changed_at: u64,

@@ -4,6 +4,9 @@
 //! value was replaced.** So a covered value that the host lacks is dead. The promise has three
 //! sources. The host has seen the value replaced. Or this process has written it. Or the host has
 //! taken the span from a peer, at a time when it lacked none of that peer's permanent values.
+//!
+//! A host refuses a dead value, and objects to the peer that has sent it. That peer then *sets it
+//! aside*: it withholds the value and hides it from readers, but keeps it.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -47,6 +50,11 @@ impl Ledger {
         if self.spans.lacks(&span) {
             Arc::make_mut(&mut self.spans).add(span);
         }
+    }
+
+    /// Records that a write with this version may no longer keep older values away.
+    pub(super) fn note_forgotten(&mut self, version: u64) {
+        self.forgotten = self.forgotten.max(version);
     }
 
     /// Takes over a part of another ledger.
@@ -119,17 +127,4 @@ impl Ledger {
         }
         taken
     }
-}
-
-/// The shared writes that this process has made under its current id.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct OwnWrites {
-    /// The bounds of their versions, and of the spans that this process has made.
-    pub(crate) versions: Option<(u64, u64)>,
-    /// The clock has run steadily from the first of these versions to the second. The process
-    /// knows all its writes in between, and no further one will be there.
-    pub(crate) steady: (u64, u64),
-    pub(crate) writer: ShortId,
-    /// An upper bound on the number of its values that are newer than its span.
-    pub(crate) uncovered: u32,
 }

@@ -1,4 +1,13 @@
-//! The times that decide when a host may replace an expired value by a [stub](super::freeing).
+//! Decides when a host may free the value of an expired shared key.
+//!
+//! A host cannot forget an expired key by its own clock, because peers would send it again. So it
+//! keeps a *stub*: the same write without its value. Digests and sketches show no difference, so
+//! each host decides alone, and sends nothing.
+//!
+//! A wrong clock destroys nothing. A stub is *early* while its value would be live by the host's
+//! clock. The host then lists it just below its write. So peers that still have the value send it,
+//! and peers with an older write get the stub. The host also distrusts time that it has not seen
+//! pass, because it may have the last copy.
 
 use crate::wire::shared::{SharedValue, time_of};
 

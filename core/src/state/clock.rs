@@ -49,6 +49,15 @@ impl Clock {
     }
 }
 
+/// How a tick has moved the wall clock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    /// This process had not ticked before.
+    First,
+    Back,
+    Forward,
+}
+
 /// Returns the time since 1970.
 pub(crate) type ReadTime = Arc<dyn Fn() -> Duration + Send + Sync>;
 

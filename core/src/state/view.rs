@@ -18,9 +18,7 @@ use crate::maps::participant::Participant;
 use crate::maps::table::Table;
 use crate::random;
 use crate::shared::key::{SharedKey, Withheld};
-use crate::shared::key_store::KeyStore;
-use crate::shared::ledger::Ledger;
-use crate::shared::refusal::Refusals;
+use crate::shared::view::SharedView;
 use crate::sketch::FullSketch;
 use crate::state::clock::{Clock, TimeSource};
 use crate::state::fragments::PartialUpdate;
@@ -72,13 +70,7 @@ pub struct View {
     /// The former copies of recently evicted participants, each with the end of its grace period.
     /// Until then, readers see them instead of the copies in `others`.
     pub(crate) former: Arc<BTreeMap<ShortId, (u64, Replica)>>,
-    pub(crate) shared: KeyStore,
-    /// The writes of shared keys of which only some fragments have arrived.
-    pub(crate) partial_keys: Arc<BTreeMap<ShortId, Arc<PartialUpdate>>>,
-    /// The highest version of any shared key so far.
-    pub(crate) newest_shared: u64,
-    pub(crate) ledger: Ledger,
-    pub(crate) refusals: Refusals,
+    pub(crate) shared: SharedView,
     /// `None` until the program sets the clock.
     pub(crate) clock: Option<Clock>,
     /// Gives the time between two ticks. Only the host of a node has one.
@@ -282,8 +274,8 @@ impl View {
 
     /// Returns the partly received update of a participant or of a shared key.
     pub(crate) fn partial(&self, short: ShortId) -> Option<&PartialUpdate> {
-        let of_map = self.at(short).and_then(|copy| copy.extras.partial.as_ref());
-        of_map.or_else(|| self.partial_keys.get(&short)).map(Arc::as_ref)
+        let of_map = self.at(short).and_then(|copy| copy.extras.partial.as_deref());
+        of_map.or_else(|| self.shared.partial(short))
     }
 
     /// The number of participants that the host knows, its own included.
@@ -384,6 +376,12 @@ impl View {
     /// allows.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {
         generation >> 16 > self.max_accepted_ms(self.clock, MAX_GENERATION_MS)
+    }
+
+    /// Whether a host whose clock shows `now` would refuse all peers that are as new as itself.
+    pub(crate) fn is_too_early(&self, now: Duration) -> bool {
+        let started = Duration::from_millis(self.generation() >> 16);
+        self.config.generation_ahead.is_some_and(|ahead| started > now.saturating_add(ahead))
     }
 
     /// Returns the latest time that the host accepts in a generation or in a write of a shared key.

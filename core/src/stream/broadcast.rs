@@ -93,7 +93,7 @@ impl Broadcast {
             // Only an answer needs this field, and a broadcast gets none. Setting it saves lookups.
             is_news: true,
             peer: push.sender.short,
-            source: host.outbox.relays(Self::PEER).then_some(source),
+            source: host.sinks.outbox.relays(Self::PEER).then_some(source),
             seed: host.rng.u64(..),
             ..Applied::default()
         };

@@ -46,7 +46,7 @@ struct Mark {
 impl Mark {
     /// The end of the changes that are visible now. A durable write is visible once it is stored.
     fn of(host: &Host) -> Self {
-        Mark { own: host.state.own().reached(), outbox: host.outbox.end() }
+        Mark { own: host.state.own().reached(), outbox: host.sinks.outbox.end() }
     }
 }
 
@@ -93,7 +93,7 @@ pub struct Pusher {
 
 impl Pusher {
     pub(crate) fn new(host: &mut Host) -> Self {
-        host.outbox.is_used = true;
+        host.sinks.outbox.is_used = true;
         Pusher {
             offer: Features { accepts_pushes: true, ..Features::default() },
             agreed: Features::default(),
@@ -231,7 +231,7 @@ impl Pusher {
     pub(crate) fn sole_item(&self, host: &Host) -> Option<ShortId> {
         let sent =
             self.sent.filter(|it| Mark { outbox: it.outbox + 1, ..*it } == Mark::of(host))?;
-        Some(host.outbox.since(sent.outbox)?.next()?.short)
+        Some(host.sinks.outbox.since(sent.outbox)?.next()?.short)
     }
 
     /// The version of the own map that the peer was sent.
@@ -249,7 +249,7 @@ impl Pusher {
 
     /// Passes over all changes so far, except those of the host's own map.
     pub fn skip(&mut self, host: &Host) {
-        self.sent.iter_mut().for_each(|sent| sent.outbox = host.outbox.end());
+        self.sent.iter_mut().for_each(|sent| sent.outbox = host.sinks.outbox.end());
     }
 
     /// Whether a round is needed to repair a push.
@@ -332,7 +332,7 @@ impl Pusher {
         if self.outgoing.iter().any(|it| matches!(it, Control::Question(_))) {
             host.state.track_full_sketch();
         }
-        let (view, outbox) = (host.view(), &host.outbox);
+        let (view, outbox) = (host.view(), &host.sinks.outbox);
         let mut terms = view.stream_terms(stream);
         // A peer that does not seal may have no secret. Its answers are not sealed either.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
@@ -386,7 +386,7 @@ impl Pusher {
             push: Some(&push),
             question: question.as_ref().and_then(|question| Some((question, view.cell()?))),
             receipt: receipt.as_ref(),
-            ledger: question.as_ref().and_then(|_| host.state.own_span()),
+            ledger: question.as_ref().and_then(|_| host.shared.own_span(&host.state)),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
             ..Extensions::default()

@@ -21,7 +21,9 @@ fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
     let body = first_update(id);
     let delta = Delta::decode(&body).expect("a valid encoding");
     let mut applied = Applied::default();
-    let is_complete = delta.participants().all(|updates| apply(state, &updates, &mut applied));
+    let is_complete = delta.participants().all(|updates| {
+        apply(state, &mut SharedMap::new(&Config::default()), &updates, &mut applied)
+    });
     (applied.is_news, is_complete)
 }
 

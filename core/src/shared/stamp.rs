@@ -10,8 +10,8 @@ use core::time::Duration;
 
 use crate::config::millis;
 use crate::error::{Error, Limit};
-use crate::host::Host;
 use crate::shared::key::SharedKey;
+use crate::state::view::View;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::shared::{HASH_BITS, Stamp, time_of};
 
@@ -37,32 +37,30 @@ pub(super) fn version_at(now: Duration) -> u64 {
     millis(now).saturating_mul(1 << HASH_BITS).saturating_add(fraction)
 }
 
-impl Host {
-    /// Stamps a write at the time `now` that replaces `held`, and must exceed the version `floor`.
-    pub(super) fn stamp(
-        &self,
-        now: Duration,
-        held: Option<&SharedKey<'_>>,
-        floor: u64,
-        is_delete: bool,
-    ) -> Result<Stamp, Error> {
-        // A write always wins over the one that its writer has seen, even if that is from a host
-        // whose clock is ahead.
-        let held = held.filter(|held| self.state.too_far_ahead(held.version).is_none());
-        let seen = held.map_or(0, |held| held.version);
-        let is_own = held.and_then(SharedKey::write).is_some_and(|held| held.writer == self.id());
-        let is_burst = is_own && BURST_LEAD_MS.contains(&time_of(seen).saturating_sub(millis(now)));
-        let exact = version_at(now);
-        let (lowest, bits) = if floor >= exact || self.state.time_source.is_none() && !is_burst {
-            let time_ms = millis(now).max(time_of(seen.max(floor)) + 1);
-            (version_at(Duration::from_millis(time_ms)), self.config().hash_bits)
-        } else if exact > seen {
-            (exact.max(1 << HASH_BITS), MICROSECOND_BITS)
-        } else {
-            (seen + 1, if is_own || is_delete { SMALL_STEP_BITS } else { STEP_BITS })
-        };
-        let highest = lowest.saturating_add((1 << bits) - 1);
-        Limit::Version.check(time_of(highest), 1, time_of(MAX_VERSION))?;
-        Ok(Stamp { lowest, bits })
-    }
+/// Stamps a write at the time `now` that replaces `held`, and must exceed the version `floor`.
+pub(super) fn stamp(
+    view: &View,
+    now: Duration,
+    held: Option<&SharedKey<'_>>,
+    floor: u64,
+    is_delete: bool,
+) -> Result<Stamp, Error> {
+    // A write always wins over the one that its writer has seen, even if that is from a host
+    // whose clock is ahead.
+    let held = held.filter(|held| view.too_far_ahead(held.version).is_none());
+    let seen = held.map_or(0, |held| held.version);
+    let is_own = held.and_then(SharedKey::write).is_some_and(|held| held.writer == view.id());
+    let is_burst = is_own && BURST_LEAD_MS.contains(&time_of(seen).saturating_sub(millis(now)));
+    let exact = version_at(now);
+    let (lowest, bits) = if floor >= exact || view.time_source.is_none() && !is_burst {
+        let time_ms = millis(now).max(time_of(seen.max(floor)) + 1);
+        (version_at(Duration::from_millis(time_ms)), view.config.hash_bits)
+    } else if exact > seen {
+        (exact.max(1 << HASH_BITS), MICROSECOND_BITS)
+    } else {
+        (seen + 1, if is_own || is_delete { SMALL_STEP_BITS } else { STEP_BITS })
+    };
+    let highest = lowest.saturating_add((1 << bits) - 1);
+    Limit::Version.check(time_of(highest), 1, time_of(MAX_VERSION))?;
+    Ok(Stamp { lowest, bits })
 }

@@ -7,7 +7,6 @@ use alloc::vec::Vec;
 
 use crate::round::compare::{Comparison, Coverage};
 use crate::round::terms::Terms;
-use crate::state::State;
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{
@@ -17,7 +16,7 @@ use crate::wire::message::{Kind, Message};
 use crate::wire::time::VISITOR_PREFIX;
 
 /// The size of the section `ledger`, unless the initiator has far fewer spans than the responder.
-const PAGE_LEN: usize = 4096;
+pub(super) const PAGE_LEN: usize = 4096;
 
 /// The contents of the sections `ledger` and `objections`.
 #[derive(Debug, Default)]
@@ -32,9 +31,9 @@ pub(crate) struct Vouching {
 
 impl Vouching {
     pub(crate) fn for_syn(view: &View, terms: &Terms, objections: Vec<Objection>) -> Self {
-        let heard = view.ledger.heard;
+        let heard = view.shared.ledger.heard;
         let is_pull = terms.stream.is_some_and(|stream| stream.is_pull);
-        let has_page = view.shares_ledger() && !view.ledger.is_doubtful && !is_pull;
+        let has_page = view.shares_ledger() && !view.shared.ledger.is_doubtful && !is_pull;
         let has_outline = view.shares_ledger() || heard.is_some();
         Vouching {
             has_outline: has_outline && !view.id().starts_with(VISITOR_PREFIX),
@@ -50,20 +49,22 @@ impl Vouching {
         found: &Comparison<'_>,
         terms: &Terms,
     ) -> Self {
-        if view.ledger.is_empty() && !view.ledger.has_objections() || terms.is_read_only() {
+        if view.shared.ledger.is_empty() && !view.shared.ledger.has_objections()
+            || terms.is_read_only()
+        {
             return Vouching::default();
         }
-        let objections = view.ledger.objections_for(message.sender.short);
+        let objections = view.shared.ledger.objections_for(message.sender.short);
         let is_visitor = message.sender.id.starts_with(VISITOR_PREFIX);
         if message.kind != Kind::Syn || !view.shares_ledger() || is_visitor {
             return Vouching { objections, ..Vouching::default() };
         }
         let mut missing = found.missing.iter().filter_map(|missing| missing.copy.write());
         let has_page = found.summary.coverage == Coverage::Complete
-            && !view.ledger.is_doubtful
+            && !view.shared.ledger.is_doubtful
             && !missing.any(|write| write.is_permanent());
         let theirs = Extensions::ledger(message).map(|section| section.outline);
-        let len = view.ledger.spans.outline().len;
+        let len = view.shared.ledger.spans.outline().len;
         Vouching {
             has_outline: true,
             page: has_page.then_some((message.sender.nonce, theirs.unwrap_or_default())),
@@ -78,13 +79,14 @@ impl Vouching {
         view: &View,
         seed: u64,
     ) -> Option<(LedgerSection<Vec<Span>>, usize)> {
-        let (all, outline) = (view.ledger.spans.since(0), view.ledger.spans.outline());
+        let (all, outline) =
+            (view.shared.ledger.spans.since(0), view.shared.ledger.spans.outline());
         let max_len = PAGE_LEN + self.lacking as usize * MAX_LINE_LEN;
         let page = self.page.map(|(nonce, theirs)| {
             let count = if theirs == outline { 0 } else { outline.len };
             let start = seed.checked_rem(count).unwrap_or(0) as usize;
             let spans = all.cycle().skip(start).take(count as usize).take(max_len / MIN_SPAN_LEN);
-            Page { forgotten: view.ledger.forgotten, nonce, spans: spans.collect() }
+            Page { forgotten: view.shared.ledger.forgotten, nonce, spans: spans.collect() }
         });
         self.has_outline.then_some((LedgerSection { outline, page }, max_len))
     }
@@ -95,26 +97,8 @@ impl View {
     /// further round then brings the spans and the objections, before the peer can be replaced.
     pub(crate) fn is_first_ledger(&self, message: &Message<'_>) -> bool {
         message.kind == Kind::SynAck
-            && self.ledger.heard.is_none()
+            && self.shared.ledger.heard.is_none()
             && Extensions::ledger(message)
-                .is_some_and(|theirs| theirs.outline != self.ledger.spans.outline())
-    }
-}
-
-impl State {
-    /// Returns the section `ledger` with the newest span of this process, for a push with a
-    /// question. A peer with the same state takes it, so a confirmed delete needs no later round.
-    pub(crate) fn own_span(&self) -> Option<(LedgerSection<Vec<Span>>, usize)> {
-        let is_sure = self.remembered.ahead_len() == 0;
-        let own = self.ledger.own.filter(|_| is_sure && self.shares_ledger())?;
-        let page = Some(Page { forgotten: self.ledger.forgotten, nonce: 0, spans: [own].into() });
-        Some((LedgerSection { outline: self.ledger.spans.outline(), page }, PAGE_LEN))
-    }
-}
-
-impl Comparison<'_> {
-    /// Whether the peer has no write of a shared key that this host lacks.
-    pub(crate) fn lacks_no_shared_key(&self) -> bool {
-        self.summary.coverage == Coverage::Complete && self.wants.iter().all(|wanted| wanted.is_map)
+                .is_some_and(|theirs| theirs.outline != self.shared.ledger.spans.outline())
     }
 }

@@ -1,0 +1,156 @@
+//! Keeps the [ledger](super::ledger) as writes replace each other. One span covers many writes of
+//! this process.
+
+use crate::shared::key::SharedKey;
+use crate::shared::ledger::Ledger;
+use crate::state::view::View;
+use crate::wire::ledger::Span;
+use crate::wire::shared::{HASH_BITS, SharedValue};
+use crate::wire::short::{ShortId, short_id};
+
+/// A step of the clock by more than an hour can be a jump over the writes of an earlier process.
+const JUMP: u64 = 3_600_000 << HASH_BITS;
+
+/// A process covers its values with a span when it has this many without one. After its end, each
+/// would need a span of its own, and a large import would not fit into the ledger.
+const MAX_UNCOVERED: u32 = 64;
+
+/// The shared writes that this process has made under its current id.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct OwnWrites {
+    /// The bounds of their versions, and of the spans that this process has made.
+    pub(super) versions: Option<(u64, u64)>,
+    /// The clock has run steadily from the first of these versions to the second. The process
+    /// knows all its writes in between, and no further one will be there.
+    steady: (u64, u64),
+    writer: ShortId,
+    /// An upper bound on the number of its values that are newer than its span.
+    uncovered: u32,
+}
+
+impl OwnWrites {
+    /// Records the clock as a version, before a shared write. All earlier writes must be applied.
+    pub(super) fn note_time(&mut self, writer: ShortId, now: u64) {
+        self.follow_rename(writer);
+        if self.steady.1 > 0 && now.wrapping_sub(self.steady.1) <= JUMP {
+            self.steady.1 = now;
+        } else {
+            self.steady = (now, now);
+            self.note_write(writer, now);
+        }
+    }
+
+    /// Records the version of a shared write of this process.
+    pub(super) fn note_write(&mut self, writer: ShortId, version: u64) {
+        self.follow_rename(writer);
+        let (lowest, highest) = self.versions.unwrap_or((version, version));
+        self.versions = Some((lowest.min(version), highest.max(version)));
+    }
+
+    fn follow_rename(&mut self, writer: ShortId) {
+        if self.writer != writer {
+            *self = OwnWrites { writer, ..OwnWrites::default() };
+        }
+    }
+
+    /// Enters the value that a stored write has replaced into the ledger. Extends this process's
+    /// span if too many of its values lie outside.
+    #[inline]
+    pub(super) fn note_succession(
+        &mut self,
+        ledger: &mut Ledger,
+        key: ShortId,
+        version: u64,
+        found: Succession,
+    ) {
+        if let Some((writer, version)) = found.replaced {
+            self.note_replaced(ledger, key, writer, version);
+        }
+        self.uncovered = self.uncovered.saturating_add(found.adds_uncovered.into());
+        if found.adds_uncovered && self.uncovered >= MAX_UNCOVERED && self.steady.0 < self.steady.1
+        {
+            let newest = version.min(self.steady.1 - 1);
+            self.uncovered = 0;
+            self.cover_own(ledger, newest);
+        }
+    }
+
+    /// Records that a newer write has replaced the permanent value of `key` with this version.
+    fn note_replaced(&mut self, ledger: &mut Ledger, key: ShortId, writer: ShortId, version: u64) {
+        if writer == self.writer && (self.steady.0..self.steady.1).contains(&version) {
+            self.cover_own(ledger, version);
+        } else {
+            ledger.add(Span { key, writer, from: version, to: version });
+        }
+    }
+
+    /// Extends the span of this process to a version in its steady time.
+    fn cover_own(&mut self, ledger: &mut Ledger, to: u64) {
+        let OwnWrites { writer, steady: (from, _), .. } = *self;
+        match &mut ledger.own {
+            Some(held) if (held.writer, held.from) == (writer, from) => held.to = held.to.max(to),
+            held => {
+                let earlier = held.replace(Span { key: 0, writer, from, to });
+                earlier.into_iter().for_each(|earlier| ledger.add(earlier));
+            }
+        }
+    }
+}
+
+/// The changes of the ledger that a write needs. They are found before it replaces the old value.
+#[derive(Clone, Copy)]
+pub(super) struct Succession {
+    /// The writer and the version of a value whose replacement the ledger must record.
+    replaced: Option<(ShortId, u64)>,
+    /// Whether this process now has one more value that its span does not cover.
+    adds_uncovered: bool,
+}
+
+/// A write that is about to be stored.
+#[derive(Clone, Copy)]
+pub(super) struct Successor<'a> {
+    version: u64,
+    write: &'a SharedValue<'a>,
+    /// If this host is the writer: its short id, and since when its clock has run steadily.
+    own: Option<(ShortId, u64)>,
+    /// The end of this process's span.
+    covered: u64,
+    cluster: u64,
+}
+
+impl<'a> Successor<'a> {
+    #[inline]
+    pub(super) fn new(
+        view: &View,
+        writes: &OwnWrites,
+        version: u64,
+        write: &'a SharedValue<'a>,
+    ) -> Self {
+        let is_own = write.writer == view.id();
+        let own = is_own.then(|| (view.own_short(), writes.steady.0));
+        let covered = view.shared.ledger.own.map_or(0, |span| span.to);
+        Successor { version, write, own, covered, cluster: view.cluster }
+    }
+
+    /// Compares the write with `held`, which it replaces.
+    ///
+    /// The ledger need not record that a process overwrites its own value. The span that will cover
+    /// the new value covers the old one too.
+    #[inline]
+    pub(super) fn follows(&self, held: Option<&SharedKey<'_>>) -> Succession {
+        let (version, is_permanent) =
+            (held.map_or(0, |held| held.version), self.write.is_permanent());
+        let old = held.filter(|held| held.withheld.is_none()).and_then(SharedKey::write);
+        let old = old.filter(SharedValue::is_permanent);
+        let is_same_writer = old.as_ref().is_some_and(|old| old.writer == self.write.writer);
+        let is_renewal =
+            is_same_writer && is_permanent && self.own.is_none_or(|(_, since)| since <= version);
+        let replaced = old.filter(|_| !is_renewal && self.version > version).map(|old| {
+            let own = self.own.filter(|_| is_same_writer);
+            (own.map_or_else(|| short_id(self.cluster, old.writer), |own| own.0), version)
+        });
+        let is_new = self.own.is_some_and(|(_, since)| (1..=self.version).contains(&since));
+        let was_uncovered = is_renewal && version > self.covered;
+        Succession { replaced, adds_uncovered: is_new && is_permanent && !was_uncovered }
+    }
+}

@@ -1,0 +1,27 @@
+//! The result that both kinds of maps give for the updates of a peer.
+
+use crate::error::{Error, Limit};
+
+/// The result of applying the updates of one participant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    /// The updates were applied, or contained nothing new.
+    Complete,
+    /// Some updates are new but cannot be applied.
+    Skipped,
+    /// Likewise, because of this limit.
+    Exceeds(Limit),
+    /// The host has no capacity left for the fragment. Everything else was applied.
+    FragmentLimit,
+    /// The participant is new, and the host has reached its participant limit.
+    ParticipantLimit,
+}
+
+impl From<Error> for Outcome {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Limit { limit, .. } => Outcome::Exceeds(limit),
+            _ => Outcome::Skipped,
+        }
+    }
+}
