@@ -45,6 +45,7 @@ use crate::error::{Error, Limit};
 use crate::feed::read_ahead::ReadAhead;
 use crate::host::peers::PeerRecords;
 use crate::host::refused::RefusedMessages;
+use crate::maps::copies::Copies;
 use crate::maps::copy::Replica;
 use crate::maps::participant::Participant;
 use crate::maps::sent::SentVersions;
@@ -76,6 +77,7 @@ pub struct Host {
     /// The value of [`Host::learned_count`].
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
+    pub(crate) copies: Copies,
     pub(crate) shared: SharedMap,
     pub(crate) sinks: Sinks,
     /// The section `unheard` of the message that is being applied.
@@ -182,6 +184,7 @@ impl Host {
             skipped: 0,
             learned: 0,
             refused: RefusedMessages::default(),
+            copies: Copies::default(),
             sinks: Sinks::default(),
             unheard: Vec::new(),
 
@@ -324,7 +327,7 @@ impl Host {
     pub fn begin(&mut self, terms: &Terms) -> Opening {
         let request = self.peers.next_request(self.state.total(), self.change_count(), terms);
         if request.needs_full_sketch(&self.state) {
-            self.state.track_full_sketch();
+            self.state.view.track_full_sketch();
         }
         // On a stream with pushes, the peer already has the host's new updates.
         let stream =

@@ -4,14 +4,14 @@
 //! and programs read through [`Participant`](participant::Participant). [`catch_up`] has the rules
 //! for a copy that has missed a compaction.
 
-mod alive;
+pub(crate) mod alive;
 pub(crate) mod catch_up;
 pub(crate) mod change;
+pub(crate) mod copies;
 pub(crate) mod copy;
 pub(crate) mod evidence;
 pub(crate) mod expiry;
 pub(crate) mod extras;
-mod forget;
 pub(crate) mod former;
 pub(crate) mod id;
 pub(crate) mod log;

@@ -4,6 +4,7 @@
 //! whether another process uses its id.
 
 use crate::host::Host;
+use crate::maps::alive::note_alive;
 use crate::maps::log::checksum::Checksum;
 use crate::maps::status::Status;
 use crate::round::answer::{Answer, Learned};
@@ -78,13 +79,13 @@ impl Host {
             return;
         }
         let Sender { short, generation, .. } = message.sender;
-        self.state.note_alive(short, generation as u16, 0, None);
+        note_alive(&mut self.state.view, short, generation as u16, 0, None);
         for line in message.heard.into_iter().flatten() {
             if line.short == self.state.own_short() {
                 self.note_twin_alive(line.generation, line.age_ms);
             }
             let version = Some(line.version).filter(|version| *version > 0);
-            self.state.note_alive(line.short, line.generation, line.age_ms, version);
+            note_alive(&mut self.state.view, line.short, line.generation, line.age_ms, version);
         }
     }
 
@@ -108,7 +109,7 @@ impl Host {
     /// A message never changes the host's own map.
     fn look_for_conflict(&mut self, message: &Message<'_>, own: Option<(u64, u64)>) -> Finding {
         let made = (self.own().generation, self.own().max_version);
-        let evicted = self.state.own_evicted.take().filter(|generation| *generation >= made.0);
+        let evicted = self.copies.take_own_eviction().filter(|generation| *generation >= made.0);
         let shown = self.shown(message).max(own).filter(|shown| !self.is_too_far_ahead(shown.0));
         let (shown, seen) = (shown.unwrap_or_default(), self.identity.seen);
         let evicted_at = evicted.map_or((0, 0), |generation| (generation, EVICTED));

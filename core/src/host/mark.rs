@@ -2,19 +2,18 @@
 
 use crate::host::Host;
 use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
 
 impl Host {
     /// A number that grows with every change that concerns a failure detector: another participant
     /// joins, restarts, departs or writes its card, or one that is not marked as alive writes.
     pub const fn member_change_count(&self) -> u64 {
-        self.state.member_changes
+        self.copies.member_changes().0
     }
 
     /// Like [`member_change_count`](Host::member_change_count), but counts this host too.
     #[doc(hidden)]
     pub const fn all_member_change_count(&self) -> u64 {
-        self.state.member_changes + self.state.own_member_changes
+        self.copies.member_changes().0 + self.copies.member_changes().1
     }
 
     /// Sets the member state of another participant. It appears in
@@ -42,15 +41,9 @@ impl Host {
     /// # }
     /// ```
     pub fn mark(&mut self, participant: &[u8], state: MemberState) {
-        let copy = self.state.copy(participant).filter(|copy| copy.status == Status::Present);
-        let is_news = copy.is_some_and(|copy| copy.extras.member_state != state);
-        if is_news && *participant != *self.id() {
-            let (short, before) = (self.state.short(participant), self.change_count());
-            self.state.change(short, |copy, _, _| {
-                copy.extras.change(|extras| extras.member_state = state);
-            });
-            // A mark is not gossiped, so keep it out of `written_count`.
-            self.learned += self.change_count() - before;
-        }
+        let before = self.change_count();
+        self.copies.mark(&mut self.state, participant, state);
+        // A mark is not gossiped, so keep it out of `written_count`.
+        self.learned += self.change_count() - before;
     }
 }

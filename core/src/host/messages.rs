@@ -166,7 +166,10 @@ impl Host {
     pub(super) fn expire_messages(&mut self) {
         self.adopt_messages();
         let now_ms = self.state.elapsed_ms;
-        now_ms.checked_sub(DROPPED_MS).into_iter().for_each(|it| self.state.drop_messages(it));
+        now_ms
+            .checked_sub(DROPPED_MS)
+            .into_iter()
+            .for_each(|it| self.state.drop_messages(&mut self.copies, it));
         now_ms.checked_sub(DELETED_MS).into_iter().for_each(|it| self.delete_messages(it));
     }
 

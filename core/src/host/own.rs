@@ -29,10 +29,10 @@ impl Host {
 
     /// Applies a change to the host's own participant. A host with a file also queues its record.
     pub(crate) fn change_own(&mut self, change: &OwnChange<'_>) {
-        let Host { state, sinks: Sinks { queue: durable, .. }, .. } = self;
+        let Host { state, copies, sinks: Sinks { queue: durable, .. }, .. } = self;
         match durable {
-            None => state.apply_own(change),
-            Some(durable) => durable.change_own(state, change),
+            None => copies.apply_own(state, change),
+            Some(durable) => durable.change_own(state, copies, change),
         }
     }
 
@@ -101,12 +101,12 @@ impl Host {
         let max_len = self.config().limits.message_bytes;
         Limit::MessageBytes.check(self.scratch.len() as u64, 0, max_len)?;
         let deadlines = self.own_expiry().memory();
-        let Host { state, scratch, sinks: Sinks { queue: durable, .. }, .. } = self;
+        let Host { state, copies, scratch, sinks: Sinks { queue: durable, .. }, .. } = self;
         let entry = Entry::written(version, ops, scratch);
         Durable::own(durable, state).check_limits(&entry, state.settings(), u64::MAX, deadlines)?;
         match durable {
-            None => state.append(&entry),
-            Some(durable) => durable.change_own(state, &OwnChange::Entry(entry)),
+            None => copies.append(state, &entry),
+            Some(durable) => durable.change_own(state, copies, &OwnChange::Entry(entry)),
         }
         if let Some(flow) = self.sinks.flow.as_mut().filter(|_| !ops.is_empty()) {
             flow.on_write(self.scratch.len());

@@ -38,7 +38,7 @@ impl Host {
     /// Records the start of a round. Returns the rates for its Syn, if that is a datagram.
     pub(super) fn offer_rates(&mut self, terms: &Terms) -> Option<Rates> {
         let flow = self.sinks.flow.as_mut().filter(|_| !terms.is_stream())?;
-        flow.on_syn(terms.full_budget as u64, self.state.present() as u64);
+        flow.on_syn(terms.full_budget as u64, self.copies.present(&self.state) as u64);
         Some(flow.rates())
     }
 
@@ -54,7 +54,7 @@ impl Host {
             return;
         };
         if message.kind != Kind::Ack && budget > 0 {
-            let participants = self.state.present() as u64;
+            let participants = self.copies.present(&self.state) as u64;
             flow.on_round(Round {
                 peer: Extensions::rates(message),
                 budget: budget as u64,

@@ -85,7 +85,8 @@ impl Host {
         if self.state.totals.carriers.is_empty() {
             return;
         }
-        let (now_ms, turns) = (self.state.elapsed_ms, self.state.present().min(MAX_TURNS));
+        let (now_ms, turns) =
+            (self.state.elapsed_ms, self.copies.present(&self.state).min(MAX_TURNS));
         let turn_ms = now_ms + self.rng.u64(1..=TURN_MS * turns as u64);
         let (half, (view, totals)) = (self.max_pack_len() / 2, self.state.view_and_totals());
         let is_small = |it: Carrier| it.pack(view).is_some_and(|(_, value)| value.len() < half);

@@ -105,7 +105,7 @@ impl Host {
         self.pack_for(&message.sender);
         if needs_sketch(message) {
             // The answer step needs this host's sketch, but is read-only and cannot build it.
-            self.state.track_full_sketch();
+            self.state.view.track_full_sketch();
         }
         self.shared.prepare(&mut self.state, &mut self.sinks, message);
         if let Some(unheard) = Extensions::unheard(message).filter(|_| self.state.is_node()) {
@@ -115,7 +115,7 @@ impl Host {
         // Copies with gaps must reach no peer. Their checksums would alarm their owners.
         let has_whole_copies = self.state.own_scope.is_none();
         if has_whole_copies {
-            self.state.track_checksums(peer);
+            self.copies.track_checksums(&mut self.state, peer);
         }
         let source = || Source { host: peer, is_push: Extensions::has_push(message) };
         Applied {
@@ -136,7 +136,7 @@ impl Host {
         let is_complete = if let Some(source) = applied.source {
             self.apply_and_record(updates, source, applied)
         } else {
-            apply::apply(&mut self.state, &mut self.shared, updates, applied)
+            apply::apply(&mut self.state, &mut self.copies, &mut self.shared, updates, applied)
         };
         applied.has_skipped |= !is_complete;
         self.skipped += u64::from(!is_complete);
@@ -162,7 +162,8 @@ impl Host {
     ) -> bool {
         let short = updates.short(self.state.cluster);
         let before = self.state.held(short).map(|held| held.reached());
-        let is_complete = apply::apply(&mut self.state, &mut self.shared, updates, applied);
+        let is_complete =
+            apply::apply(&mut self.state, &mut self.copies, &mut self.shared, updates, applied);
         if let Some(copy) = self.state.held(short).filter(|copy| Some(copy.reached()) != before) {
             let (generation, newest) = copy.reached();
             let held = before.filter(|before| before.0 == generation).map_or(0, |held| held.1);

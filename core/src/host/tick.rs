@@ -8,6 +8,7 @@ use core::time::Duration;
 
 use crate::config::millis;
 use crate::host::Host;
+use crate::maps::alive::set_evidence;
 use crate::maps::change::OwnChange;
 use crate::maps::evidence::Evidence;
 use crate::maps::member_state::MemberState;
@@ -43,14 +44,14 @@ impl Host {
         let before = self.state.clock;
         let (clock, step) = self.state.set_clock(millis(now));
         if step != Step::Forward {
-            self.state.forget_future_generations();
+            self.copies.forget_future_generations(&mut self.state);
             self.state.index_all_shares();
         }
         self.shared.tick(&mut self.state, &mut self.sinks, before, step);
         let now_ms = clock.now_ms;
         self.pass_time(clock.step_ms);
         self.renew_if_due();
-        self.state.show_evictions(now_ms);
+        self.copies.show_evictions(&mut self.state, now_ms);
         if let Some((before, version)) = before.zip(self.state.untimed_above.take()) {
             self.postpone_deadlines(version, now_ms - before.now_ms);
         }
@@ -179,7 +180,7 @@ impl Host {
             }
         }
         for short in unknown {
-            self.state.set_evidence(short, Evidence::new(now_ms));
+            set_evidence(&mut self.state.view, short, Evidence::new(now_ms));
         }
         // If many participants are quiet, this host is probably the one that is cut off, so wait
         // longer.

@@ -165,7 +165,7 @@ impl Host {
     pub(super) fn review_totals(&mut self) {
         let now_ms = self.state.shared_now();
         let review = self.state.totals.review(now_ms);
-        self.state.drop_left_over_shares(now_ms);
+        self.state.drop_left_over_shares(&mut self.copies, now_ms);
         // A host without a map must not become a member. Otherwise these writes fail only if the
         // host is full or cannot write, and the other hosts then align the shares.
         if self.own().max_version == 0 {

@@ -46,10 +46,10 @@ impl Host {
         }
         let generation = self.state.copy(participant).ok_or(Error::UnknownParticipant)?.generation;
         let short = self.state.short(participant);
-        let generation = self.state.remembered_generation(generation, short);
+        let generation = self.copies.remembered_generation(&self.state, generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
-        self.state.follow_eviction(participant, generation);
-        self.state.show_eviction(short);
+        self.copies.follow_eviction(&mut self.state, participant, generation);
+        self.copies.show_eviction(&mut self.state, short);
         Ok(())
     }
 }

@@ -116,7 +116,7 @@ impl Host {
         self.prepare_to_stop();
         let version = self.next_version()?;
         let (own, short) = (self.own(), self.state.own_short());
-        let generation = self.state.remembered_generation(own.generation, short);
+        let generation = self.copies.remembered_generation(&self.state, own.generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
         let mut leave_entry = Vec::new();
         entry::put_leave(&mut leave_entry, version);
@@ -146,10 +146,10 @@ impl Host {
         self.check_writable()?;
         let short = self.state.short(participant);
         if status == Status::Evicted {
-            self.state.show_eviction(short);
+            self.copies.show_eviction(&mut self.state, short);
             return Ok(self.own().max_version);
         }
-        let generation = self.state.remembered_generation(generation, short);
+        let generation = self.copies.remembered_generation(&self.state, generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
         self.append_control(|out, version| {
             entry::put_evict(out, version, participant, generation);

@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::maps::copies::Copies;
 use crate::state::State;
 use crate::wire::envelope::{Content, Envelope};
 use crate::wire::short::ShortId;
@@ -32,14 +33,12 @@ impl State {
     }
 
     /// Drops the messages of the senders that have gone, if the last has arrived by `until_ms`.
-    pub(crate) fn drop_messages(&mut self, until_ms: u64) {
+    pub(crate) fn drop_messages(&mut self, copies: &mut Copies, until_ms: u64) {
         let State { view, inbox, .. } = self;
         for short in inbox.take_stale(until_ms, |it| !view.at(it).is_some_and(|it| it.is_running()))
         {
-            self.change_quietly(short, |copy, settings, _| {
-                let has_content = |it: Envelope<'_>| it.content.is_some();
-                copy.log.retain(settings.hasher, |it| !Envelope::of(it).is_some_and(has_content));
-            });
+            copies
+                .retain(self, short, |it| !Envelope::of(it).is_some_and(|it| it.content.is_some()));
         }
     }
 }

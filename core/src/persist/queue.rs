@@ -14,6 +14,7 @@ use alloc::vec::Vec;
 use core::mem;
 
 use crate::maps::change::OwnChange;
+use crate::maps::copies::Copies;
 use crate::maps::copy::Replica;
 use crate::maps::expiry::Expiry;
 use crate::persist::record::{Record, put_copy, put_spans};
@@ -133,13 +134,18 @@ impl Durable {
     /// Queues the record of a change, and applies the change to the written copy. A relaxed host
     /// applies it to the visible `state` instead.
     #[inline(never)]
-    pub(crate) fn change_own(&mut self, state: &mut State, change: &OwnChange<'_>) {
+    pub(crate) fn change_own(
+        &mut self,
+        state: &mut State,
+        copies: &mut Copies,
+        change: &OwnChange<'_>,
+    ) {
         if self.is_read_only() {
             return;
         }
         self.push(|out| change.put(out));
         match &mut self.written {
-            None => state.apply_own(change),
+            None => copies.apply_own(state, change),
             Some(Written { own, expiry }) => {
                 self.is_starting |= matches!(change, OwnChange::Start { .. });
                 change.apply_to_expiry(expiry, own, &state.hasher);

@@ -10,6 +10,7 @@ use crate::config::{Config, Process};
 use crate::error::Error;
 use crate::host::Host;
 use crate::maps::change::OwnChange;
+use crate::maps::copies::Copies;
 use crate::maps::expiry::Expiry;
 use crate::maps::id::Id;
 use crate::persist::queue::{Durable, Written};
@@ -170,7 +171,7 @@ impl Recovery {
 
     fn read_next(&mut self, reader: &mut Reader<'_>) -> Result<(), Error> {
         let record = Record::read(reader)?;
-        let Host { state, identity, shared, .. } = &mut self.host;
+        let Host { state, copies, identity, shared, .. } = &mut self.host;
         // A store starts with a `Process` record and the host's own copy. Only another `Process`
         // record may follow an `End`.
         let can_follow = match record {
@@ -191,7 +192,7 @@ impl Recovery {
                         return Err(MALFORMED);
                     }
                     let generation = state.own().generation;
-                    state.apply_own(&OwnChange::Rename { id: process.id, generation });
+                    copies.apply_own(state, &OwnChange::Rename { id: process.id, generation });
                 }
                 remember(&mut identity.earlier_nonces, process.nonce);
                 let is_relaxed = process.is_relaxed;
@@ -212,7 +213,7 @@ impl Recovery {
                     state.view_mut().clock = Some(clock);
                 }
                 let before = state.own().generation;
-                state.apply_own(&change);
+                copies.apply_own(state, &change);
                 if state.own().generation > before {
                     // The new generation was started by the latest process, so drop the nonces of
                     // the processes before it.
@@ -237,20 +238,20 @@ impl Recovery {
                     {
                         // Two ids have the same short id. The host must have forgotten the earlier
                         // one before it stored this one.
-                        state.remove(short);
+                        copies.remove(state, short);
                         shared.remove(state, short);
                     }
-                    state.adopt(shared, stored)?;
+                    state.adopt(copies, shared, stored)?;
                 }
             },
             Record::Deadlines => {
                 let max_version = state.own().max_version;
                 state.view_mut().expiry = Expiry::read(reader, max_version)?.into();
             }
-            Record::Growth(growth) => grow(state, growth)?,
+            Record::Growth(growth) => grow(copies, state, growth)?,
             Record::Forgotten(short) => {
                 if short != state.own_short() {
-                    state.remove(short);
+                    copies.remove(state, short);
                     shared.remove(state, short);
                 }
             }
@@ -289,7 +290,7 @@ impl Recovery {
             host.take_generation(generation, host.own().status);
         }
         Arc::make_mut(&mut host.state.view_mut().config).limits.departed = departed;
-        host.state.forget_departed();
+        host.copies.forget_departed(&mut host.state);
         host.take_over(self.untimed_above);
         if has_own && !has_lost {
             host.identity.taken_over = Some((host.generation(), host.state.own().max_version));
@@ -317,7 +318,7 @@ impl Recovery {
 /// Applies a `Growth` record, which appends entries to a stored copy. The record is ignored if it
 /// does not continue the copy. That happens if the host forgot the participant in between, and
 /// peers will then send the entries again.
-fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
+fn grow(copies: &mut Copies, state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
     let Growth { id, generation, from, to, horizon, entries } = growth;
     let entries = Entries::new(entries);
     let has_left = entries.check(from, to)?;
@@ -330,7 +331,7 @@ fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
         copy.generation == generation && copy.max_version == from && copy.is_plain()
     });
     if follows {
-        state.change(short, |copy, settings, _| {
+        copies.change(state, short, |copy, settings, _| {
             for entry in entries {
                 copy.log.append(&entry, settings.config.state.history, settings.hasher);
                 if let Body::Compact { up_to } = entry.body {

@@ -38,7 +38,7 @@ pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
 
 /// Reports that the records are stored, which makes their changes visible to readers and peers.
 pub fn saved(host: &mut Host, unsaved: Unsaved) {
-    let Host { state, shared, sinks, .. } = host;
+    let Host { state, copies, shared, sinks, .. } = host;
     let Some(durable) = &mut sinks.queue else {
         return;
     };
@@ -51,7 +51,7 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
     while let Ok(record) = Record::read(&mut reader) {
         match record {
             Record::Own(change) => {
-                state.apply_own(&change);
+                copies.apply_own(state, &change);
                 sinks
                     .queue
                     .iter_mut()

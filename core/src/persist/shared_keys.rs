@@ -173,7 +173,9 @@ fn adopt(
 ) -> Result<(), Error> {
     read(records, |stored| match stored {
         Stored::Key(key) if is_wanted(&key) => host.shared.adopt(&mut host.state, &key),
-        Stored::Ledger(_) if is_whole => drop(host.state.adopt(&mut host.shared, stored)),
+        Stored::Ledger(_) if is_whole => {
+            drop(host.state.adopt(&mut host.copies, &mut host.shared, stored))
+        }
         _ => {}
     })
 }

@@ -134,7 +134,7 @@ impl Host {
             if stored.name(cluster).is_some_and(|(short, _)| host.state.held(short).is_some()) {
                 return Err(MALFORMED);
             }
-            host.state.adopt(&mut host.shared, stored)?;
+            host.state.adopt(&mut host.copies, &mut host.shared, stored)?;
         }
         let max_version = host.state.own().max_version;
         host.state.view_mut().expiry = Arc::new(Expiry::read(&mut reader, max_version)?);

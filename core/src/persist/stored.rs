@@ -8,6 +8,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::maps::copies::Copies;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::extras::MissedCompaction;
 use crate::maps::status::Status;
@@ -216,11 +217,12 @@ impl State {
     /// Takes in anything that was stored, except the host's own copy.
     pub(crate) fn adopt(
         &mut self,
+        copies: &mut Copies,
         shared: &mut SharedMap,
         stored: Stored<'_>,
     ) -> Result<(), Error> {
         match stored {
-            Stored::Map(copy) => self.adopt_other(copy)?,
+            Stored::Map(copy) => self.adopt_other(copies, copy)?,
             Stored::Key(key) => shared.adopt(self, &key),
             Stored::Ledger(record) => {
                 if let Some((forgotten, spans)) = read_ledger(&record) {
@@ -233,19 +235,19 @@ impl State {
 
     /// Replaces the copy of another participant with one that was stored. Refuses a copy that has
     /// the short id of another participant.
-    fn adopt_other(&mut self, stored: Replica) -> Result<(), Error> {
+    fn adopt_other(&mut self, copies: &mut Copies, stored: Replica) -> Result<(), Error> {
         let short = self.short(&stored.id);
         match self.held(short) {
             Some(other) if *other.head().id != *stored.id || short == self.own_short() => {
                 return Err(MALFORMED);
             }
             Some(_) => {}
-            None => self.insert(short, Replica::new(&stored.id, stored.generation)),
+            None => copies.insert(self, short, Replica::new(&stored.id, stored.generation)),
         }
-        self.change(short, |copy, _, _| {
+        copies.change(self, short, |copy, _, _| {
             *copy = Replica { changed_at: copy.changed_at, ..stored };
         });
-        self.forget_departed();
+        copies.forget_departed(self);
         Ok(())
     }
 }

@@ -9,7 +9,9 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::error::{Error, Limit};
+use crate::maps::alive::pick_silent;
 use crate::maps::catch_up;
+use crate::maps::copies::Copies;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::log::memory::Size;
 use crate::maps::status::Status;
@@ -61,6 +63,7 @@ pub struct Applied {
 /// Updates of this host's own map are ignored, because only the owner writes a map.
 pub(crate) fn apply(
     state: &mut State,
+    copies: &mut Copies,
     shared: &mut SharedMap,
     updates: &ParticipantDelta<'_>,
     applied: &mut Applied,
@@ -75,7 +78,7 @@ pub(crate) fn apply(
     }
     // After the first news in a message, the progress of the other participants does not matter.
     let before = (!applied.is_news).then(|| progress(state, short));
-    let outcome = apply_with_retries(state, shared, updates, short, applied);
+    let outcome = apply_with_retries(state, copies, shared, updates, short, applied);
     applied.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
         // A partial update counts as progress only if it grew. It is dropped if the reassembled
         // update is refused, and that must not count.
@@ -113,6 +116,7 @@ const MAX_DISCARDED_PARTIALS: usize = 8;
 /// Applies the updates. At the fragment or participant limit, tries to free capacity and retries.
 fn apply_with_retries(
     state: &mut State,
+    copies: &mut Copies,
     shared: &mut SharedMap,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
@@ -123,7 +127,7 @@ fn apply_with_retries(
         let outcome = if updates.is_shared {
             shared.apply(state, updates, short, applied.peer)
         } else {
-            try_apply(state, updates, short, replaced)
+            try_apply(state, copies, updates, short, replaced)
         };
         match outcome {
             Outcome::FragmentLimit if applied.discarded_partials == MAX_DISCARDED_PARTIALS => {
@@ -137,15 +141,14 @@ fn apply_with_retries(
                     Some(key) if state.shared.partial(key).is_some() => {
                         shared.drop_partial(state, key)
                     }
-                    Some(map) => drop(state.change_quietly(map, |copy, _, _| {
-                        copy.extras.clear(|extras| extras.partial = None)
-                    })),
+                    Some(map) => copies.drop_partial(state, map),
                 }
             }
             // Only the sender of the message may replace a silent participant.
             Outcome::ParticipantLimit => {
                 let is_peer = short == applied.peer;
-                replaced = state.pick_silent(&mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
+                replaced =
+                    pick_silent(state, &mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
                 if replaced.is_none() {
                     return Outcome::Exceeds(Limit::Participants);
                 }
@@ -159,29 +162,31 @@ fn apply_with_retries(
 /// the host forgets the participant `replaced` in exchange.
 fn try_apply(
     state: &mut State,
+    copies: &mut Copies,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
     replaced: Option<ShortId>,
 ) -> Outcome {
     let copy = state.at(short);
     let (is_new, now) = (copy.is_none(), state.now_ms());
-    let (max_version, catch_up) = match accept(state, updates, short, copy, replaced.is_some()) {
-        Ok(accepted) => accepted,
-        Err(Outcome::Skipped) => {
-            state.index_early_shares(short, updates);
-            return Outcome::Skipped;
-        }
-        Err(outcome) => return outcome,
-    };
+    let (max_version, catch_up) =
+        match accept(state, copies, updates, short, copy, replaced.is_some()) {
+            Ok(accepted) => accepted,
+            Err(Outcome::Skipped) => {
+                state.index_early_shares(short, updates);
+                return Outcome::Skipped;
+            }
+            Err(outcome) => return outcome,
+        };
     if updates.to == EVICTED {
-        state.follow_eviction(updates.id, updates.generation);
+        copies.follow_eviction(state, updates.id, updates.generation);
         return Outcome::Complete;
     }
     if is_new {
-        state.insert(short, Replica::new(updates.id, updates.generation));
+        copies.insert(state, short, Replica::new(updates.id, updates.generation));
     }
     let mut found = Found::default();
-    let outcome = state.change(short, |copy, settings, others| {
+    let outcome = copies.change(state, short, |copy, settings, others| {
         let mut target = Target { copy, before: max_version, settings, others, found: &mut found };
         let outcome = target.apply(updates, catch_up);
         // New updates are evidence that the participant is alive.
@@ -191,7 +196,9 @@ fn try_apply(
         }
         outcome
     });
-    state.member_changes += u64::from(found.has_card);
+    if found.has_card {
+        copies.note_card();
+    }
     if found.concerns_readers {
         state.deliver(short, max_version);
     }
@@ -202,20 +209,20 @@ fn try_apply(
     let outcome = outcome.unwrap_or(Outcome::Skipped);
     if is_new && state.at(short).is_some_and(is_empty) {
         // Nothing was applied, so remove the empty copy that was just inserted.
-        state.remove(short);
+        copies.remove(state, short);
         return if outcome == Outcome::Complete { Outcome::Skipped } else { outcome };
     }
     if let Some(silent) = replaced
-        && state.present() as u64 > state.config.limits.participants
+        && copies.present(state) as u64 > state.config.limits.participants
     {
-        state.forget_participant(silent);
+        copies.forget_participant(state, silent);
     }
     for (participant, generation) in found.evicted {
         if !state.is_too_far_ahead(generation) {
-            state.follow_eviction(&participant, generation);
+            copies.follow_eviction(state, &participant, generation);
         }
     }
-    state.forget_departed();
+    copies.forget_departed(state);
     outcome
 }
 
@@ -223,6 +230,7 @@ fn try_apply(
 /// the copy's new catch-up state, or `Err` with the final outcome if nothing is to be applied.
 fn accept(
     state: &State,
+    copies: &Copies,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
     copy: Option<&Replica>,
@@ -258,11 +266,11 @@ fn accept(
     let has_left = updates.entries.last().is_some_and(|entry| matches!(entry.body, Body::Leave));
     let catch_up = catch_up::accept(updates, max_version, catch_up, has_left);
     let catch_up = catch_up.ok_or(Outcome::Skipped)?;
-    if copy.is_none() && has_left && !state.would_remember(updates.generation, short) {
+    if copy.is_none() && has_left && !copies.would_remember(state, updates.generation, short) {
         return Err(Outcome::Complete);
     }
     let joins = copy.is_none_or(|copy| copy.status != Status::Present) && !has_left;
-    if joins && !can_replace && state.present() as u64 >= state.config.limits.participants {
+    if joins && !can_replace && copies.present(state) as u64 >= state.config.limits.participants {
         return Err(Outcome::ParticipantLimit);
     }
     if joins && copy.is_none() && !state.has_space_for(updates.id) {

@@ -113,7 +113,7 @@ impl Keys {
         }
         self.account(state, short, before, Footprint::with(new, write));
         if state.shared.len() == MAX_UNSKETCHED {
-            state.track_full_sketch();
+            state.view.track_full_sketch();
         }
     }
 

@@ -100,7 +100,7 @@ impl View {
     /// The highest version of any shared key so far.
     #[doc(hidden)]
     pub const fn newest_shared(&self) -> u64 {
-        self.shared.newest
+        self.shared.newest()
     }
 
     /// Whether `version` is in the range of the versions of shared writes so far.

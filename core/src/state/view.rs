@@ -359,8 +359,29 @@ impl View {
         })
     }
 
+    /// Returns the view from which to answer a visitor. Rounds see only the shared keys of `scope`
+    /// in it. Its sketch takes a pass over those keys, so it has one only on request.
+    pub(crate) fn narrowed(&self, scope: Scope, needs_sketch: bool) -> View {
+        let view = View { peer_scope: Some(scope), ..self.clone() };
+        let others = view.in_range(Range::COMPLETE).filter(|(short, _)| *short != self.own_short);
+        View { full_sketch: needs_sketch.then(|| self.sketch_of(others)), ..view }
+    }
+
+    /// Builds the full sketch, and keeps it up to date from now on. Small clusters never need it.
+    pub(crate) fn track_full_sketch(&mut self) {
+        if self.full_sketch.is_none() {
+            self.full_sketch = Some(self.sketch_of(self.all_others()));
+        }
+    }
+
+    fn sketch_of<'a>(&self, copies: impl Iterator<Item = (ShortId, Held<'a>)>) -> Arc<FullSketch> {
+        let mut sketch = FullSketch::new(self.cluster);
+        copies.for_each(|(short, copy)| sketch.change(short, (0, 0), copy.numbers()));
+        Arc::new(sketch)
+    }
+
     /// Returns the full sketch, and a sketch of the host's whole state with `size` cells. Returns
-    /// `None` before [`State::track_full_sketch`](super::state::State::track_full_sketch) is
+    /// `None` before [`track_full_sketch`](View::track_full_sketch) is
     /// called.
     pub(crate) fn sketch(&self, size: usize) -> Option<(&FullSketch, Vec<Cell>)> {
         let full_sketch = self.full_sketch.as_deref()?;

@@ -330,7 +330,7 @@ impl Pusher {
             return None;
         }
         if self.outgoing.iter().any(|it| matches!(it, Control::Question(_))) {
-            host.state.track_full_sketch();
+            host.state.view.track_full_sketch();
         }
         let (view, outbox) = (host.view(), &host.sinks.outbox);
         let mut terms = view.stream_terms(stream);

@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::maps::copies::Copies;
 use crate::state::State;
 use crate::state::view::View;
 use crate::totals::Totals;
@@ -36,7 +37,7 @@ impl State {
 
     /// Drops the shares that are over from the copies of failed and stopped members, which cannot
     /// delete them.
-    pub(crate) fn drop_left_over_shares(&mut self, now_ms: u64) {
+    pub(crate) fn drop_left_over_shares(&mut self, copies: &mut Copies, now_ms: u64) {
         let Some(until_ms) = self.totals.take_left_over(now_ms) else { return };
         let is_over = |op: Op<'_>| {
             let read = op.value.and_then(|value| share::read(op.key, value));
@@ -46,9 +47,7 @@ impl State {
         let gone = self.others().filter(|(_, copy)| !copy.is_running());
         let gone = gone.filter(|(_, copy)| copy.log.after(0).any(|entry| is_left(&entry)));
         for short in Vec::from_iter(gone.map(|(short, _)| short)) {
-            self.change_quietly(short, |copy, settings, _| {
-                copy.log.retain(settings.hasher, |entry| !is_left(entry));
-            });
+            copies.retain(self, short, |entry| !is_left(entry));
         }
     }
 

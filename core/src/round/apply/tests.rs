@@ -22,7 +22,13 @@ fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
     let delta = Delta::decode(&body).expect("a valid encoding");
     let mut applied = Applied::default();
     let is_complete = delta.participants().all(|updates| {
-        apply(state, &mut SharedMap::new(&Config::default()), &updates, &mut applied)
+        apply(
+            state,
+            &mut Copies::default(),
+            &mut SharedMap::new(&Config::default()),
+            &updates,
+            &mut applied,
+        )
     });
     (applied.is_news, is_complete)
 }
@@ -41,7 +47,7 @@ const SKIPPED: (bool, bool) = (false, false);
 fn the_second_of_two_ids_with_one_short_id_is_skipped() {
     let mut state = state(b"me");
     let short = state.short(b"second");
-    state.insert(short, Replica::new(b"first", 1));
+    Copies::default().insert(&mut state, short, Replica::new(b"first", 1));
     assert_eq!(receive(&mut state, b"second"), SKIPPED);
     assert!(state.copy(b"second").is_none());
     let first = state.at(short).expect("the first copy remains");
