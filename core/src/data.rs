@@ -1,21 +1,67 @@
 //! All data that a host holds. Messages, totals, streams and stores build on it.
 
 use alloc::boxed::Box;
+use core::time::Duration;
 
+use crate::error::Error;
 use crate::maps::change::OwnChange;
-use crate::persist::queue::Durable;
+use crate::maps::copies::Copies;
+use crate::maps::copy::Replica;
+use crate::maps::own::{OwnMap, OwnWriter};
+use crate::persist::queue::Queue;
 use crate::round::flow::Flow;
+use crate::shared::SharedMap;
 use crate::shared::key::SharedKey;
+use crate::state::State;
 use crate::state::sink::{Sink, Storage};
 use crate::state::view::View;
 use crate::stream::outbox::{Item, Outbox, Source};
 use crate::wire::short::ShortId;
 
+/// Both kinds of maps, and the parts that follow their writes.
+#[derive(Debug)]
+pub(crate) struct Data {
+    pub(crate) state: State,
+    pub(crate) own: OwnMap,
+    pub(crate) copies: Copies,
+    pub(crate) shared: SharedMap,
+    pub(crate) sinks: Sinks,
+}
+
+impl Data {
+    pub(crate) fn new(state: State) -> Self {
+        let (own, copies, sinks) = Default::default();
+        Data { shared: SharedMap::new(&state.config), state, own, copies, sinks }
+    }
+
+    /// The host's own participant, including unsaved changes that readers do not see yet.
+    pub(crate) fn own(&self) -> &Replica {
+        self.own.newest(&self.state)
+    }
+
+    /// Returns the writer of the host's own map.
+    #[inline]
+    pub(crate) const fn writer(&mut self) -> OwnWriter<'_, Sinks> {
+        let Data { state, own, copies, sinks, .. } = self;
+        OwnWriter { map: own, copies, state, sink: sinks }
+    }
+
+    #[inline]
+    pub(crate) fn set_shared(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        ttl: Option<Duration>,
+    ) -> Result<u64, Error> {
+        self.shared.set(&mut self.state, &mut self.sinks, key, value, ttl)
+    }
+}
+
 /// The parts that hear of each write while the host makes it.
 #[derive(Debug, Default)]
 pub(crate) struct Sinks {
     /// The records on their way to the store. `None` if the host has none.
-    pub(crate) queue: Option<Box<Durable>>,
+    pub(crate) queue: Option<Box<Queue>>,
     /// `None` while flow control is off.
     pub(crate) flow: Option<Box<Flow>>,
     pub(crate) outbox: Outbox,
@@ -33,7 +79,7 @@ impl Sink for Sinks {
 
     #[inline]
     fn on_own_change(&mut self, change: &OwnChange<'_>) {
-        self.queue.iter_mut().for_each(|queue| queue.push(|out| change.put(out)));
+        self.queue.iter_mut().for_each(|queue| queue.push_own(change));
     }
 
     #[inline]

@@ -82,7 +82,7 @@ pub use maps::log::subject::Update;
 pub use maps::member_state::MemberState;
 pub use maps::participant::Participant;
 pub use maps::status::Status;
-pub use messages::message::{Message, MessageKind};
+pub use messages::delivery::{Message, MessageKind};
 pub use messages::queues::ReaderId;
 pub use round::answer::Answer;
 pub use round::apply::Applied;

@@ -4,6 +4,7 @@
 //! and programs read through [`Participant`](participant::Participant). [`catch_up`] has the rules
 //! for a copy that has missed a compaction.
 
+pub(crate) mod acks;
 pub(crate) mod alive;
 pub(crate) mod catch_up;
 pub(crate) mod change;
@@ -14,10 +15,13 @@ pub(crate) mod expiry;
 pub(crate) mod extras;
 pub(crate) mod former;
 pub(crate) mod id;
+pub(crate) mod identity;
 pub(crate) mod log;
 pub(crate) mod member_state;
+pub(crate) mod own;
 pub(crate) mod participant;
 pub(crate) mod sent;
+pub(crate) mod silence;
 pub(crate) mod status;
 pub(crate) mod suspects;
 pub(crate) mod table;

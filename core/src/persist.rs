@@ -41,6 +41,7 @@
 //! [`Host::snapshot`]: crate::Host::snapshot
 //! [`Host::restore`]: crate::Host::restore
 
+mod adopt;
 mod checkpoint;
 pub(crate) mod ledger;
 pub(crate) mod queue;

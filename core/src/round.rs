@@ -21,4 +21,5 @@ pub(crate) mod put;
 pub(crate) mod resume;
 pub(crate) mod sample;
 pub(crate) mod select;
+pub(crate) mod sizing;
 pub(crate) mod terms;

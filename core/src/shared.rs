@@ -43,6 +43,7 @@ use crate::shared::remembered::{Expiring, Remembered, Retention};
 use crate::shared::stamp::{stamp, version_at};
 use crate::shared::vouch::PAGE_LEN;
 use crate::state::clock::{Clock, Step};
+use crate::state::events::Event;
 use crate::state::outcome::Outcome;
 use crate::state::sink::{Sink, Storage};
 use crate::state::view::View;
@@ -53,7 +54,6 @@ use crate::wire::entry::{Entry, Op};
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerSection, Objection, Page, Span};
 use crate::wire::message::{Kind, Message};
-use crate::wire::share;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::{ShortId, shared_short_id};
 
@@ -359,8 +359,9 @@ impl SharedMap {
         let mut found = successor.follows(None);
         self.keys.store(state, short, new, Some(write), |old| found = successor.follows(Some(old)));
         self.own_writes.note_succession(&mut state.view.shared.ledger, short, new.version, found);
-        if let Some(value) = write.value.filter(|_| share::has_suffix(new.key)) {
-            state.totals.read_pack(short, new.version, value);
+        if let Some(value) = write.value.filter(|_| state.events.watched()(new.key)) {
+            let (version, key) = (new.version, new.key.into());
+            state.events.add(Event::SharedSet { short, version, key, value: value.into() });
         }
         // On a host without a clock, this write can advance the time, so other keys may expire.
         if state.clock.is_none() {

@@ -1,6 +1,7 @@
 //! The mutable state of a host. Each change of a copy updates the totals and the journal here.
 
 pub(crate) mod clock;
+pub(crate) mod events;
 pub(crate) mod fragments;
 pub(crate) mod held;
 pub(crate) mod outcome;
@@ -11,18 +12,19 @@ pub(crate) mod view;
 use alloc::sync::Arc;
 use core::ops::Deref;
 
+use fastrand::Rng;
+
 use crate::config::Config;
 use crate::feed::journal::{CopyState, Journal};
 use crate::maps::copy::{COPY_COST, Replica, Settings};
 use crate::maps::log::index::KeyHasher;
 use crate::maps::table::Table;
-use crate::messages::Inbox;
 use crate::round::excess::Excess;
 use crate::shared::view::SharedView;
 use crate::state::clock::{Clock, Step};
+use crate::state::events::Events;
 use crate::state::usage::Usage;
 use crate::state::view::View;
-use crate::totals::Totals;
 use crate::wire::short::{ShortId, cluster_hash, short_id};
 
 /// A [`View`], to which it dereferences, plus the bookkeeping that is needed to change it.
@@ -30,18 +32,20 @@ use crate::wire::short::{ShortId, cluster_hash, short_id};
 pub(crate) struct State {
     pub(crate) view: View,
     pub(crate) usage: Usage,
+    pub(crate) rng: Rng,
     /// The last received update that has exceeded a limit.
     pub(crate) excess: Option<Excess>,
     pub(crate) journal: Journal,
-    pub(crate) inbox: Inbox,
-    pub(crate) totals: Totals,
+    pub(crate) events: Events,
     /// Set between a restore and the first tick after it. The TTLs of own values above this version
     /// start at that tick.
     pub(crate) untimed_above: Option<u64>,
 }
 
 impl State {
-    pub(crate) fn new(own: Replica, nonce: u64, config: Arc<Config>, hash_seed: u64) -> Self {
+    pub(crate) fn new(own: Replica, nonce: u64, config: Arc<Config>, seed: u64) -> Self {
+        let mut rng = Rng::with_seed(seed);
+        let hash_seed = rng.u64(..);
         let cluster = cluster_hash(&config.cluster);
         let own_short = short_id(cluster, &own.id);
         let mut journal = Journal::new(config.limits.change_records);
@@ -68,18 +72,14 @@ impl State {
                 forgotten: 0,
             },
             usage: Usage::default(),
+            rng,
 
             excess: None,
 
             journal,
-            inbox: Inbox::default(),
-            totals: Totals::new(KeyHasher::with_seed(hash_seed)),
+            events: Events::new(),
             untimed_above: None,
         }
-    }
-
-    pub(crate) const fn view(&self) -> &View {
-        &self.view
     }
 
     /// Whether this process has not ticked yet. A restored host has an outdated clock until then.
@@ -97,11 +97,6 @@ impl State {
         };
         self.view.clock = Some(clock);
         (clock, step)
-    }
-
-    /// Mutable access for changes that need no bookkeeping: clock, deadlines and options.
-    pub(crate) const fn view_mut(&mut self) -> &mut View {
-        &mut self.view
     }
 
     /// Calls `change` on the host's own copy, and records the change in the journal.

@@ -1,146 +1,289 @@
-//! The index of the totals. It keeps each share that the host has seen, until no version can count.
-//!
-//! The index only grows by joins. So it does not matter how often a share arrives, in which order,
-//! or whether its key disappears.
+//! Adds to totals, reads them and clears them. A total is the sum of one *share* for each process
+//! that has added to it. A share is an own key, until it goes into a [pack](packs).
 
-pub(crate) mod carriers;
-pub(crate) mod indexing;
-pub(crate) mod total;
+mod carriers;
+mod index;
+mod packs;
+mod share;
+mod total;
 
 use alloc::vec::Vec;
-use core::hash::BuildHasher as _;
+use core::time::Duration;
 
-use hashbrown::HashTable;
+use crate::batch::Batch;
+use crate::config::millis;
+use crate::data::Data;
+use crate::error::{Error, Limit};
+use crate::maps::copy::Replica;
+use crate::maps::status::Status;
+use crate::state::events::Event;
+use crate::state::view::View;
+use crate::totals::carriers::Carrier;
+use crate::totals::index::Index;
+use crate::totals::packs::Packer;
+use crate::totals::share::{Name, PACK_OVERHEAD, SUFFIX_LEN, Share};
+use crate::totals::total::Sum;
+use crate::wire::bounds::MAX_VERSION;
+use crate::wire::delta::ParticipantDelta;
+use crate::wire::entry::{Entry, Op};
+use crate::wire::message::Sender;
+use crate::wire::short::keyed_hash;
 
-use crate::maps::log::index::KeyHasher;
-use crate::totals::carriers::{Carrier, CarrierId, Carriers};
-use crate::totals::total::Total;
-use crate::wire::entry::Entry;
-use crate::wire::share::{self, Name, Share};
-use crate::wire::short::ShortId;
+/// The limit on shares is `state_bytes` divided by this. A share needs far fewer bytes, so the
+/// existing totals and other keys still have room at that limit.
+const BYTES_PER_SHARE: u64 = 512;
 
-/// The copy of a failed member keeps an ended share for at least this long. A member that returns
-/// later finds its copies changed, and starts a new generation.
-const LEFT_OVER_MS: u64 = 30_000;
+/// The number that names this process in its shares of totals, and the count of its adds.
+#[derive(Clone, Copy, Debug)]
+struct Adder {
+    writer: u64,
+    adds: u64,
+}
 
 #[derive(Debug)]
 pub(crate) struct Totals {
-    all: HashTable<Total>,
-    hasher: KeyHasher,
-    pub(crate) carriers: Carriers,
-    share_count: usize,
-    /// The earliest time at which a total needs a review.
-    due_ms: u64,
-    /// The first and the last review that have dropped shares which copies may still have.
-    left_over: Option<(u64, u64)>,
+    index: Index,
+    /// `None` until this process adds to a total.
+    adder: Option<Adder>,
 }
 
-/// The findings of a review, for which a host must write.
-#[derive(Default)]
-pub(crate) struct Review {
-    /// The keys of the shares that are over.
-    pub(crate) ended: Vec<Vec<u8>>,
-    /// The totals in which first adds have raced, so that their shares have different ends.
-    pub(crate) unaligned: Vec<Vec<u8>>,
-}
-
+// What the host passes on.
 impl Totals {
-    pub(crate) fn new(hasher: KeyHasher) -> Self {
-        let (all, carriers) = Default::default();
-        Totals { all, hasher, carriers, share_count: 0, due_ms: u64::MAX, left_over: None }
+    pub(crate) fn new(view: &View) -> Self {
+        Totals { index: Index::new(view.hasher.clone()), adder: None }
     }
 
-    pub(crate) fn len(&self) -> usize {
-        self.all.len()
+    /// Whether this part needs the events of a key.
+    #[inline]
+    pub(crate) fn watches(key: &[u8]) -> bool {
+        share::has_suffix(key)
     }
 
-    pub(crate) const fn share_count(&self) -> usize {
-        self.share_count
+    pub(crate) fn on_event(&mut self, event: &Event) {
+        match event {
+            Event::Advanced { short, copy, from } => {
+                self.index.read_map(Carrier::map(*short, copy), copy.log.after(*from));
+            }
+            Event::SharedSet { short, version, key, value } if share::has_suffix(key) => {
+                self.index.read_pack(*short, *version, value);
+            }
+            Event::SharedSet { .. } | Event::BrokenOff { .. } | Event::Removed(_) => {}
+        }
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Total> {
-        self.all.iter()
+    /// Indexes the shares of updates that follow a gap. A share needs no earlier update, so a total
+    /// stays fresh while a round repairs the copy.
+    #[cold]
+    pub(crate) fn on_disconnected(&mut self, view: &View, updates: &ParticipantDelta<'_>) {
+        let short = updates.short(view.cluster);
+        let copy = view.at(short).filter(|_| short != view.own_short());
+        if copy.is_some_and(|copy| *copy.id == *updates.id && copy.generation == updates.generation)
+        {
+            self.index.read_map(Carrier::Map(short, updates.generation), updates.entries);
+        }
     }
 
-    pub(crate) fn get(&self, name: &[u8]) -> Option<&Total> {
-        self.all.find(self.hasher.hash_one(name), |total| total.name().whole == name)
-    }
-
-    pub(crate) fn get_mut(&mut self, name: &[u8]) -> Option<&mut Total> {
-        self.all.find_mut(self.hasher.hash_one(name), |total| total.name().whole == name)
-    }
-
-    /// Takes in the shares among the entries of a map.
-    pub(crate) fn read_map<'a>(&mut self, map: Carrier, entries: impl Iterator<Item = Entry<'a>>) {
-        let mut id = None;
-        for op in entries.flat_map(|entry| entry.ops()) {
-            if let Some((name, share)) = op.value.and_then(|value| share::read(op.key, value)) {
-                let id = id.get_or_insert_with(|| self.carriers.add(map));
-                self.merge(name, share, *id);
+    /// Indexes all shares. The copies from a file need that, and so does a clock that was ahead.
+    pub(crate) fn index_all(&mut self, view: &View) {
+        for (short, copy) in view.copies() {
+            self.index.read_map(Carrier::map(short, copy), copy.log.after(0));
+        }
+        for (short, key) in view.shared_keys().filter(|(_, it)| share::has_suffix(it.key)) {
+            if let Some(value) = key.write().and_then(|write| write.value) {
+                self.index.read_pack(short, key.version, value);
             }
         }
     }
 
-    /// Takes in the value of a shared key, if it is a pack.
-    pub(crate) fn read_pack(&mut self, short: ShortId, version: u64, value: &[u8]) {
-        if share::is_pack(value) {
-            let id = self.carriers.add(Carrier::Pack(short, version));
-            share::read_pack(value, |name, share| self.merge(name, share, id));
-        }
+    pub(crate) fn tick(&mut self, data: &mut Data) {
+        self.review(data);
+        self.packer(data).pack_in_turn();
     }
 
-    pub(crate) fn add(&mut self, name: Name<'_>, share: Share, carrier: Carrier) {
-        let id = self.carriers.add(carrier);
-        self.merge(name, share, id);
-    }
-
-    fn merge(&mut self, name: Name<'_>, share: Share, carrier: CarrierId) {
-        let hash = |name: Name<'_>| self.hasher.hash_one(name.whole);
-        let is_it = |total: &Total| total.name().whole == name.whole;
-        let entry = self.all.entry(hash(name), is_it, |total| hash(total.name()));
-        let total = entry.or_insert_with(|| Total::new(name)).into_mut();
-        let merged = total.merge(share, carrier);
-        self.share_count += usize::from(merged.is_new);
-        self.due_ms = self.due_ms.min(total.due_ms());
-        if merged.lacks_carrier {
-            self.carriers.add(Carrier::Nobody);
-        }
-    }
-
-    /// Drops the shares and the totals that are over.
-    pub(crate) fn review(&mut self, now_ms: u64) -> Review {
-        let mut review = Review::default();
-        if now_ms < self.due_ms {
-            return review;
-        }
-        let Totals { all, hasher, due_ms, .. } = self;
-        *due_ms = u64::MAX;
-        all.retain(|total| {
-            if total.due_ms() <= now_ms {
-                let (writers, name) = (total.review(now_ms), total.name().whole);
-                review.ended.extend(writers.into_iter().map(|writer| share::key(name, writer)));
-                let sum = total.sum(now_ms);
-                if total.shares().any(|(share, _)| sum.aligned(share).is_some()) {
-                    review.unaligned.push(name.to_vec());
+    /// Packs the lost carriers when a new peer calls, so that its first round brings all shares.
+    /// The map of an earlier process with the peer's id counts as lost.
+    pub(crate) fn pack_for(&mut self, data: &mut Data, peer: &Sender<'_>) {
+        if !self.index.carriers.is_empty() && !data.own.acks.has_met(peer) {
+            self.packer(data).pack_lost_and(|carrier| match carrier {
+                Carrier::Map(short, generation) => {
+                    short == peer.short && generation < peer.generation
                 }
-            }
-            *due_ms = total.due_ms().min(*due_ms);
-            total.len() > 0
-        });
-        if all.len() <= all.capacity() / 4 {
-            all.shrink_to(2 * all.len(), |total| hasher.hash_one(total.name().whole));
+                Carrier::Pack(..) | Carrier::Nobody => false,
+            });
         }
-        self.share_count -= review.ended.len();
-        if !review.ended.is_empty() {
-            self.left_over = Some((self.left_over.map_or(now_ms, |(first, _)| first), now_ms));
-        }
-        review
     }
 
-    /// Returns a time if the copies should now lose the shares that were over by then.
-    pub(crate) fn take_left_over(&mut self, now_ms: u64) -> Option<u64> {
-        let (first, last) = self.left_over.take_if(|(first, _)| *first + LEFT_OVER_MS <= now_ms)?;
-        self.left_over = (first < last).then_some((last, last));
-        Some(first)
+    /// Packs the shares of this host's map, which is about to go.
+    pub(crate) fn pack_own(&mut self, data: &mut Data) {
+        let own = own_carrier(data);
+        self.packer(data).pack_lost_and(|carrier| carrier == own);
     }
+
+    /// Packs the shares of all maps, if this host has left and no member that stays knows of that.
+    pub(crate) fn pack_if_last(&mut self, data: &mut Data) {
+        let Replica { status, max_version, .. } = *data.own();
+        if status == Status::Left && data.own.acks.all(&data.state).all(|acked| acked < max_version)
+        {
+            self.packer(data).pack_lost_and(|carrier| matches!(carrier, Carrier::Map(..)));
+        }
+    }
+
+    fn packer<'a>(&'a mut self, data: &'a mut Data) -> Packer<'a> {
+        let own = self.adder.map(|adder| (adder.writer, own_carrier(data)));
+        Packer { index: &mut self.index, data, own }
+    }
+}
+
+// Adding, reading and clearing.
+impl Totals {
+    pub(crate) fn add(
+        &mut self,
+        data: &mut Data,
+        prefix: &[u8],
+        name: &[u8],
+        amount: i64,
+        ttl: Duration,
+    ) -> Result<i64, Error> {
+        Limit::Ttl.check(millis(ttl), 1, u64::MAX)?;
+        if data.state.is_untimed() {
+            return Err(Error::Untimed);
+        }
+        let (whole, now_ms, adder) =
+            ([prefix, name].concat(), data.state.shared_now(), self.adder(data));
+        let (sum, old) = match self.index.get_mut(&whole) {
+            Some(total) => (total.refresh(now_ms), total.share(adder.writer)),
+            None => self.check_room_for_total(data, &whole).map(|()| (Sum::EMPTY, None))?,
+        };
+        let end_ms = sum.end_ms().unwrap_or(now_ms.saturating_add(millis(ttl)).min(MAX_VERSION));
+        let old = match old.unwrap_or(Share { writer: adder.writer, ..Share::default() }) {
+            old if old.counts_at(now_ms) => sum.aligned(old).unwrap_or(old),
+            old => old.successor(now_ms, end_ms),
+        };
+        let total = narrow(sum.value + i128::from(amount))?;
+        let amount = old.amount.checked_add(amount).ok_or(Error::Overflow)?;
+        let share = Share { number: adder.adds + 1, amount, ..old };
+        let name = Name { whole: &whole, prefix_len: prefix.len() };
+        let (key, value) = (share::key(&whole, share.writer), share::value(name, &share));
+        data.writer().write(&[Op { key: &key, value: Some(&value) }])?;
+        self.adder = Some(Adder { adds: share.number, ..adder });
+        self.index.add(name, share, own_carrier(data));
+        Ok(total)
+    }
+
+    pub(crate) fn get(&self, data: &Data, prefix: &[u8], name: &[u8]) -> Result<i64, Error> {
+        narrow(self.sum(data, prefix, name).0.value)
+    }
+
+    pub(crate) fn ttl(&self, data: &Data, prefix: &[u8], name: &[u8]) -> Option<Duration> {
+        let (sum, now_ms) = self.sum(data, prefix, name);
+        sum.end_ms().map(|end_ms| Duration::from_millis(end_ms - now_ms))
+    }
+
+    pub(crate) fn names(&self, data: &Data, prefix: &[u8]) -> Vec<&[u8]> {
+        let now_ms = data.state.shared_now();
+        let live = self.index.iter().filter(|it| it.sum(now_ms).end_ms().is_some());
+        let mut names = Vec::from_iter(live.filter_map(|it| it.name().whole.strip_prefix(prefix)));
+        names.sort_unstable();
+        names
+    }
+
+    pub(crate) fn clear(
+        &mut self,
+        data: &mut Data,
+        prefix: &[u8],
+        name: &[u8],
+    ) -> Result<(), Error> {
+        data.writer().check_writable()?;
+        let ended = |share: Share| (share.end_ms > 0).then_some(Share { end_ms: 0, ..share });
+        self.amend(data, &[prefix, name].concat(), ended)
+    }
+
+    fn sum(&self, data: &Data, prefix: &[u8], name: &[u8]) -> (Sum, u64) {
+        let (total, now_ms) = (self.index.get(&[prefix, name].concat()), data.state.shared_now());
+        (total.map_or(Sum::EMPTY, |total| total.sum(now_ms)), now_ms)
+    }
+
+    /// Each process is another writer. So an old file or a reused id cannot take an add back.
+    fn adder(&self, data: &Data) -> Adder {
+        let writer = || keyed_hash(data.state.nonce, data.state.generation(), data.state.id());
+        self.adder.unwrap_or_else(|| Adder { writer: writer(), adds: 0 })
+    }
+
+    /// A new total must leave room for the further shares of the existing ones.
+    fn check_room_for_total(&self, data: &Data, name: &[u8]) -> Result<(), Error> {
+        let (limits, totals, len) = (&data.state.config.limits, &self.index, name.len() as u64);
+        Limit::KeyBytes.check(len + SUFFIX_LEN as u64, 0, limits.key_bytes)?;
+        Limit::ValueBytes.check(3 * len + PACK_OVERHEAD as u64, 0, limits.value_bytes)?;
+        let (count, keys) = (totals.len().max(data.own().log.keys()), limits.keys_per_participant);
+        Limit::Totals.check(count as u64 + 1, 0, keys - keys / 8)?;
+        Limit::Shares.check(
+            totals.share_count() as u64 + 1,
+            0,
+            limits.state_bytes / BYTES_PER_SHARE,
+        )
+    }
+
+    /// Brings the ends of a total's shares forward. The new versions go into this host's own map,
+    /// whoever has written the shares.
+    fn amend(
+        &mut self,
+        data: &mut Data,
+        name: &[u8],
+        change: impl Fn(Share) -> Option<Share>,
+    ) -> Result<(), Error> {
+        let Some(total) = self.index.get(name) else { return Ok(()) };
+        let name = Name { whole: name, prefix_len: total.name().prefix_len };
+        let shares = Vec::from_iter(total.shares().filter_map(|(share, _)| change(share)));
+        let mut batch = Batch::new();
+        for share in &shares {
+            batch.set(share::key(name.whole, share.writer), share::value(name, share));
+        }
+        data.writer().write(&Vec::from_iter(batch.ops()))?;
+        let carrier = own_carrier(data);
+        shares.into_iter().for_each(|share| self.index.add(name, share, carrier));
+        Ok(())
+    }
+
+    /// Deletes the own keys of the shares that are over, and gives racing shares one end.
+    fn review(&mut self, data: &mut Data) {
+        let now_ms = data.state.shared_now();
+        let review = self.index.review(now_ms);
+        self.drop_left_over_shares(data, now_ms);
+        // A host without a map must not become a member. Otherwise these writes fail only if the
+        // host is full or cannot write, and the other hosts then align the shares.
+        if data.own().max_version == 0 {
+            return;
+        }
+        for key in &review.ended {
+            let _ = data.writer().write(&[Op { key, value: None }]);
+        }
+        for name in &review.unaligned {
+            let sum = self.index.get(name).map_or(Sum::EMPTY, |total| total.sum(now_ms));
+            let _ = self.amend(data, name, |share| sum.aligned(share));
+        }
+    }
+
+    /// Drops the shares that are over from the copies of failed and stopped members, which cannot
+    /// delete them.
+    fn drop_left_over_shares(&mut self, data: &mut Data, now_ms: u64) {
+        let Some(until_ms) = self.index.take_left_over(now_ms) else { return };
+        let is_over = |op: Op<'_>| {
+            let read = op.value.and_then(|value| share::read(op.key, value));
+            read.is_some_and(|(_, share)| share.keep_ms <= until_ms)
+        };
+        let is_left = |it: &Entry<'_>| it.ops().next().is_some() && it.ops().all(is_over);
+        let gone = data.state.others().filter(|(_, copy)| !copy.is_running());
+        let gone = gone.filter(|(_, copy)| copy.log.after(0).any(|entry| is_left(&entry)));
+        for short in Vec::from_iter(gone.map(|(short, _)| short)) {
+            data.copies.retain(&mut data.state, short, |entry| !is_left(entry));
+        }
+    }
+}
+
+fn own_carrier(data: &Data) -> Carrier {
+    Carrier::map(data.state.own_short(), data.own())
+}
+
+fn narrow(sum: i128) -> Result<i64, Error> {
+    sum.try_into().map_err(|_| Error::Overflow)
 }

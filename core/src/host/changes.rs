@@ -20,7 +20,7 @@ use crate::state::State;
 use crate::state::held::Held;
 use crate::wire::digest::Range;
 use crate::wire::entry::Entry;
-use crate::wire::envelope::is_reserved;
+use crate::wire::reserved::is_reserved;
 use crate::wire::short::ShortId;
 
 /// The number of copies that one page examines for a reader that the journal has left behind.
@@ -71,10 +71,10 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Changes<'_> {
-        let shared_ms = self.shared.report_expiries(&mut self.state);
+        let shared_ms = self.data.shared.report_expiries(&mut self.data.state);
         self.note_expiries();
         let instance_id = self.instance_id;
-        let journal = &self.state.journal;
+        let journal = &self.data.state.journal;
         let end = journal.end();
         let known = cursor.and_then(Cursor::decode).filter(|cursor| {
             let is_ours = cursor.instance_id == instance_id && !cursor.is_beyond(end);
@@ -98,8 +98,8 @@ impl Host {
             Some(cursor) => cursor,
         };
         // Later changes must not be merged into journal records that this cursor has passed.
-        self.state.journal.issue();
-        let (state, lists, limit) = (&self.state, &mut self.read_ahead, limit.max(1));
+        self.data.state.journal.issue();
+        let (state, lists, limit) = (&self.data.state, &mut self.read_ahead, limit.max(1));
         let read = lists.positions(pass.ahead[0]);
         let mut page = Page { state, shared_ms, lists, read, pass, filter, limit, list };
         let progress = page.fill();
@@ -118,7 +118,7 @@ impl Host {
     /// A number that grows with every change that [`changes`](Host::changes) reports. While it
     /// stays the same, readers have nothing new to read.
     pub const fn change_count(&self) -> u64 {
-        self.state.journal.changes()
+        self.data.state.journal.changes()
     }
 
     /// The part of [`change_count`](Host::change_count) that was received from peers or caused by

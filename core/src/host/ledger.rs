@@ -11,18 +11,18 @@ impl Host {
     /// Describes the shared keys that this host has set aside, if there are any.
     #[doc(hidden)]
     pub fn set_aside_problem(&self) -> Option<String> {
-        self.shared.set_aside_problem(&self.state)
+        self.data.shared.set_aside_problem(&self.data.state)
     }
 
     /// Takes over the spans in a message, if the host may.
     pub(super) fn learn_ledger(&mut self, message: &Message<'_>, answer: &Answer) {
         if answer.message.is_some() {
-            self.shared.on_answered(&mut self.state, message.sender.short);
+            self.data.shared.on_answered(&mut self.data.state, message.sender.short);
         }
         let has_all = match message.kind {
             Kind::Ack => answer.push.as_ref().is_some_and(ReceivedPush::has_found_same_state),
             _ => answer.learned.lacks_no_shared_key,
         };
-        self.shared.learn(&mut self.state, message, has_all);
+        self.data.shared.learn(&mut self.data.state, message, has_all);
     }
 }

@@ -7,13 +7,13 @@ impl Host {
     /// A number that grows with every change that concerns a failure detector: another participant
     /// joins, restarts, departs or writes its card, or one that is not marked as alive writes.
     pub const fn member_change_count(&self) -> u64 {
-        self.copies.member_changes().0
+        self.data.copies.member_changes().0
     }
 
     /// Like [`member_change_count`](Host::member_change_count), but counts this host too.
     #[doc(hidden)]
     pub const fn all_member_change_count(&self) -> u64 {
-        self.copies.member_changes().0 + self.copies.member_changes().1
+        self.data.copies.member_changes().0 + self.data.copies.member_changes().1
     }
 
     /// Sets the member state of another participant. It appears in
@@ -42,8 +42,9 @@ impl Host {
     /// ```
     pub fn mark(&mut self, participant: &[u8], state: MemberState) {
         let before = self.change_count();
-        self.copies.mark(&mut self.state, participant, state);
+        self.data.copies.mark(&mut self.data.state, participant, state);
         // A mark is not gossiped, so keep it out of `written_count`.
         self.learned += self.change_count() - before;
+        self.pass_on();
     }
 }

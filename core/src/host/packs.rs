@@ -10,36 +10,7 @@
 //!
 //! Packing twice does no harm. A pack that is overwritten is just another lost carrier.
 
-use alloc::collections::BTreeSet;
-use alloc::vec::Vec;
-use core::time::Duration;
-
-use crate::error::Error;
 use crate::host::Host;
-use crate::maps::status::Status;
-use crate::totals::carriers::Carrier;
-use crate::wire::bounds::MAX_ID_BYTES;
-use crate::wire::message::Sender;
-use crate::wire::share::{self, Name, PACK_OVERHEAD, SUFFIX_LEN, Share};
-use crate::wire::short::keyed_hash;
-
-const MAX_PACK_BYTES: u64 = 256 << 10;
-
-/// Hosts merge the packs that are less than half full if there are more than this.
-const MAX_SMALL_PACKS: usize = 64;
-
-/// The hosts take turns within this time for each member, so that usually only one packs.
-const TURN_MS: u64 = 100;
-const MAX_TURNS: usize = 100;
-
-/// A pack that is yet to be written.
-#[derive(Default)]
-struct Pack {
-    /// The common start of the prefixes of its totals.
-    prefix: Vec<u8>,
-    value: Vec<u8>,
-    end_ms: u64,
-}
 
 impl Host {
     /// Writes the marker of this process's last message, and the packs of its shares. Both must
@@ -47,130 +18,16 @@ impl Host {
     #[doc(hidden)]
     pub fn prepare_to_stop(&mut self) {
         // Without the marker, the readers report a gap. Without the packs, the peers write them.
-        let _ = self.mark_last_message();
-        let own = self.own_carrier();
-        self.pack_lost_and(|carrier| carrier == own);
+        let _ = self.messages.mark_last(&mut self.data);
+        self.totals.pack_own(&mut self.data);
+        self.pass_on();
     }
 
     /// Packs the shares of all maps, if this host has left and no member that stays knows of that.
     /// The others may have been killed a moment ago, and a data directory keeps only the packs.
     #[doc(hidden)]
     pub fn pack_if_last(&mut self) {
-        if self.own().status == Status::Left && self.acked_by(self.own().max_version) == 0 {
-            self.pack_lost_and(|carrier| matches!(carrier, Carrier::Map(..)));
-        }
-    }
-
-    /// Packs the lost carriers when a new peer calls, so that its first round brings all shares.
-    /// The map of an earlier process with the peer's id counts as lost.
-    pub(crate) fn pack_for(&mut self, peer: &Sender<'_>) {
-        if !self.state.totals.carriers.is_empty() && !self.peers.has_met(peer) {
-            self.pack_lost_and(|carrier| match carrier {
-                Carrier::Map(short, generation) => {
-                    short == peer.short && generation < peer.generation
-                }
-                Carrier::Pack(..) | Carrier::Nobody => false,
-            });
-        }
-    }
-
-    fn pack_lost_and(&mut self, is_going: impl Fn(Carrier) -> bool) {
-        let all = self.state.totals.carriers.iter();
-        let lost = Vec::from_iter(all.filter(|it| is_going(*it) || it.is_lost(self.view())));
-        self.pack(&lost);
-    }
-
-    /// Packs lost carriers and small packs after a random delay, so that usually one host does it.
-    pub(super) fn pack_in_turn(&mut self) {
-        if self.state.totals.carriers.is_empty() {
-            return;
-        }
-        let (now_ms, turns) =
-            (self.state.elapsed_ms, self.copies.present(&self.state).min(MAX_TURNS));
-        let turn_ms = now_ms + self.rng.u64(1..=TURN_MS * turns as u64);
-        let (half, (view, totals)) = (self.max_pack_len() / 2, self.state.view_and_totals());
-        let is_small = |it: Carrier| it.pack(view).is_some_and(|(_, value)| value.len() < half);
-        let is_crowded =
-            totals.carriers.iter().filter(|it| is_small(*it)).count() > MAX_SMALL_PACKS;
-        let needs_packing = |it: Carrier| it.is_lost(view) || is_crowded && is_small(it);
-        let due = Vec::from_iter(totals.carriers.due(needs_packing, (now_ms, turn_ms)));
-        self.pack(&due);
-    }
-
-    fn max_pack_len(&self) -> usize {
-        let limits = &self.config().limits;
-        MAX_PACK_BYTES.min(limits.value_bytes).min(limits.message_bytes / 2) as usize
-    }
-
-    /// Moves the shares of `carriers` into new packs. After a failure, a later tick tries again.
-    fn pack(&mut self, carriers: &[Carrier]) {
-        if carriers.is_empty() || self.id().starts_with(Host::VISITOR_PREFIX) {
-            // A visitor writes no packs. It only forgets the carriers.
-            return carriers.iter().for_each(|carrier| self.state.totals.carriers.remove(*carrier));
-        }
-        let now_ms = self.state.shared_now();
-        let mut slots = 0..;
-        for pack in self.fill_packs(carriers, now_ms) {
-            if self.write_pack(&pack, &mut slots, now_ms).is_err() {
-                return;
-            }
-        }
-        for carrier in carriers {
-            // A delete would keep the old pack's place among the keys with a TTL.
-            if let Some(key) = carrier.pack(self.view()).map(|(key, _)| key.to_vec()) {
-                let _ = self.set_shared(&key, b"null", Some(Duration::from_millis(1)));
-            }
-            self.state.totals.carriers.remove(*carrier);
-        }
-    }
-
-    fn fill_packs(&self, carriers: &[Carrier], now_ms: u64) -> Vec<Pack> {
-        let ids = BTreeSet::from_iter(carriers.iter().map(|carrier| carrier.id()));
-        let own = self.adder.filter(|_| carriers.contains(&self.own_carrier())).map(|it| it.writer);
-        let mut shares: Vec<(Name<'_>, Share)> = Vec::new();
-        for total in self.state.totals.iter() {
-            let moved =
-                total.shares().filter(|(it, by)| ids.contains(by) || Some(it.writer) == own);
-            let moved = moved.filter(|(share, _)| now_ms < share.keep_ms);
-            shares.extend(moved.map(|(share, _)| (total.name(), share)));
-        }
-        // Shares with similar ends go together, so that most packs end early.
-        shares.sort_unstable_by_key(|(name, share)| (share.keep_ms, *name, share.writer));
-        let (mut packs, max_len) = (Vec::<Pack>::new(), self.max_pack_len());
-        for (name, share) in shares {
-            let needed = 3 * name.whole.len() + PACK_OVERHEAD;
-            let last = packs.pop_if(|pack| pack.value.len() + needed <= max_len);
-            let mut pack =
-                last.unwrap_or_else(|| Pack { prefix: name.prefix().into(), ..Pack::default() });
-            let common = pack.prefix.iter().zip(name.prefix()).take_while(|(a, b)| a == b).count();
-            pack.prefix.truncate(common);
-            share::add_to_pack(&mut pack.value, name, &share);
-            pack.end_ms = share.keep_ms;
-            packs.push(pack);
-        }
-        packs
-    }
-
-    /// Writes a pack under the next free key of this host's id. Hosts remember expired keys, so
-    /// new keys for each pack would pile up.
-    fn write_pack(
-        &mut self,
-        pack: &Pack,
-        slots: &mut impl Iterator<Item = u64>,
-        now_ms: u64,
-    ) -> Result<u64, Error> {
-        let prefix = cut(&pack.prefix, MAX_ID_BYTES - SUFFIX_LEN);
-        let mut keys = slots.map(|slot| share::key(prefix, keyed_hash(slot, 0, self.id())));
-        let key = keys.find(|key| self.view().get_shared(key).is_none()).unwrap_or_default();
-        self.set_shared(&key, &pack.value, Some(Duration::from_millis(pack.end_ms - now_ms)))
-    }
-}
-
-/// Returns up to `max_len` bytes of a prefix. Text does not end within a character.
-fn cut(prefix: &[u8], max_len: usize) -> &[u8] {
-    let prefix = &prefix[..prefix.len().min(max_len)];
-    match core::str::from_utf8(prefix) {
-        Err(error) if error.error_len().is_none() => &prefix[..error.valid_up_to()],
-        _ => prefix,
+        self.totals.pack_if_last(&mut self.data);
+        self.pass_on();
     }
 }

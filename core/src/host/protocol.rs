@@ -27,6 +27,7 @@ use crate::round::describe::Request;
 use crate::round::sample::Sample;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::shared::vouch::Vouching;
+use crate::state::outcome::Outcome;
 use crate::state::view::View;
 use crate::stream::control::ReceivedPush;
 use crate::stream::outbox::{Item, Source};
@@ -102,29 +103,30 @@ impl Host {
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
-        self.pack_for(&message.sender);
+        self.totals.pack_for(&mut self.data, &message.sender);
         if needs_sketch(message) {
             // The answer step needs this host's sketch, but is read-only and cannot build it.
-            self.state.view.track_full_sketch();
+            self.data.state.view.track_full_sketch();
         }
-        self.shared.prepare(&mut self.state, &mut self.sinks, message);
-        if let Some(unheard) = Extensions::unheard(message).filter(|_| self.state.is_node()) {
+        self.data.shared.prepare(&mut self.data.state, &mut self.data.sinks, message);
+        self.pass_on();
+        if let Some(unheard) = Extensions::unheard(message).filter(|_| self.data.state.is_node()) {
             self.unheard = unheard;
         }
         let peer = message.sender.short;
         // Copies with gaps must reach no peer. Their checksums would alarm their owners.
-        let has_whole_copies = self.state.own_scope.is_none();
+        let has_whole_copies = self.data.state.own_scope.is_none();
         if has_whole_copies {
-            self.copies.track_checksums(&mut self.state, peer);
+            self.data.copies.track_checksums(&mut self.data.state, peer);
         }
         let source = || Source { host: peer, is_push: Extensions::has_push(message) };
         Applied {
             peer,
-            source: (has_whole_copies && self.sinks.outbox.relays(peer)).then(source),
-            permanent_keys: self.shared.remembered().permanent,
-            oldest_recent: self.shared.remembered().oldest_recent(),
+            source: (has_whole_copies && self.data.sinks.outbox.relays(peer)).then(source),
+            permanent_keys: self.data.shared.remembered().permanent,
+            oldest_recent: self.data.shared.remembered().oldest_recent(),
             rates: self.rates(),
-            seed: self.rng.u64(..),
+            seed: self.data.state.rng.u64(..),
             ..Applied::default()
         }
     }
@@ -133,11 +135,22 @@ impl Host {
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let (before, is_unheard) = (self.change_count(), self.is_new_and_unheard(updates));
-        let is_complete = if let Some(source) = applied.source {
+        let outcome = if let Some(source) = applied.source {
             self.apply_and_record(updates, source, applied)
         } else {
-            apply::apply(&mut self.state, &mut self.copies, &mut self.shared, updates, applied)
+            apply::apply(
+                &mut self.data.state,
+                &mut self.data.copies,
+                &mut self.data.shared,
+                updates,
+                applied,
+            )
         };
+        if outcome == Outcome::Disconnected {
+            self.totals.on_disconnected(&self.data.state, updates);
+        }
+        self.pass_on();
+        let is_complete = outcome == Outcome::Complete;
         applied.has_skipped |= !is_complete;
         self.skipped += u64::from(!is_complete);
         self.learned += self.change_count() - before;
@@ -149,8 +162,12 @@ impl Host {
     /// Whether these updates bring a process of which neither this host nor their sender has heard.
     fn is_new_and_unheard(&self, updates: &ParticipantDelta<'_>) -> bool {
         !self.unheard.is_empty()
-            && self.unheard.binary_search(&updates.short(self.state.cluster)).is_ok()
-            && self.state.copy(updates.id).is_none_or(|copy| copy.generation < updates.generation)
+            && self.unheard.binary_search(&updates.short(self.data.state.cluster)).is_ok()
+            && self
+                .data
+                .state
+                .copy(updates.id)
+                .is_none_or(|copy| copy.generation < updates.generation)
     }
 
     /// Applies the updates of one participant, and lists them in the outbox if they are new.
@@ -159,18 +176,25 @@ impl Host {
         updates: &ParticipantDelta<'_>,
         source: Source,
         applied: &mut Applied,
-    ) -> bool {
-        let short = updates.short(self.state.cluster);
-        let before = self.state.held(short).map(|held| held.reached());
-        let is_complete =
-            apply::apply(&mut self.state, &mut self.copies, &mut self.shared, updates, applied);
-        if let Some(copy) = self.state.held(short).filter(|copy| Some(copy.reached()) != before) {
+    ) -> Outcome {
+        let short = updates.short(self.data.state.cluster);
+        let before = self.data.state.held(short).map(|held| held.reached());
+        let outcome = apply::apply(
+            &mut self.data.state,
+            &mut self.data.copies,
+            &mut self.data.shared,
+            updates,
+            applied,
+        );
+        if let Some(copy) =
+            self.data.state.held(short).filter(|copy| Some(copy.reached()) != before)
+        {
             let (generation, newest) = copy.reached();
             let held = before.filter(|before| before.0 == generation).map_or(0, |held| held.1);
             let version = if copy.is_key() { newest } else { held };
-            self.sinks.outbox.add(Item { short, source, version });
+            self.data.sinks.outbox.add(Item { short, source, version });
         }
-        is_complete
+        outcome
     }
 }
 

@@ -27,7 +27,7 @@ impl Host {
         }
         let config = Config { secrets, accept_unsealed: false, ..self.config().clone() };
         config.validate()?;
-        self.state.view_mut().config = Arc::new(config);
+        self.data.state.view.config = Arc::new(config);
         Ok(())
     }
 

@@ -44,7 +44,7 @@ impl Host {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
-        self.shared.set(&mut self.state, &mut self.sinks, key, value, ttl)
+        self.data.set_shared(key, value, ttl).inspect(|_| self.pass_on())
     }
 
     /// Deletes a shared key. Returns the version of this write, or `None` if the key has no value
@@ -58,7 +58,7 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        self.shared.delete(&mut self.state, &mut self.sinks, key)
+        self.data.shared.delete(&mut self.data.state, &mut self.data.sinks, key)
     }
 
     /// Like [`delete_shared`](Host::delete_shared), but a value that has not arrived yet is deleted
@@ -71,7 +71,7 @@ impl Host {
     /// The same as for [`set_shared`](Host::set_shared).
     #[doc(hidden)]
     pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        self.shared.take(&mut self.state, &mut self.sinks, key)
+        self.data.shared.take(&mut self.data.state, &mut self.data.sinks, key)
     }
 
     /// The number of shared keys that this host has dropped from its gossip before they expired.
@@ -81,52 +81,52 @@ impl Host {
     /// get [`Change::Reset`](crate::Change::Reset). A host that has the key and a clock keeps it
     /// until it expires, up to 65,536 such keys.
     pub const fn shared_dropped(&self) -> u64 {
-        self.shared.dropped_count()
+        self.data.shared.dropped_count()
     }
 
     /// The number of shared sets and deletes that this process has made.
     #[doc(hidden)]
     pub const fn shared_write_count(&self) -> u64 {
-        self.shared.write_count()
+        self.data.shared.write_count()
     }
 
     /// The number of shared sets and deletes that this process has made, up to the last one that
     /// has not expired.
     #[doc(hidden)]
     pub fn unexpired_write_count(&self) -> u64 {
-        self.shared.unexpired_write_count(&self.state)
+        self.data.shared.unexpired_write_count(&self.data.state)
     }
 
     /// Whether the host holds a value or a delete of a shared key that has not expired.
     #[doc(hidden)]
     pub fn has_unexpired_writes(&self) -> bool {
-        let now_ms = self.state.shared_now();
+        let now_ms = self.data.state.shared_now();
         self.view().shared_writes().any(|write| write.end_ms.is_none_or(|end_ms| now_ms < end_ms))
     }
 
     /// The number of shared sets and deletes that this process has made or received.
     #[doc(hidden)]
     pub const fn shared_change_count(&self) -> u64 {
-        self.shared.change_count()
+        self.data.shared.change_count()
     }
 
     /// Whether `version` is that of a shared write, and not of the host's own map.
     #[doc(hidden)]
     pub fn is_shared_version(&self, version: u64) -> bool {
-        version > self.own().max_version && self.state.could_be_shared(version)
+        version > self.data.own().max_version && self.data.state.could_be_shared(version)
     }
 
     /// Returns the new warnings about shared keys that a clock or a limit has cost.
     #[doc(hidden)]
     pub fn take_warnings(&mut self) -> Vec<String> {
-        self.shared.take_warnings(&self.state)
+        self.data.shared.take_warnings(&self.data.state)
     }
 
     /// Returns only the warning about writes of this host that a wrong time may have cost. The
     /// program can see the other problems in the counters of a host without a node.
     #[doc(hidden)]
     pub fn take_lost_writes(&mut self) -> Option<String> {
-        self.shared.take_lost_writes(&self.state)
+        self.data.shared.take_lost_writes(&self.data.state)
     }
 
     /// The number of times that a write of a shared key was refused because the writer's clock is

@@ -17,20 +17,20 @@ impl Host {
     /// Whether the peer with this id is a visitor.
     #[doc(hidden)]
     pub fn is_visitor(&self, id: &[u8]) -> bool {
-        id.starts_with(Host::VISITOR_PREFIX) && self.state.copy(id).is_none()
+        id.starts_with(Host::VISITOR_PREFIX) && self.data.state.copy(id).is_none()
     }
 
     /// Makes a visitor ask only for the keys in `scope`. Peers of earlier releases send all keys.
     /// Call this before the first message. It has no effect on any other host.
     #[doc(hidden)]
     pub fn set_scope(&mut self, scope: Scope) {
-        self.state.view_mut().own_scope = self.id().starts_with(VISITOR_PREFIX).then_some(scope);
+        self.data.state.view.own_scope = self.id().starts_with(VISITOR_PREFIX).then_some(scope);
     }
 
     /// The number of permanent shared keys in the cluster, if a peer has followed the scope.
     #[doc(hidden)]
     pub const fn reported_keys(&self) -> Option<u64> {
-        self.peers.permanent_keys
+        self.reported_keys
     }
 
     /// Like [`evict`](Host::evict), but without a change of the host's own map. So only rounds
@@ -44,12 +44,15 @@ impl Host {
         if *participant == *self.id() {
             return Err(Error::OwnParticipant);
         }
-        let generation = self.state.copy(participant).ok_or(Error::UnknownParticipant)?.generation;
-        let short = self.state.short(participant);
-        let generation = self.copies.remembered_generation(&self.state, generation, short);
+        let generation =
+            self.data.state.copy(participant).ok_or(Error::UnknownParticipant)?.generation;
+        let short = self.data.state.short(participant);
+        let generation =
+            self.data.copies.remembered_generation(&self.data.state, generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
-        self.copies.follow_eviction(&mut self.state, participant, generation);
-        self.copies.show_eviction(&mut self.state, short);
+        self.data.copies.follow_eviction(&mut self.data.state, participant, generation);
+        self.data.copies.show_eviction(&mut self.data.state, short);
+        self.pass_on();
         Ok(())
     }
 }

@@ -4,14 +4,10 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::batch::Batch;
-use crate::config::millis;
-use crate::error::{Error, Limit, RESERVED_KEY};
+use crate::error::Error;
 use crate::host::Host;
-use crate::maps::change::OwnChange;
 use crate::maps::status::Status;
-use crate::wire::bounds::MAX_GENERATION;
-use crate::wire::entry::{self, Entry, MAX_CARD_BYTES, Op};
-use crate::wire::envelope::is_reserved;
+use crate::wire::entry::Op;
 
 impl Host {
     /// Sets a key of the host's own map. Returns the version of this change, which is one more than
@@ -40,7 +36,7 @@ impl Host {
     /// After an error, nothing has changed, and no version was used.
     #[inline]
     pub fn set(&mut self, key: &[u8], value: &[u8]) -> Result<u64, Error> {
-        self.write(&[Op { key, value: Some(value) }])
+        self.data.writer().write(&[Op { key, value: Some(value) }])
     }
 
     /// Sets a key with a time to live. The host deletes the key at the first [`tick`](Host::tick)
@@ -69,13 +65,7 @@ impl Host {
     ///
     /// The same as for [`set`](Host::set).
     pub fn set_expiring(&mut self, key: &[u8], value: &[u8], ttl: Duration) -> Result<u64, Error> {
-        let now = self.state.current_clock().map_or(0, |clock| clock.now_ms);
-        let version = self.write(&[Op { key, value: Some(value) }])?;
-        self.change_own(&OwnChange::Deadline {
-            version,
-            deadline: now.saturating_add(millis(ttl)),
-        });
-        Ok(version)
+        self.data.writer().set_expiring(key, value, ttl)
     }
 
     /// Deletes a key of the host's own map. Returns the version of this change. If the key has no
@@ -85,7 +75,7 @@ impl Host {
     ///
     /// The same as for [`set`](Host::set).
     pub fn delete(&mut self, key: &[u8]) -> Result<u64, Error> {
-        self.write(&[Op { key, value: None }])
+        self.data.writer().write(&[Op { key, value: None }])
     }
 
     /// Applies all changes of a batch atomically, with a single version. Returns the version. If
@@ -95,7 +85,7 @@ impl Host {
     ///
     /// The same as for [`set`](Host::set), for the batch as a whole.
     pub fn commit(&mut self, batch: &Batch) -> Result<u64, Error> {
-        self.write(&batch.ops().collect::<Vec<_>>())
+        self.data.writer().write(&batch.ops().collect::<Vec<_>>())
     }
 
     /// Leaves the cluster. The host's map becomes empty, and all other hosts learn that it has
@@ -109,20 +99,12 @@ impl Host {
     /// [`Error::Conflict`] if another process runs under this id, [`Error::Store`] if the host's
     /// file has failed, and [`Error::Limit`] if the versions are exhausted.
     pub fn leave(&mut self) -> Result<u64, Error> {
-        if self.own().status != Status::Present {
-            return Ok(self.own().max_version);
+        if self.data.own().status != Status::Present {
+            return Ok(self.data.own().max_version);
         }
-        self.check_writable()?;
+        self.data.writer().check_writable()?;
         self.prepare_to_stop();
-        let version = self.next_version()?;
-        let (own, short) = (self.own(), self.state.own_short());
-        let generation = self.copies.remembered_generation(&self.state, own.generation, short);
-        Limit::Generation.check(generation, 0, MAX_GENERATION)?;
-        let mut leave_entry = Vec::new();
-        entry::put_leave(&mut leave_entry, version);
-        let leave_entry = Some(Entry::written(version, &[], &leave_entry));
-        self.change_own(&OwnChange::Membership { generation, status: Status::Left, leave_entry });
-        Ok(version)
+        self.data.writer().leave()
     }
 
     /// Evicts another participant: all hosts drop its map, and refuse late updates of its current
@@ -138,22 +120,7 @@ impl Host {
     /// [`Error::UnknownParticipant`], [`Error::OwnParticipant`], and otherwise the same as for
     /// [`set`](Host::set).
     pub fn evict(&mut self, participant: &[u8]) -> Result<u64, Error> {
-        if *participant == *self.id() {
-            return Err(Error::OwnParticipant);
-        }
-        let copy = self.state.copy(participant).ok_or(Error::UnknownParticipant)?;
-        let (generation, status) = (copy.generation, copy.status);
-        self.check_writable()?;
-        let short = self.state.short(participant);
-        if status == Status::Evicted {
-            self.copies.show_eviction(&mut self.state, short);
-            return Ok(self.own().max_version);
-        }
-        let generation = self.copies.remembered_generation(&self.state, generation, short);
-        Limit::Generation.check(generation, 0, MAX_GENERATION)?;
-        self.append_control(|out, version| {
-            entry::put_evict(out, version, participant, generation);
-        })
+        self.data.writer().evict(participant).inspect(|_| self.pass_on())
     }
 
     /// Sets this host's card, replacing the previous one. A card is metadata that all hosts receive
@@ -180,51 +147,6 @@ impl Host {
     /// [`Error::Limit`] if the card has more than 4,096 bytes. Otherwise the same as for
     /// [`set`](Host::set).
     pub fn set_card(&mut self, card: &[u8]) -> Result<u64, Error> {
-        self.check_writable()?;
-        Limit::CardBytes.check(card.len() as u64, 0, MAX_CARD_BYTES as u64)?;
-        self.append_control(|out, version| entry::put_card(out, version, card))
-    }
-
-    /// Validates `ops`, which must be sorted by key, and writes them as one entry. Returns the
-    /// map's version afterwards.
-    fn write(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
-        self.check_writable()?;
-        for op in ops {
-            self.config().limits.check_op(*op)?;
-            if is_reserved(op.key) {
-                return Err(Error::Malformed(RESERVED_KEY));
-            }
-        }
-        let own = self.own();
-        let has_value = |key: &[u8]| {
-            own.log.get(key, &self.state.hasher).is_some_and(|held| held.value.is_some())
-        };
-        // Deleting a key without a value changes nothing.
-        let changes = |op: &Op<'_>| op.value.is_some() || has_value(op.key);
-        if !ops.iter().all(changes) {
-            let ops: Vec<Op<'_>> = ops.iter().filter(|op| changes(op)).copied().collect();
-            return self.write_all(&ops);
-        }
-        self.write_all(ops)
-    }
-
-    pub(super) fn write_all(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
-        if ops.is_empty() {
-            return Ok(self.own().max_version);
-        }
-        let version = self.encode(ops)?;
-        let version = match self.append(version, ops) {
-            Ok(()) => version,
-            Err(Error::Limit { limit: Limit::ParticipantBytes, .. })
-                if self.compact_to_fit(ops.len()) =>
-            {
-                let version = self.encode(ops)?;
-                self.append(version, ops)?;
-                version
-            }
-            Err(error) => return Err(error),
-        };
-        self.compact_if_worthwhile();
-        Ok(version)
+        self.data.writer().set_card(card)
     }
 }

@@ -42,8 +42,8 @@ use crate::maps::log::subject::Subject;
 use crate::maps::suspects::Suspects;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::entry::{Entry, Op};
-use crate::wire::envelope::is_reserved;
 use crate::wire::keep::{CatchUp, KeepList};
+use crate::wire::reserved::is_reserved;
 
 /// Applies rules 1 and 2 to a delta, for a copy with the given `max_version` and `catch_up` state.
 /// Returns `None` if the delta must be skipped, and otherwise `Some` of the copy's new catch-up

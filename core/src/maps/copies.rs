@@ -12,6 +12,7 @@ use crate::maps::former::{SILENCE_MS, continues, forget_former, seems_alive};
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
 use crate::state::State;
+use crate::state::events::Event;
 use crate::state::fragments::PartialUpdate;
 use crate::state::usage::OtherUsage;
 use crate::state::view::View;
@@ -75,7 +76,7 @@ impl Copies {
         let (was_unfinished, was_running) = (copy.is_unfinished(), copy.is_running());
         let result = change(copy, settings, &others);
         if was_running && copy.has_broken_off(generation) {
-            state.inbox.on_broken_off(short, &copy.id);
+            state.events.add(Event::BrokenOff { short, id: copy.id.clone() });
         }
 
         state.usage.cost += copy.cost();
@@ -118,7 +119,7 @@ impl Copies {
             return;
         };
         forget_former(state, short);
-        state.inbox.forget(short);
+        state.events.add(Event::Removed(short));
         state.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
         state.add_partial(short, None, false);
         if let Some(full_sketch) = &mut state.view.full_sketch {
@@ -223,7 +224,7 @@ impl Copies {
     }
 
     /// Returns the generation in which a peer has evicted this host, if one has since the last call.
-    pub(crate) const fn take_own_eviction(&mut self) -> Option<u64> {
+    pub(super) const fn take_own_eviction(&mut self) -> Option<u64> {
         self.own_evicted.take()
     }
 }

@@ -15,8 +15,8 @@ use crate::maps::status::Status;
 use crate::sketch::Numbers;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
-use crate::wire::envelope::{Envelope, MARKER, is_reserved};
 use crate::wire::keep::CatchUp;
+use crate::wire::reserved::{self, MARKER, is_reserved};
 
 /// The approximate memory of a copy without its entries, in bytes: the struct, and its records in
 /// the table, the journal and the list of peers. It counts towards `state_bytes`, so a peer cannot
@@ -149,10 +149,10 @@ impl Replica {
     }
 
     /// Records that the participant left or was evicted. Its generation and version are kept. The
-    /// messages of one that has left stay too, because other hosts may still lack them.
+    /// reserved keys of one that has left stay too, because other hosts may still lack them.
     pub(crate) fn depart(&mut self, status: Status, hasher: &KeyHasher) {
-        if status == Status::Left && self.is_sender(hasher) {
-            self.log.retain(hasher, |entry| Envelope::of(entry).is_some());
+        if status == Status::Left && self.has_marker(hasher) {
+            self.log.retain(hasher, |entry| reserved::set_by(entry).is_some());
         } else {
             self.log = Log::default();
         }
@@ -173,13 +173,13 @@ impl Replica {
             || self.extras.member_state == MemberState::Failed
     }
 
-    /// Whether the participant has ever sent a message.
-    pub(crate) fn is_sender(&self, hasher: &KeyHasher) -> bool {
+    /// Whether the participant has ever used a reserved key.
+    pub(crate) fn has_marker(&self, hasher: &KeyHasher) -> bool {
         self.log.get(&MARKER, hasher).is_some()
     }
 
-    pub(crate) fn has_messages(&self) -> bool {
-        self.log.after(0).any(|entry| Envelope::of(&entry).is_some_and(|it| it.content.is_some()))
+    pub(crate) fn has_reserved_data(&self) -> bool {
+        self.log.after(0).any(|entry| reserved::has_data(&entry))
     }
 
     /// Records that the owner compacted up to `up_to`. The copy is compacted later, once it has

@@ -27,7 +27,7 @@ use crate::maps::log::store::{EntryStore, find_in};
 use crate::maps::log::subject::{Subject, Update};
 use crate::maps::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
-use crate::wire::envelope::is_reserved;
+use crate::wire::reserved::is_reserved;
 
 /// The stored entries of one participant. A large log is copy-on-write, so cloning it is cheap.
 #[derive(Clone, Debug, Default)]

@@ -3,8 +3,8 @@
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
-use crate::messages::message::{Message, MessageKind};
-use crate::wire::envelope::Content;
+use crate::messages::delivery::{Delivery, MessageKind};
+use crate::messages::envelope::Content;
 
 /// Beyond this many bytes, a queue drops its oldest messages.
 const MAX_BYTES: usize = 32 << 20;
@@ -23,12 +23,12 @@ struct Queue {
     since_us: u64,
     /// The senders of the dropped messages. Their gaps come first.
     lost: BTreeSet<Vec<u8>>,
-    messages: VecDeque<Message>,
+    messages: VecDeque<Delivery>,
     bytes: usize,
 }
 
 impl Queue {
-    fn push(&mut self, message: Message) {
+    fn push(&mut self, message: Delivery) {
         while self.bytes + message.memory() > MAX_BYTES
             && let Some(oldest) = self.pop()
         {
@@ -40,44 +40,44 @@ impl Queue {
         self.messages.push_back(message);
     }
 
-    fn pop(&mut self) -> Option<Message> {
+    fn pop(&mut self) -> Option<Delivery> {
         self.messages.pop_front().inspect(|message| self.bytes -= message.memory())
     }
 
-    fn next(&mut self) -> Option<Message> {
+    fn next(&mut self) -> Option<Delivery> {
         self.lost.pop_first().map(|sender| gap(&sender)).or_else(|| self.pop())
     }
 }
 
 /// The queues of all readers. A reader gets only what was sent at its start or later.
 #[derive(Debug, Default)]
-pub(crate) struct Queues {
+pub(super) struct Queues {
     all: BTreeMap<ReaderId, Queue>,
     opened: u64,
 }
 
 impl Queues {
-    pub(crate) fn open(&mut self, prefix: &[u8], since_us: u64) -> ReaderId {
+    pub(super) fn open(&mut self, prefix: &[u8], since_us: u64) -> ReaderId {
         self.opened += 1;
         let queue = Queue { prefix: prefix.to_vec(), since_us, ..Queue::default() };
         self.all.insert(ReaderId(self.opened), queue);
         ReaderId(self.opened)
     }
 
-    pub(crate) fn close(&mut self, reader: ReaderId) {
+    pub(super) fn close(&mut self, reader: ReaderId) {
         self.all.remove(&reader);
     }
 
-    pub(crate) fn add(&mut self, sender: &[u8], content: Content<'_>, sent_us: u64) {
+    pub(super) fn add(&mut self, sender: &[u8], content: Content<'_>, sent_us: u64) {
         let (Content { topic, value, .. }, mut message) = (content, None);
         for queue in self.begun_by(sent_us).filter(|queue| topic.starts_with(&queue.prefix)) {
-            let new = || Message::new(MessageKind::Message, sender, topic, value);
+            let new = || Delivery::new(MessageKind::Message, sender, topic, value);
             queue.push(message.get_or_insert_with(new).clone());
         }
     }
 
     /// Tells all readers, because nobody knows the topics of the missing messages.
-    pub(crate) fn add_gap(&mut self, sender: &[u8], sent_us: u64) {
+    pub(super) fn add_gap(&mut self, sender: &[u8], sent_us: u64) {
         self.begun_by(sent_us).for_each(|queue| queue.push(gap(sender)));
     }
 
@@ -85,7 +85,7 @@ impl Queues {
         self.all.values_mut().filter(move |queue| queue.since_us <= time_us)
     }
 
-    pub(crate) fn take(&mut self, reader: ReaderId, limit: usize) -> Vec<Message> {
+    pub(super) fn take(&mut self, reader: ReaderId, limit: usize) -> Vec<Delivery> {
         let Some(queue) = self.all.get_mut(&reader) else { return Vec::new() };
         let page = core::iter::from_fn(|| queue.next()).take(limit).collect();
         if queue.messages.is_empty() {
@@ -95,6 +95,6 @@ impl Queues {
     }
 }
 
-fn gap(sender: &[u8]) -> Message {
-    Message::new(MessageKind::Gap, sender, &[], &[])
+fn gap(sender: &[u8]) -> Delivery {
+    Delivery::new(MessageKind::Gap, sender, &[], &[])
 }

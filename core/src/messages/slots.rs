@@ -1,14 +1,14 @@
-//! Chooses the [slots](crate::wire::envelope::slot_key) for a host's messages.
+//! Chooses the [slots](crate::messages::envelope::slot_key) for a host's messages.
 //!
 //! A steady sender replaces its old messages, and so writes no tombstones.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use crate::wire::envelope::Stamp;
+use crate::messages::envelope::Stamp;
 
 /// A message stays for at least this long, unless the host needs its space.
-pub(crate) const KEPT_MS: u64 = 20_000;
+pub(super) const KEPT_MS: u64 = 20_000;
 
 /// Earlier releases count the slots as keys, and by default accept 131,072 of a participant.
 const MAX_MESSAGES: usize = 110_000;
@@ -21,9 +21,9 @@ struct Kept {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Slots {
+pub(super) struct Slots {
     /// The stamp of the last message.
-    pub(crate) last: Stamp,
+    pub(super) last: Stamp,
     /// The oldest comes first.
     kept: VecDeque<Kept>,
     bytes: usize,
@@ -32,13 +32,13 @@ pub(crate) struct Slots {
 }
 
 impl Slots {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.kept.is_empty()
     }
 
     /// Returns the slot for a new message, and the number of oldest messages that must go so that
     /// all fit into `max_bytes`. The slot is that of the first of those, if there is one.
-    pub(crate) fn choose(&self, bytes: usize, max_bytes: usize, now_ms: u64) -> (u32, usize) {
+    pub(super) fn choose(&self, bytes: usize, max_bytes: usize, now_ms: u64) -> (u32, usize) {
         let mut total = self.bytes + bytes;
         let is_needed = |it: &&Kept| {
             let is_over = total > max_bytes;
@@ -54,7 +54,7 @@ impl Slots {
     }
 
     /// Records a message in the slot that [`choose`](Slots::choose) has returned.
-    pub(crate) fn fill(&mut self, slot: u32, bytes: usize, now_ms: u64) {
+    pub(super) fn fill(&mut self, slot: u32, bytes: usize, now_ms: u64) {
         if self.kept.front().is_some_and(|oldest| oldest.slot == slot) {
             self.drop_oldest();
         }
@@ -64,7 +64,7 @@ impl Slots {
     }
 
     /// Frees the slot of the oldest message, and returns it.
-    pub(crate) fn drop_oldest(&mut self) -> Option<u32> {
+    pub(super) fn drop_oldest(&mut self) -> Option<u32> {
         let Kept { slot, bytes, .. } = self.kept.pop_front()?;
         self.bytes -= bytes;
         self.free.push(slot);
@@ -72,13 +72,13 @@ impl Slots {
     }
 
     /// The number of messages that were sent by this time, and whether those are all.
-    pub(crate) fn sent_by(&self, time_ms: u64) -> (usize, bool) {
+    pub(super) fn sent_by(&self, time_ms: u64) -> (usize, bool) {
         let count = self.kept.partition_point(|it| it.sent_ms <= time_ms);
         (count, count == self.kept.len())
     }
 
     /// Frees all memory.
-    pub(crate) fn clear(&mut self) {
+    pub(super) fn clear(&mut self) {
         *self = Slots { last: self.last, ..Slots::default() };
     }
 }

@@ -31,22 +31,22 @@ impl Checkpoint {
     /// and they then count as stored.
     pub fn new(host: &mut Host) -> Self {
         let view = stored_view(host);
-        let mut nonces = host.identity.earlier_nonces.clone();
+        let mut nonces = host.identity.earlier_nonces().to_vec();
         nonces.push(view.nonce);
         let mut is_relaxed = false;
-        if let Some(durable) = &mut host.sinks.queue {
-            is_relaxed = durable.is_relaxed();
+        if let Some(queue) = &mut host.data.sinks.queue {
+            is_relaxed = queue.is_relaxed;
             if is_relaxed {
-                drop(durable.take_waiting());
-                durable.stored = durable.made;
+                drop(queue.take_waiting());
+                queue.stored = queue.made;
             }
         }
-        Checkpoint { view, nonces, untimed_above: host.state.untimed_above, is_relaxed }
+        Checkpoint { view, nonces, untimed_above: host.data.state.untimed_above, is_relaxed }
     }
 
     /// Returns the approximate size of a checkpoint of the host now, in bytes.
     pub fn expected_len(host: &Host) -> usize {
-        host.state.own().log.len() + host.state.usage.cost.stored
+        host.data.state.own().log.len() + host.data.state.usage.cost.stored
     }
 
     /// Encodes the checkpoint. Each item is a chunk of one or more whole records.

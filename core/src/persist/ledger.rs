@@ -12,6 +12,7 @@ use crate::shared::ledger::Ledger;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::ledger::Span;
+use crate::wire::reader::Reader;
 use crate::wire::shared::{SharedValue, Stamp};
 use crate::wire::short::ShortId;
 use crate::wire::varint;
@@ -78,4 +79,10 @@ impl View {
         put_key(&mut out, &SharedKey::new(&key, &bytes), LEDGER);
         out
     }
+}
+
+/// Returns the highest forgotten version and the spans in a record of a ledger.
+pub(crate) fn read_ledger(stored: &SharedKey<'_>) -> Option<(u64, impl Iterator<Item = Span>)> {
+    let mut reader = Reader::new(stored.write()?.value?);
+    Some((reader.version().ok()?, Span::all(reader)))
 }

@@ -4,16 +4,17 @@
 //! it, is refused.
 
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use crate::config::{Config, Process};
+use crate::data::Data;
 use crate::error::Error;
 use crate::host::Host;
 use crate::maps::change::OwnChange;
 use crate::maps::copies::Copies;
 use crate::maps::expiry::Expiry;
 use crate::maps::id::Id;
-use crate::persist::queue::{Durable, Written};
+use crate::persist::adopt::{adopt, adopt_own};
+use crate::persist::queue::Queue;
 use crate::persist::record::{Growth, ProcessInfo, Record};
 use crate::persist::stored::Stored;
 use crate::state::State;
@@ -22,11 +23,6 @@ use crate::state::view::View;
 use crate::wire::entries::Entries;
 use crate::wire::entry::Body;
 use crate::wire::reader::Reader;
-
-/// The maximum number of earlier processes of one generation whose nonces the host remembers. A
-/// delayed message from an even earlier process looks like an id conflict, and causes a new
-/// generation.
-const MAX_EARLIER_NONCES: usize = 16;
 
 const MALFORMED: Error = Error::Malformed("the stored records contradict each other");
 
@@ -106,7 +102,7 @@ impl Recovery {
     fn of(mut host: Host, process: Process, durability: Durability) -> Self {
         // Lift the `departed` limit until `finish`: during replay, there can be more departed
         // participants than the host ever had at one time.
-        let limits = &mut Arc::make_mut(&mut host.state.view_mut().config).limits;
+        let limits = &mut Arc::make_mut(&mut host.data.state.view.config).limits;
         let departed = core::mem::replace(&mut limits.departed, u64::MAX);
         Recovery {
             id: Some(host.id().into()),
@@ -148,7 +144,7 @@ impl Recovery {
             let record = Record::read(&mut Reader::new(reader.rest()))?;
             match (&record, self.last) {
                 (Record::Process(first), None) => {
-                    self.host.state.view_mut().adopt_cluster(first.cluster);
+                    self.host.data.state.view.adopt_cluster(first.cluster);
                 }
                 (Record::Process(_), Some(_)) => {}
                 // The first chunk is missing, and with it the host's id and its own copy.
@@ -171,7 +167,7 @@ impl Recovery {
 
     fn read_next(&mut self, reader: &mut Reader<'_>) -> Result<(), Error> {
         let record = Record::read(reader)?;
-        let Host { state, copies, identity, shared, .. } = &mut self.host;
+        let Host { data: Data { state, copies, shared, .. }, identity, .. } = &mut self.host;
         // A store starts with a `Process` record and the host's own copy. Only another `Process`
         // record may follow an `End`.
         let can_follow = match record {
@@ -194,7 +190,7 @@ impl Recovery {
                     let generation = state.own().generation;
                     copies.apply_own(state, &OwnChange::Rename { id: process.id, generation });
                 }
-                remember(&mut identity.earlier_nonces, process.nonce);
+                identity.add_earlier_nonce(process.nonce);
                 let is_relaxed = process.is_relaxed;
                 let last = if is_relaxed { Durability::Relaxed } else { Durability::Full };
                 (self.last, self.has_ended) = (Some(last), false);
@@ -210,15 +206,12 @@ impl Recovery {
                         return Err(MALFORMED);
                     }
                     let clock = Clock { now_ms, ..Clock::first(wall_ms) };
-                    state.view_mut().clock = Some(clock);
+                    state.view.clock = Some(clock);
                 }
                 let before = state.own().generation;
                 copies.apply_own(state, &change);
                 if state.own().generation > before {
-                    // The new generation was started by the latest process, so drop the nonces of
-                    // the processes before it.
-                    let last = identity.earlier_nonces.len().saturating_sub(1);
-                    identity.earlier_nonces.drain(..last);
+                    identity.note_earlier_renewal();
                 }
             }
             Record::Copy => match Stored::read(reader, state.settings())? {
@@ -230,7 +223,7 @@ impl Recovery {
                         return Ok(());
                     }
                     self.has_own = true;
-                    return state.adopt_own(copy);
+                    return adopt_own(state, copy);
                 }
                 stored => {
                     if let Some((short, id)) = stored.name(state.cluster)
@@ -241,12 +234,12 @@ impl Recovery {
                         copies.remove(state, short);
                         shared.remove(state, short);
                     }
-                    state.adopt(copies, shared, stored)?;
+                    adopt(&mut self.host.data, stored)?;
                 }
             },
             Record::Deadlines => {
                 let max_version = state.own().max_version;
-                state.view_mut().expiry = Expiry::read(reader, max_version)?.into();
+                state.view.expiry = Expiry::read(reader, max_version)?.into();
             }
             Record::Growth(growth) => grow(copies, state, growth)?,
             Record::Forgotten(short) => {
@@ -256,12 +249,13 @@ impl Recovery {
                 }
             }
             Record::Clock(clock) => {
-                state.view_mut().clock = Some(clock);
+                state.view.clock = Some(clock);
                 self.untimed_above = None;
             }
             Record::Untimed(version) => self.untimed_above = Some(version),
             Record::End => self.has_ended = true,
         }
+        self.host.pass_on();
         Ok(())
     }
 
@@ -286,31 +280,33 @@ impl Recovery {
         }
         let has_lost = last == Some(Durability::Relaxed) && !has_ended;
         if has_lost {
-            let generation = host.next_generation()?.max(self.generation);
-            host.take_generation(generation, host.own().status);
+            host.identity.renew_after_loss(&mut host.data.writer(), self.generation)?;
         }
-        Arc::make_mut(&mut host.state.view_mut().config).limits.departed = departed;
-        host.copies.forget_departed(&mut host.state);
+        Arc::make_mut(&mut host.data.state.view.config).limits.departed = departed;
+        host.data.copies.forget_departed(&mut host.data.state);
+        host.pass_on();
         host.take_over(self.untimed_above);
         if has_own && !has_lost {
-            host.identity.taken_over = Some((host.generation(), host.state.own().max_version));
+            host.identity.take_over(host.data.state.own());
         }
         host.reset_instance_id();
 
         let is_relaxed = durability == Durability::Relaxed;
-        let (own, expiry) = (host.state.own().clone(), Arc::clone(&host.state.expiry));
-        let mut durable = Durable::new((!is_relaxed).then_some(Written { own, expiry }));
+        if !is_relaxed {
+            host.data.own.hide_unsaved(&host.data.state);
+        }
+        let mut queue = Queue::new(is_relaxed);
         let view = host.view();
         let process =
             ProcessInfo { cluster: view.cluster, id: view.id(), nonce: view.nonce, is_relaxed };
         let (generation, status) = (view.generation(), view.own().status);
-        durable.push(|out| {
+        queue.push(|out| {
             Record::Process(process).put(out);
             if has_lost {
                 OwnChange::Membership { generation, status, leave_entry: None }.put(out);
             }
         });
-        host.sinks.queue = Some(durable.into());
+        host.data.sinks.queue = Some(queue.into());
         Ok(host)
     }
 }
@@ -343,13 +339,4 @@ fn grow(copies: &mut Copies, state: &mut State, growth: Growth<'_>) -> Result<()
         });
     }
     Ok(())
-}
-
-/// Appends `nonce` as the most recent one, dropping the oldest if the list is full.
-fn remember(earlier_nonces: &mut Vec<u64>, nonce: u64) {
-    earlier_nonces.retain(|other| *other != nonce);
-    if earlier_nonces.len() >= MAX_EARLIER_NONCES {
-        earlier_nonces.remove(0);
-    }
-    earlier_nonces.push(nonce);
 }

@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::data::Data;
 use crate::host::Host;
 use crate::maps::change::OwnChange;
 use crate::persist::record::Record;
@@ -28,23 +29,23 @@ impl Unsaved {
 /// Takes the records of the changes since the last call. Returns `None` if there are none, if the
 /// previous records have not been passed to [`saved`] yet, or if the store has failed.
 pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
-    let durable = host.sinks.queue.as_mut().filter(|durable| !durable.is_storing)?;
-    if durable.waiting_len() == 0 || durable.has_failed {
+    let queue = host.data.sinks.queue.as_mut().filter(|queue| !queue.is_storing)?;
+    if queue.waiting_len() == 0 || queue.has_failed {
         return None;
     }
-    durable.is_storing = true;
-    Some(Unsaved { records: durable.take_waiting(), until: durable.made })
+    queue.is_storing = true;
+    Some(Unsaved { records: queue.take_waiting(), until: queue.made })
 }
 
 /// Reports that the records are stored, which makes their changes visible to readers and peers.
 pub fn saved(host: &mut Host, unsaved: Unsaved) {
-    let Host { state, copies, shared, sinks, .. } = host;
-    let Some(durable) = &mut sinks.queue else {
+    let Data { state, copies, shared, sinks, .. } = &mut host.data;
+    let Some(queue) = &mut sinks.queue else {
         return;
     };
-    durable.is_storing = false;
-    durable.stored = unsaved.until;
-    if durable.is_relaxed() {
+    queue.is_storing = false;
+    queue.stored = unsaved.until;
+    if queue.is_relaxed {
         return;
     }
     let mut reader = Reader::new(&unsaved.records);
@@ -61,13 +62,14 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                 let new = match Stored::read(&mut reader, state.settings()) {
                     Ok(Stored::Key(new)) => new,
                     Ok(Stored::Ledger(_)) => continue,
-                    _ => return,
+                    _ => break,
                 };
                 shared.on_saved(state, sinks, &new);
             }
             _ => {}
         }
     }
+    host.pass_on();
 }
 
 /// Reports that the records could not be stored yet. The next call of [`unsaved`] returns them
@@ -75,37 +77,38 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
 ///
 /// The changes keep their versions. So it does no harm if the failed attempt has reached the disk.
 pub fn put_back(host: &mut Host, unsaved: Unsaved) {
-    if let Some(durable) = &mut host.sinks.queue {
-        durable.is_storing = false;
-        durable.put_back(unsaved.records);
+    if let Some(queue) = &mut host.data.sinks.queue {
+        queue.is_storing = false;
+        queue.put_back(unsaved.records);
     }
 }
 
 /// Reports that the store has failed. It is then unknown which recent changes were stored, so all
 /// further writes fail with [`Error::Store`](crate::Error::Store). Reading still works.
 pub fn fail(host: &mut Host) {
-    if let Some(durable) = &mut host.sinks.queue {
-        durable.has_failed = true;
-        durable.written = None;
-        drop(durable.take_waiting());
-        host.identity.is_fenced = true;
+    if let Some(queue) = &mut host.data.sinks.queue {
+        // No change waits to become visible any more.
+        (queue.has_failed, queue.is_relaxed) = (true, true);
+        host.data.own.drop_unsaved();
+        drop(queue.take_waiting());
+        host.data.own.fence();
     }
 }
 
 /// Closes the host for writing, and queues a record of the clean shutdown. If the program stores
 /// the remaining records, nothing is lost, and the next process continues in the same generation.
 pub fn end(host: &mut Host) {
-    if let Some(durable) = &mut host.sinks.queue {
-        durable.push(|out| Record::End.put(out));
-        durable.has_ended = true;
-        host.identity.is_fenced = true;
+    if let Some(queue) = &mut host.data.sinks.queue {
+        queue.push(|out| Record::End.put(out));
+        queue.has_ended = true;
+        host.data.own.fence();
     }
 }
 
 /// Returns the currently visible state of the host, in a form that is consistent for storing.
 pub fn stored_view(host: &Host) -> View {
     let mut view = host.view().clone();
-    if host.sinks.queue.as_ref().is_some_and(|durable| durable.is_starting) {
+    if host.data.sinks.queue.as_ref().is_some_and(|queue| queue.is_starting) {
         // Until the `Start` record is saved, the visible deadlines are still durations. With a
         // clock, recovery would mistake them for absolute times.
         view.clock = None;
@@ -115,15 +118,15 @@ pub fn stored_view(host: &Host) -> View {
 
 /// Returns the number of changes that the host has queued for its store so far.
 pub fn made(host: &Host) -> u64 {
-    host.sinks.queue.as_ref().map_or(0, |durable| durable.made)
+    host.data.sinks.queue.as_ref().map_or(0, |queue| queue.made)
 }
 
 /// Returns the number of changes that have been stored. At most [`made`].
 pub fn stored(host: &Host) -> u64 {
-    host.sinks.queue.as_ref().map_or(0, |durable| durable.stored)
+    host.data.sinks.queue.as_ref().map_or(0, |queue| queue.stored)
 }
 
 /// Returns the size of the changes that wait to be stored, in bytes.
 pub fn unsaved_len(host: &Host) -> usize {
-    host.sinks.queue.as_ref().map_or(0, |durable| durable.waiting_len())
+    host.data.sinks.queue.as_ref().map_or(0, |queue| queue.waiting_len())
 }

@@ -6,9 +6,10 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::persist::ledger::LedgerMark;
+use crate::persist::adopt::adopt_ledger;
+use crate::persist::ledger::{LedgerMark, read_ledger};
 use crate::persist::record::{Record, put_copy, put_ledger};
-use crate::persist::stored::{Stored, read_ledger};
+use crate::persist::stored::Stored;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::ledger::Ledger;
 use crate::state::held::Held;
@@ -30,7 +31,7 @@ pub struct SharedPosition(u64, LedgerMark);
 impl SharedPosition {
     /// The position after all changes so far.
     pub fn now(host: &mut Host) -> Self {
-        SharedPosition(host.state.journal.issue(), host.state.ledger_mark())
+        SharedPosition(host.data.state.journal.issue(), host.data.state.ledger_mark())
     }
 }
 
@@ -64,11 +65,11 @@ pub fn all_shared_len(view: &View) -> u64 {
 /// that no record can take back. So replace all its records by those of [`all_shared`].
 pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Vec<u8>> {
     let SharedPosition(from, mark) = *position;
-    if host.state.journal.has_forgotten_change(from) {
+    if host.data.state.journal.has_forgotten_change(from) {
         return None;
     }
     *position = SharedPosition::now(host);
-    let (view, journal, mut out) = (host.view(), &host.state.journal, Vec::new());
+    let (view, journal, mut out) = (host.view(), &host.data.state.journal, Vec::new());
     let put = |key: SharedKey<'_>| {
         if key.version > 0 {
             put_copy(&mut out, Held::Key(key));
@@ -91,7 +92,7 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
 ///
 /// [`Error::Malformed`] at the first invalid record. The earlier ones are applied.
 pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
-    adopt(host, records, true, |_| true)
+    adopt_some(host, records, true, |_| true)
 }
 
 /// Like [`adopt_shared`], for a store that has lost some records. The host then does not take the
@@ -101,7 +102,7 @@ pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
 ///
 /// The same as for [`adopt_shared`].
 pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
-    adopt(host, records, false, |_| true)
+    adopt_some(host, records, false, |_| true)
 }
 
 /// Adds a store to a host that has readers. They see no write that the store has replaced since.
@@ -141,7 +142,7 @@ impl Merge {
     pub fn apply(&self, host: &mut Host, records: &[u8], is_whole: bool) -> Result<(), Error> {
         let is_last =
             |key: &SharedKey<'_>| self.last.get(&shared_short_id(0, key.key)) == Some(&key.version);
-        adopt(host, records, is_whole, is_last)
+        adopt_some(host, records, is_whole, is_last)
     }
 
     /// Finds the values in `view` that the store knows to be replaced, by a write that it has
@@ -165,18 +166,21 @@ impl Merge {
     }
 }
 
-fn adopt(
+fn adopt_some(
     host: &mut Host,
     records: &[u8],
     is_whole: bool,
     is_wanted: impl Fn(&SharedKey<'_>) -> bool,
 ) -> Result<(), Error> {
-    read(records, |stored| match stored {
-        Stored::Key(key) if is_wanted(&key) => host.shared.adopt(&mut host.state, &key),
-        Stored::Ledger(_) if is_whole => {
-            drop(host.state.adopt(&mut host.copies, &mut host.shared, stored))
+    read(records, |stored| {
+        match stored {
+            Stored::Key(key) if is_wanted(&key) => {
+                host.data.shared.adopt(&mut host.data.state, &key)
+            }
+            Stored::Ledger(record) if is_whole => adopt_ledger(&mut host.data, &record),
+            _ => {}
         }
-        _ => {}
+        host.pass_on();
     })
 }
 

@@ -10,6 +10,7 @@ use crate::config::{Config, Process};
 use crate::error::Error;
 use crate::host::Host;
 use crate::maps::expiry::Expiry;
+use crate::persist::adopt::{adopt, adopt_own};
 use crate::persist::saving::stored_view;
 use crate::persist::stored::Stored;
 use crate::state::clock::Clock;
@@ -112,32 +113,36 @@ impl Host {
         let count = reader.varint()?;
         let mut host = Host::new(Reader::new(reader.rest()).id()?, process, config)?;
         if is_any_cluster {
-            host.state.view_mut().adopt_cluster(cluster);
+            host.data.state.view.adopt_cluster(cluster);
         }
-        let Stored::Map(own) = Stored::read(&mut reader, host.state.settings())? else {
+        let Stored::Map(own) = Stored::read(&mut reader, host.data.state.settings())? else {
             return Err(MALFORMED);
         };
-        if cluster != host.state.cluster {
+        if cluster != host.data.state.cluster {
             return Err(Error::Foreign);
         }
         if has_clock > 1 || (has_clock == 0 && now_ms > 0) {
             return Err(MALFORMED);
         }
         let clock = Clock::first(now_ms);
-        host.state.view_mut().clock = (has_clock == 1).then_some(clock);
-        host.state.adopt_own(own)?;
+        host.data.state.view.clock = (has_clock == 1).then_some(clock);
+        adopt_own(&mut host.data.state, own)?;
         host.renew()?;
-        host.state.change_own(|own, _| own.generation = own.generation.max(process.generation));
+        host.data
+            .state
+            .change_own(|own, _| own.generation = own.generation.max(process.generation));
         host.reset_instance_id();
         for _ in 1..count {
-            let stored = Stored::read(&mut reader, host.state.settings())?;
-            if stored.name(cluster).is_some_and(|(short, _)| host.state.held(short).is_some()) {
+            let stored = Stored::read(&mut reader, host.data.state.settings())?;
+            if stored.name(cluster).is_some_and(|(short, _)| host.data.state.held(short).is_some())
+            {
                 return Err(MALFORMED);
             }
-            host.state.adopt(&mut host.copies, &mut host.shared, stored)?;
+            adopt(&mut host.data, stored)?;
+            host.pass_on();
         }
-        let max_version = host.state.own().max_version;
-        host.state.view_mut().expiry = Arc::new(Expiry::read(&mut reader, max_version)?);
+        let max_version = host.data.state.own().max_version;
+        host.data.state.view.expiry = Arc::new(Expiry::read(&mut reader, max_version)?);
         host.take_over(None);
         if reader.is_empty() { Ok(host) } else { Err(MALFORMED) }
     }
@@ -146,8 +151,9 @@ impl Host {
     /// Pass `untimed_above` if the previous process never ticked either: the TTLs of its values
     /// above that version have not started yet. This also indexes the restored totals.
     pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
-        let max_version = self.state.own().max_version;
-        self.state.untimed_above = self.state.clock.map(|_| untimed_above.unwrap_or(max_version));
-        self.state.index_all_shares();
+        let max_version = self.data.state.own().max_version;
+        self.data.state.untimed_above =
+            self.data.state.clock.map(|_| untimed_above.unwrap_or(max_version));
+        self.totals.index_all(&self.data.state);
     }
 }

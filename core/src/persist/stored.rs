@@ -8,18 +8,14 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::maps::copies::Copies;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::extras::MissedCompaction;
 use crate::maps::status::Status;
 use crate::maps::suspects::Suspects;
-use crate::shared::SharedMap;
 use crate::shared::key::{SharedKey, Withheld};
-use crate::state::State;
 use crate::state::held::Held;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
-use crate::wire::ledger::Span;
 use crate::wire::reader::Reader;
 use crate::wire::shared::SharedValue;
 use crate::wire::short::{ShortId, shared_short_id, short_id};
@@ -34,7 +30,7 @@ const SET_ASIDE: u64 = 1;
 /// The stored generation of a record of [the ledger](super::shared::stored_ledger).
 pub(crate) const LEDGER: u64 = 2;
 
-const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
+pub(super) const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
 
 /// The contents of a stored copy: a participant's map, a shared key, or a ledger.
 pub(crate) enum Stored<'a> {
@@ -202,58 +198,4 @@ impl Replica {
         }
         Ok(copy)
     }
-}
-
-impl State {
-    /// Replaces the host's own copy with one that was stored.
-    pub(crate) fn adopt_own(&mut self, own: Replica) -> Result<(), Error> {
-        if own.catch_up().is_some() {
-            return Err(MALFORMED);
-        }
-        self.change_own(|copy, _| *copy = Replica { changed_at: copy.changed_at, ..own });
-        Ok(())
-    }
-
-    /// Takes in anything that was stored, except the host's own copy.
-    pub(crate) fn adopt(
-        &mut self,
-        copies: &mut Copies,
-        shared: &mut SharedMap,
-        stored: Stored<'_>,
-    ) -> Result<(), Error> {
-        match stored {
-            Stored::Map(copy) => self.adopt_other(copies, copy)?,
-            Stored::Key(key) => shared.adopt(self, &key),
-            Stored::Ledger(record) => {
-                if let Some((forgotten, spans)) = read_ledger(&record) {
-                    shared.inherit_ledger(self, forgotten, spans);
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Replaces the copy of another participant with one that was stored. Refuses a copy that has
-    /// the short id of another participant.
-    fn adopt_other(&mut self, copies: &mut Copies, stored: Replica) -> Result<(), Error> {
-        let short = self.short(&stored.id);
-        match self.held(short) {
-            Some(other) if *other.head().id != *stored.id || short == self.own_short() => {
-                return Err(MALFORMED);
-            }
-            Some(_) => {}
-            None => copies.insert(self, short, Replica::new(&stored.id, stored.generation)),
-        }
-        copies.change(self, short, |copy, _, _| {
-            *copy = Replica { changed_at: copy.changed_at, ..stored };
-        });
-        copies.forget_departed(self);
-        Ok(())
-    }
-}
-
-/// Returns the highest forgotten version and the spans in a record of a ledger.
-pub(crate) fn read_ledger(stored: &SharedKey<'_>) -> Option<(u64, impl Iterator<Item = Span>)> {
-    let mut reader = Reader::new(stored.write()?.value?);
-    Some((reader.version().ok()?, Span::all(reader)))
 }

@@ -17,6 +17,7 @@ use crate::maps::log::memory::Size;
 use crate::maps::status::Status;
 use crate::round::excess::Excess;
 use crate::shared::SharedMap;
+use crate::state::events::Event;
 use crate::state::held::Held;
 use crate::state::outcome::Outcome;
 use crate::state::usage::OtherUsage;
@@ -26,10 +27,8 @@ use crate::wire::bounds::EVICTED;
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entries::Entries;
 use crate::wire::entry::{Body, Entry};
-use crate::wire::envelope::is_reserved;
 use crate::wire::keep::CatchUp;
 use crate::wire::rates::Rates;
-use crate::wire::share;
 use crate::wire::short::ShortId;
 
 /// The result of applying a message.
@@ -67,7 +66,7 @@ pub(crate) fn apply(
     shared: &mut SharedMap,
     updates: &ParticipantDelta<'_>,
     applied: &mut Applied,
-) -> bool {
+) -> Outcome {
     let short = updates.short(state.cluster);
     if updates.is_shared && updates.fragment.is_none() {
         // Spare a shared write the two lookups below. Among very many keys, each one is slow.
@@ -90,11 +89,11 @@ pub(crate) fn apply(
 
 /// Returns whether `outcome` is complete. Records the limit that has prevented this, if any.
 #[inline]
-fn finish(state: &mut State, updates: &ParticipantDelta<'_>, outcome: Outcome) -> bool {
+fn finish(state: &mut State, updates: &ParticipantDelta<'_>, outcome: Outcome) -> Outcome {
     if let Outcome::Exceeds(limit) = outcome {
         state.excess = Some(Excess { limit, id: updates.id.into(), is_shared: updates.is_shared });
     }
-    outcome == Outcome::Complete
+    outcome
 }
 
 /// `(((generation, version), checked_to), bytes received of a partial update)`
@@ -172,10 +171,6 @@ fn try_apply(
     let (max_version, catch_up) =
         match accept(state, copies, updates, short, copy, replaced.is_some()) {
             Ok(accepted) => accepted,
-            Err(Outcome::Skipped) => {
-                state.index_early_shares(short, updates);
-                return Outcome::Skipped;
-            }
             Err(outcome) => return outcome,
         };
     if updates.to == EVICTED {
@@ -185,9 +180,10 @@ fn try_apply(
     if is_new {
         copies.insert(state, short, Replica::new(updates.id, updates.generation));
     }
-    let mut found = Found::default();
+    let (mut found, is_watched) = (Found::default(), state.events.watched());
     let outcome = copies.change(state, short, |copy, settings, others| {
-        let mut target = Target { copy, before: max_version, settings, others, found: &mut found };
+        let mut target =
+            Target { copy, before: max_version, settings, others, is_watched, found: &mut found };
         let outcome = target.apply(updates, catch_up);
         // New updates are evidence that the participant is alive.
         let has_advanced = outcome == Outcome::Complete && updates.to > max_version && !is_new;
@@ -199,11 +195,10 @@ fn try_apply(
     if found.has_card {
         copies.note_card();
     }
-    if found.concerns_readers {
-        state.deliver(short, max_version);
-    }
-    if found.has_shares {
-        state.index_shares(short, max_version);
+    if found.is_watched
+        && let Some(copy) = state.others.get(short).cloned()
+    {
+        state.events.add(Event::Advanced { short, copy, from: max_version });
     }
     let is_empty = |copy: &Replica| copy.max_version == 0 && copy.extras.partial.is_none();
     let outcome = outcome.unwrap_or(Outcome::Skipped);
@@ -244,7 +239,7 @@ fn accept(
     let is_collision =
         copy.map_or_else(|| state.shared.get(short).is_some(), |it| *it.id != *updates.id);
     if is_collision || state.is_too_far_ahead(updates.generation) {
-        return Err(Outcome::Skipped);
+        return Err(Outcome::Disconnected);
     }
     if updates.to == EVICTED {
         return Ok((0, None));
@@ -255,7 +250,7 @@ fn accept(
             Status::Evicted => return Err(Outcome::Complete),
             // A `Leave` is the last update of its generation.
             Status::Left if updates.to <= copy.max_version => return Err(Outcome::Complete),
-            Status::Left => return Err(Outcome::Skipped),
+            Status::Left => return Err(Outcome::Disconnected),
             Status::Present if !is_news(copy, updates) => return Err(Outcome::Complete),
             Status::Present => (copy.max_version, copy.catch_up()),
         },
@@ -265,7 +260,7 @@ fn accept(
     };
     let has_left = updates.entries.last().is_some_and(|entry| matches!(entry.body, Body::Leave));
     let catch_up = catch_up::accept(updates, max_version, catch_up, has_left);
-    let catch_up = catch_up.ok_or(Outcome::Skipped)?;
+    let catch_up = catch_up.ok_or(Outcome::Disconnected)?;
     if copy.is_none() && has_left && !copies.would_remember(state, updates.generation, short) {
         return Err(Outcome::Complete);
     }
@@ -298,18 +293,18 @@ struct Target<'a> {
     before: u64,
     settings: Settings<'a>,
     others: &'a OtherUsage,
+    is_watched: fn(&[u8]) -> bool,
     found: &'a mut Found,
 }
 
-/// The evictions, cards, messages and shares among the applied updates.
+/// What the applied updates mean beyond their copy.
 #[derive(Default)]
 struct Found {
     /// The participants that they evict, and their generations.
     evicted: Vec<(Box<[u8]>, u64)>,
     has_card: bool,
-    /// Whether they have a reserved key or a `Leave`, which the readers of messages must hear of.
-    concerns_readers: bool,
-    has_shares: bool,
+    /// Whether they have a watched key or a `Leave`.
+    is_watched: bool,
 }
 
 impl Target<'_> {
@@ -356,12 +351,10 @@ impl Target<'_> {
         if has_space {
             copy.log.reserve(size.entries, size.len, hasher);
         }
+        let is_watched = self.is_watched;
         // Fast path: if all entries fit together, skip the capacity check for each one.
         let is_simple = |entry: &Entry<'_>| match entry.body {
-            Body::One(op) => {
-                let is_ordinary = !is_reserved(op.key) && !share::has_suffix(op.key);
-                has_space && is_ordinary && config.limits.check_op(op).is_ok()
-            }
+            Body::One(op) => has_space && !is_watched(op.key) && config.limits.check_op(op).is_ok(),
             _ => false,
         };
         for entry in entries {
@@ -381,21 +374,20 @@ impl Target<'_> {
         let limits = &self.settings.config.limits;
         entry.ops().try_for_each(|op| limits.check_op(op))?;
         self.make_space(entry)?;
-        let Target { copy, settings, found, .. } = self;
+        let Target { copy, settings, is_watched, found, .. } = self;
         match entry.body {
             Body::Leave => {
                 copy.depart(Status::Left, settings.hasher);
-                found.concerns_readers = true;
+                found.is_watched = true;
             }
             Body::Evict { participant, generation } => {
                 found.evicted.push((participant.into(), generation));
             }
             Body::Compact { up_to } => copy.schedule_compaction(up_to),
             Body::Card(_) => found.has_card = true,
-            Body::One(op) => found.concerns_readers |= is_reserved(op.key),
-            Body::Batch(_) => {}
+            Body::One(_) | Body::Batch(_) => {}
         }
-        found.has_shares |= entry.ops().any(|op| share::has_suffix(op.key));
+        found.is_watched |= entry.ops().any(|op| is_watched(op.key));
         copy.log.append(entry, settings.config.state.history, settings.hasher);
         copy.advance_to(entry.version);
         Ok(())

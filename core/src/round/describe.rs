@@ -99,8 +99,8 @@ pub(crate) fn put_acked(out: &mut Writer, copy: Option<&Replica>) {
         let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
         // A forged `Leave` would block this copy for the rest of the generation. The maximum
         // horizon makes an owner that has not left notice this and start a new generation.
-        // While the copy has messages, a new node must take another id instead of replacing it.
-        let is_free = copy.status == Status::Left && !copy.has_messages();
+        // While the copy has data, a new node must take another id instead of replacing it.
+        let is_free = copy.status == Status::Left && !copy.has_reserved_data();
         let horizon = if is_free { MAX_VERSION } else { copy.horizon };
         let horizon = if has_space { horizon.max(version) } else { version };
         let (generation, checksum) = (copy.generation, copy.checksum());

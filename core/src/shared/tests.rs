@@ -55,7 +55,7 @@ fn the_tie_breaker_follows_the_value() {
         let copy = state.shared_key(KEY).expect("the key was written");
         let entry = copy.entry().expect("the key was written");
         assert_eq!(copy.order(), (entry.version, crate::wire::shared::tie(KEY, &entry)));
-        assert_eq!(state.view().clone().shared_key(KEY).expect("a clone").order(), copy.order());
+        assert_eq!(state.view.clone().shared_key(KEY).expect("a clone").order(), copy.order());
     }
 }
 

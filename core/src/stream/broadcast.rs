@@ -93,8 +93,8 @@ impl Broadcast {
             // Only an answer needs this field, and a broadcast gets none. Setting it saves lookups.
             is_news: true,
             peer: push.sender.short,
-            source: host.sinks.outbox.relays(Self::PEER).then_some(source),
-            seed: host.rng.u64(..),
+            source: host.data.sinks.outbox.relays(Self::PEER).then_some(source),
+            seed: host.data.state.rng.u64(..),
             ..Applied::default()
         };
         if let Some(delta) = push.delta {

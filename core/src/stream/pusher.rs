@@ -46,7 +46,7 @@ struct Mark {
 impl Mark {
     /// The end of the changes that are visible now. A durable write is visible once it is stored.
     fn of(host: &Host) -> Self {
-        Mark { own: host.state.own().reached(), outbox: host.sinks.outbox.end() }
+        Mark { own: host.data.state.own().reached(), outbox: host.data.sinks.outbox.end() }
     }
 }
 
@@ -93,7 +93,7 @@ pub struct Pusher {
 
 impl Pusher {
     pub(crate) fn new(host: &mut Host) -> Self {
-        host.sinks.outbox.is_used = true;
+        host.data.sinks.outbox.is_used = true;
         Pusher {
             offer: Features { accepts_pushes: true, ..Features::default() },
             agreed: Features::default(),
@@ -231,7 +231,7 @@ impl Pusher {
     pub(crate) fn sole_item(&self, host: &Host) -> Option<ShortId> {
         let sent =
             self.sent.filter(|it| Mark { outbox: it.outbox + 1, ..*it } == Mark::of(host))?;
-        Some(host.sinks.outbox.since(sent.outbox)?.next()?.short)
+        Some(host.data.sinks.outbox.since(sent.outbox)?.next()?.short)
     }
 
     /// The version of the own map that the peer was sent.
@@ -244,12 +244,12 @@ impl Pusher {
         let Some(Mark { own: (generation, sent @ 1..), outbox }) = self.sent else { return false };
         let has_replaced = |it: Entry<'_>| it.version > sent && matches!(it.body, Body::One(_));
         Mark { own: (generation, sent + 1), outbox } == Mark::of(host)
-            && host.state.own().log.after(sent - 1).next().is_some_and(has_replaced)
+            && host.data.state.own().log.after(sent - 1).next().is_some_and(has_replaced)
     }
 
     /// Passes over all changes so far, except those of the host's own map.
     pub fn skip(&mut self, host: &Host) {
-        self.sent.iter_mut().for_each(|sent| sent.outbox = host.sinks.outbox.end());
+        self.sent.iter_mut().for_each(|sent| sent.outbox = host.data.sinks.outbox.end());
     }
 
     /// Whether a round is needed to repair a push.
@@ -279,7 +279,7 @@ impl Pusher {
 
     /// Lets the pushes carry a new generation from its start, in place of a round.
     pub(crate) fn follow_generation(&mut self, host: &Host) {
-        let start = (host.state.own().generation, 0);
+        let start = (host.data.state.own().generation, 0);
         self.sent.iter_mut().for_each(|sent| sent.own = sent.own.max(start));
     }
 
@@ -330,9 +330,9 @@ impl Pusher {
             return None;
         }
         if self.outgoing.iter().any(|it| matches!(it, Control::Question(_))) {
-            host.state.view.track_full_sketch();
+            host.data.state.view.track_full_sketch();
         }
-        let (view, outbox) = (host.view(), &host.sinks.outbox);
+        let (view, outbox) = (host.view(), &host.data.sinks.outbox);
         let mut terms = view.stream_terms(stream);
         // A peer that does not seal may have no secret. Its answers are not sealed either.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
@@ -342,7 +342,7 @@ impl Pusher {
             let push = Push::default();
             Extensions { push: Some(&push), doubts: Some(&lines), ..Extensions::default() }
                 .put(&mut out);
-            return Some(terms.pack(out.finish(), false, host.rng.u64(..)));
+            return Some(terms.pack(out.finish(), false, host.data.state.rng.u64(..)));
         }
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
@@ -386,17 +386,17 @@ impl Pusher {
             push: Some(&push),
             question: question.as_ref().and_then(|question| Some((question, view.cell()?))),
             receipt: receipt.as_ref(),
-            ledger: question.as_ref().and_then(|_| host.shared.own_span(&host.state)),
+            ledger: question.as_ref().and_then(|_| host.data.shared.own_span(&host.data.state)),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
             ..Extensions::default()
         };
         extensions.put(&mut out);
         if has_updates {
-            let own = host.state.own();
-            host.identity.sent.add(own.max_version, own.log.checksum());
+            let own = host.data.state.own();
+            host.data.own.sent.add(own.max_version, own.log.checksum());
         }
-        Some(terms.pack(out.finish(), has_updates, host.rng.u64(..)))
+        Some(terms.pack(out.finish(), has_updates, host.data.state.rng.u64(..)))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::state::view::View;
 use crate::wire::short::ShortId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Carrier {
+pub(super) enum Carrier {
     /// The host has joined the share from two versions, of which neither has all.
     Nobody,
     /// A participant's map in one generation.
@@ -22,7 +22,7 @@ pub(crate) enum Carrier {
 
 /// Stands for a carrier in each of its shares.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct CarrierId(u64);
+pub(super) struct CarrierId(u64);
 
 impl CarrierId {
     pub(super) const fn is_pack(self) -> bool {
@@ -31,12 +31,12 @@ impl CarrierId {
 }
 
 impl Carrier {
-    pub(crate) const fn map(short: ShortId, copy: &Replica) -> Self {
+    pub(super) const fn map(short: ShortId, copy: &Replica) -> Self {
         Carrier::Map(short, copy.generation)
     }
 
     /// Short ids are random, so two carriers have the same id with a probability of 2⁻⁶⁰.
-    pub(crate) const fn id(self) -> CarrierId {
+    pub(super) const fn id(self) -> CarrierId {
         CarrierId(match self {
             Carrier::Nobody => 0,
             Carrier::Map(short, generation) => short.wrapping_add(generation << 1) & !1,
@@ -45,7 +45,7 @@ impl Carrier {
     }
 
     /// Returns the key and the value of a pack that is still gossiped.
-    pub(crate) fn pack(self, view: &View) -> Option<(&[u8], &[u8])> {
+    pub(super) fn pack(self, view: &View) -> Option<(&[u8], &[u8])> {
         let Carrier::Pack(short, version) = self else { return None };
         let Held::Key(held) = view.held(short)? else { return None };
         let value = view.shared_value(&held).filter(|_| held.gossiped_version() == version)?;
@@ -53,7 +53,7 @@ impl Carrier {
     }
 
     /// Whether the carrier has gone, or its process has ended.
-    pub(crate) fn is_lost(self, view: &View) -> bool {
+    pub(super) fn is_lost(self, view: &View) -> bool {
         let runs = |copy: &Replica, generation| copy.generation == generation && copy.is_running();
         match self {
             Carrier::Map(short, generation) => {
@@ -65,7 +65,7 @@ impl Carrier {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Carriers {
+pub(super) struct Carriers {
     /// Each carrier, and the time at which this host packs its shares, if it needs that.
     all: BTreeMap<CarrierId, (Carrier, Option<u64>)>,
 }
@@ -76,21 +76,21 @@ impl Carriers {
         carrier.id()
     }
 
-    pub(crate) fn remove(&mut self, carrier: Carrier) {
+    pub(super) fn remove(&mut self, carrier: Carrier) {
         self.all.remove(&carrier.id());
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = Carrier> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = Carrier> {
         self.all.values().map(|(carrier, _)| *carrier)
     }
 
     /// Gives each carrier that `needs_packing` the time `turn_ms`, unless it has one. Returns those
     /// whose time has come.
-    pub(crate) fn due(
+    pub(super) fn due(
         &mut self,
         needs_packing: impl Fn(Carrier) -> bool,
         (now_ms, turn_ms): (u64, u64),

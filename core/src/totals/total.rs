@@ -6,13 +6,13 @@ use alloc::vec::Vec;
 use hashbrown::HashTable;
 
 use crate::totals::carriers::{Carrier, CarrierId};
-use crate::wire::share::{Name, Share};
+use crate::totals::share::{Name, Share};
 
 /// The sum of the shares that count. It depends only on the shares and the time, so hosts with the
 /// same shares agree on it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Sum {
-    pub(crate) value: i128,
+pub(super) struct Sum {
+    pub(super) value: i128,
     /// The earliest end of these shares. The total ends then.
     end_ms: u64,
     /// The sum holds between these times.
@@ -21,24 +21,24 @@ pub(crate) struct Sum {
 }
 
 impl Sum {
-    pub(crate) const EMPTY: Sum =
+    pub(super) const EMPTY: Sum =
         Sum { value: 0, end_ms: u64::MAX, from_ms: 0, until_ms: u64::MAX };
     const UNKNOWN: Sum = Sum { until_ms: 0, ..Sum::EMPTY };
 
-    pub(crate) fn end_ms(&self) -> Option<u64> {
+    pub(super) fn end_ms(&self) -> Option<u64> {
         (self.end_ms < u64::MAX).then_some(self.end_ms)
     }
 
     /// Returns a share with the total's end, if it has started before that and ends later. Its
     /// first add has then raced with another one.
-    pub(crate) fn aligned(&self, share: Share) -> Option<Share> {
+    pub(super) fn aligned(&self, share: Share) -> Option<Share> {
         let Sum { end_ms, .. } = *self;
         (share.start_ms < end_ms && end_ms < share.end_ms).then_some(Share { end_ms, ..share })
     }
 }
 
 #[derive(Debug)]
-pub(crate) struct Total {
+pub(super) struct Total {
     name: Box<[u8]>,
     prefix_len: usize,
     shares: HashTable<(Share, CarrierId)>,
@@ -59,7 +59,7 @@ impl Total {
         Total { name: name.whole.into(), prefix_len, shares, sum: Sum::UNKNOWN, due_ms: 0 }
     }
 
-    pub(crate) fn name(&self) -> Name<'_> {
+    pub(super) fn name(&self) -> Name<'_> {
         Name { whole: &self.name, prefix_len: self.prefix_len }
     }
 
@@ -67,7 +67,7 @@ impl Total {
         self.due_ms
     }
 
-    pub(crate) fn shares(&self) -> impl Iterator<Item = (Share, CarrierId)> {
+    pub(super) fn shares(&self) -> impl Iterator<Item = (Share, CarrierId)> {
         self.shares.iter().copied()
     }
 
@@ -76,11 +76,11 @@ impl Total {
     }
 
     /// A writer is a random number, so it serves as its own hash.
-    pub(crate) fn share(&self, writer: u64) -> Option<Share> {
+    pub(super) fn share(&self, writer: u64) -> Option<Share> {
         self.shares.find(writer, |(it, _)| it.writer == writer).map(|(share, _)| *share)
     }
 
-    pub(crate) fn sum(&self, now_ms: u64) -> Sum {
+    pub(super) fn sum(&self, now_ms: u64) -> Sum {
         if (self.sum.from_ms..self.sum.until_ms).contains(&now_ms) {
             return self.sum;
         }
@@ -97,7 +97,7 @@ impl Total {
     }
 
     /// Like [`sum`](Total::sum), and keeps the result for the next calls.
-    pub(crate) fn refresh(&mut self, now_ms: u64) -> Sum {
+    pub(super) fn refresh(&mut self, now_ms: u64) -> Sum {
         self.sum = self.sum(now_ms);
         self.sum
     }

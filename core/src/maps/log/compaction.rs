@@ -9,7 +9,7 @@ use crate::maps::log::store::EntryStore;
 use crate::maps::log::subject::{Subject, survives_compaction};
 use crate::maps::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
-use crate::wire::envelope::is_reserved;
+use crate::wire::reserved::is_reserved;
 
 impl Log {
     /// Returns whether a compaction up to `up_to` would remove anything.

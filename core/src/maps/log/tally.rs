@@ -4,7 +4,7 @@ use crate::maps::log::batches::{Batches, Superseded};
 use crate::maps::log::checksum::Checksum;
 use crate::maps::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
-use crate::wire::envelope::is_reserved;
+use crate::wire::reserved::is_reserved;
 
 /// The running totals of a log.
 #[derive(Clone, Debug, Default)]

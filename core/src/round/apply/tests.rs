@@ -4,8 +4,10 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::*;
+use crate::config::Config;
 use crate::wire::delta::{Delta, Trailer, put_header};
-use crate::wire::{entry, varint};
+use crate::wire::entry;
+use crate::wire::varint;
 
 /// Encodes a delta with the first update of participant `id`.
 fn first_update(id: &[u8]) -> Vec<u8> {
@@ -28,7 +30,7 @@ fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
             &mut SharedMap::new(&Config::default()),
             &updates,
             &mut applied,
-        )
+        ) == Outcome::Complete
     });
     (applied.is_news, is_complete)
 }

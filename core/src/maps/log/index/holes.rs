@@ -6,7 +6,7 @@ use crate::maps::log::index::position_set::PositionSet;
 use crate::maps::log::index::{HOLE, Index, KeyHasher, OLDER_REMOVED, Row, Slot, hash};
 use crate::maps::log::scan::entry_at;
 use crate::maps::log::subject::{Subject, survives_compaction};
-use crate::wire::envelope::is_reserved;
+use crate::wire::reserved::is_reserved;
 
 impl Index {
     /// The total size of fully replaced entries, in bytes.

@@ -34,6 +34,9 @@ pub struct Message {
     value_at: usize,
 }
 
+/// The name of that type within this crate, where a `Message` is what two hosts exchange.
+pub(crate) type Delivery = Message;
+
 impl Message {
     pub(super) fn new(kind: MessageKind, sender: &[u8], topic: &[u8], value: &[u8]) -> Self {
         let (topic_at, value_at) = (sender.len(), sender.len() + topic.len());

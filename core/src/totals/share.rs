@@ -11,10 +11,10 @@
 use alloc::vec::Vec;
 
 /// The length of the end of a key, which names the writer.
-pub(crate) const SUFFIX_LEN: usize = 17;
+pub(super) const SUFFIX_LEN: usize = 17;
 
 /// An upper bound for the bytes of a pack with one share, beside three for each byte of its name.
-pub(crate) const PACK_OVERHEAD: usize = 160;
+pub(super) const PACK_OVERHEAD: usize = 160;
 
 /// Every share counts from at least this long before its start.
 const MAX_LEAD_MS: u64 = 1_000;
@@ -25,40 +25,40 @@ const DIGITS: &[u8; 16] = b"0123456789abcdef";
 
 /// The sum of the adds of one process to one total. The times are milliseconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Share {
+pub(super) struct Share {
     /// A number that only the writing process has.
-    pub(crate) writer: u64,
+    pub(super) writer: u64,
     /// The time of the writer's first add. It tells its successive shares of a name apart.
-    pub(crate) start_ms: u64,
+    pub(super) start_ms: u64,
     /// The writer's count of all its adds, at the last one.
-    pub(crate) number: u64,
-    pub(crate) amount: i64,
+    pub(super) number: u64,
+    pub(super) amount: i64,
     /// The share counts until this time. Any host can bring it forward.
-    pub(crate) end_ms: u64,
+    pub(super) end_ms: u64,
     /// The latest end that the share has ever had. Until then, an old version could count again.
-    pub(crate) keep_ms: u64,
+    pub(super) keep_ms: u64,
 }
 
 impl Share {
     /// The time from which the share counts. A start that is further ahead than the share lasts
     /// comes from a wrong clock, and must not hold a total up until then.
-    pub(crate) const fn begin_ms(&self) -> u64 {
+    pub(super) const fn begin_ms(&self) -> u64 {
         self.start_ms.saturating_sub(self.keep_ms.saturating_sub(self.start_ms) + MAX_LEAD_MS)
     }
 
-    pub(crate) const fn counts_at(&self, now_ms: u64) -> bool {
+    pub(super) const fn counts_at(&self, now_ms: u64) -> bool {
         self.begin_ms() <= now_ms && now_ms < self.end_ms
     }
 
     /// The writer's next share, which has another start than this one.
-    pub(crate) fn successor(&self, now_ms: u64, end_ms: u64) -> Share {
+    pub(super) fn successor(&self, now_ms: u64, end_ms: u64) -> Share {
         let is_taken = (now_ms..now_ms + MAX_LEAD_MS).contains(&self.start_ms);
         let start_ms = if is_taken { self.start_ms + 1 } else { now_ms };
         Share { start_ms, amount: 0, end_ms, keep_ms: self.keep_ms.max(end_ms), ..*self }
     }
 
     /// Joins two versions of one writer's share. The order of such joins does not matter.
-    pub(crate) fn join(self, other: Share) -> Share {
+    pub(super) fn join(self, other: Share) -> Share {
         let newer = if other.number > self.number { other } else { self };
         let is_same = self.start_ms == other.start_ms;
         let end_ms = if is_same { self.end_ms.min(other.end_ms) } else { newer.end_ms };
@@ -68,24 +68,24 @@ impl Share {
 
 /// The prefix and the name of a total. Only the two together identify it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Name<'a> {
-    pub(crate) whole: &'a [u8],
-    pub(crate) prefix_len: usize,
+pub(super) struct Name<'a> {
+    pub(super) whole: &'a [u8],
+    pub(super) prefix_len: usize,
 }
 
 impl<'a> Name<'a> {
-    pub(crate) fn prefix(&self) -> &'a [u8] {
+    pub(super) fn prefix(&self) -> &'a [u8] {
         &self.whole[..self.prefix_len]
     }
 }
 
 /// A quick test that every key of a share or a pack passes.
 #[inline(always)]
-pub(crate) fn has_suffix(key: &[u8]) -> bool {
+pub(super) fn has_suffix(key: &[u8]) -> bool {
     key.len().checked_sub(SUFFIX_LEN).is_some_and(|at| key[at] == b'#')
 }
 
-pub(crate) fn key(start: &[u8], writer: u64) -> Vec<u8> {
+pub(super) fn key(start: &[u8], writer: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(start.len() + SUFFIX_LEN);
     key.extend_from_slice(start);
     key.push(b'#');
@@ -93,7 +93,7 @@ pub(crate) fn key(start: &[u8], writer: u64) -> Vec<u8> {
     key
 }
 
-pub(crate) fn value(name: Name<'_>, share: &Share) -> Vec<u8> {
+pub(super) fn value(name: Name<'_>, share: &Share) -> Vec<u8> {
     let mut out = Vec::with_capacity(PACK_OVERHEAD);
     out.extend_from_slice(SHARE);
     put_numbers(&mut out, name, share);
@@ -102,12 +102,12 @@ pub(crate) fn value(name: Name<'_>, share: &Share) -> Vec<u8> {
 }
 
 /// Reads an own key. Returns `None` unless it is a share.
-pub(crate) fn read<'a>(key: &'a [u8], value: &[u8]) -> Option<(Name<'a>, Share)> {
+pub(super) fn read<'a>(key: &'a [u8], value: &[u8]) -> Option<(Name<'a>, Share)> {
     read_numbers(key, value.strip_prefix(SHARE)?.strip_suffix(b"\"")?)
 }
 
 /// Adds a share to the value of a pack, which can be empty.
-pub(crate) fn add_to_pack(pack: &mut Vec<u8>, name: Name<'_>, share: &Share) {
+pub(super) fn add_to_pack(pack: &mut Vec<u8>, name: Name<'_>, share: &Share) {
     let start = if pack.pop().is_some() { b"," } else { PACK };
     pack.extend_from_slice(start);
     for byte in key(name.whole, share.writer) {
@@ -122,12 +122,12 @@ pub(crate) fn add_to_pack(pack: &mut Vec<u8>, name: Name<'_>, share: &Share) {
     pack.push(b'"');
 }
 
-pub(crate) fn is_pack(value: &[u8]) -> bool {
+pub(super) fn is_pack(value: &[u8]) -> bool {
     value.starts_with(PACK)
 }
 
 /// Passes on each well-formed share of a pack.
-pub(crate) fn read_pack(pack: &[u8], mut take: impl FnMut(Name<'_>, Share)) {
+pub(super) fn read_pack(pack: &[u8], mut take: impl FnMut(Name<'_>, Share)) {
     let list = pack.strip_prefix(PACK).and_then(|list| list.strip_suffix(b"\""));
     let mut key = Vec::new();
     for item in list.into_iter().flat_map(|list| list.split(|byte| *byte == b',')) {

@@ -1,0 +1,104 @@
+//! The version of the host's own map that each peer has acknowledged.
+
+use alloc::collections::BTreeMap;
+
+use crate::maps::status::Status;
+use crate::state::view::View;
+use crate::wire::message::{Message, Sender};
+use crate::wire::short::ShortId;
+
+/// The record of one peer.
+#[derive(Clone, Copy, Debug, Default)]
+struct Peer {
+    /// The peer's generation. Together with `nonce`, it detects a restart, in which the peer may
+    /// have lost state.
+    generation: u64,
+    nonce: u64,
+    /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
+    /// for none. An `Option` would use eight more bytes for each of very many peers.
+    holds: (u64, u64),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Acks {
+    peers: BTreeMap<ShortId, Peer>,
+}
+
+impl Acks {
+    /// Records up to which version the sender of a message holds this host's map. `shown` is the
+    /// generation and version in its digest or sketch.
+    pub(crate) fn on_message(
+        &mut self,
+        view: &View,
+        message: &Message<'_>,
+        shown: Option<(u64, u64)>,
+    ) {
+        let issued = (view.generation(), view.own().max_version);
+        let acked = message.acked.map(|acked| (acked.generation, acked.version));
+        let holds = shown.max(acked).filter(|holds| *holds <= issued);
+        let Sender { short, generation, nonce, .. } = message.sender;
+        self.note(short, (generation, nonce), holds, view.config.limits.participants);
+    }
+
+    /// Records that a peer has sent a message. `holds` is the generation and version of the host's
+    /// own map that the peer holds, if the peer reported it. At most `max` peers are remembered.
+    fn note(
+        &mut self,
+        peer: ShortId,
+        (generation, nonce): (u64, u64),
+        holds: Option<(u64, u64)>,
+        max: u64,
+    ) {
+        let known = match self.peers.get_mut(&peer) {
+            Some(known) => known,
+            None => {
+                if self.peers.len() as u64 >= max {
+                    self.forget_one(peer);
+                }
+                self.peers.entry(peer).or_default()
+            }
+        };
+        let is_new_process = known.generation == generation && known.nonce != nonce;
+        if known.generation < generation || is_new_process {
+            *known = Peer { generation, nonce, holds: (0, 0) };
+        }
+        // Ignore delayed messages: those from an earlier generation of the peer, and lower
+        // acknowledgements.
+        if known.generation == generation
+            && let Some((generation, version)) = holds
+        {
+            known.holds = known.holds.max((generation + 1, version));
+        }
+    }
+
+    /// Whether this very process has sent a message before.
+    pub(crate) fn has_met(&self, peer: &Sender<'_>) -> bool {
+        let known = self.peers.get(&peer.short);
+        known.is_some_and(|it| (it.generation, it.nonce) == (peer.generation, peer.nonce))
+    }
+
+    /// Drops an arbitrary peer to make space for `new`. A real peer is added again with its next
+    /// message, while a forged one stays out.
+    fn forget_one(&mut self, new: ShortId) {
+        let next = self.peers.range(new..).next().or(self.peers.iter().next());
+        if let Some(next) = next.map(|(short, _)| *short) {
+            self.peers.remove(&next);
+        }
+    }
+
+    /// Returns the version of this host's map that `peer` has acknowledged. Acknowledgements from
+    /// its earlier generations do not count, because it may have lost its state.
+    pub(crate) fn of(&self, view: &View, peer: ShortId) -> Option<u64> {
+        let since = view.at(peer).map_or(0, |peer| peer.generation);
+        let known = self.peers.get(&peer).filter(|known| known.generation >= since)?;
+        (known.holds.0 == view.generation() + 1).then_some(known.holds.1)
+    }
+
+    /// Iterates over the version that each present peer has acknowledged, with 0 for none.
+    pub(crate) fn all(&self, view: &View) -> impl Iterator<Item = u64> {
+        // A peer that has never written has no copy here, but counts as present.
+        let is_present =
+            |peer: &&ShortId| view.at(**peer).is_none_or(|it| it.status == Status::Present);
+        self.peers.keys().filter(is_present).map(|peer| self.of(view, *peer).unwrap_or(0))
+    }
+}

@@ -1,0 +1,430 @@
+//! New generations of the host's own participant, and the resolution of id conflicts.
+//!
+//! A host starts a new generation when peers hold a higher version of its map than it does, or when
+//! another host has evicted it. The peers then replace their copies with its current map.
+//!
+//! Two processes with the same id are *twins*. Left alone, they would overtake each other with new
+//! generations forever. So new generations use exponential backoff, and a host that is overtaken
+//! again after its third attempt yields: it refuses writes until its twin has been silent for a
+//! minute. The twin has the higher generation and continues.
+
+use alloc::vec::Vec;
+
+use crate::error::{Error, Limit};
+use crate::maps::change::OwnChange;
+use crate::maps::copy::Replica;
+use crate::maps::former::SILENCE_MS;
+use crate::maps::own::OwnWriter;
+use crate::maps::sent::SentVersions;
+use crate::maps::status::Status;
+use crate::state::sink::Sink;
+use crate::state::view::View;
+use crate::wire::bounds::{EVICTED, MAX_GENERATION, MAX_ID_BYTES};
+use crate::wire::lines::Acked;
+use crate::wire::message::Message;
+use crate::wire::short::short_id;
+
+/// The backoff after the first new generation caused by a twin. It doubles with each further
+/// attempt.
+const TWIN_BACKOFF_MS: u64 = 2_000;
+
+/// If a twin's generation is ahead by less than this, the twin is assumed to have overtaken this
+/// host deliberately. The initial generations of two processes are further apart, unless the
+/// processes start within a few milliseconds.
+const MAX_OVERTAKE_GAP: u64 = 1 << 18;
+
+/// The number of consecutive new generations after which the host yields to its twin.
+const MAX_ATTEMPTS: u32 = 3;
+
+/// The minimum time between new generations caused by evictions or wrong copies. It is shorter than
+/// the time for which peers still show an evicted participant's map, so the map does not disappear.
+const BAD_COPIES_BACKOFF_MS: u64 = SILENCE_MS / 2;
+
+/// The maximum number of earlier processes of one generation whose nonces the host remembers. A
+/// delayed message from an even earlier process looks like an id conflict, and causes a new
+/// generation.
+const MAX_EARLIER_NONCES: usize = 16;
+
+/// The problem, if any, that a message reveals about the host's own participant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Finding {
+    Nothing,
+    /// Another host has evicted this host in the given generation.
+    Evicted(u64),
+    /// Another process writes, or wrote, under the participant's id.
+    AnotherProcess,
+    /// The sender's copy of this host's map is wrong, and only a new generation can repair it.
+    BadCopy,
+}
+
+/// The reason why a host must start a new generation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum RenewalReason {
+    /// Peers have evicted this host or hold a wrong copy of its map. Only a new generation replaces
+    /// their copies.
+    BadCopies,
+    /// Another process writes, or wrote, under this host's id.
+    Overtaken,
+}
+
+/// The state for detecting and resolving conflicts with *twins*: other processes with this host's
+/// id. All times are values of [`View::elapsed_ms`].
+#[derive(Debug, Default)]
+pub(crate) struct Identity {
+    /// The number of messages that revealed a past or present twin.
+    conflicts: u64,
+    /// The time when another process with this id last gave a sign of life.
+    twin_at: u64,
+    /// The highest (generation, version) of this participant in any received message.
+    seen: (u64, u64),
+    /// Set if the host must start a new generation as soon as the backoff allows.
+    pending_renewal: Option<RenewalReason>,
+    /// The time at which the host last started a new generation automatically.
+    renewed_at: Option<u64>,
+    /// The number of consecutive new generations caused by a twin.
+    attempts: u32,
+    /// Whether the twin detected the conflict first, and had already overtaken this process.
+    /// Decides which of the two should change its id.
+    is_second: bool,
+    /// The (generation, version) that this process recovered from its file. Used to detect an
+    /// outdated file.
+    taken_over: Option<(u64, u64)>,
+    /// The nonces of the earlier processes of this generation, oldest first.
+    earlier_nonces: Vec<u64>,
+}
+
+impl Identity {
+    pub(crate) const fn conflicts(&self) -> u64 {
+        self.conflicts
+    }
+
+    pub(crate) const fn should_rename(&self) -> bool {
+        self.is_second
+    }
+
+    pub(crate) fn earlier_nonces(&self) -> &[u64] {
+        &self.earlier_nonces
+    }
+
+    /// Records the nonce of an earlier process as the most recent one.
+    pub(crate) fn add_earlier_nonce(&mut self, nonce: u64) {
+        self.earlier_nonces.retain(|other| *other != nonce);
+        if self.earlier_nonces.len() >= MAX_EARLIER_NONCES {
+            self.earlier_nonces.remove(0);
+        }
+        self.earlier_nonces.push(nonce);
+    }
+
+    /// Records that the most recent earlier process has started a generation. The nonces of those
+    /// before it no longer matter.
+    pub(crate) fn note_earlier_renewal(&mut self) {
+        self.earlier_nonces.drain(..self.earlier_nonces.len().saturating_sub(1));
+    }
+
+    /// Records that this process continues the generation of a recovered map.
+    pub(crate) const fn take_over(&mut self, own: &Replica) {
+        self.taken_over = Some((own.generation, own.max_version));
+    }
+}
+
+// The detection of conflicts.
+impl Identity {
+    /// Reacts to what a message shows about this host's own participant. `own` is the generation
+    /// and version in the sender's digest or sketch.
+    pub(crate) fn on_message(
+        &mut self,
+        writer: &mut OwnWriter<'_, impl Sink>,
+        message: &Message<'_>,
+        own: Option<(u64, u64)>,
+    ) {
+        match self.look_for_conflict(writer, message, own) {
+            Finding::Nothing => {}
+            Finding::Evicted(generation) => self.handle_own_eviction(writer, generation),
+            Finding::AnotherProcess => self.conflict(writer),
+            Finding::BadCopy => self.request_renewal(),
+        }
+        self.renew_if_due(writer);
+    }
+
+    /// Handles a report that a process with this host's id was alive `age_ms` ago. It counts only
+    /// if `generation` matches the low 16 bits of a twin that is ahead of this host.
+    pub(crate) fn note_twin_alive(
+        &mut self,
+        writer: &OwnWriter<'_, impl Sink>,
+        generation: u16,
+        age_ms: u64,
+    ) {
+        let seen = self.seen.0;
+        if seen > writer.own().generation && seen as u16 == generation {
+            let at = writer.state.elapsed_ms.saturating_sub(age_ms);
+            self.twin_at = self.twin_at.max(at);
+        }
+    }
+
+    /// Determines whether another process uses this host's id, or whether the host was evicted.
+    /// `own` is the generation and version of this host that the sender's digest or sketch shows.
+    ///
+    /// A message never changes the host's own map.
+    fn look_for_conflict(
+        &mut self,
+        writer: &mut OwnWriter<'_, impl Sink>,
+        message: &Message<'_>,
+        own: Option<(u64, u64)>,
+    ) -> Finding {
+        let made = (writer.own().generation, writer.own().max_version);
+        let evicted = writer.copies.take_own_eviction().filter(|generation| *generation >= made.0);
+        let shown = shown_in(writer.state, message)
+            .max(own)
+            .filter(|shown| !writer.state.is_too_far_ahead(shown.0));
+        let (shown, seen) = (shown.unwrap_or_default(), self.seen);
+        let evicted_at = evicted.map_or((0, 0), |generation| (generation, EVICTED));
+        self.seen = seen.max(shown).max(evicted_at);
+        if shown.1 == EVICTED && shown.0 >= made.0 {
+            return Finding::Evicted(shown.0.max(evicted.unwrap_or_default()));
+        }
+        // A twin with an older generation is ignored here. It detects the conflict itself when it
+        // sees this host's generation.
+        let is_own_id = *message.sender.id == *writer.state.id();
+        let has_come_back = is_own_id && self.is_own_nonce(writer, message);
+        let is_twin = is_own_id && !has_come_back && shown.0 >= made.0;
+        // Check whether a peer holds updates that were missing from this host's file. An echo of
+        // the host's own message is no evidence of that.
+        let is_forgotten = !has_come_back && self.is_forgotten(writer, shown)
+            || acked_in(writer.state, message)
+                .is_some_and(|acked| self.is_forgotten(writer, acked));
+        // A (generation, version) that was seen before is not a new conflict: peers keep reporting
+        // it until this host starts a newer generation.
+        if is_twin || shown > made.max(seen) || is_forgotten {
+            return Finding::AnotherProcess;
+        }
+        match evicted {
+            Some(generation) => Finding::Evicted(generation),
+            None if !is_own_id && has_bad_copy(writer, message) => Finding::BadCopy,
+            None => Finding::Nothing,
+        }
+    }
+
+    /// Returns whether this process, or an earlier one with the same file, has sent the message.
+    fn is_own_nonce(&self, writer: &OwnWriter<'_, impl Sink>, message: &Message<'_>) -> bool {
+        let nonce = message.sender.nonce;
+        nonce == writer.state.nonce || self.earlier_nonces.contains(&nonce)
+    }
+
+    /// Returns whether a peer's (generation, version) of this host's map is above both the
+    /// recovered version and every version that this process has sent. If so, an earlier process
+    /// sent those updates, and this one started from an outdated file.
+    fn is_forgotten(&self, writer: &OwnWriter<'_, impl Sink>, holds: (u64, u64)) -> bool {
+        self.taken_over.is_some_and(|(generation, version)| {
+            holds.0 == generation && holds.1 > version.max(writer.map.sent.version())
+        })
+    }
+
+    /// Handles the eviction of this host in `generation`. A present host returns in a new
+    /// generation. A host that had left accepts the eviction.
+    fn handle_own_eviction(&mut self, writer: &mut OwnWriter<'_, impl Sink>, generation: u64) {
+        if writer.own().status == Status::Left {
+            writer.change(&OwnChange::Membership {
+                generation,
+                status: Status::Evicted,
+                leave_entry: None,
+            });
+        }
+        self.request_renewal();
+    }
+
+    /// Schedules a new generation, so that peers replace their copies of this host's map.
+    fn request_renewal(&mut self) {
+        self.pending_renewal = self.pending_renewal.max(Some(RenewalReason::BadCopies));
+    }
+
+    /// Records that another process writes, or wrote, under this host's id, and schedules a new
+    /// generation.
+    fn conflict(&mut self, writer: &mut OwnWriter<'_, impl Sink>) {
+        let generation = writer.own().generation;
+        let now = writer.state.elapsed_ms;
+        self.conflicts += 1;
+        if now - self.twin_at >= SILENCE_MS {
+            self.attempts = 0;
+        }
+        if self.attempts == 0 {
+            let ahead = self.seen.0.saturating_sub(generation);
+            self.is_second = (1..MAX_OVERTAKE_GAP).contains(&ahead);
+        }
+        self.twin_at = now;
+        self.pending_renewal = Some(RenewalReason::Overtaken);
+        // Stop checking for an outdated file: the new generation resolves that case too.
+        self.taken_over = None;
+        writer.state.note_conflict();
+    }
+}
+
+// New generations.
+impl Identity {
+    /// Starts the pending new generation if its backoff has elapsed. After too many attempts,
+    /// yields to the twin instead.
+    pub(crate) fn renew_if_due(&mut self, writer: &mut OwnWriter<'_, impl Sink>) {
+        let Some(pending_renewal) = self.pending_renewal else {
+            return;
+        };
+        if writer.is_read_only() || writer.own().status == Status::Evicted {
+            return;
+        }
+        let is_behind = self.seen.0 > writer.own().generation;
+        let now = writer.state.elapsed_ms;
+        if pending_renewal == RenewalReason::Overtaken && self.attempts >= MAX_ATTEMPTS && is_behind
+        {
+            writer.map.is_fenced = true;
+        }
+        let (since, backoff) = match pending_renewal {
+            _ if writer.map.is_fenced => (Some(self.twin_at), SILENCE_MS),
+            RenewalReason::BadCopies => (self.renewed_at, BAD_COPIES_BACKOFF_MS),
+            RenewalReason::Overtaken if self.attempts == 0 => (None, 0),
+            RenewalReason::Overtaken => (self.renewed_at, TWIN_BACKOFF_MS << (self.attempts - 1)),
+        };
+        if since.is_some_and(|since| now - since < backoff) {
+            return;
+        }
+        if writer.map.is_fenced {
+            // Keep `attempts` from being reset for another minute, so that the host yields
+            // immediately if the twin reappears.
+            self.twin_at = now;
+        } else if pending_renewal == RenewalReason::Overtaken {
+            self.attempts += 1;
+        }
+        // This fails only if a message claimed a generation near the maximum, which does not happen
+        // by accident. The host then stops writing.
+        let generation = self.next_generation(writer);
+        writer.map.is_fenced = generation.is_err();
+        if let Ok(generation) = generation {
+            (self.pending_renewal, self.renewed_at) = (None, Some(now));
+            self.take_generation(writer, generation, writer.own().status);
+        }
+    }
+
+    pub(crate) fn renew(&mut self, writer: &mut OwnWriter<'_, impl Sink>) -> Result<u64, Error> {
+        if writer.is_read_only() {
+            return Err(Error::Store);
+        }
+        let generation = self.next_generation(writer)?;
+        (self.pending_renewal, self.renewed_at, writer.map.is_fenced) = (None, None, false);
+        self.take_generation(writer, generation, Status::Present);
+        Ok(generation)
+    }
+
+    pub(crate) fn rename(
+        &mut self,
+        writer: &mut OwnWriter<'_, impl Sink>,
+        id: &[u8],
+    ) -> Result<u64, Error> {
+        Limit::IdBytes.check(id.len() as u64, 1, MAX_ID_BYTES as u64)?;
+        if writer.is_read_only() {
+            return Err(Error::Store);
+        }
+        let short = writer.state.short(id);
+        let before = writer.state.at(short);
+        if before.is_some_and(|copy| copy.status == Status::Present || *copy.id != *id)
+            || writer.state.shared.get(short).is_some()
+        {
+            return Err(Error::Conflict);
+        }
+        let before = before.map_or(0, |copy| copy.generation);
+        let generation = generation_above(writer, writer.own().generation.max(before))?;
+        (writer.map.is_fenced, writer.map.sent) = Default::default();
+        *self = Identity { conflicts: self.conflicts, ..Identity::default() };
+        writer.change(&OwnChange::Rename { id, generation });
+        Ok(generation)
+    }
+
+    /// Starts a new generation of at least `lowest`, because a store has lost changes.
+    pub(crate) fn renew_after_loss(
+        &mut self,
+        writer: &mut OwnWriter<'_, impl Sink>,
+        lowest: u64,
+    ) -> Result<(), Error> {
+        let generation = self.next_generation(writer)?.max(lowest);
+        self.take_generation(writer, generation, writer.own().status);
+        Ok(())
+    }
+
+    /// Picks a random generation above all that the host has seen for its id. The nonce is mixed
+    /// in, so twins pick different generations even if they have the same seed.
+    fn next_generation(&self, writer: &mut OwnWriter<'_, impl Sink>) -> Result<u64, Error> {
+        generation_above(writer, writer.own().generation.max(self.seen.0))
+    }
+
+    /// Switches to `generation` and `status`. The nonces of earlier processes are dropped, because
+    /// their delayed messages now have an older generation and cannot cause a conflict.
+    fn take_generation(
+        &mut self,
+        writer: &mut OwnWriter<'_, impl Sink>,
+        generation: u64,
+        status: Status,
+    ) {
+        self.earlier_nonces.clear();
+        writer.map.sent = SentVersions::default();
+        self.taken_over = None;
+        writer.change(&OwnChange::Membership { generation, status, leave_entry: None });
+    }
+}
+
+fn generation_above(writer: &mut OwnWriter<'_, impl Sink>, above: u64) -> Result<u64, Error> {
+    let process = short_id(writer.state.nonce, writer.state.id()) as u16;
+    let generation = above + 1 + u64::from(writer.state.rng.u16(..) ^ process);
+    Limit::Generation.check(generation, 0, MAX_GENERATION)?;
+    Ok(generation)
+}
+
+/// Returns whether the sender's copy of this host's map can be repaired only by a new
+/// generation. Such a copy waits for updates or a compaction that never happened, or contains
+/// data that this process never wrote. The cause is a forged message, or a host that was
+/// restored from an outdated file.
+fn has_bad_copy(writer: &OwnWriter<'_, impl Sink>, message: &Message<'_>) -> bool {
+    let own = writer.own();
+    let acked = message.acked.filter(|copy| copy.generation == own.generation);
+    let Some(copy) = acked else {
+        return false;
+    };
+    let mut catch_up = message.catch_up.into_iter().flatten();
+    let catch_up = catch_up.find(|line| line.short == writer.state.own_short());
+    let waits_for_compaction =
+        catch_up.is_some_and(|line| line.catch_up.compacted_to > own.gc_version);
+    let waits = copy.horizon > own.max_version || waits_for_compaction;
+    // Hosts keep different parts of the reserved keys of a participant that has left.
+    own.status == Status::Present && (waits || has_wrong_checksum(writer, copy))
+}
+
+/// Returns whether the checksum of a peer's copy differs from that of this host's map at the
+/// same version. `false` if either checksum is unknown.
+fn has_wrong_checksum(writer: &OwnWriter<'_, impl Sink>, copy: Acked) -> bool {
+    let own = writer.state.own();
+    let expected = if copy.version == own.max_version {
+        own.log.checksum()
+    } else {
+        writer.map.sent.checksum(copy.version)
+    };
+    copy.checksum != 0 && expected.is_some_and(|expected| expected.0 != copy.checksum)
+}
+
+/// Returns the highest (generation, version) that the message contains for this host's id.
+fn shown_in(view: &View, message: &Message<'_>) -> Option<(u64, u64)> {
+    let Message { sender, delta, digest, .. } = message;
+    let (id, short) = (view.id(), view.own_short());
+    let sent = (*sender.id == *id).then_some((sender.generation, 0));
+    let sections = delta.iter().flat_map(|delta| delta.participants());
+    let sections = sections.filter(|section| !section.is_shared && *section.id == *id);
+    let lines = digest.iter().flat_map(|digest| digest.lines());
+    let lines = lines.filter(|line| line.short == short);
+    let lines = lines.map(|line| (line.generation, line.max_version));
+    let all = lines.chain(sections.map(|section| section.reaches())).chain(sent);
+    all.filter(|shown| !view.is_too_far_ahead(shown.0)).max()
+}
+
+/// Returns the (generation, version) of this host's map that the sender acknowledges. An
+/// acknowledgement contains no id, and may have been meant for another host. So it is trusted
+/// only if the message also requests this host's updates from that version on.
+fn acked_in(view: &View, message: &Message<'_>) -> Option<(u64, u64)> {
+    let short = view.own_short();
+    let asked = message.want?.lines().find(|line| line.short == short)?;
+    let acked = message.acked.filter(|acked| acked.version == asked.from)?;
+    Some((acked.generation, acked.version))
+}

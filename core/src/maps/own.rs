@@ -1,0 +1,479 @@
+//! Writes the host's own map. Every change is one entry with the next version.
+//!
+//! A host with full durability keeps its own participant twice: the *written* copy, and the
+//! *visible* one that readers and peers see. A change goes into the written copy at once. It goes
+//! into the visible copy only when it is stored. So a change that could still be lost is never
+//! visible, and the host is never locked during disk I/O.
+
+use alloc::boxed::Box;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::mem;
+use core::time::Duration;
+
+use crate::config::millis;
+use crate::error::{Error, Limit, RESERVED_KEY};
+use crate::maps::acks::Acks;
+use crate::maps::change::OwnChange;
+use crate::maps::copies::Copies;
+use crate::maps::copy::Replica;
+use crate::maps::expiry::Expiry;
+use crate::maps::log::memory::Size;
+use crate::maps::log::subject::Subject;
+use crate::maps::sent::SentVersions;
+use crate::maps::status::Status;
+use crate::state::State;
+use crate::state::clock::Clock;
+use crate::state::sink::{Sink, Storage};
+use crate::state::view::View;
+use crate::wire::bounds::{MAX_GENERATION, MAX_VERSION};
+use crate::wire::entry::{self, Entry, MAX_CARD_BYTES, Op};
+use crate::wire::reserved::is_reserved;
+
+/// An upper bound for the size of a compaction entry, in bytes.
+const COMPACTION_LEN: usize = 32;
+
+/// The host does not compact its map to save fewer bytes than this.
+const MIN_COMPACTED: usize = 4096;
+
+/// The host's own participant and its deadlines, including unsaved changes.
+#[derive(Debug)]
+struct Written {
+    own: Replica,
+    expiry: Arc<Expiry>,
+}
+
+/// What only the owner of a map knows about it.
+#[derive(Debug, Default)]
+pub(crate) struct OwnMap {
+    /// `None` if changes are visible at once.
+    written: Option<Box<Written>>,
+    /// The buffer in which the host encodes its entries.
+    scratch: Vec<u8>,
+    /// The log size in bytes below which non-urgent compactions are skipped. This avoids a retry on
+    /// every write when a compaction frees little.
+    next_compaction: usize,
+    /// Samples of (time, version) of the map, oldest first. They give the age of tombstones.
+    versions: Vec<(u64, u64)>,
+    /// Whether writes are refused, because the host has yielded to a twin, or its store has failed
+    /// or was closed.
+    pub(super) is_fenced: bool,
+    pub(crate) acks: Acks,
+    /// The versions that this process has recently sent in this generation.
+    pub(crate) sent: SentVersions,
+}
+
+impl OwnMap {
+    /// The host's own participant, including unsaved changes.
+    #[inline]
+    pub(crate) fn newest<'a>(&'a self, view: &'a View) -> &'a Replica {
+        self.written.as_ref().map_or(view.own(), |written| &written.own)
+    }
+
+    /// Keeps all further changes out of `view` until they are stored.
+    pub(crate) fn hide_unsaved(&mut self, view: &View) {
+        let (own, expiry) = (view.own().clone(), Arc::clone(&view.expiry));
+        self.written = Some(Box::new(Written { own, expiry }));
+    }
+
+    /// Forgets the changes that are not visible yet.
+    pub(crate) fn drop_unsaved(&mut self) {
+        self.written = None;
+    }
+
+    /// Refuses all further writes.
+    pub(crate) const fn fence(&mut self) {
+        self.is_fenced = true;
+    }
+}
+
+/// The own map, with all that a write to it changes.
+pub(crate) struct OwnWriter<'a, S> {
+    pub(crate) map: &'a mut OwnMap,
+    pub(crate) copies: &'a mut Copies,
+    pub(crate) state: &'a mut State,
+    pub(crate) sink: &'a mut S,
+}
+
+impl<S: Sink> OwnWriter<'_, S> {
+    /// The host's own participant, including unsaved changes that readers do not see yet.
+    #[inline]
+    pub(crate) fn own(&self) -> &Replica {
+        self.map.newest(self.state)
+    }
+
+    /// The deadlines of the host's own values, including unsaved ones.
+    fn expiry(&self) -> &Expiry {
+        self.map.written.as_ref().map_or(&self.state.expiry, |written| &written.expiry)
+    }
+
+    /// Whether writes are permanently refused, because the store has failed or was closed.
+    pub(super) fn is_read_only(&self) -> bool {
+        self.sink.storage() == Storage::Closed
+    }
+
+    pub(crate) fn check_writable(&self) -> Result<(), Error> {
+        if self.map.is_fenced || self.own().status != Status::Present {
+            return Err(self.why_not_writable());
+        }
+        Ok(())
+    }
+
+    #[cold]
+    fn why_not_writable(&self) -> Error {
+        if self.is_read_only() {
+            Error::Store
+        } else if self.map.is_fenced {
+            Error::Conflict
+        } else {
+            Error::Left
+        }
+    }
+
+    /// Validates `ops`, which must be sorted by key, and writes them as one entry. Returns the
+    /// map's version afterwards.
+    pub(crate) fn write(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
+        self.check_writable()?;
+        for op in ops {
+            self.state.config.limits.check_op(*op)?;
+            if is_reserved(op.key) {
+                return Err(Error::Malformed(RESERVED_KEY));
+            }
+        }
+        let own = self.own();
+        let has_value = |key: &[u8]| {
+            own.log.get(key, &self.state.hasher).is_some_and(|held| held.value.is_some())
+        };
+        // Deleting a key without a value changes nothing.
+        let changes = |op: &Op<'_>| op.value.is_some() || has_value(op.key);
+        if !ops.iter().all(changes) {
+            let ops: Vec<Op<'_>> = ops.iter().filter(|op| changes(op)).copied().collect();
+            return self.write_all(&ops);
+        }
+        self.write_all(ops)
+    }
+
+    /// Like [`write`](OwnWriter::write) without the validation, so the keys can be reserved ones.
+    pub(crate) fn write_all(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
+        if ops.is_empty() {
+            return Ok(self.own().max_version);
+        }
+        let version = self.encode(ops)?;
+        let version = match self.append(version, ops) {
+            Ok(()) => version,
+            Err(Error::Limit { limit: Limit::ParticipantBytes, .. })
+                if self.compact_to_fit(ops.len()) =>
+            {
+                self.write_alone(ops)?
+            }
+            Err(error) => return Err(error),
+        };
+        self.compact_if_worthwhile();
+        Ok(version)
+    }
+
+    /// Like [`write_all`](OwnWriter::write_all), but no compaction precedes or follows the entry.
+    pub(crate) fn write_alone(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
+        let version = self.encode(ops)?;
+        self.append(version, ops).map(|()| version)
+    }
+
+    pub(crate) fn set_card(&mut self, card: &[u8]) -> Result<u64, Error> {
+        self.check_writable()?;
+        Limit::CardBytes.check(card.len() as u64, 0, MAX_CARD_BYTES as u64)?;
+        self.append_control(|out, version| entry::put_card(out, version, card))
+    }
+
+    pub(crate) fn leave(&mut self) -> Result<u64, Error> {
+        self.check_writable()?;
+        let version = self.next_version()?;
+        let (own, short) = (self.own(), self.state.own_short());
+        let generation = self.copies.remembered_generation(self.state, own.generation, short);
+        Limit::Generation.check(generation, 0, MAX_GENERATION)?;
+        let mut leave_entry = Vec::new();
+        entry::put_leave(&mut leave_entry, version);
+        let leave_entry = Some(Entry::written(version, &[], &leave_entry));
+        self.change(&OwnChange::Membership { generation, status: Status::Left, leave_entry });
+        Ok(version)
+    }
+
+    pub(crate) fn evict(&mut self, participant: &[u8]) -> Result<u64, Error> {
+        if *participant == *self.state.id() {
+            return Err(Error::OwnParticipant);
+        }
+        let copy = self.state.copy(participant).ok_or(Error::UnknownParticipant)?;
+        let (generation, status) = (copy.generation, copy.status);
+        self.check_writable()?;
+        let short = self.state.short(participant);
+        if status == Status::Evicted {
+            self.copies.show_eviction(self.state, short);
+            return Ok(self.own().max_version);
+        }
+        let generation = self.copies.remembered_generation(self.state, generation, short);
+        Limit::Generation.check(generation, 0, MAX_GENERATION)?;
+        self.append_control(|out, version| {
+            entry::put_evict(out, version, participant, generation);
+        })
+    }
+
+    fn next_version(&self) -> Result<u64, Error> {
+        let version = self.own().max_version + 1;
+        Limit::Version.check(version, 1, MAX_VERSION)?;
+        Ok(version)
+    }
+
+    /// Encodes changes with the next version into `scratch`. Returns the version.
+    fn encode(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
+        let version = self.next_version()?;
+        self.map.scratch.clear();
+        entry::put_ops(&mut self.map.scratch, version, ops);
+        Ok(version)
+    }
+
+    /// Appends an entry that changes no key: a compaction, an eviction or a card. `put` receives
+    /// the buffer and the next version, and encodes the entry. Returns that version.
+    fn append_control(&mut self, put: impl FnOnce(&mut Vec<u8>, u64)) -> Result<u64, Error> {
+        let version = self.next_version()?;
+        self.map.scratch.clear();
+        put(&mut self.map.scratch, version);
+        self.append(version, &[])?;
+        Ok(version)
+    }
+
+    /// Checks the limits, and appends the entry in `scratch`. `version` and `ops` must match that
+    /// entry.
+    fn append(&mut self, version: u64, ops: &[Op<'_>]) -> Result<(), Error> {
+        // Peers reassemble an update from fragments only up to `message_bytes`.
+        let max_len = self.state.config.limits.message_bytes;
+        Limit::MessageBytes.check(self.map.scratch.len() as u64, 0, max_len)?;
+        let deadlines = self.expiry().memory();
+        let OwnWriter { map, copies, state, sink } = self;
+        let entry = Entry::written(version, ops, &map.scratch);
+        map.newest(state).check_limits(&entry, state.settings(), u64::MAX, deadlines)?;
+        match sink.storage() {
+            Storage::None => copies.append(state, &entry),
+            _ => apply(&OwnChange::Entry(entry), &mut map.written, copies, state, *sink),
+        }
+        if !ops.is_empty() {
+            sink.on_write(map.scratch.len());
+        }
+        Ok(())
+    }
+
+    /// Applies a change that is no entry.
+    pub(super) fn change(&mut self, change: &OwnChange<'_>) {
+        apply(change, &mut self.map.written, self.copies, self.state, self.sink);
+    }
+}
+
+// Values with a TTL.
+impl<S: Sink> OwnWriter<'_, S> {
+    pub(crate) fn set_expiring(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        ttl: Duration,
+    ) -> Result<u64, Error> {
+        let now = self.state.current_clock().map_or(0, |clock| clock.now_ms);
+        let version = self.write(&[Op { key, value: Some(value) }])?;
+        self.change(&OwnChange::Deadline { version, deadline: now.saturating_add(millis(ttl)) });
+        Ok(version)
+    }
+
+    /// Starts the TTLs that were set before the first tick of this process, which has set `clock`.
+    /// `before` is the outdated clock of a restored host.
+    pub(crate) fn start_deadlines(&mut self, before: Option<Clock>, clock: Clock) {
+        let Clock { now_ms, wall_ms, .. } = clock;
+        match (before, self.state.untimed_above.take()) {
+            (None, _) => self.change(&OwnChange::Start { now_ms, wall_ms }),
+            (Some(before), Some(version)) => {
+                self.postpone_deadlines(version, now_ms - before.now_ms)
+            }
+            (Some(_), None) => {}
+        }
+    }
+
+    /// Postpones the deadlines of own values above `version` by `by` milliseconds. They were
+    /// computed from the outdated clock of a restored host, before its first tick.
+    fn postpone_deadlines(&mut self, version: u64, by: u64) {
+        if self.is_read_only() {
+            return;
+        }
+        self.sink.on_clock_jump(self.state, &[]);
+        for (version, deadline) in self.expiry().above(version) {
+            let deadline = deadline.saturating_add(by);
+            self.change(&OwnChange::Deadline { version, deadline });
+        }
+    }
+
+    pub(crate) fn delete_expired(&mut self, now_ms: u64) {
+        while let Some(version) = self.expiry().due(now_ms) {
+            let log = &self.own().log;
+            let entry = log.after(version - 1).next().filter(|entry| entry.version == version);
+            let op = entry.and_then(|entry| entry.ops().next());
+            let Some(key) = op.map(|op| op.key.to_vec()) else {
+                self.cancel_deadline(version);
+                continue;
+            };
+            // If the host cannot write now, it tries again at a later tick.
+            if self.write(&[Op { key: &key, value: None }]).is_err() {
+                break;
+            }
+            if self.expiry().has(version) {
+                // The key had no value, so the delete did nothing and left the deadline in place.
+                self.cancel_deadline(version);
+            }
+        }
+    }
+
+    /// Removes the deadline of the value with `version`, which no longer exists.
+    fn cancel_deadline(&mut self, version: u64) {
+        let written = self.map.written.as_mut();
+        let shown = &mut self.state.view.expiry;
+        let expiry = written.map_or(shown, |written| &mut written.expiry);
+        Arc::make_mut(expiry).cancel(version);
+    }
+}
+
+// Compaction, which removes replaced values and tombstones, here and at all other hosts.
+impl<S: Sink> OwnWriter<'_, S> {
+    pub(crate) fn compact(&mut self, up_to: Option<u64>) -> Result<u64, Error> {
+        self.check_writable()?;
+        Limit::Version.check(up_to.unwrap_or(0), 0, self.own().max_version)?;
+        if up_to.is_none() && self.own().log.dead() > 0 {
+            self.rewrite_blocking_batches(self.own().max_version);
+        }
+        let own = self.own();
+        let gc_version = own.gc_version;
+        let up_to = up_to.unwrap_or(own.max_version);
+        let (up_to, _) = own.log.compactable(up_to, &self.state.hasher);
+        if up_to <= gc_version || !own.log.has_removable(up_to, &self.state.hasher) {
+            return Ok(gc_version);
+        }
+        self.append_control(|out, version| entry::put_compact(out, version, up_to))?;
+        Ok(up_to)
+    }
+
+    /// Compacts the map if that frees enough of `participant_bytes` for the entry in `scratch`.
+    /// `changes` is the number of keys in that entry. Returns whether the map was compacted.
+    fn compact_to_fit(&mut self, changes: usize) -> bool {
+        let log = &self.own().log;
+        if !self.state.config.auto_compact || log.dead() == 0 || log.has_batches() {
+            return false;
+        }
+        // Estimate the log afterwards: the surviving entries with one key each, plus the compaction
+        // entry and the new entry.
+        let kept = log.size().entries - log.removable_count(&self.state.hasher);
+        let needed = Size {
+            len: log.len() - log.dead() + self.map.scratch.len() + COMPACTION_LEN,
+            entries: kept + 2,
+            keys: kept + 1 + changes,
+            batches: usize::from(changes > 1),
+        };
+        let needed = (needed.memory() + self.expiry().memory()) as u64;
+        needed <= self.state.config.limits.participant_bytes && self.compact(None).is_ok()
+    }
+
+    /// Rewrites the current values of the batches that block a compaction up to `up_to` as new
+    /// entries, so that the batches become removable.
+    fn rewrite_blocking_batches(&mut self, up_to: u64) {
+        let (_, blocking) = self.own().log.compactable(up_to, &self.state.hasher);
+        for batch in blocking {
+            let mut scratch = mem::take(&mut self.map.scratch);
+            let own = self.own();
+            let held = own.log.after(batch - 1).next().filter(|held| held.version == batch);
+            let is_live = |op: &Op<'_>| {
+                let key = Subject::Key(op.key);
+                op.value.is_some() && own.log.is_newest(key, batch, &self.state.hasher)
+            };
+            let ops: Vec<Op<'_>> =
+                held.iter().flat_map(|held| held.ops()).filter(is_live).collect();
+            let version = self.next_version();
+            scratch.clear();
+            if let (Ok(version), false) = (version, ops.is_empty()) {
+                entry::put_ops(&mut scratch, version, &ops);
+            }
+            self.map.scratch = scratch;
+            // If the rewrite exceeds a limit, the batch stays, and the compaction stops early.
+            let is_written = !self.map.scratch.is_empty()
+                && version.and_then(|version| self.append(version, &[])).is_ok();
+            if !is_written {
+                return;
+            }
+        }
+    }
+
+    /// Rewrites blocking batches and then compacts up to `up_to`, ignoring errors.
+    fn auto_compact(&mut self, up_to: Option<u64>) {
+        if let (Some(up_to), true) = (up_to, self.check_writable().is_ok()) {
+            self.rewrite_blocking_batches(up_to);
+        }
+        // This fails only if the host cannot write at all.
+        let _ = self.compact(up_to);
+    }
+
+    /// Compacts the map if replaced values and tombstones use more than half of it.
+    ///
+    /// Entries that a present peer has not acknowledged are kept, because that peer would need
+    /// extra traffic to catch up. The host stops waiting for such peers when the removable data
+    /// reaches four times the live data.
+    fn compact_if_worthwhile(&mut self) {
+        let own = self.own();
+        let (len, dead) = (own.log.len(), own.log.dead());
+        if !self.state.config.auto_compact || dead < MIN_COMPACTED || dead < len / 2 {
+            return;
+        }
+        let is_urgent = dead / 4 >= len - dead;
+        if !is_urgent && len < self.map.next_compaction {
+            return;
+        }
+        let acked = if is_urgent { None } else { self.map.acks.all(self.state).min() };
+        let up_to = acked.filter(|acked| *acked < own.max_version);
+        self.auto_compact(up_to);
+        let len = self.own().log.len();
+        self.map.next_compaction = len + len / 4;
+    }
+
+    pub(crate) fn compact_old_tombstones(&mut self, now_ms: u64) {
+        let Some(age) = self.state.config.tombstone_age.map(millis) else {
+            return;
+        };
+        if !self.state.config.auto_compact {
+            return;
+        }
+        let own = self.own();
+        let is_due = |last: &(u64, u64)| now_ms - last.0 > age / 8;
+        if own.log.dead() > 0 && self.map.versions.last().is_none_or(is_due) {
+            let version = own.max_version;
+            self.map.versions.push((now_ms, version));
+        }
+        let is_old = |(at, _): &&(u64, u64)| now_ms - *at >= age;
+        let old = self.map.versions.iter().take_while(is_old).count();
+        let newest_old = self.map.versions.drain(..old).next_back();
+        if let Some((_, version)) = newest_old {
+            self.auto_compact(Some(version));
+        }
+    }
+}
+
+/// Tells the sink of a change, and applies it to the written copy, or else to the visible one.
+#[inline(never)]
+fn apply(
+    change: &OwnChange<'_>,
+    written: &mut Option<Box<Written>>,
+    copies: &mut Copies,
+    state: &mut State,
+    sink: &mut impl Sink,
+) {
+    if sink.storage() == Storage::Closed {
+        return;
+    }
+    sink.on_own_change(change);
+    match written.as_deref_mut() {
+        None => copies.apply_own(state, change),
+        Some(Written { own, expiry }) => {
+            change.apply_to_expiry(expiry, own, &state.hasher);
+            change.apply(own, state.settings());
+        }
+    }
+}

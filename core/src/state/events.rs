@@ -1,0 +1,57 @@
+//! Tells the parts above the maps what has happened. The maps know none of these parts.
+
+use alloc::boxed::Box;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::mem;
+
+use crate::maps::copy::Replica;
+use crate::maps::id::Id;
+use crate::wire::short::ShortId;
+
+#[derive(Debug)]
+pub(crate) enum Event {
+    /// A copy has advanced from the version `from`. The new updates have a watched key or a
+    /// `Leave`. `copy` is the copy of that moment, which the host may have removed since.
+    Advanced { short: ShortId, copy: Arc<Replica>, from: u64 },
+    /// The process of a participant has failed, or was evicted or replaced.
+    BrokenOff { short: ShortId, id: Id },
+    /// The host has removed a copy.
+    Removed(ShortId),
+    /// A watched shared key has a new value.
+    SharedSet { short: ShortId, version: u64, key: Box<[u8]>, value: Box<[u8]> },
+}
+
+/// The events that the host has yet to pass on. It does so before each of its calls returns.
+#[derive(Debug)]
+pub(crate) struct Events {
+    waiting: Vec<Event>,
+    /// Whether some part needs to hear of a key. So all other keys cost no event.
+    is_watched: fn(&[u8]) -> bool,
+}
+
+impl Events {
+    pub(super) const fn new() -> Self {
+        Events { waiting: Vec::new(), is_watched: |_| false }
+    }
+
+    pub(crate) const fn watch(&mut self, is_watched: fn(&[u8]) -> bool) {
+        self.is_watched = is_watched;
+    }
+
+    pub(crate) const fn watched(&self) -> fn(&[u8]) -> bool {
+        self.is_watched
+    }
+
+    pub(crate) fn add(&mut self, event: Event) {
+        self.waiting.push(event);
+    }
+
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
+    pub(crate) fn take(&mut self) -> Vec<Event> {
+        mem::take(&mut self.waiting)
+    }
+}
