@@ -1,6 +1,99 @@
-//! The change feed.
+//! The change feed. It reports each key that changed since a cursor once, with its newest value.
+//!
+//! The host queues nothing for readers. A reader holds a cursor, and the host finds the changes in
+//! its copies. If they no longer contain what the reader has missed, the reader gets all keys of
+//! that participant again.
 
 pub(crate) mod change;
 pub(crate) mod cursor;
 pub(crate) mod journal;
-pub(crate) mod read_ahead;
+mod page;
+mod read_ahead;
+
+use alloc::vec::Vec;
+
+use crate::feed::change::{Change, Filter};
+use crate::feed::cursor::{Cursor, Start};
+use crate::feed::page::Page;
+use crate::feed::read_ahead::ReadAhead;
+use crate::state::State;
+use crate::state::view::View;
+use crate::wire::short::short_id;
+
+/// A page of changes.
+#[derive(Clone, Debug)]
+pub struct Changes<'a> {
+    /// The changes, grouped by participant, and in version order within each group.
+    pub list: Vec<Change<'a>>,
+    /// The opaque cursor to pass to the next [`Host::changes`] call. The reader can store these
+    /// bytes anywhere.
+    pub cursor: Vec<u8>,
+    /// Whether more changes are available right now.
+    pub more: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct Feed {
+    /// Identifies this feed in cursors, so that the cursors of other hosts are detected.
+    instance_id: u64,
+    read_ahead: ReadAhead,
+}
+
+impl Feed {
+    /// Starts a feed that accepts no cursor of another process, or of another generation.
+    pub(crate) fn new(view: &View) -> Self {
+        let instance_id = short_id(view.nonce, &view.generation().to_be_bytes());
+        Feed { instance_id, read_ahead: ReadAhead::default() }
+    }
+
+    /// Returns the page after `cursor`. `shared_ms` is the time at which shared keys are judged.
+    pub(crate) fn read<'a>(
+        &'a mut self,
+        state: &'a mut State,
+        shared_ms: u64,
+        cursor: Option<&[u8]>,
+        limit: usize,
+        filter: Filter<'_>,
+    ) -> Changes<'a> {
+        let instance_id = self.instance_id;
+        let journal = &state.journal;
+        let end = journal.end();
+        let known = cursor.and_then(Cursor::decode).filter(|cursor| {
+            let is_ours = cursor.instance_id == instance_id && !cursor.is_beyond(end);
+            is_ours
+                && match cursor.from {
+                    Start::Position(position) | Start::Stale(position) => {
+                        journal.forgotten_since(position).is_some()
+                    }
+                    Start::Nothing => true,
+                }
+        });
+        let is_refused = cursor.is_some() && known.is_none();
+        let list = is_refused.then_some(Change::Reset).into_iter().collect();
+        let pass = match known {
+            None => Cursor::new(instance_id, Start::Nothing, end),
+            Some(Cursor { from: Start::Position(position), .. }) if !journal.reaches(position) => {
+                Cursor::new(instance_id, Start::Stale(position), end)
+            }
+            // A new pass goes up to the current end of the journal.
+            Some(cursor) if cursor.progress.is_none() => Cursor { to: end, ..cursor },
+            Some(cursor) => cursor,
+        };
+        // Later changes must not be merged into journal records that this cursor has passed.
+        state.journal.issue();
+        let (lists, limit) = (&mut self.read_ahead, limit.max(1));
+        let read = lists.positions(pass.ahead[0]);
+        let mut page = Page { state, shared_ms, lists, read, pass, filter, limit, list };
+        let progress = page.fill();
+        let Page { list, pass, .. } = page;
+        let cursor = match progress {
+            Some(progress) => Cursor { progress: Some(progress), ..pass },
+            None => Cursor {
+                ahead: [pass.ahead[1], 0],
+                ..Cursor::new(instance_id, Start::Position(pass.to), pass.to)
+            },
+        };
+        let more = progress.is_some() || pass.to < end;
+        Changes { list, cursor: cursor.encode(), more }
+    }
+}

@@ -37,7 +37,7 @@ use core::fmt;
 use crate::config::{Config, Process};
 use crate::data::Data;
 use crate::error::{Error, Limit};
-use crate::feed::read_ahead::ReadAhead;
+use crate::feed::Feed;
 use crate::host::refused::RefusedMessages;
 use crate::maps::copy::Replica;
 use crate::maps::identity::Identity;
@@ -63,9 +63,7 @@ pub struct Host {
     silence: Silence,
     reported_keys: Option<u64>,
     pub(crate) peers: Sizing,
-    /// Identifies this `Host` instance in cursors, so that cursors of other instances are detected.
-    pub(crate) instance_id: u64,
-    read_ahead: ReadAhead,
+    pub(crate) feed: Feed,
     pub(crate) room_needed: usize,
     pub(crate) skipped: u64,
     /// The value of [`Host::learned_count`].
@@ -93,15 +91,15 @@ impl Host {
         let own = Replica::new(id, generation);
         let mut state = State::new(own, nonce, Arc::new(config), seed);
         state.events.watch(|key| Messages::watches(key) || Totals::watches(key));
-        let mut host = Host {
+        Ok(Host {
+            feed: Feed::new(&state),
             totals: Totals::new(&state),
             data: Data::new(state),
             identity: Identity::default(),
             silence: Silence::default(),
             reported_keys: None,
             peers: Sizing::new(short_id(0, id)),
-            instance_id: 0,
-            read_ahead: ReadAhead::default(),
+
             room_needed: 0,
             skipped: 0,
             learned: 0,
@@ -110,15 +108,7 @@ impl Host {
             unheard: Vec::new(),
 
             messages: Messages::default(),
-        };
-        host.reset_instance_id();
-        Ok(host)
-    }
-
-    /// Derives `instance_id` from the nonce and the current generation, which invalidates the
-    /// cursors of earlier instances.
-    pub(crate) fn reset_instance_id(&mut self) {
-        self.instance_id = short_id(self.data.state.nonce, &self.view().generation().to_be_bytes());
+        })
     }
 
     /// Tells the parts above the maps what has happened. Each call that can cause an

@@ -57,13 +57,4 @@ impl Host {
         self.data.state.view.time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
         self.data.shared.on_node_started(&self.data.state);
     }
-
-    /// Brings the change feed up to the current time, which on a node passes between ticks too.
-    pub(super) fn note_expiries(&mut self) {
-        if let Some(clock) =
-            self.data.state.deadlines().and_then(|_| self.data.state.current_clock())
-        {
-            self.data.writer().delete_expired(clock.now_ms);
-        }
-    }
 }

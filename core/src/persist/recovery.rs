@@ -8,6 +8,7 @@ use alloc::sync::Arc;
 use crate::config::{Config, Process};
 use crate::data::Data;
 use crate::error::Error;
+use crate::feed::Feed;
 use crate::host::Host;
 use crate::maps::change::OwnChange;
 use crate::maps::copies::Copies;
@@ -289,7 +290,7 @@ impl Recovery {
         if has_own && !has_lost {
             host.identity.take_over(host.data.state.own());
         }
-        host.reset_instance_id();
+        host.feed = Feed::new(host.view());
 
         let is_relaxed = durability == Durability::Relaxed;
         if !is_relaxed {

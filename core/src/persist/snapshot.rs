@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 
 use crate::config::{Config, Process};
 use crate::error::Error;
+use crate::feed::Feed;
 use crate::host::Host;
 use crate::maps::expiry::Expiry;
 use crate::persist::adopt::{adopt, adopt_own};
@@ -131,7 +132,7 @@ impl Host {
         host.data
             .state
             .change_own(|own, _| own.generation = own.generation.max(process.generation));
-        host.reset_instance_id();
+        host.feed = Feed::new(host.view());
         for _ in 1..count {
             let stored = Stored::read(&mut reader, host.data.state.settings())?;
             if stored.name(cluster).is_some_and(|(short, _)| host.data.state.held(short).is_some())
