@@ -9,6 +9,7 @@ use crate::maps::copies::Copies;
 use crate::maps::copy::Replica;
 use crate::maps::own::{OwnMap, OwnWriter};
 use crate::persist::queue::Queue;
+use crate::round::apply::Maps;
 use crate::round::flow::Flow;
 use crate::shared::SharedMap;
 use crate::shared::key::SharedKey;
@@ -37,6 +38,17 @@ impl Data {
     /// The host's own participant, including unsaved changes that readers do not see yet.
     pub(crate) fn own(&self) -> &Replica {
         self.own.newest(&self.state)
+    }
+
+    /// Returns the maps for the updates of a peer.
+    pub(crate) const fn maps(&mut self) -> Maps<'_> {
+        Maps { state: &mut self.state, copies: &mut self.copies, shared: &mut self.shared }
+    }
+
+    /// Counts the time of a tick, or that of a message at a host without a clock.
+    pub(crate) fn pass_time(&mut self, step_ms: u64) {
+        self.state.view.elapsed_ms += step_ms;
+        self.sinks.flow.iter_mut().for_each(|flow| flow.on_time(step_ms));
     }
 
     /// Returns the writer of the host's own map.

@@ -4,7 +4,9 @@
 //! everything else that it does.
 
 // The documentation of `Host` shows its methods in the order of these modules.
+mod parts;
 mod protocol;
+pub(crate) mod steps;
 mod write;
 
 mod shared;
@@ -20,7 +22,6 @@ mod pace;
 
 pub(crate) mod changes;
 mod generation;
-mod learn;
 mod ledger;
 mod mark;
 mod packs;
@@ -31,7 +32,6 @@ mod visitors;
 use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 use core::fmt;
 
 use crate::config::{Config, Process};
@@ -44,14 +44,12 @@ use crate::maps::identity::Identity;
 use crate::maps::participant::Participant;
 use crate::maps::silence::Silence;
 use crate::messages::Messages;
-use crate::round::describe::Opening;
-use crate::round::sizing::Sizing;
-use crate::round::terms::{Pushes, Terms};
+use crate::round::Reconciler;
 use crate::state::State;
 use crate::state::view::View;
+use crate::stream::unheard::Unheard;
 use crate::totals::Totals;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
-use crate::wire::short::{ShortId, short_id};
 
 /// One participant's state, and copies of the state of all others.
 ///
@@ -61,18 +59,16 @@ pub struct Host {
     pub(crate) data: Data,
     pub(crate) identity: Identity,
     silence: Silence,
-    reported_keys: Option<u64>,
-    pub(crate) peers: Sizing,
+    pub(crate) reconciler: Reconciler,
     pub(crate) feed: Feed,
-    pub(crate) room_needed: usize,
-    pub(crate) skipped: u64,
-    /// The value of [`Host::learned_count`].
-    pub(crate) learned: u64,
-    pub(crate) refused: RefusedMessages,
-    /// The section `unheard` of the message that is being applied.
-    pub(crate) unheard: Vec<ShortId>,
     pub(crate) messages: Messages,
     pub(crate) totals: Totals,
+    unheard: Unheard,
+    refused: RefusedMessages,
+    /// The value of [`Host::learned_count`].
+    learned: u64,
+    /// The highest number of permanent shared keys that a peer has reported to this visitor.
+    pub(crate) reported_keys: Option<u64>,
 }
 
 impl Host {
@@ -92,22 +88,17 @@ impl Host {
         let mut state = State::new(own, nonce, Arc::new(config), seed);
         state.events.watch(|key| Messages::watches(key) || Totals::watches(key));
         Ok(Host {
-            feed: Feed::new(&state),
-            totals: Totals::new(&state),
-            data: Data::new(state),
             identity: Identity::default(),
             silence: Silence::default(),
-            reported_keys: None,
-            peers: Sizing::new(short_id(0, id)),
-
-            room_needed: 0,
-            skipped: 0,
-            learned: 0,
-            refused: RefusedMessages::default(),
-
-            unheard: Vec::new(),
-
+            reconciler: Reconciler::new(id),
+            feed: Feed::new(&state),
             messages: Messages::default(),
+            totals: Totals::new(&state),
+            unheard: Unheard::default(),
+            refused: RefusedMessages::default(),
+            learned: 0,
+            reported_keys: None,
+            data: Data::new(state),
         })
     }
 
@@ -182,20 +173,20 @@ impl Host {
     /// if no update was too large, or if there was no answer. An update that exceeds the budget is
     /// still delivered, in fragments over several rounds.
     pub const fn room_needed(&self) -> usize {
-        self.room_needed
+        self.reconciler.room_needed()
     }
 
     /// The number of times that the host could not apply new updates of some participant: earlier
     /// updates were missing, or a limit was reached. The host asks for them again.
     pub const fn skipped(&self) -> u64 {
-        self.skipped
+        self.reconciler.skipped()
     }
 
     /// Returns the limit that has last made the host skip an update, and a message about it.
     /// Returns `None` if that has not happened since the last call.
     #[doc(hidden)]
     pub fn take_excess(&mut self) -> Option<(Limit, String)> {
-        self.data.state.excess.take().map(|excess| (excess.limit, excess.to_string()))
+        self.reconciler.take_excess().map(|excess| (excess.limit, excess.to_string()))
     }
 
     /// The approximate memory of all maps and shared keys, in bytes. It includes the deleted and
@@ -230,34 +221,6 @@ impl Host {
     #[doc(hidden)]
     pub fn relay_all_but(&mut self, peers: BTreeSet<u64>) {
         (self.data.sinks.outbox.is_relaying, self.data.sinks.outbox.unrelayed) = (true, peers);
-    }
-
-    /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
-    /// whether to include the host's own new updates.
-    pub fn begin(&mut self, terms: &Terms) -> Opening {
-        let request = self.peers.next_request(self.data.state.total(), self.change_count(), terms);
-        if request.needs_full_sketch(&self.data.state) {
-            self.data.state.view.track_full_sketch();
-        }
-        // On a stream with pushes, the peer already has the host's new updates.
-        let stream =
-            terms.stream.filter(|stream| !stream.is_pull && stream.pushes != Pushes::Agreed);
-        let peer = stream.and_then(|stream| stream.peer);
-        let held = peer.and_then(|peer| self.data.own.acks.of(&self.data.state, peer));
-        let held = held.filter(|held| self.view().own_updates(*held).is_some());
-        if held.is_some() {
-            let own = self.data.state.own();
-            self.data.own.sent.add(own.max_version, own.log.checksum());
-        }
-        let peer = terms.stream.and_then(|stream| stream.peer);
-        let objections = self.data.shared.begin(&mut self.data.state, peer);
-        Opening {
-            request,
-            held,
-            objections,
-            rates: self.offer_rates(terms),
-            seed: self.data.state.rng.u64(..),
-        }
     }
 }
 

@@ -65,6 +65,7 @@ mod sketch;
 mod state;
 mod stream;
 mod totals;
+mod visitors;
 pub mod wire;
 
 // This module comes last, so that the documentation of each type ends with its methods.
@@ -78,17 +79,13 @@ pub use feed::change::{Change, Filter, Origin};
 pub use feed::cursor::MAX_CURSOR_BYTES;
 pub use host::Host;
 pub use host::refused::RefusedMessages;
+pub use host::steps::{Answer, Applied, Opening};
 pub use maps::log::subject::Update;
 pub use maps::member_state::MemberState;
 pub use maps::participant::Participant;
 pub use maps::status::Status;
 pub use messages::delivery::{Message, MessageKind};
 pub use messages::queues::ReaderId;
-pub use round::answer::Answer;
-pub use round::apply::Applied;
-pub use round::describe::Opening;
-#[doc(hidden)]
-pub use round::lack::Lack;
 pub use round::terms::{StreamTerms, Terms};
 pub use seal::Secret;
 pub use seal::text::SecretError;
@@ -96,6 +93,8 @@ pub use shared::refusal::Refusal;
 #[doc(hidden)]
 pub use shared::write::SharedWrite;
 pub use state::view::View;
+#[doc(hidden)]
+pub use stream::lack::Lack;
 pub use stream::{Exchange, Mode, Rounds, Stream};
 #[doc(hidden)]
 pub use stream::{control::Control, pusher::Pusher};

@@ -1,21 +1,23 @@
-//! Message handling. A host uses the main modules in this order:
+//! Scuttlebutt reconciliation (van Renesse et al., LADIS 2008). A round knows maps and versions.
 //!
-//! 1. [`apply`] applies the peer's updates to the local copies. Shared keys follow different rules,
-//!    in `apply_shared`.
-//! 2. [`compare`] finds the updates that each of the two hosts lacks.
-//! 3. [`answer`] divides the budget of the answer between the next two parts.
-//! 4. [`describe`] writes this host's request: a digest, a sketch or a want.
-//! 5. [`select`] fills the remaining space with updates that the peer lacks.
+//! The functions below stand in the order of a round:
+//!
+//! 1. [`Reconciler::begin`] and [`syn`]: the initiator [describes](describe) its copies.
+//! 2. [`compare()`]: the responder finds the updates that each of the two hosts lacks.
+//! 3. [`answer()`]: it [selects](select) the updates that fit, and requests its own.
+//! 4. [`Reconciler::apply`]: the initiator merges them into its copies, and answers likewise.
+//! 5. [`Reconciler::learn`]: each host records what a message shows beside its updates.
+//!
+//! [`flow`] has the paper's flow control.
 
 pub(crate) mod answer;
 pub(crate) mod apply;
 pub(crate) mod compare;
 pub(crate) mod decide;
 pub(crate) mod describe;
-mod excerpt;
 pub(crate) mod excess;
 pub(crate) mod flow;
-pub(crate) mod lack;
+pub(crate) mod grant;
 mod packing;
 pub(crate) mod put;
 pub(crate) mod resume;
@@ -23,3 +25,236 @@ pub(crate) mod sample;
 pub(crate) mod select;
 pub(crate) mod sizing;
 pub(crate) mod terms;
+mod write;
+
+use alloc::vec::Vec;
+
+use crate::maps::alive::note_alive;
+use crate::maps::identity::Identity;
+use crate::maps::own::{OwnMap, OwnWriter};
+use crate::round::answer::Report;
+use crate::round::apply::{Maps, Tally};
+use crate::round::compare::{Comparison, Missing};
+use crate::round::decide::Payload;
+use crate::round::describe::Request;
+use crate::round::excess::Excess;
+use crate::round::grant::Grant;
+use crate::round::sample::Sample;
+use crate::round::sizing::Sizing;
+use crate::round::terms::{Pushes, Terms};
+use crate::round::write::Draft;
+use crate::state::State;
+use crate::state::held::Held;
+use crate::state::outcome::Outcome;
+use crate::state::sink::Sink;
+use crate::state::view::View;
+use crate::wire::delta::ParticipantDelta;
+use crate::wire::extensions::Extensions;
+use crate::wire::lines::HeardLine;
+use crate::wire::message::{Kind, Message, Sender};
+use crate::wire::short::short_id;
+
+pub(crate) use crate::round::answer::answer;
+
+/// The maximum size of the updates in a Syn, in bytes. It is small because the peer may already
+/// have received these updates from another host.
+const MAX_SYN_DELTA_LEN: usize = 4096;
+
+/// The contents of a Syn.
+#[derive(Debug)]
+pub(crate) struct Plan {
+    request: Request,
+    /// The version of this host's own map that the peer is known to have. The Syn includes the
+    /// later updates, so that a change arrives with the first message.
+    held: Option<u64>,
+    /// The seed of the random choices in the Syn.
+    pub(crate) seed: u64,
+}
+
+/// How far a host relies on the sender of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    /// It has this host's id, or an impossible generation.
+    Doubtful,
+    /// It is about to end, so what it holds does not count.
+    Passing,
+    Member,
+}
+
+/// What a host keeps between its rounds. It keeps nothing for a single round.
+#[derive(Debug)]
+pub(crate) struct Reconciler {
+    sizing: Sizing,
+    room_needed: usize,
+    skipped: u64,
+    /// The last received update that has exceeded a limit.
+    excess: Option<Excess>,
+}
+
+impl Reconciler {
+    pub(crate) fn new(id: &[u8]) -> Self {
+        Reconciler {
+            sizing: Sizing::new(short_id(0, id)),
+            room_needed: 0,
+            skipped: 0,
+            excess: None,
+        }
+    }
+
+    /// Chooses between a digest and a sketch, and whether the Syn has the host's own new updates.
+    pub(crate) fn begin(&mut self, state: &mut State, own: &mut OwnMap, terms: &Terms) -> Plan {
+        let request = self.sizing.next_request(state.total(), state.journal.changes(), terms);
+        if request.needs_full_sketch(state) {
+            state.view.track_full_sketch();
+        }
+        // On a stream with pushes, the peer already has the host's new updates.
+        let stream = terms.stream.filter(|it| !it.is_pull && it.pushes != Pushes::Agreed);
+        let held = stream.and_then(|stream| own.acks.of(state, stream.peer?));
+        let held = held.filter(|held| own_updates(state, *held).is_some());
+        if held.is_some() {
+            own.sent.add(state.own().max_version, state.own().log.checksum());
+        }
+        Plan { request, held, seed: state.rng.u64(..) }
+    }
+}
+
+/// Builds the Syn, which has the digest of the paper (§3.2) or a sketch of it.
+pub(crate) fn syn(
+    view: &View,
+    plan: &Plan,
+    terms: &Terms,
+    extensions: &mut Extensions<'_>,
+) -> Vec<u8> {
+    let draft = Draft {
+        kind: Kind::Syn,
+        peer: None,
+        missing: plan.held.and_then(|held| own_updates(view, held)).into_iter().collect(),
+        shared_first: true,
+        until: None,
+        progress: terms.stream.map(|_| Default::default()),
+        request: plan.request.clone(),
+    };
+    write::write(view, draft, extensions, plan.seed, terms).bytes
+}
+
+/// Returns this host's own updates after version `held`, to be sent in a Syn.
+///
+/// Returns `None` if there are none, if they are too large, or if the map was compacted past
+/// `held`. The peer then requests any missing updates in its SynAck.
+fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
+    let copy = view.own();
+    // If `held` is below `gc_version`, the peer would also need a keep list.
+    let is_simple = (copy.gc_version..copy.max_version).contains(&held);
+    let updates = is_simple.then(|| copy.sendable_after(held))?;
+    let (short, payload) = (view.own_short(), Payload::Updates(held));
+    let missing = Missing { short, copy: Held::Map(copy), payload, updates, partial: None };
+    (missing.len() <= MAX_SYN_DELTA_LEN).then_some(missing)
+}
+
+/// Prepares for a received message. The answer only reads, so this builds all that it needs.
+pub(crate) fn prepare(Maps { state, copies, .. }: Maps<'_>, message: &Message<'_>) -> Tally {
+    if needs_sketch(message) {
+        state.view.track_full_sketch();
+    }
+    let peer = message.sender.short;
+    if state.has_whole_copies() {
+        copies.track_checksums(state, peer);
+    }
+    Tally { peer, seed: state.rng.u64(..), ..Tally::default() }
+}
+
+pub(crate) fn needs_sketch(message: &Message<'_>) -> bool {
+    message.sketch.is_some() || Extensions::need_sketch(message)
+}
+
+/// Finds the updates that this host lacks, and those that the peer lacks and may get. The latter
+/// are the deltas of the paper (§3.2).
+pub(crate) fn compare<'a>(
+    view: &'a View,
+    message: &Message<'_>,
+    (terms, grant): (&Terms, &Grant),
+    seed: u64,
+) -> Comparison<'a> {
+    let sample = Sample::new(terms.budget, terms.is_stream(), seed);
+    let mut found = Comparison::new(view, message, sample);
+    found.missing.retain(|missing| !terms.is_pull() && grant.allows(view, missing));
+    found
+}
+
+impl Reconciler {
+    /// Applies the updates of one participant or shared key. The [events](State::events) then tell
+    /// what has changed.
+    #[inline]
+    pub(crate) fn apply(
+        &mut self,
+        maps: Maps<'_>,
+        updates: &ParticipantDelta<'_>,
+        tally: &mut Tally,
+    ) -> Outcome {
+        let outcome = apply::apply(maps, updates, tally);
+        if outcome != Outcome::Complete {
+            tally.has_skipped = true;
+            self.skipped += 1;
+        }
+        if let Outcome::Exceeds(limit) = outcome {
+            self.excess =
+                Some(Excess { limit, id: updates.id.into(), is_shared: updates.is_shared });
+        }
+        outcome
+    }
+
+    /// Records which participants are alive, which version of this host's map the sender holds, and
+    /// whether another process uses this host's id.
+    pub(crate) fn learn(
+        &mut self,
+        own: &mut OwnWriter<'_, impl Sink>,
+        identity: &mut Identity,
+        message: &Message<'_>,
+        report: &Report,
+        sender: Standing,
+    ) {
+        if sender != Standing::Doubtful && own.state.clock.is_some() {
+            note_signs_of_life(own, identity, message);
+        }
+        if sender == Standing::Member {
+            own.map.acks.on_message(own.state, message, report.own);
+        }
+        identity.on_message(own, message, report.own);
+        self.sizing.note_differences(report.differences);
+        self.room_needed = report.room_needed;
+    }
+
+    pub(crate) const fn room_needed(&self) -> usize {
+        self.room_needed
+    }
+
+    pub(crate) const fn skipped(&self) -> u64 {
+        self.skipped
+    }
+
+    pub(crate) const fn take_excess(&mut self) -> Option<Excess> {
+        self.excess.take()
+    }
+}
+
+/// Records that the sender is alive, and the signs of life that it reports of others.
+fn note_signs_of_life(
+    own: &mut OwnWriter<'_, impl Sink>,
+    identity: &mut Identity,
+    message: &Message<'_>,
+) {
+    let Sender { short, generation, .. } = message.sender;
+    note_alive(&mut own.state.view, short, generation as u16, 0, None);
+    for HeardLine { short, generation, age_ms, version } in message.heard.into_iter().flatten() {
+        if short == own.state.own_short() {
+            identity.note_twin_alive(own, generation, age_ms);
+        }
+        note_alive(
+            &mut own.state.view,
+            short,
+            generation,
+            age_ms,
+            (version > 0).then_some(version),
+        );
+    }
+}

@@ -1,4 +1,5 @@
-//! The mutable state of a host. Each change of a copy updates the totals and the journal here.
+//! What both kinds of maps have in common: the [`View`] that holds them, one limit on their memory,
+//! and one order of their changes.
 
 pub(crate) mod clock;
 pub(crate) mod events;
@@ -19,7 +20,6 @@ use crate::feed::journal::{CopyState, Journal};
 use crate::maps::copy::{COPY_COST, Replica, Settings};
 use crate::maps::log::index::KeyHasher;
 use crate::maps::table::Table;
-use crate::round::excess::Excess;
 use crate::shared::view::SharedView;
 use crate::state::clock::{Clock, Step};
 use crate::state::events::Events;
@@ -33,8 +33,6 @@ pub(crate) struct State {
     pub(crate) view: View,
     pub(crate) usage: Usage,
     pub(crate) rng: Rng,
-    /// The last received update that has exceeded a limit.
-    pub(crate) excess: Option<Excess>,
     pub(crate) journal: Journal,
     pub(crate) events: Events,
     /// Set between a restore and the first tick after it. The TTLs of own values above this version
@@ -73,9 +71,6 @@ impl State {
             },
             usage: Usage::default(),
             rng,
-
-            excess: None,
-
             journal,
             events: Events::new(),
             untimed_above: None,

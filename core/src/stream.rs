@@ -19,15 +19,17 @@ pub(crate) mod broadcast;
 pub(crate) mod control;
 mod endpoint;
 pub(crate) mod frame;
+pub(crate) mod lack;
 pub(crate) mod outbox;
 pub(crate) mod pusher;
+pub(crate) mod unheard;
 
 use alloc::vec::Vec;
 use core::convert::Infallible;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::round::answer::Answer;
+use crate::host::steps::Answer;
 use crate::round::terms::StreamTerms;
 use crate::stream::endpoint::Endpoint;
 use crate::stream::outbox::Source;

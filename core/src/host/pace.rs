@@ -3,12 +3,7 @@
 use core::time::Duration;
 
 use crate::host::Host;
-use crate::round::answer::Answer;
-use crate::round::flow::{Flow, Round};
-use crate::round::terms::Terms;
-use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message};
-use crate::wire::rates::Rates;
+use crate::round::flow::Flow;
 
 impl Host {
     /// Turns flow control on, with the number of writes that the program would like to make. 0
@@ -29,41 +24,5 @@ impl Host {
     #[doc(hidden)]
     pub fn write_pace(&self) -> Option<u64> {
         self.data.sinks.flow.as_deref().map(Flow::pace)
-    }
-
-    pub(crate) fn rates(&self) -> Option<Rates> {
-        self.data.sinks.flow.as_deref().map(Flow::rates)
-    }
-
-    /// Records the start of a round. Returns the rates for its Syn, if that is a datagram.
-    pub(super) fn offer_rates(&mut self, terms: &Terms) -> Option<Rates> {
-        let flow = self.data.sinks.flow.as_mut().filter(|_| !terms.is_stream())?;
-        flow.on_syn(terms.full_budget as u64, self.data.copies.present(&self.data.state) as u64);
-        Some(flow.rates())
-    }
-
-    /// Counts the time of a tick, or that of a message at a host without a clock.
-    pub(super) fn pass_time(&mut self, step_ms: u64) {
-        self.data.state.view.elapsed_ms += step_ms;
-        self.data.sinks.flow.iter_mut().for_each(|flow| flow.on_time(step_ms));
-    }
-
-    pub(super) fn learn_flow(&mut self, message: &Message<'_>, answer: &Answer) {
-        let Some((flow, budget)) =
-            self.data.sinks.flow.as_mut().zip(answer.learned.datagram_budget)
-        else {
-            return;
-        };
-        if message.kind != Kind::Ack && budget > 0 {
-            let participants = self.data.copies.present(&self.data.state) as u64;
-            flow.on_round(Round {
-                peer: Extensions::rates(message),
-                budget: budget as u64,
-                participants,
-            });
-        }
-        if answer.learned.has_omitted || message.more.is_some() {
-            flow.on_overflow();
-        }
     }
 }

@@ -11,30 +11,22 @@
 //! learn change the host, so only they need a lock if threads share it. The answer can be built
 //! from a clone of the [`View`].
 //!
-//! On a stream, a host can also [push](crate::push) changes between the messages of its rounds.
+//! The steps themselves are in [`round`]. What a message means to the other parts of the host is in
+//! [`parts`].
+//!
+//! On a stream, a host can also [push](crate::stream) changes between the messages of its rounds.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::host::Host;
-use crate::maps::catch_up::Sendable;
-use crate::maps::member_state::MemberState;
-use crate::round::answer::{Answer, AnswerBuilder};
-use crate::round::apply::{self, Applied};
-use crate::round::compare::{Comparison, Missing};
-use crate::round::describe::Request;
-use crate::round::sample::Sample;
+use crate::host::steps::{Answer, Applied, Opening};
+use crate::host::{Host, parts};
+use crate::round;
 use crate::round::terms::{StreamTerms, Terms};
-use crate::shared::vouch::Vouching;
-use crate::state::outcome::Outcome;
 use crate::state::view::View;
-use crate::stream::control::ReceivedPush;
-use crate::stream::outbox::{Item, Source};
 use crate::wire::delta::ParticipantDelta;
-use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message};
-use crate::wire::time::VISITOR_PREFIX;
+use crate::wire::message::Message;
 
 impl Host {
     /// Starts a round and returns its Syn, which has at most `budget` bytes. The host keeps no
@@ -48,6 +40,13 @@ impl Host {
         let terms = self.view().syn_terms(budget)?;
         let opening = self.begin(&terms);
         Ok(self.view().syn(&opening, &terms))
+    }
+
+    /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
+    /// whether to include the host's own new updates.
+    pub fn begin(&mut self, terms: &Terms) -> Opening {
+        let plan = self.reconciler.begin(&mut self.data.state, &mut self.data.own, terms);
+        self.opening(plan, terms)
     }
 
     /// Handles a received message. Returns the answer to send back, which has at most `budget`
@@ -103,166 +102,66 @@ impl Host {
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
-        self.totals.pack_for(&mut self.data, &message.sender);
-        if needs_sketch(message) {
-            // The answer step needs this host's sketch, but is read-only and cannot build it.
-            self.data.state.view.track_full_sketch();
-        }
-        self.data.shared.prepare(&mut self.data.state, &mut self.data.sinks, message);
-        self.pass_on();
-        if let Some(unheard) = Extensions::unheard(message).filter(|_| self.data.state.is_node()) {
-            self.unheard = unheard;
-        }
-        let peer = message.sender.short;
-        // Copies with gaps must reach no peer. Their checksums would alarm their owners.
-        let has_whole_copies = self.data.state.own_scope.is_none();
-        if has_whole_copies {
-            self.data.copies.track_checksums(&mut self.data.state, peer);
-        }
-        let source = || Source { host: peer, is_push: Extensions::has_push(message) };
-        Applied {
-            peer,
-            source: (has_whole_copies && self.data.sinks.outbox.relays(peer)).then(source),
-            permanent_keys: self.data.shared.remembered().permanent,
-            oldest_recent: self.data.shared.remembered().oldest_recent(),
-            rates: self.rates(),
-            seed: self.data.state.rng.u64(..),
-            ..Applied::default()
-        }
+        self.before_message(message);
+        let tally = round::prepare(self.data.maps(), message);
+        self.applied(tally, message)
     }
 
     /// Applies the updates of one participant. This is the second part of [`apply`](Host::apply).
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
-        let (before, is_unheard) = (self.change_count(), self.is_new_and_unheard(updates));
-        let outcome = if let Some(source) = applied.source {
-            self.apply_and_record(updates, source, applied)
-        } else {
-            apply::apply(
-                &mut self.data.state,
-                &mut self.data.copies,
-                &mut self.data.shared,
-                updates,
-                applied,
-            )
-        };
-        if outcome == Outcome::Disconnected {
-            self.totals.on_disconnected(&self.data.state, updates);
-        }
-        self.pass_on();
-        let is_complete = outcome == Outcome::Complete;
-        applied.has_skipped |= !is_complete;
-        self.skipped += u64::from(!is_complete);
-        self.learned += self.change_count() - before;
-        if is_unheard {
-            self.mark(updates.id, MemberState::Suspect);
-        }
+        let before = self.before_updates(updates, applied);
+        let outcome = self.reconciler.apply(self.data.maps(), updates, &mut applied.tally);
+        self.after_updates(updates, before, outcome);
     }
-
-    /// Whether these updates bring a process of which neither this host nor their sender has heard.
-    fn is_new_and_unheard(&self, updates: &ParticipantDelta<'_>) -> bool {
-        !self.unheard.is_empty()
-            && self.unheard.binary_search(&updates.short(self.data.state.cluster)).is_ok()
-            && self
-                .data
-                .state
-                .copy(updates.id)
-                .is_none_or(|copy| copy.generation < updates.generation)
-    }
-
-    /// Applies the updates of one participant, and lists them in the outbox if they are new.
-    fn apply_and_record(
-        &mut self,
-        updates: &ParticipantDelta<'_>,
-        source: Source,
-        applied: &mut Applied,
-    ) -> Outcome {
-        let short = updates.short(self.data.state.cluster);
-        let before = self.data.state.held(short).map(|held| held.reached());
-        let outcome = apply::apply(
-            &mut self.data.state,
-            &mut self.data.copies,
-            &mut self.data.shared,
-            updates,
-            applied,
-        );
-        if let Some(copy) =
-            self.data.state.held(short).filter(|copy| Some(copy.reached()) != before)
-        {
-            let (generation, newest) = copy.reached();
-            let held = before.filter(|before| before.0 == generation).map_or(0, |held| held.1);
-            let version = if copy.is_key() { newest } else { held };
-            self.data.sinks.outbox.add(Item { short, source, version });
-        }
-        outcome
-    }
-}
-
-fn needs_sketch(message: &Message<'_>) -> bool {
-    message.sketch.is_some() || Extensions::need_sketch(message)
 }
 
 impl View {
-    /// Builds the answer to a message (step 3 of 4). This does not change the host.
-    pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
-        // A prefix costs a pass over all keys, which a follower must not be able to demand.
-        let scope = Extensions::scope(message)
-            .filter(|_| message.sender.id.starts_with(VISITOR_PREFIX))
-            .filter(|_| terms.is_stream() && !terms.is_read_only());
-        let narrowed = scope.map(|scope| Box::new(self.narrowed(scope, needs_sketch(message))));
-        let answer = narrowed.as_deref().unwrap_or(self).build_answer(message, applied, terms);
-        Answer { is_news: applied.is_news, is_for_follower: terms.is_read_only(), ..answer }
+    /// Builds the Syn that starts a round.
+    pub fn syn(&self, opening: &Opening, terms: &Terms) -> Vec<u8> {
+        round::syn(self, &opening.plan, terms, &mut parts::extend_syn(self, opening, terms))
     }
 
-    fn build_answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
-        if let Ok(Some(mut push)) = terms.push_in(message) {
-            // A push is not answered. If it could not be applied, a round must repair that.
-            push.asks_for_round |= applied.has_skipped;
-            let push = ReceivedPush::read(push, message, self);
-            return Answer { push: Some(push), ..Answer::default() };
-        }
-        if *message.sender.id == *self.id() {
-            // Either this host received its own message, or another process uses its id.
-            let is_for_twin = message.sender.nonce != self.nonce;
-            return Answer { is_for_twin, ..Answer::default() };
-        }
-        let sample = Sample::new(terms.budget, terms.is_stream(), applied.seed);
-        let found = Comparison::new(self, message, sample);
-        let vouching = Vouching::for_answer(self, message, &found, terms);
-        let lacks_no_shared_key = found.lacks_no_shared_key();
-        let excerpts: Vec<_>;
-        let Comparison { mut missing, wants, summary } = found;
-        if self.peer_scope.is_none() && !Extensions::keeps_lasting(message) {
-            // The peer keeps only the keys with a TTL that were written last.
-            missing.retain(|Missing { short, copy, .. }| {
-                (copy.reached().1, *short) >= applied.oldest_recent
-                    || copy.write().is_none_or(|write| write.end_ms == 0)
-            });
-        }
-        if let Some(scope) = &self.peer_scope {
-            excerpts = missing.iter().map(|it| it.excerpt(self, scope, terms.budget)).collect();
-            for (missing, excerpt) in missing.iter_mut().zip(&excerpts) {
-                excerpt.iter().for_each(|entries| missing.updates = Sendable::of(entries));
-            }
-        }
-        let request = match message.kind {
-            // The peer's sketch was too small to decode. Send a larger sketch or a digest, so that
-            // the peer can find the differences.
-            Kind::Syn if !terms.is_sufficient(&summary) => {
-                Request::after_failure(message, summary.coverage)
-            }
-            // The peer only wants to receive.
-            Kind::Syn if message.pull => Request::Nothing,
-            // Request the updates that this host lacks, according to the comparison.
-            Kind::Syn | Kind::SynAck => Request::Want(wants),
-            // An Ack never leads to a new want.
-            Kind::Ack => Request::Nothing,
+    /// Builds the answer to a message (step 3 of 4). This does not change the host.
+    pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
+        let (tally, grant) = (&applied.tally, parts::grant(self, message, &applied, terms));
+        let narrow = |scope| Box::new(self.narrowed(scope, round::needs_sketch(message)));
+        let narrowed = grant.scope.clone().map(narrow);
+        let view = narrowed.as_deref().unwrap_or(self);
+        let mut answer = Answer {
+            is_news: tally.is_news,
+            is_for_follower: terms.is_read_only(),
+            ..Answer::default()
         };
-        let builder = AnswerBuilder { message, applied, summary, missing, request, vouching };
-        let mut answer = builder.write(self, terms);
-        answer.is_first_ledger = self.is_first_ledger(message);
-        answer.learned.datagram_budget = (!terms.is_stream()).then_some(terms.full_budget);
-        answer.learned.lacks_no_shared_key = lacks_no_shared_key;
+        if let Ok(Some(push)) = terms.push_in(message) {
+            parts::read_push(view, message, push, tally, &mut answer);
+        } else if *message.sender.id == *self.id() {
+            // Either this host received its own message, or another process uses its id.
+            answer.is_for_twin = message.sender.nonce != self.nonce;
+        } else {
+            let found = round::compare(view, message, (terms, &grant), tally.seed);
+            let extensions =
+                &mut parts::extend_answer(view, message, &found, &applied, terms, &mut answer);
+            let reply = round::answer(view, message, found, tally, (terms, &grant), extensions);
+            (answer.message, answer.again, answer.report) =
+                (reply.message, reply.again, reply.report);
+        }
         answer
+    }
+}
+
+impl Host {
+    /// Step 4 of handling a message: records signs of life and acknowledgements, and reacts to an
+    /// id conflict or to the eviction of this host.
+    pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
+        // The host believes nothing that a follower says. It notes only what it has sent.
+        if !answer.is_for_follower {
+            let sender = self.after_message(message, answer);
+            let own = &mut self.data.writer();
+            self.reconciler.learn(own, &mut self.identity, message, &answer.report, sender);
+        }
+        if let Some((version, checksum)) = answer.report.sent {
+            self.data.own.sent.add(version, checksum);
+        }
     }
 }

@@ -37,7 +37,7 @@ impl Host {
         }
         self.data.shared.tick(&mut self.data.state, &mut self.data.sinks, before, step);
         let now_ms = clock.now_ms;
-        self.pass_time(clock.step_ms);
+        self.data.pass_time(clock.step_ms);
         self.identity.renew_if_due(&mut self.data.writer());
         self.data.copies.show_evictions(&mut self.data.state, now_ms);
         self.data.writer().start_deadlines(before, clock);

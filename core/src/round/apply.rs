@@ -1,4 +1,4 @@
-//! Applies the updates in a message to the copies of other participants.
+//! Applies the updates in a message to the copies of other participants (paper, §2: the merge).
 //!
 //! The message has already been validated, but a participant delta in it can still be outdated or
 //! impossible to apply. Such a participant delta is skipped, and the others are applied.
@@ -15,25 +15,29 @@ use crate::maps::copies::Copies;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::log::memory::Size;
 use crate::maps::status::Status;
-use crate::round::excess::Excess;
 use crate::shared::SharedMap;
 use crate::state::events::Event;
 use crate::state::held::Held;
 use crate::state::outcome::Outcome;
 use crate::state::usage::OtherUsage;
 use crate::state::{State, fragments};
-use crate::stream::outbox::Source;
 use crate::wire::bounds::EVICTED;
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entries::Entries;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
-use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
 
-/// The result of applying a message.
+/// The two kinds of maps, to which a round gives updates.
+pub(crate) struct Maps<'a> {
+    pub(crate) state: &'a mut State,
+    pub(crate) copies: &'a mut Copies,
+    pub(crate) shared: &'a mut SharedMap,
+}
+
+/// What the updates of one message have brought so far.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Applied {
+pub(crate) struct Tally {
     /// Whether the message advanced any copy.
     pub(crate) is_news: bool,
     /// Whether some updates were new, but could not be applied.
@@ -43,56 +47,36 @@ pub struct Applied {
     pub(crate) discarded_partials: usize,
     /// The sender of the message.
     pub(crate) peer: ShortId,
-    /// The source for the outbox, if the host passes the changes on.
-    pub(crate) source: Option<Source>,
     /// The seed for the random choices in the answer. It is generated while applying, because the
     /// answer step is read-only and cannot advance the host's random number generator.
     pub(crate) seed: u64,
-    /// The number of permanent shared keys, which a view does not know.
-    pub(crate) permanent_keys: u64,
-    /// The (version, short id) below which a key with a TTL stays only for its late expiry.
-    pub(crate) oldest_recent: (u64, ShortId),
-    /// The rates of the host before this message, if it has flow control.
-    pub(crate) rates: Option<Rates>,
 }
 
-/// Applies the updates of one participant. Returns `false` if some are new but cannot be applied,
-/// because earlier updates are missing or a limit was reached.
+/// Applies the updates of one participant.
 ///
 /// Updates of this host's own map are ignored, because only the owner writes a map.
-pub(crate) fn apply(
-    state: &mut State,
-    copies: &mut Copies,
-    shared: &mut SharedMap,
+pub(super) fn apply(
+    Maps { state, copies, shared }: Maps<'_>,
     updates: &ParticipantDelta<'_>,
-    applied: &mut Applied,
+    tally: &mut Tally,
 ) -> Outcome {
     let short = updates.short(state.cluster);
     if updates.is_shared && updates.fragment.is_none() {
         // Spare a shared write the two lookups below. Among very many keys, each one is slow.
         let before = state.journal.changes();
-        let outcome = shared.apply(state, updates, short, applied.peer);
-        applied.is_news |= state.journal.changes() != before;
-        return finish(state, updates, outcome);
+        let outcome = shared.apply(state, updates, short, tally.peer);
+        tally.is_news |= state.journal.changes() != before;
+        return outcome;
     }
     // After the first news in a message, the progress of the other participants does not matter.
-    let before = (!applied.is_news).then(|| progress(state, short));
-    let outcome = apply_with_retries(state, copies, shared, updates, short, applied);
-    applied.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
+    let before = (!tally.is_news).then(|| progress(state, short));
+    let outcome = apply_with_retries(state, copies, shared, updates, short, tally);
+    tally.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
         // A partial update counts as progress only if it grew. It is dropped if the reassembled
         // update is refused, and that must not count.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
         (before, now) => before.is_none() && now.is_some(),
     });
-    finish(state, updates, outcome)
-}
-
-/// Returns whether `outcome` is complete. Records the limit that has prevented this, if any.
-#[inline]
-fn finish(state: &mut State, updates: &ParticipantDelta<'_>, outcome: Outcome) -> Outcome {
-    if let Outcome::Exceeds(limit) = outcome {
-        state.excess = Some(Excess { limit, id: updates.id.into(), is_shared: updates.is_shared });
-    }
     outcome
 }
 
@@ -119,22 +103,22 @@ fn apply_with_retries(
     shared: &mut SharedMap,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
-    applied: &mut Applied,
+    tally: &mut Tally,
 ) -> Outcome {
     let mut replaced = None;
     loop {
         let outcome = if updates.is_shared {
-            shared.apply(state, updates, short, applied.peer)
+            shared.apply(state, updates, short, tally.peer)
         } else {
             try_apply(state, copies, updates, short, replaced)
         };
         match outcome {
-            Outcome::FragmentLimit if applied.discarded_partials == MAX_DISCARDED_PARTIALS => {
+            Outcome::FragmentLimit if tally.discarded_partials == MAX_DISCARDED_PARTIALS => {
                 return Outcome::Skipped;
             }
             // Retry immediately after freeing memory, before another fragment can use it.
             Outcome::FragmentLimit => {
-                applied.discarded_partials += 1;
+                tally.discarded_partials += 1;
                 match state.usage.pick_victim(&state.view, short) {
                     None => return Outcome::Skipped,
                     Some(key) if state.shared.partial(key).is_some() => {
@@ -145,9 +129,8 @@ fn apply_with_retries(
             }
             // Only the sender of the message may replace a silent participant.
             Outcome::ParticipantLimit => {
-                let is_peer = short == applied.peer;
-                replaced =
-                    pick_silent(state, &mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
+                let is_peer = short == tally.peer;
+                replaced = pick_silent(state, &mut Rng::with_seed(tally.seed)).filter(|_| is_peer);
                 if replaced.is_none() {
                     return Outcome::Exceeds(Limit::Participants);
                 }

@@ -1,5 +1,5 @@
 //! Compares the local copies with the peer's digest, sketch or want, to find the updates that each
-//! of the two hosts lacks.
+//! of the two hosts lacks (paper, §3.2).
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -143,9 +143,14 @@ impl<'a> Comparison<'a> {
         comparer.found
     }
 
+    /// Whether all differences were found.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.summary.coverage == Coverage::Complete
+    }
+
     /// Whether the peer has no write of a shared key that this host lacks.
     pub(crate) fn lacks_no_shared_key(&self) -> bool {
-        self.summary.coverage == Coverage::Complete && self.wants.iter().all(|wanted| wanted.is_map)
+        self.is_complete() && self.wants.iter().all(|wanted| wanted.is_map)
     }
 }
 

@@ -14,10 +14,8 @@ use crate::sketch::round_up_size;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
-use crate::wire::ledger::Objection;
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, RequestKind, Writer};
-use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
 use crate::wire::want;
@@ -106,20 +104,6 @@ pub(crate) fn put_acked(out: &mut Writer, copy: Option<&Replica>) {
         let (generation, checksum) = (copy.generation, copy.checksum());
         out.acked(Acked { generation, version, checksum, horizon });
     }
-}
-
-/// The plan for a Syn. [`Host::begin`](crate::Host::begin) creates it, and [`View::syn`] builds the
-/// message from it.
-#[derive(Debug)]
-pub struct Opening {
-    pub(crate) request: Request,
-    /// The version of this host's own map that the peer is known to have. The Syn includes the
-    /// later updates, so that a change arrives with the first message.
-    pub(crate) held: Option<u64>,
-    pub(crate) objections: Vec<Objection>,
-    pub(crate) rates: Option<Rates>,
-    /// The seed of the random choices in the Syn.
-    pub(crate) seed: u64,
 }
 
 /// The part of a message that asks the peer for updates.

@@ -11,7 +11,10 @@
 
 mod bucket;
 
+use crate::round::answer::Report;
 use crate::round::flow::bucket::{BYTE, Bucket};
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message};
 use crate::wire::rates::{MAX_RATE, Rates};
 
 /// A host adapts after this many rounds in a row with overflow, or without.
@@ -37,13 +40,6 @@ const PATIENCE: u64 = 4;
 
 /// The weight of a new value in a moving average is one in this many.
 const SMOOTHING: u64 = 8;
-
-/// The start of a round in datagrams, as either of its hosts sees it.
-pub(crate) struct Round {
-    pub(crate) peer: Option<Rates>,
-    pub(crate) budget: u64,
-    pub(crate) participants: u64,
-}
 
 #[derive(Debug, Default)]
 pub(crate) struct Flow {
@@ -129,11 +125,17 @@ impl Flow {
         (self.rate_of(budget) * 5).div_ceil(4 * participants)
     }
 
-    pub(crate) const fn on_overflow(&mut self) {
-        self.has_overflow = true;
+    /// Records a received message, if it is a datagram.
+    pub(crate) fn on_message(&mut self, message: &Message<'_>, report: &Report, participants: u64) {
+        let Some(budget) = report.datagram_budget else { return };
+        if message.kind != Kind::Ack && budget > 0 {
+            self.on_round(Extensions::rates(message), budget as u64, participants);
+        }
+        self.has_overflow |= report.has_omitted || message.more.is_some();
     }
 
-    pub(crate) fn on_round(&mut self, Round { peer, budget, participants }: Round) {
+    /// Records the start of a round, as either of its hosts sees it.
+    fn on_round(&mut self, peer: Option<Rates>, budget: u64, participants: u64) {
         let own = self.rates();
         (self.budget, self.unanswered_ms) = (budget * BYTE, None);
         self.gap_ms = smooth(self.gap_ms, core::mem::take(&mut self.idle_ms));

@@ -177,6 +177,11 @@ impl Terms {
         }
     }
 
+    /// Whether this end only receives updates.
+    pub(crate) fn is_pull(&self) -> bool {
+        self.stream.is_some_and(|stream| stream.is_pull)
+    }
+
     pub(crate) const fn is_stream(&self) -> bool {
         self.stream.is_some()
     }

@@ -189,6 +189,12 @@ impl View {
         }
     }
 
+    /// Whether the copies have all entries. Others must reach no peer, and their checksums would
+    /// alarm their owners.
+    pub(crate) const fn has_whole_copies(&self) -> bool {
+        self.own_scope.is_none()
+    }
+
     /// Whether this is the host of a node.
     pub(crate) const fn is_node(&self) -> bool {
         self.time_source.is_some()

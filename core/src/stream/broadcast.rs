@@ -4,7 +4,8 @@
 use alloc::vec::Vec;
 
 use crate::host::Host;
-use crate::round::apply::Applied;
+use crate::host::steps::Applied;
+use crate::round::apply::Tally;
 use crate::round::terms::{Pushes, StreamTerms, Terms};
 use crate::stream::outbox::Source;
 use crate::stream::pusher::Pusher;
@@ -89,18 +90,19 @@ impl Broadcast {
     /// Applies the changes of a push. Returns `false` if some are new, but cannot be applied.
     pub fn apply(host: &mut Host, push: &Message<'_>) -> bool {
         let source = Source { host: Self::PEER, is_push: true };
-        let mut applied = Applied {
+        let tally = Tally {
             // Only an answer needs this field, and a broadcast gets none. Setting it saves lookups.
             is_news: true,
             peer: push.sender.short,
-            source: host.data.sinks.outbox.relays(Self::PEER).then_some(source),
             seed: host.data.state.rng.u64(..),
-            ..Applied::default()
+            ..Tally::default()
         };
+        let source = host.data.sinks.outbox.relays(Self::PEER).then_some(source);
+        let mut applied = Applied { tally, source, ..Applied::default() };
         if let Some(delta) = push.delta {
             delta.participants().for_each(|updates| host.apply_updates(&updates, &mut applied));
         }
-        !applied.has_skipped
+        !applied.tally.has_skipped
     }
 }
 

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::round::answer::Answer;
+use crate::host::steps::Answer;
 use crate::round::resume::{Position, Progress};
 use crate::round::terms::{OUT_OF_TURN, Pushes, StreamTerms};
 use crate::seal::SEALED;
@@ -234,9 +234,9 @@ impl Endpoint {
             }
         }
         self.is_pull |= answer.features.is_read_only;
-        self.asked = answer.asked;
-        self.progress = answer.progress;
-        self.peer = Some(answer.peer);
+        self.asked = answer.report.asked;
+        self.progress = answer.report.progress;
+        self.peer = Some(answer.report.peer);
         match answer.message {
             Some(message) => self.queue(message),
             // Every Syn is answered, unless its sender has the id of this host.
@@ -245,7 +245,7 @@ impl Endpoint {
             }
             None => {}
         }
-        if answer.asks {
+        if answer.report.asks {
             self.expected = Some(Kind::Ack);
         } else {
             self.completed_rounds += 1;

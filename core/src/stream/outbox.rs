@@ -5,6 +5,7 @@
 
 use alloc::collections::{BTreeSet, VecDeque};
 
+use crate::state::view::View;
 use crate::wire::short::ShortId;
 
 /// The maximum number of items. A stream that falls further behind continues with a round.
@@ -64,6 +65,21 @@ impl Outbox {
             self.first += 1;
         }
         self.items.push_back(item);
+    }
+
+    /// Lists a copy or a shared key, if it has changed since it had reached `before`.
+    pub(crate) fn add_if_changed(
+        &mut self,
+        view: &View,
+        short: ShortId,
+        before: Option<(u64, u64)>,
+        source: Source,
+    ) {
+        if let Some(copy) = view.held(short).filter(|copy| Some(copy.reached()) != before) {
+            let (generation, newest) = copy.reached();
+            let held = before.filter(|before| before.0 == generation).map_or(0, |held| held.1);
+            self.add(Item { short, source, version: if copy.is_key() { newest } else { held } });
+        }
     }
 
     /// The position of the next item.

@@ -19,9 +19,9 @@ use crate::error::Error;
 use crate::totals::carriers::Carrier;
 use crate::totals::index::Index;
 use crate::totals::share::{self, Name, PACK_OVERHEAD, SUFFIX_LEN, Share};
+use crate::visitors;
 use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::short::keyed_hash;
-use crate::wire::time::VISITOR_PREFIX;
 
 const MAX_PACK_BYTES: u64 = 256 << 10;
 
@@ -81,7 +81,7 @@ impl Packer<'_> {
 
     /// Moves the shares of `carriers` into new packs. After a failure, a later tick tries again.
     fn pack(&mut self, carriers: &[Carrier]) {
-        if carriers.is_empty() || self.data.state.id().starts_with(VISITOR_PREFIX) {
+        if carriers.is_empty() || visitors::has_prefix(self.data.state.id()) {
             // A visitor writes no packs. It only forgets the carriers.
             return carriers.iter().for_each(|carrier| self.index.carriers.remove(*carrier));
         }

@@ -6,9 +6,6 @@ use alloc::vec::Vec;
 use crate::wire::reader::Reader;
 use crate::wire::varint;
 
-/// The start of the id of every visitor.
-pub(crate) const VISITOR_PREFIX: &[u8] = b"plasmid-visitor:";
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Time {
     pub(crate) wall_ms: u64,

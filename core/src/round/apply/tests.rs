@@ -21,18 +21,11 @@ fn first_update(id: &[u8]) -> Vec<u8> {
 /// Applies the first update of `id`. Returns `(is_news, is_complete)`.
 fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
     let body = first_update(id);
-    let delta = Delta::decode(&body).expect("a valid encoding");
-    let mut applied = Applied::default();
-    let is_complete = delta.participants().all(|updates| {
-        apply(
-            state,
-            &mut Copies::default(),
-            &mut SharedMap::new(&Config::default()),
-            &updates,
-            &mut applied,
-        ) == Outcome::Complete
-    });
-    (applied.is_news, is_complete)
+    let updates = Delta::decode(&body).expect("a valid encoding").last().expect("one participant");
+    let (copies, shared) = (&mut Copies::default(), &mut SharedMap::new(&Config::default()));
+    let mut tally = Tally::default();
+    let outcome = apply(Maps { state, copies, shared }, &updates, &mut tally);
+    (tally.is_news, outcome == Outcome::Complete)
 }
 
 fn state(id: &[u8]) -> State {

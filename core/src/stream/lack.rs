@@ -21,7 +21,7 @@ pub struct Lack {
 }
 
 impl Lack {
-    pub(super) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
+    pub(crate) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
         // A peer whose clock is behind ignores a stub for a while. It has lost nothing by that.
         if copy.write().is_some_and(|write| write.is_stub()) {
             return None;

@@ -1,0 +1,232 @@
+//! Tells the other parts of a host about each step of the [protocol](super::protocol), and collects
+//! what they add to a message. A round needs none of this to reconcile two hosts.
+
+use crate::data::Data;
+use crate::host::Host;
+use crate::host::steps::{Answer, Applied, Opening};
+use crate::maps::member_state::MemberState;
+use crate::round::apply::Tally;
+use crate::round::compare::Comparison;
+use crate::round::flow::Flow;
+use crate::round::grant::Grant;
+use crate::round::terms::{Pushes, Terms};
+use crate::round::{Plan, Standing};
+use crate::shared::vouch;
+use crate::state::outcome::Outcome;
+use crate::state::view::View;
+use crate::stream::control::ReceivedPush;
+use crate::stream::lack::Lack;
+use crate::stream::outbox::Source;
+use crate::stream::unheard::Unheard;
+use crate::visitors;
+use crate::wire::delta::ParticipantDelta;
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message, Sender};
+use crate::wire::push::Push;
+use crate::wire::short::ShortId;
+
+/// The time that a received message stands for, at a host without a clock.
+const MESSAGE_MS: u64 = 500;
+
+/// What the parts must know from before the updates of one participant.
+pub(super) struct Before {
+    changes: u64,
+    is_unheard: bool,
+    /// Set if the host passes the updates on.
+    relayed: Option<(Source, ShortId)>,
+    /// In that case, the generation and the version that the host had.
+    reached: Option<(u64, u64)>,
+}
+
+impl Host {
+    /// Adds to the plan of a Syn what a view does not know.
+    pub(super) fn opening(&mut self, plan: Plan, terms: &Terms) -> Opening {
+        let Data { state, copies, shared, sinks, .. } = &mut self.data;
+        let objections = shared.begin(state, terms.stream.and_then(|stream| stream.peer));
+        let rates = sinks.flow.as_mut().filter(|_| !terms.is_stream()).map(|flow| {
+            flow.on_syn(terms.full_budget as u64, copies.present(state) as u64);
+            flow.rates()
+        });
+        Opening { plan, objections, rates }
+    }
+
+    pub(super) fn before_message(&mut self, message: &Message<'_>) {
+        self.totals.pack_for(&mut self.data, &message.sender);
+        self.data.shared.prepare(&mut self.data.state, &mut self.data.sinks, message);
+        self.unheard.read(&self.data.state, message);
+        self.pass_on();
+    }
+
+    /// Adds to the tally of a message what a view does not know.
+    pub(super) fn applied(&self, tally: Tally, message: &Message<'_>) -> Applied {
+        let Data { state, shared, sinks, .. } = &self.data;
+        let source = || Source { host: tally.peer, is_push: Extensions::has_push(message) };
+        Applied {
+            tally,
+            source: (state.has_whole_copies() && sinks.outbox.relays(tally.peer)).then(source),
+            permanent_keys: shared.remembered().permanent,
+            oldest_recent: shared.remembered().oldest_recent(),
+            rates: sinks.flow.as_deref().map(Flow::rates),
+        }
+    }
+
+    #[inline]
+    pub(super) fn before_updates(
+        &self,
+        updates: &ParticipantDelta<'_>,
+        applied: &Applied,
+    ) -> Before {
+        let view = self.view();
+        let relayed = applied.source.map(|source| (source, updates.short(view.cluster)));
+        Before {
+            changes: self.change_count(),
+            is_unheard: self.unheard.is_new(view, updates),
+            relayed,
+            reached: relayed.and_then(|(_, short)| Some(view.held(short)?.reached())),
+        }
+    }
+
+    #[inline]
+    pub(super) fn after_updates(
+        &mut self,
+        updates: &ParticipantDelta<'_>,
+        before: Before,
+        outcome: Outcome,
+    ) {
+        let Data { state, copies, sinks, .. } = &mut self.data;
+        if let Some((source, short)) = before.relayed {
+            sinks.outbox.add_if_changed(state, short, before.reached, source);
+        }
+        if before.is_unheard {
+            copies.mark(state, updates.id, MemberState::Suspect);
+        }
+        if outcome == Outcome::Disconnected {
+            self.totals.on_disconnected(state, updates);
+        }
+        self.learned += self.change_count() - before.changes;
+        self.pass_on();
+    }
+
+    /// Returns how far the host relies on the sender.
+    pub(super) fn after_message(&mut self, message: &Message<'_>, answer: &Answer) -> Standing {
+        if self.view().clock.is_none() {
+            self.data.pass_time(MESSAGE_MS);
+        }
+        let Data { state, copies, shared, sinks, .. } = &mut self.data;
+        let standing = standing(state, &message.sender);
+        if standing == Standing::Doubtful {
+            shared.note_ignored(state);
+        } else if let Some(flow) = &mut sinks.flow {
+            flow.on_message(message, &answer.report, copies.present(state) as u64);
+        }
+        if answer.message.is_some() {
+            shared.on_answered(state, message.sender.short);
+        }
+        shared.learn(state, message, answer.has_all_shared);
+        self.unheard.clear();
+        let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
+        self.reported_keys = self.reported_keys.max(reported_keys);
+        standing
+    }
+}
+
+fn standing(view: &View, sender: &Sender<'_>) -> Standing {
+    if *sender.id == *view.id() || view.is_too_far_ahead(sender.generation) {
+        Standing::Doubtful
+    } else if visitors::is_visitor(view, sender.id) {
+        Standing::Passing
+    } else {
+        Standing::Member
+    }
+}
+
+/// Decides which updates the sender of a message may get.
+pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms: &Terms) -> Grant {
+    let scope = visitors::scope(message, terms);
+    // Other peers keep only the keys with a TTL that were written last.
+    let keeps_all = scope.is_some() || Extensions::keeps_lasting(message);
+    Grant {
+        scope,
+        only_own_writes: visitors::is_visiting(view),
+        oldest_expiring: if keeps_all { (0, 0) } else { applied.oldest_recent },
+        // Writes that the peer refuses would otherwise fill every message.
+        shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id()),
+    }
+}
+
+/// Returns the sections that every message of a round has.
+fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
+    Extensions {
+        scope: view.own_scope.as_ref().filter(|_| terms.is_stream()),
+        keeps_lasting: vouch::keeps_lasting(view),
+        ..Extensions::default()
+    }
+}
+
+/// Returns the optional sections of a Syn.
+pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -> Extensions<'a> {
+    let mut out = extend(view, terms);
+    match terms.stream {
+        Some(stream) if stream.pushes == Pushes::Offered => out.features = stream.offer,
+        Some(_) => {}
+        None => out.rates = opening.rates,
+    }
+    if !visitors::has_prefix(view.id()) {
+        out.ledger = vouch::for_syn(view, !terms.is_pull(), opening.plan.seed);
+    }
+    out.objections.clone_from(&opening.objections);
+    out
+}
+
+/// Returns the optional sections of an answer. Notes in `answer` what the parts have found.
+pub(super) fn extend_answer<'a>(
+    view: &'a View,
+    message: &Message<'_>,
+    found: &Comparison<'_>,
+    applied: &Applied,
+    terms: &Terms,
+    answer: &mut Answer,
+) -> Extensions<'a> {
+    let (mut out, is_syn) = (extend(view, terms), message.kind == Kind::Syn);
+    if let Some(stream) = terms.stream {
+        answer.features = Extensions::features(message).unwrap_or_default();
+        answer.is_first_ledger = vouch::is_first_ledger(view, message);
+        if message.asks() {
+            answer.lacks = found.missing.iter().filter_map(Lack::of).collect();
+            out.unheard = Unheard::among(view, &found.missing);
+        }
+        if is_syn {
+            out.features = stream.offer.agree(answer.features);
+            out.time = visitors::time(view, message.sender.id, applied.permanent_keys);
+        }
+    } else if is_syn {
+        out.rates = applied.rates.filter(|_| Extensions::rates(message).is_some());
+    }
+    answer.has_all_shared = is_syn && found.lacks_no_shared_key();
+    if terms.is_read_only() {
+        return out;
+    }
+    out.objections = view.shared.ledger().objections_for(message.sender.short);
+    if is_syn && !visitors::has_prefix(message.sender.id) {
+        // The grant of a visitor has removed some of the keys that the peer lacks.
+        let is_all = found.is_complete() && !visitors::is_visiting(view);
+        let lacked = is_all.then(|| found.missing.iter().map(|missing| missing.copy));
+        out.ledger = vouch::for_answer(view, message, lacked, applied.tally.seed);
+    }
+    out
+}
+
+/// Notes in `answer` what a push says. A push is not answered.
+pub(super) fn read_push(
+    view: &View,
+    message: &Message<'_>,
+    mut section: Push,
+    tally: &Tally,
+    answer: &mut Answer,
+) {
+    // If it could not be applied, a round must repair that.
+    section.asks_for_round |= tally.has_skipped;
+    let push = ReceivedPush::read(section, message, view);
+    answer.has_all_shared = push.has_found_same_state();
+    answer.push = Some(push);
+}

@@ -1,0 +1,105 @@
+//! What one step of the [protocol](super::protocol) hands to the next.
+
+use alloc::vec::Vec;
+
+use crate::round::Plan;
+use crate::round::answer::Report;
+use crate::round::apply::Tally;
+use crate::stream::control::ReceivedPush;
+use crate::stream::lack::Lack;
+use crate::stream::outbox::Source;
+use crate::wire::ledger::Objection;
+use crate::wire::push::Features;
+use crate::wire::rates::Rates;
+use crate::wire::short::ShortId;
+
+/// The plan for a Syn. [`Host::begin`](crate::Host::begin) creates it, and
+/// [`View::syn`](crate::View::syn) builds the message from it.
+#[derive(Debug)]
+pub struct Opening {
+    pub(super) plan: Plan,
+    pub(super) objections: Vec<Objection>,
+    pub(super) rates: Option<Rates>,
+}
+
+/// The result of applying a message.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Applied {
+    pub(crate) tally: Tally,
+    /// The source for the outbox, if the host passes the changes on.
+    pub(crate) source: Option<Source>,
+    /// The number of permanent shared keys, which a view does not know.
+    pub(crate) permanent_keys: u64,
+    /// The (version, short id) below which a key with a TTL stays only for its late expiry.
+    pub(crate) oldest_recent: (u64, ShortId),
+    /// The rates of the host before this message, if it has flow control.
+    pub(crate) rates: Option<Rates>,
+}
+
+/// The answer to a message.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Answer {
+    /// The message to send back to the peer, or `None` if the round is over.
+    pub message: Option<Vec<u8>>,
+    /// Whether to start another round immediately: the received message contained new updates, and
+    /// the peer has more. This is set at only one of the two hosts, even if both lack updates.
+    pub again: bool,
+    pub(crate) report: Report,
+    /// Whether the received message came from another process that uses this host's id.
+    pub(crate) is_for_twin: bool,
+    /// Whether the received message arrived on a read-only exchange.
+    pub(crate) is_for_follower: bool,
+    /// What the sender of the received message has announced.
+    pub(crate) features: Features,
+    /// Whether the received message advanced any copy.
+    pub(crate) is_news: bool,
+    /// Whether the received message was the first to show a ledger that this host lacks.
+    pub(crate) is_first_ledger: bool,
+    /// Whether the received message has shown that this host has all shared writes of the peer.
+    pub(crate) has_all_shared: bool,
+    /// Set if the received message was a push.
+    pub(crate) push: Option<ReceivedPush>,
+    /// On a stream, the updates that the received message has shown the peer to lack.
+    pub(crate) lacks: Vec<Lack>,
+}
+
+impl Answer {
+    /// Whether the received message came from another process that uses this host's id. Such a
+    /// message is not answered.
+    pub const fn is_for_twin(&self) -> bool {
+        self.is_for_twin
+    }
+
+    /// Whether the received message was a push, which is not part of any round.
+    pub const fn is_for_push(&self) -> bool {
+        self.push.is_some()
+    }
+
+    /// Whether the received message contained updates that were new to this host.
+    pub const fn is_for_news(&self) -> bool {
+        self.is_news
+    }
+
+    /// Whether the received message came from a read-only exchange, which drops all updates.
+    pub const fn is_for_read_only_peer(&self) -> bool {
+        self.features.is_read_only
+    }
+
+    /// The generation of this host's id in the digest or sketch of the received message.
+    #[doc(hidden)]
+    pub fn shown_generation(&self) -> Option<u64> {
+        self.report.own.map(|(generation, _)| generation)
+    }
+
+    /// Takes the updates that the received message has shown the peer of a stream to lack.
+    #[doc(hidden)]
+    pub fn take_lacks(&mut self) -> Vec<Lack> {
+        core::mem::take(&mut self.lacks)
+    }
+
+    /// Whether the peer will reply to this answer. If not, the round is complete.
+    pub const fn asks(&self) -> bool {
+        self.report.asks
+    }
+}

@@ -1,0 +1,99 @@
+//! The terms on which a peer gets updates. A round follows them, and does not know their reasons.
+
+use alloc::vec::Vec;
+
+use crate::maps::catch_up::Sendable;
+use crate::maps::log::subject::Subject;
+use crate::maps::status::Status;
+use crate::round::compare::Missing;
+use crate::round::decide::Payload;
+use crate::state::held::Held;
+use crate::state::view::View;
+use crate::wire::bounds::EVICTED;
+use crate::wire::entry::{Body, Entry};
+use crate::wire::scope::Scope;
+use crate::wire::short::ShortId;
+
+/// Which of the updates that a peer lacks an answer may have.
+#[derive(Debug)]
+pub(crate) struct Grant {
+    /// If set, the peer gets only these keys. The answer needs a [narrowed](View::narrowed) view.
+    pub(crate) scope: Option<Scope>,
+    /// Whether the peer gets only evictions, and the shared writes of this host.
+    pub(crate) only_own_writes: bool,
+    /// The peer gets no shared key with a TTL below this (version, short id).
+    pub(crate) oldest_expiring: (u64, ShortId),
+    /// Whether shared keys go first if not all updates fit.
+    pub(crate) shared_first: bool,
+}
+
+impl Grant {
+    /// Whether the peer may get any of these updates.
+    pub(super) fn allows(
+        &self,
+        view: &View,
+        Missing { short, copy, payload, .. }: &Missing<'_>,
+    ) -> bool {
+        let is_recent = (copy.reached().1, *short) >= self.oldest_expiring
+            || copy.write().is_none_or(|write| write.end_ms == 0);
+        let is_own = || {
+            *payload == Payload::HeaderOnly(EVICTED)
+                || copy.write().is_some_and(|write| write.writer == view.id())
+        };
+        is_recent && (!self.only_own_writes || is_own())
+    }
+
+    /// Cuts the updates of each map down to the scope. `excerpts` keeps the bytes.
+    pub(super) fn cut<'a>(
+        &self,
+        view: &View,
+        missing: &mut [Missing<'a>],
+        excerpts: &'a mut Vec<Option<Vec<u8>>>,
+        budget: usize,
+    ) {
+        let Some(scope) = &self.scope else { return };
+        *excerpts = missing.iter().map(|missing| excerpt(missing, view, scope, budget)).collect();
+        for (missing, excerpt) in missing.iter_mut().zip(excerpts) {
+            excerpt.iter().for_each(|entries| missing.updates = Sendable::of(entries));
+        }
+    }
+}
+
+/// Returns the entries that replace the missing ones, if any do: the card, and those about the keys
+/// in `scope`. To the peer, the others look replaced.
+///
+/// The entries end once they exceed `budget`. So the message omits some, and the peer asks for the
+/// rest.
+fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> Option<Vec<u8>> {
+    let Held::Map(copy) = missing.copy else { return None };
+    let first = missing.updates.first().filter(|_| copy.status == Status::Present)?.version;
+    match scope {
+        Scope::Prefix(prefix) if prefix.is_empty() => None,
+        Scope::Prefix(_) => {
+            let is_needed = |entry: &Entry<'_>| {
+                matches!(entry.body, Body::Card(_)) || entry.ops().any(|op| scope.has(op.key))
+            };
+            Some(join(missing.updates.clone().filter(is_needed), budget))
+        }
+        Scope::Key(key) => {
+            let mut newest = [Subject::Card, Subject::Key(key)].map(|subject| {
+                let version = copy.log.find(subject, &view.hasher)?.1.version;
+                copy.sendable_after(version.max(first) - 1)
+                    .next()
+                    .filter(|it| it.version == version)
+            });
+            newest.sort_unstable_by_key(|entry| entry.map(|entry| entry.version));
+            Some(join(newest.into_iter().flatten(), budget))
+        }
+    }
+}
+
+fn join<'a>(mut entries: impl Iterator<Item = Entry<'a>>, budget: usize) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    while bytes.len() <= budget
+        && let Some(entry) = entries.next()
+    {
+        bytes.extend_from_slice(entry.bytes);
+    }
+    bytes
+}

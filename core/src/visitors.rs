@@ -1,0 +1,59 @@
+//! Visitors: hosts that read the state and write shared keys, but never write a map of their own.
+//!
+//! No other host learns of a participant without a map, so a visitor leaves nothing behind. It is
+//! about to exit, so its peers must not rely on what it has received.
+
+use crate::data::Data;
+use crate::error::{Error, Limit};
+use crate::round::terms::Terms;
+use crate::state::view::View;
+use crate::wire::bounds::MAX_GENERATION;
+use crate::wire::extensions::Extensions;
+use crate::wire::message::Message;
+use crate::wire::scope::Scope;
+use crate::wire::time::Time;
+
+/// The start of the id of every visitor.
+pub(crate) const PREFIX: &[u8] = b"plasmid-visitor:";
+
+pub(crate) fn has_prefix(id: &[u8]) -> bool {
+    id.starts_with(PREFIX)
+}
+
+/// Whether the peer with this id is a visitor.
+pub(crate) fn is_visitor(view: &View, id: &[u8]) -> bool {
+    has_prefix(id) && view.copy(id).is_none()
+}
+
+/// Whether this host is a visitor. One that outlives its cluster must not bring the old state into
+/// the next one, so it sends only what it has written itself.
+pub(crate) fn is_visiting(view: &View) -> bool {
+    view.own().max_version == 0 && has_prefix(view.id())
+}
+
+/// Returns the keys to which the sender of a message limits its request.
+pub(crate) fn scope(message: &Message<'_>, terms: &Terms) -> Option<Scope> {
+    // A prefix costs a pass over all keys, which a follower must not be able to demand.
+    let may_ask = terms.is_stream() && !terms.is_read_only() && has_prefix(message.sender.id);
+    may_ask.then(|| Extensions::scope(message))?
+}
+
+/// Returns the section `time` for the answer to a Syn on a stream, if its sender is a visitor.
+pub(crate) fn time(view: &View, sender: &[u8], permanent_keys: u64) -> Option<Time> {
+    let wall_ms = has_prefix(sender).then(|| view.current_clock())??.wall_ms;
+    Some(Time { wall_ms, permanent_keys: view.peer_scope.as_ref().map(|_| permanent_keys) })
+}
+
+/// Evicts another participant without a change of the host's own map.
+pub(crate) fn evict(Data { state, copies, .. }: &mut Data, id: &[u8]) -> Result<(), Error> {
+    if *id == *state.id() {
+        return Err(Error::OwnParticipant);
+    }
+    let generation = state.copy(id).ok_or(Error::UnknownParticipant)?.generation;
+    let short = state.short(id);
+    let generation = copies.remembered_generation(state, generation, short);
+    Limit::Generation.check(generation, 0, MAX_GENERATION)?;
+    copies.follow_eviction(state, id, generation);
+    copies.show_eviction(state, short);
+    Ok(())
+}
