@@ -66,7 +66,7 @@ use crate::node::engine::health::Health;
 use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep, Setback};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::layout::routes::RING;
-use crate::node::engine::lifecycle::closing::{self, Closing};
+use crate::node::engine::lifecycle::closing::{Closing, outlook};
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::links::{Arrival, LinkEvent, Links};
@@ -295,13 +295,10 @@ impl Engine {
                 self.turn_at = now;
             }
             Event::Requested(Request::Close(timeout)) => {
-                // A visitor has no departure to announce, and waits for its writes by itself.
-                let is_mute = self.membership.card().is_none() || self.host.check_open().is_err();
-                if is_mute && !self.closing.has_begun() {
-                    return self.finish(Ending::default());
+                if let Some(ending) = self.closing.begin(timeout, context!(self))? {
+                    return self.finish(ending);
                 }
                 self.discovery.on_closing();
-                self.closing.begin(timeout, context!(self))?;
             }
         }
         self.dispatch()
@@ -613,7 +610,7 @@ impl Engine {
         self.dispatch()?;
         self.report();
         let (search, discovery, receipts) = (&self.search, &self.discovery, &self.receipts);
-        let view = closing::View { search, discovery, receipts, status: self.problems.reported() };
+        let view = outlook::View { search, discovery, receipts, status: self.problems.reported() };
         if let Some(ending) = self.closing.poll(view, context!(self))? {
             return self.finish(ending);
         }

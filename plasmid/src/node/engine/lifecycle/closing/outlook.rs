@@ -1,0 +1,165 @@
+//! Where a closing node stands: what it can expect of its [`Peers`], and what is at [`Stake`].
+
+use plasmid_core::{MemberState, Status};
+
+use crate::error::Error;
+use crate::node::engine::context::Context;
+use crate::node::engine::discovery::Discovery;
+use crate::node::engine::io::Ending;
+use crate::node::engine::lifecycle::search::Search;
+use crate::node::engine::links::link::Link;
+use crate::node::engine::receipts::Receipts;
+use crate::wait::seen::{Answers, WaitSeen};
+
+/// The parts whose state closing reads.
+#[derive(Clone, Copy)]
+pub(crate) struct View<'a> {
+    pub(crate) search: &'a Search,
+    pub(crate) discovery: &'a Discovery,
+    pub(crate) receipts: &'a Receipts,
+    pub(crate) status: &'a crate::node::status::Status,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Peers {
+    /// Too few have answered, and some still can.
+    Silent,
+    /// Enough have answered, but another machine has yet to confirm.
+    AnsweredNearby,
+    /// Enough have confirmed, or all live ones have answered.
+    Answered,
+    /// None stays, but one that leaves is about to confirm, and to get its own receipt.
+    Parting,
+    /// The cluster ends with this node.
+    Gone,
+}
+
+/// The most that would be lost if the node ended now, in ascending order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Stake {
+    Nothing,
+    /// Its departure or its own keys, which no connection can carry now.
+    Departure,
+    /// Shared writes that no member that stays is known to have, or no other machine.
+    Copies,
+    /// Messages, or shared writes of this node that no other one is known to have received.
+    Originals,
+}
+
+pub(super) struct Outlook {
+    pub(super) peers: Peers,
+    pub(super) stake: Stake,
+    is_confirmed: bool,
+    is_last_holder: bool,
+    objections: Vec<String>,
+    /// The number of this node's shared writes that no other one is known to have received.
+    unreceived: u64,
+    /// The name of a member that may still run.
+    survivor: Option<String>,
+}
+
+impl Outlook {
+    pub(super) fn new(seen: &WaitSeen, view: View<'_>, cx: &Context) -> Result<Self, Error> {
+        let Answers { confirmed, missing_machines, objections, unanswered, .. } = seen.answers()?;
+        let is_confirmed = confirmed >= seen.tally()?.needed;
+        let is_last_holder = cx.host.query(|host, receipts| receipts.is_last_holder(host))?;
+        let survivor = survivor(view.discovery, cx)?;
+        let unreceived = cx.host.query(|host, receipts| {
+            let received = view.search.is_over().then(|| receipts.received_writes(host));
+            host.unexpired_write_count().saturating_sub(received.unwrap_or(0))
+        })?;
+
+        let peers = if survivor.is_none() {
+            let mut timely = member_links(cx).filter(|link| !cx.health.is_late(link.id));
+            let is_asked = |link: &Link| unreceived > 0 || view.receipts.is_asking(link.id);
+            if timely.any(is_asked) { Peers::Parting } else { Peers::Gone }
+        } else if is_confirmed
+            || unanswered.is_empty() && !objections.is_empty()
+            || cx.host.read(plasmid_core::Host::others_alive)? == 0
+        {
+            if missing_machines > 0 { Peers::AnsweredNearby } else { Peers::Answered }
+        } else {
+            Peers::Silent
+        };
+
+        let stake = if unreceived > 0 || cx.host.read(plasmid_core::Host::has_messages)? {
+            Stake::Originals
+        } else if is_last_holder || missing_machines > 0 {
+            Stake::Copies
+        } else if (cx.has_met_peer || cx.host.read(has_own_keys)?)
+            && !member_links(cx).any(|link| link.short.is_some() && link.can_send())
+        {
+            Stake::Departure
+        } else {
+            Stake::Nothing
+        };
+        Ok(Outlook { peers, stake, is_confirmed, is_last_holder, objections, unreceived, survivor })
+    }
+
+    /// Whether a peer that has gone has brought a write after the question.
+    pub(super) const fn is_outdated(&self) -> bool {
+        self.is_confirmed && self.is_last_holder
+    }
+
+    /// The first peer can be another new node, with which the writes would soon end.
+    pub(super) fn needs_more_peers(&self, search: &Search) -> bool {
+        !search.is_over() && (!search.is_joined() || self.stake == Stake::Originals)
+    }
+
+    /// Says how closing has gone. `store` is the request for the node's last changes.
+    pub(super) fn ending(
+        self,
+        seen: &WaitSeen,
+        store: u64,
+        view: View<'_>,
+        cx: &Context,
+    ) -> Result<Ending, Error> {
+        let storage = cx.storage;
+        // The writes that a disk has are not at risk, unless they are refused.
+        let loss = if !self.is_confirmed && !self.objections.is_empty() {
+            Some(self.objections.join("; "))
+        } else if storage.has_file() || storage.has_disk() && storage.result(store) == Some(true) {
+            None
+        } else if self.unreceived > 0 {
+            let what = match self.unreceived {
+                1 => "a shared write".to_owned(),
+                count => format!("{count} shared writes"),
+            };
+            let reason = view.status.explain();
+            Some(format!("no other node is known to have received {what}: {reason}"))
+        } else if self.is_last_holder && cx.host.read(plasmid_core::Host::has_unexpired_writes)? {
+            let text = "no member that stays is known to have the latest shared writes";
+            self.survivor.map(|member| format!("{text}: {member} does not answer"))
+        } else {
+            None
+        };
+        let warnings = Vec::from_iter(loss.map(|reason| format!("the node closes, but {reason}")));
+        let unconfirmed = (self.peers == Peers::Silent).then(|| seen.timed_out()).transpose()?;
+        Ok(Ending { warnings, unconfirmed })
+    }
+}
+
+fn member_links<'a>(cx: &Context<'a>) -> impl Iterator<Item = &'a Link> {
+    cx.links.iter().filter(|link| link.member().is_some())
+}
+
+fn has_own_keys(host: &plasmid_core::Host) -> bool {
+    host.participant(host.id()).is_some_and(|own| !own.is_empty())
+}
+
+/// Names a member that may still run. Without one, the cluster ends with this node.
+fn survivor(discovery: &Discovery, cx: &Context) -> Result<Option<String>, Error> {
+    let has_ended = |id: &[u8]| {
+        cx.roster.with_id(id).is_some_and(|it| discovery.is_refused_by(it))
+            && !cx.links.linked().contains(id)
+    };
+    let member = cx.host.read(|host| {
+        let member = host.view().participants().into_iter().find(|one| {
+            let is_present =
+                one.status() == Status::Present && one.member_state() != MemberState::Stopped;
+            one.id() != host.id() && is_present && !has_ended(one.id())
+        });
+        member.map(|member| format!("'{}'", member.id().escape_ascii()))
+    })?;
+    Ok(member.or_else(|| Some(format!("port {} of this machine", discovery.silent_port()?))))
+}
