@@ -364,8 +364,7 @@ impl Engine {
     /// Whether changes must leave on a connection. The driver then reports each local write, after
     /// the number that this returns. Otherwise the ring alone carries them.
     pub(crate) fn awaited_write(&self) -> Option<u64> {
-        let is_sending = !self.layout.routes().peers().is_empty() || self.rounds.follows_changes();
-        is_sending.then(|| self.pushes.written())
+        self.pushes.awaited_write(self.layout.routes(), &self.rounds)
     }
 
     /// Whether the driver must report each write of a sibling. Otherwise it looks when it wakes.
@@ -684,21 +683,15 @@ impl Engine {
         let cx = context!(self);
         self.discovery.on_tick(needs!(self), cx);
         self.addresses.on_tick(!self.closing.has_begun(), cx);
-        // The program can bring changes in by a transport of its own.
-        self.pushes.on_arrival(None, routes);
-        self.pushes.on_drained(routes);
+        self.pushes.on_tick(routes);
         self.problems.on_tick(&self.liveness, self.siblings.problem(&self.layout, cx), cx);
         self.identity.on_tick(cx)?;
         self.dispatch()
     }
 
     fn choose_routes(&mut self) -> Result<(), Error> {
-        // The peers rely on the old routes for all changes so far.
         self.on_writes()?;
-        if self.pushes.is_pending() {
-            let peers = self.layout.routes().peers().to_vec();
-            peers.into_iter().try_for_each(|peer| self.push(peer))?;
-        }
+        self.pushes.owed(self.layout.routes()).into_iter().try_for_each(|peer| self.push(peer))?;
         self.layout.poll(context!(self));
         self.siblings.follow(&self.layout, &*context!(self));
         self.host.lock().write(|host| match self.layout.routes().last_stops() {
@@ -745,20 +738,11 @@ impl Engine {
         }
     }
 
-    /// Sends what waits on a connection. Only the carrier of a peer gets changes.
+    /// Sends what waits on a connection.
     fn transmit(&mut self, id: LinkId) -> Result<(), Error> {
-        // A peer must know of a write before it confirms it, and of a departure before it sees the
-        // connection close.
-        let needs_own = self.receipts.is_asking(id) || self.closing.has_begun();
-        let (routes, is_carrier) = (self.layout.routes(), |it| self.layout.carrier(it) == Some(id));
-        let wants = |peer, source| {
-            is_carrier(peer) && (routes.carries(source, peer) || needs_own && routes.is_own(source))
-        };
-        if let Some(peer) = self.links.transmit(id, wants, self.now)?
-            && is_carrier(peer)
-            && (needs_own || routes.peers().contains(&peer))
-        {
-            self.pushes.defer(peer, self.now);
+        let filter = pushes::Filter::new(id, &self.layout, &self.receipts, &self.closing);
+        if let Some(peer) = self.links.transmit(id, |to, from| filter.passes(to, from), self.now)? {
+            self.pushes.on_rest(peer, &filter, self.now);
         }
         self.dispatch()
     }

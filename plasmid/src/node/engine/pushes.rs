@@ -1,12 +1,53 @@
-//! Decides which peer gets its push next.
+//! Decides which peer gets its push next, and which changes a connection carries.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use plasmid_core::Source;
 use plasmid_core::wire::ShortId;
 
+use crate::node::engine::io::LinkId;
+use crate::node::engine::layout::Layout;
 use crate::node::engine::layout::routes::Routes;
+use crate::node::engine::lifecycle::closing::Closing;
+use crate::node::engine::receipts::Receipts;
+use crate::node::engine::rounds::Rounds;
 use crate::node::engine::times::CONFIRMERS_FIRST;
+
+/// Selects the changes for one connection. Only the carrier of a peer gets any.
+pub(super) struct Filter<'a> {
+    link: LinkId,
+    layout: &'a Layout,
+    /// Whether the peer gets this node's own changes even if it is on no route.
+    needs_own: bool,
+}
+
+impl<'a> Filter<'a> {
+    /// A peer must know of a write before it confirms it, and of a departure before it sees the
+    /// connection close.
+    pub(super) fn new(
+        link: LinkId,
+        layout: &'a Layout,
+        receipts: &Receipts,
+        closing: &Closing,
+    ) -> Self {
+        Filter { link, layout, needs_own: receipts.is_asking(link) || closing.has_begun() }
+    }
+
+    pub(super) fn passes(&self, peer: ShortId, source: Source) -> bool {
+        let routes = self.layout.routes();
+        self.is_carrier(peer)
+            && (routes.carries(source, peer) || self.needs_own && routes.is_own(source))
+    }
+
+    fn passes_any(&self, peer: ShortId) -> bool {
+        self.is_carrier(peer) && (self.needs_own || self.layout.routes().peers().contains(&peer))
+    }
+
+    fn is_carrier(&self, peer: ShortId) -> bool {
+        self.layout.carrier(peer) == Some(self.link)
+    }
+}
 
 #[derive(Default)]
 pub(super) struct Pushes {
@@ -24,8 +65,9 @@ pub(super) struct Pushes {
 }
 
 impl Pushes {
-    pub(super) const fn written(&self) -> u64 {
-        self.written
+    /// The number of the last known local write, if the next one must leave on a connection.
+    pub(super) fn awaited_write(&self, routes: &Routes, rounds: &Rounds) -> Option<u64> {
+        (!routes.peers().is_empty() || rounds.follows_changes()).then_some(self.written)
     }
 
     pub(super) fn next_at(&self) -> Duration {
@@ -47,16 +89,16 @@ impl Pushes {
             if first.is_empty() || first.contains(&peer) {
                 self.due.push(peer);
             } else {
-                self.defer(peer, later_at.unwrap_or(now + CONFIRMERS_FIRST));
+                self.later.insert((later_at.unwrap_or(now + CONFIRMERS_FIRST), peer));
             }
         }
         true
     }
 
-    /// Schedules a push for after `at`. The rest of a long one waits for a later turn of the
-    /// driver, so that a busy writer cannot keep that from other work.
-    pub(super) fn defer(&mut self, peer: ShortId, at: Duration) {
-        self.later.insert((at, peer));
+    /// Schedules the rest of a long push. It waits for a later turn of the driver, so that a busy
+    /// writer cannot keep that from other work.
+    pub(super) fn on_rest(&mut self, peer: ShortId, filter: &Filter, now: Duration) {
+        self.later.extend(filter.passes_any(peer).then_some((now, peer)));
     }
 
     pub(super) fn prefer(&mut self, peer: ShortId) {
@@ -75,9 +117,17 @@ impl Pushes {
         }
     }
 
-    /// Whether some change has yet to take the routes.
-    pub(super) fn is_pending(&self) -> bool {
-        self.has_arrivals || !self.due.is_empty() || !self.later.is_empty()
+    /// The program can bring changes in by a transport of its own.
+    pub(super) fn on_tick(&mut self, routes: &Routes) {
+        self.on_arrival(None, routes);
+        self.on_drained(routes);
+    }
+
+    /// The peers that need a push before the routes change. They rely on the old routes for all
+    /// changes so far.
+    pub(super) fn owed(&self, routes: &Routes) -> Vec<ShortId> {
+        let is_pending = self.has_arrivals || !self.due.is_empty() || !self.later.is_empty();
+        if is_pending { routes.peers().to_vec() } else { Vec::new() }
     }
 
     /// Returns the next peer that is due for a push.
