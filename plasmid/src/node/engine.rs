@@ -63,9 +63,8 @@ use crate::node::engine::addresses::own::OwnAddresses;
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::health::Health;
-use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep, Setback};
+use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingStep};
 use crate::node::engine::layout::Layout;
-use crate::node::engine::layout::routes::RING;
 use crate::node::engine::lifecycle::closing::{Closing, outlook};
 use crate::node::engine::lifecycle::search::Search;
 use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
@@ -275,10 +274,7 @@ impl Engine {
             Event::RingMapped(memory, invitation) => self.set_ring(Some((memory, invitation)))?,
             Event::RingFailed(setback, error) => {
                 self.siblings.on_failed(setback, &error, context!(self));
-                if setback == Setback::Refusal {
-                    self.membership.on_ring_failed();
-                    self.execute(Command::Ring(RingStep::Leave))?;
-                }
+                self.membership.on_ring_failed(setback);
             }
             Event::Requested(Request::Join(join)) => {
                 let cx = context!(self);
@@ -597,13 +593,7 @@ impl Engine {
         if !self.identity.is_renaming() {
             self.search.poll(&self.discovery, self.membership.is_current()?, context!(self))?;
         }
-        if self.siblings.is_entering() {
-            let (is_current, cx) = (self.membership.is_current()?, context!(self));
-            let is_calling = cx.links.unanswered().any(|it| it.ip().is_loopback());
-            let is_looking = !is_current || is_calling || self.discovery.has_pending_port(true, cx);
-            cx.ask_if(!is_current && cx.phase.is_settled(), Command::ReadCards);
-            self.siblings.poll(is_looking, &self.layout, cx);
-        }
+        self.siblings.poll(&self.membership, &self.discovery, &self.layout, context!(self))?;
         self.on_writes()?;
         self.receipts.poll(&self.layout, context!(self))?;
         self.dispatch()?;
@@ -721,11 +711,7 @@ impl Engine {
 
     fn report(&mut self) {
         let addresses = self.membership.card().map(|it| it.addresses.clone()).unwrap_or_default();
-        let mut progress = self.search.progress();
-        if progress.is_settled && self.siblings.is_entering() {
-            progress.is_settled = false;
-            progress.waits_for = "a sibling has yet to share its memory".to_owned();
-        }
+        let progress = self.siblings.delay(self.search.progress());
         let own = (progress, addresses, self.siblings.invitation().is_some());
         self.actions.extend(self.problems.report(own, &self.discovery, &self.host));
     }
@@ -749,13 +735,7 @@ impl Engine {
 
     fn read_ring(&mut self, is_retry: bool) -> Result<(), Error> {
         let found = self.siblings.read(is_retry, &self.layout, context!(self))?;
-        let Some(has_shared_key) = found else { return Ok(()) };
-        self.on_arrival(Arrival {
-            source: Some(RING),
-            link: None,
-            has_shared_key,
-            is_by_round: false,
-        })
+        found.map_or(Ok(()), |arrival| self.on_arrival(arrival))
     }
 
     fn set_ring(&mut self, ring: Option<(Memory, Invitation)>) -> Result<(), Error> {

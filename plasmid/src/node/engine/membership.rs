@@ -13,7 +13,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::Card;
 use crate::node::card::place::Place;
-use crate::node::engine::io::ignore_nonfatal;
+use crate::node::engine::io::{Setback, ignore_nonfatal};
 use crate::node::engine::links::Links;
 use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::times::{GIVE_UP, scan_delay};
@@ -110,10 +110,13 @@ impl Membership {
         })
     }
 
-    /// Gives shared memory up. The card says so, and the siblings then use their connections.
-    pub(super) const fn on_ring_failed(&mut self) {
-        self.place.shares_memory = false;
-        self.scan_now();
+    /// Gives shared memory up after a refusal. The card says so, and the siblings then use their
+    /// connections.
+    pub(super) fn on_ring_failed(&mut self, setback: Setback) {
+        if setback == Setback::Refusal {
+            self.place.shares_memory = false;
+            self.scan_now();
+        }
     }
 
     /// Publishes `card` with this node's place, if that changes anything. Returns whether it does.

@@ -16,15 +16,20 @@ use crate::host::Host;
 use crate::lock::Siblings as _;
 use crate::node::card::mapped::Mapped;
 use crate::node::engine::context::{Command, Context, Urgency};
-use crate::node::engine::io::{LinkId, Setback};
+use crate::node::engine::discovery::Discovery;
+use crate::node::engine::io::{LinkId, RingStep, Setback};
 use crate::node::engine::layout::Layout;
+use crate::node::engine::layout::routes::RING;
+use crate::node::engine::links::Arrival;
 use crate::node::engine::links::link::Link;
+use crate::node::engine::membership::Membership;
 use crate::node::engine::membership::roster::Member;
 use crate::node::engine::siblings::outsiders::{Outsiders, can_meet};
 use crate::node::engine::times::{CALL, PROMPT};
 use crate::node::memory::Memory;
 use crate::node::ring_end::RingEnd;
 use crate::node::stats::RingCounts;
+use crate::node::status::Progress;
 
 /// The stages of a new node's entry into the ring.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,14 +85,20 @@ impl Siblings {
         if self.ring.is_none() || setback == Setback::Refusal {
             self.failure = Some((setback, text));
         }
+        cx.ask_if(setback == Setback::Refusal, Command::Ring(RingStep::Leave));
     }
 
     pub(super) const fn counts(&self) -> RingCounts {
         self.counts
     }
 
-    pub(super) fn is_entering(&self) -> bool {
-        self.entry != Entry::Done
+    /// Keeps the program waiting after the search, until the entry is done.
+    pub(super) fn delay(&self, mut progress: Progress) -> Progress {
+        if progress.is_settled && self.entry != Entry::Done {
+            progress.is_settled = false;
+            progress.waits_for = "a sibling has yet to share its memory".to_owned();
+        }
+        progress
     }
 
     pub(super) const fn is_pooled(&self) -> bool {
@@ -118,14 +129,13 @@ impl Siblings {
     }
 
     /// Pulls from the ring, and handles what any thread has found there. With `is_retry`, applies
-    /// the pushes that wait for a round. Returns `None` without changes, and otherwise whether
-    /// any is of a shared key.
+    /// the pushes that wait for a round. Returns `None` without changes.
     pub(super) fn read(
         &mut self,
         is_retry: bool,
         layout: &Layout,
         cx: &mut Context,
-    ) -> Result<Option<bool>, Error> {
+    ) -> Result<Option<Arrival>, Error> {
         let (Some((ring, _)), Ok(())) = (&self.ring, cx.host.check_open()) else { return Ok(None) };
         if is_retry { ring.retry(cx.host.lock()) } else { ring.pull(cx.host.lock()) }?;
         let (pulled, pushed) = ring.take_findings();
@@ -151,7 +161,8 @@ impl Siblings {
                 Command::Test(link, Duration::ZERO),
             ]);
         }
-        Ok(is_news.then_some(has_shared_key))
+        let source = Some(RING);
+        Ok(is_news.then_some(Arrival { source, link: None, has_shared_key, is_by_round: false }))
     }
 
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
@@ -174,8 +185,25 @@ impl Siblings {
         self.is_pooled = directory.is_some() && sharing.all(|it| it.directory == directory);
     }
 
+    pub(super) fn poll(
+        &mut self,
+        membership: &Membership,
+        discovery: &Discovery,
+        layout: &Layout,
+        cx: &mut Context,
+    ) -> Result<(), Error> {
+        if self.entry != Entry::Done {
+            let is_current = membership.is_current()?;
+            let is_calling = cx.links.unanswered().any(|it| it.ip().is_loopback());
+            let is_looking = !is_current || is_calling || discovery.has_pending_port(true, cx);
+            cx.ask_if(!is_current && cx.phase.is_settled(), Command::ReadCards);
+            self.enter(is_looking, layout, cx);
+        }
+        Ok(())
+    }
+
     /// Takes the next step of the entry. With `is_looking`, the node may yet find a sibling.
-    pub(super) fn poll(&mut self, is_looking: bool, layout: &Layout, cx: &mut Context) {
+    fn enter(&mut self, is_looking: bool, layout: &Layout, cx: &mut Context) {
         let link = layout.ring_readers().next().and_then(|id| cx.links.get(id));
         if let Some(link) = link.filter(|it| self.rounds.is_none_or(|(id, _)| id != it.id)) {
             // One round may be under way. A peer that starts them may have begun the next one.
