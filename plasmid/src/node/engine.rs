@@ -168,9 +168,7 @@ macro_rules! context {
             storage: &$engine.storage,
             phase: $engine.search.phase(),
             has_met_peer: $engine.search.has_met_peer(),
-            is_brief: $engine.membership.card().is_none()
-                && $engine.now < TICK
-                && !$engine.discovery.is_wanting(),
+            is_brief: $engine.discovery.is_brief($engine.membership.card(), $engine.now),
             out: &mut $engine.commands,
         }
     };
@@ -179,7 +177,12 @@ macro_rules! context {
 /// Likewise for the parts whose needs discovery serves.
 macro_rules! needs {
     ($it:ident) => {
-        discovery::View { layout: &$it.layout, liveness: &$it.liveness }
+        discovery::View {
+            layout: &$it.layout,
+            liveness: &$it.liveness,
+            identity: &$it.identity,
+            is_downloading: $it.search.is_downloading(),
+        }
     };
 }
 
@@ -266,7 +269,7 @@ impl Engine {
             Event::Connected(id, ends) => self.links.on_connected(id, ends, now)?,
             Event::ConnectFailed(id, error) => self.links.on_connect_failed(id, error, now),
             Event::Accepted(id, ends) => {
-                self.links.on_accepted(id, ends, worth(&self.layout, &self.liveness), now)?
+                self.links.on_accepted(id, ends, |link| needs!(self).worth(link), now)?
             }
             Event::Closed(id) => self.links.on_closed(id, now),
             Event::AddressGone(ip) => self.addresses.on_gone(ip, context!(self)),
@@ -475,9 +478,7 @@ impl Engine {
                 self.search.on_download(link, cx)
             }
             Sign::RoundDone => {
-                if link.is_outbound() && link.rounds() == 1 {
-                    self.discovery.on_answered(link, cx);
-                }
+                self.discovery.on_round_done(link, cx);
                 self.addresses.on_round_done(link, cx);
                 self.search.on_round_done(link, cx);
                 self.rounds.on_round_done(link, cx.now);
@@ -550,7 +551,7 @@ impl Engine {
                 false => self.links.ask_for_round(id),
             },
             Command::Redial(address) => {
-                if !self.identity.is_renaming() && self.discovery.redial(address, cx) {
+                if self.discovery.redial(address, needs!(self), cx) {
                     self.links.call(address, PROBE, now);
                 }
             }
@@ -664,7 +665,7 @@ impl Engine {
         if !self.storage.has_file() {
             self.host.tick_at(wall)?;
         }
-        self.links.dismiss_surplus(worth(&self.layout, &self.liveness), self.now);
+        self.links.dismiss_surplus(|link| needs!(self).worth(link), self.now);
         if self.problems.notice_excess(&self.host, self.now)? && self.health.on_excess(self.now) {
             self.membership.scan_now();
         }
@@ -698,12 +699,7 @@ impl Engine {
         while let Some(id) = self.rounds.next_round(&*context!(self))? {
             self.links.start_round(id, self.now);
         }
-        // Any other connection would bring the same state again, or carry an id that is not stored.
-        let is_focused = rounds::focus(&*context!(self)).is_some();
-        let must_wait = is_focused || self.search.is_downloading() || self.identity.is_renaming();
-        while let Some(address) =
-            self.discovery.next_call(needs!(self), must_wait, &*context!(self))
-        {
+        while let Some(address) = self.discovery.next_call(needs!(self), &*context!(self)) {
             self.links.call(address, CALL, self.now);
         }
         self.dispatch()
@@ -754,13 +750,5 @@ impl Engine {
         self.report();
         self.actions.push_back(Action::Finish(ending));
         Ok(())
-    }
-}
-
-/// Says whether a connection is on a route, and whether it is watched.
-fn worth(layout: &Layout, liveness: &Liveness) -> impl Fn(&Link) -> (bool, bool) {
-    |link| {
-        let is_routed = link.short.is_some_and(|peer| layout.routes().is_target(peer));
-        (is_routed, link.tag().is_some_and(|tag| liveness.watches(tag)))
     }
 }

@@ -21,7 +21,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::MemberState;
 
-use crate::node::card::Phase;
+use crate::node::card::{Card, Phase};
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::history::{History, Outcome};
 use crate::node::engine::discovery::lookups::Lookups;
@@ -32,7 +32,9 @@ use crate::node::engine::io::{Action, Found, LinkId};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
+use crate::node::engine::membership::identity::Identity;
 use crate::node::engine::membership::roster::{Member, Roster};
+use crate::node::engine::rounds;
 use crate::node::engine::times::{LINGER, MOMENT, OCCASIONS, PROMPT, SLOW_RETRY, TICK};
 use crate::node::seeds::Seed;
 
@@ -57,6 +59,17 @@ const SEEDS: usize = 3;
 pub(super) struct View<'a> {
     pub(super) layout: &'a Layout,
     pub(super) liveness: &'a Liveness,
+    pub(super) identity: &'a Identity,
+    /// Whether the search receives a large state.
+    pub(super) is_downloading: bool,
+}
+
+impl View<'_> {
+    /// Says whether a connection is on a route, and whether it is watched.
+    pub(super) fn worth(self, link: &Link) -> (bool, bool) {
+        let is_routed = link.short.is_some_and(|peer| self.layout.routes().is_target(peer));
+        (is_routed, link.tag().is_some_and(|tag| self.liveness.watches(tag)))
+    }
 }
 
 #[derive(Debug)]
@@ -185,8 +198,13 @@ impl Discovery {
     }
 
     /// Whether a wait needs connections.
-    pub(super) fn is_wanting(&self) -> bool {
+    fn is_wanting(&self) -> bool {
         !self.wanted.is_empty()
+    }
+
+    /// Decides [`Context::is_brief`] for the node with this `card`.
+    pub(super) fn is_brief(&self, card: Option<&Card>, now: Duration) -> bool {
+        card.is_none() && now < TICK && !self.is_wanting()
     }
 
     /// The contents of the address file.
@@ -258,7 +276,10 @@ impl Discovery {
     }
 
     /// Returns whether to call an address now. A call that is under way can have lost its packet.
-    pub(super) fn redial(&mut self, address: SocketAddr, cx: &Context) -> bool {
+    pub(super) fn redial(&mut self, address: SocketAddr, view: View, cx: &Context) -> bool {
+        if view.identity.is_renaming() {
+            return false;
+        }
         let is_calling = cx.links.calls().any(|at| at == address)
             && cx.now < self.history.tried_at(address) + PROMPT;
         let is_full =
@@ -304,7 +325,10 @@ impl Discovery {
     }
 
     /// Records the first round on a connection that this node has opened.
-    pub(super) fn on_answered(&mut self, link: &Link, cx: &Context) {
+    pub(super) fn on_round_done(&mut self, link: &Link, cx: &Context) {
+        if !link.is_outbound() || link.rounds() != 1 {
+            return;
+        }
         // The newest connection is the least likely to be dead.
         let others = cx.links.outbound().filter(|it| it.id != link.id && it.rounds() > 0);
         self.needed_at.extend(others.filter(|it| it.peer() == link.peer()).map(|it| (it.id, None)));
@@ -411,13 +435,11 @@ impl Discovery {
     }
 
     /// Returns the next address to call. The engine calls it before it asks again.
-    pub(super) fn next_call(
-        &mut self,
-        view: View,
-        must_wait: bool,
-        cx: &Context,
-    ) -> Option<SocketAddr> {
+    pub(super) fn next_call(&mut self, view: View, cx: &Context) -> Option<SocketAddr> {
         self.next_at = None;
+        // Any other connection would bring the same state again, or carry an id that is not stored.
+        let must_wait =
+            rounds::focus(cx).is_some() || view.is_downloading || view.identity.is_renaming();
         if must_wait || cx.links.calls().count() >= MAX_CALLS {
             return None;
         }
