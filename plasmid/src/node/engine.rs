@@ -474,9 +474,7 @@ impl Engine {
                 self.identity.on_round_message(link, cx)?;
                 self.receipts.on_round_message(link, cx);
             }
-            Sign::Download if !cx.phase.is_settled() || self.health.is_alone(cx.now) => {
-                self.search.on_download(link, cx)
-            }
+            Sign::Download => self.search.on_download(link, cx),
             Sign::RoundDone => {
                 self.discovery.on_round_done(link, cx);
                 self.addresses.on_round_done(link, cx);
@@ -511,8 +509,8 @@ impl Engine {
             } else {
                 self.storage.on_pooled_change();
             }
-            self.commands.extend(self.search.on_shared_key().then_some(Command::ReadCards));
         }
+        self.search.on_arrival(arrival, context!(self));
         self.rounds.on_change();
         self.membership.on_change(self.now)
     }
@@ -590,10 +588,8 @@ impl Engine {
         self.commands.extend(self.health.poll(interests, self.rounds.can_lend(), links, self.now));
         self.liveness.poll(context!(self));
         self.connect()?;
-        // The program can rely on the id of a node that is ready.
-        if !self.identity.is_renaming() {
-            self.search.poll(&self.discovery, self.membership.is_current()?, context!(self))?;
-        }
+        let is_current = self.membership.is_current()?;
+        self.search.poll(&self.discovery, &self.identity, is_current, context!(self))?;
         self.siblings.poll(&self.membership, &self.discovery, &self.layout, context!(self))?;
         self.on_writes()?;
         self.receipts.poll(&self.layout, context!(self))?;

@@ -26,8 +26,9 @@ use crate::node::card::{Card, Phase};
 use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::discovery::Discovery;
 use crate::node::engine::io::{Join, LinkId};
-use crate::node::engine::links::Links;
 use crate::node::engine::links::link::{CloseReason, Hold, Link};
+use crate::node::engine::links::{Arrival, Links};
+use crate::node::engine::membership::identity::Identity;
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{GIVE_UP, MAX_BREAK, MAX_SEARCH};
 use crate::node::status::Progress;
@@ -120,9 +121,12 @@ impl Search {
         cx.ask(Command::ReadCards);
     }
 
-    /// Records that a peer has brought a shared key. Returns whether that is the first state.
-    pub(crate) const fn on_shared_key(&mut self) -> bool {
-        !std::mem::replace(&mut self.progress.has_state, true)
+    /// Records the first shared key that a peer brings.
+    pub(crate) fn on_arrival(&mut self, arrival: Arrival, cx: &mut Context) {
+        if arrival.has_shared_key && !self.progress.has_state {
+            self.progress.has_state = true;
+            cx.ask(Command::ReadCards);
+        }
     }
 
     /// Keeps a caller from another machine waiting during a download.
@@ -134,8 +138,15 @@ impl Search {
         }
     }
 
-    /// Lets only this connection bring the state.
+    /// Handles a part of a large state. A settled node that has peers keeps using all of them.
     pub(crate) fn on_download(&mut self, link: &Link, cx: &mut Context) {
+        if !self.phase.is_settled() || cx.health.is_alone(cx.now) {
+            self.download_from(link, cx);
+        }
+    }
+
+    /// Lets only this connection bring the state.
+    fn download_from(&mut self, link: &Link, cx: &mut Context) {
         self.part = Some((cx.now, link.peer().unwrap_or_default().to_vec()));
         cx.ask_if(self.download.replace(link.id) != Some(link.id), Command::ReadCards);
     }
@@ -183,9 +194,14 @@ impl Search {
     pub(crate) fn poll(
         &mut self,
         discovery: &Discovery,
+        identity: &Identity,
         is_current: bool,
         cx: &mut Context,
     ) -> Result<(), Error> {
+        // The program can rely on the id of a node that is ready.
+        if identity.is_renaming() {
+            return Ok(());
+        }
         self.review_download(cx);
         self.rounds.retain(|id, _| cx.links.get(*id).is_some());
         let (mut phase, mut waits_for, mut has_tried_enough) = (self.phase, String::new(), true);
@@ -219,7 +235,7 @@ impl Search {
             link.rounds() == 0 || is_searching && has_state
         };
         if let Some(link) = is_searching.then(|| fetcher(cx)).flatten() {
-            self.on_download(link, cx);
+            self.download_from(link, cx);
         } else if self.download.is_some_and(|id| !cx.links.get(id).is_some_and(goes_on)) {
             let held = cx.links.iter().filter(|link| link.is_held(Hold::Download));
             cx.out.extend(held.map(|link| Command::Release(link.id, Hold::Download)));
