@@ -368,7 +368,7 @@ impl Engine {
 
     /// Whether the driver must report each write of a sibling. Otherwise it looks when it wakes.
     pub(crate) fn awaits_siblings(&self) -> bool {
-        self.awaited_write().is_some() || self.storage.has_dir() && !self.siblings.is_pooled()
+        self.awaited_write().is_some() || self.storage.awaits_siblings(self.siblings.is_pooled())
     }
 
     /// The status as of the last [`Action::Report`].
@@ -503,13 +503,7 @@ impl Engine {
     fn on_arrival(&mut self, arrival: Arrival) -> Result<(), Error> {
         self.pushes.on_arrival(arrival.source, self.layout.routes());
         self.layout.on_arrival(arrival, context!(self));
-        if arrival.has_shared_key {
-            if arrival.link.is_some() || !self.siblings.is_pooled() {
-                self.storage.on_shared_change();
-            } else {
-                self.storage.on_pooled_change();
-            }
-        }
+        self.storage.on_arrival(arrival, self.siblings.is_pooled());
         self.search.on_arrival(arrival, context!(self));
         self.rounds.on_change();
         self.membership.on_change(self.now)
@@ -657,10 +651,7 @@ impl Engine {
     /// Does the periodic work of all parts, which so needs only one wakeup.
     fn tick(&mut self, wall: Duration) -> Result<(), Error> {
         self.tick_at = self.now + TICK;
-        // A host with a file ticks in each sync, because that can block.
-        if !self.storage.has_file() {
-            self.host.tick_at(wall)?;
-        }
+        self.storage.on_tick(&self.host, wall)?;
         self.links.dismiss_surplus(|link| needs!(self).worth(link), self.now);
         if self.problems.notice_excess(&self.host, self.now)? && self.health.on_excess(self.now) {
             self.membership.scan_now();

@@ -7,7 +7,10 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use crate::error::Error;
+use crate::host::Host;
 use crate::node::engine::io::{Job, Stored};
+use crate::node::engine::links::Arrival;
 use crate::node::engine::times::{MOMENT, TICK};
 
 /// The jobs of one kind.
@@ -71,12 +74,21 @@ impl Storage {
         self.has_file
     }
 
-    pub(super) const fn has_dir(&self) -> bool {
-        self.has_dir
-    }
-
     pub(super) const fn has_disk(&self) -> bool {
         self.has_file || self.has_dir
+    }
+
+    /// Whether each write in the ring must be appended at once.
+    pub(super) const fn awaits_siblings(&self, is_pooled: bool) -> bool {
+        self.has_dir && !is_pooled
+    }
+
+    /// Ticks a host without a file. Any other one ticks in each sync, because that can block.
+    pub(super) fn on_tick(&self, host: &Host, wall: Duration) -> Result<(), Error> {
+        if !self.has_file {
+            host.tick_at(wall)?;
+        }
+        Ok(())
     }
 
     /// Has the host's own changes stored, so that its peers can see them.
@@ -86,14 +98,20 @@ impl Storage {
         }
     }
 
-    pub(super) fn on_shared_change(&mut self) {
-        if self.has_dir {
+    /// With `is_pooled`, the siblings in the ring store their writes in this data directory.
+    pub(super) fn on_arrival(&mut self, arrival: Arrival, is_pooled: bool) {
+        if !arrival.has_shared_key {
+            return;
+        }
+        if is_pooled && arrival.link.is_none() {
+            self.on_pooled_change();
+        } else if self.has_dir {
             self.append.schedule(self.append.started_at + MOMENT);
         }
     }
 
     /// A sibling has stored this change, so it waits for the next sync, but not for a slow one.
-    pub(super) fn on_pooled_change(&mut self) {
+    fn on_pooled_change(&mut self) {
         if self.sync.running.is_some() {
             self.append.schedule(self.append.started_at.max(self.sync.started_at) + TICK);
         }
