@@ -67,7 +67,7 @@ use crate::node::engine::io::{Action, Ending, Event, LinkId, Now, Request, RingS
 use crate::node::engine::layout::Layout;
 use crate::node::engine::lifecycle::closing::{Closing, outlook};
 use crate::node::engine::lifecycle::search::Search;
-use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
+use crate::node::engine::links::link::{Hold, Link, Sign};
 use crate::node::engine::links::{Arrival, LinkEvent, Links};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::Membership;
@@ -446,11 +446,7 @@ impl Engine {
                 self.addresses.on_closed(&link, reason, cx);
                 self.discovery.on_closed(&link, reason, cx);
                 self.problems.on_closed(&link, reason, cx);
-                if reason == CloseReason::Refused(plasmid_core::Error::Conflict)
-                    && !link.is_outbound()
-                {
-                    self.identity.on_twin(link.ends, cx)?;
-                }
+                self.identity.on_closed(&link, reason, cx)?;
                 self.health.on_closed(link.id);
             }
         }
@@ -602,13 +598,9 @@ impl Engine {
 
     /// Reads the cards, lets liveness judge the members, and publishes this node's card.
     fn follow_members(&mut self) -> Result<(), Error> {
-        // A judgement needs the latest cards, because its member may have left.
         let (now, is_judging) = (self.now, self.liveness.judge_at() <= self.now);
-        let mut is_news =
-            self.membership.next_at() <= now || is_judging && !self.membership.is_current()?;
-        if is_news {
-            self.membership.scan(now)?;
-        } else if !is_judging {
+        let mut is_news = self.membership.scan(is_judging, now)?;
+        if !is_news && !is_judging {
             return Ok(());
         }
         loop {
@@ -628,11 +620,9 @@ impl Engine {
             self.search.on_scanned(cx);
             self.host.wake_waiters();
         }
-        let addresses = self.addresses.list();
         let card = Card {
-            // A node that takes no calls ranks last anyway.
-            is_impaired: self.health.local().is_impaired(now) && !addresses.is_empty(),
-            addresses,
+            is_impaired: self.health.local().is_impaired(now),
+            addresses: self.addresses.list(),
             borrowed_port: self.addresses.borrowed_port(),
             named_ports: self.addresses.named_ports(),
             mapped: Some(self.siblings.mapped()),

@@ -87,14 +87,19 @@ impl Membership {
         self.scan_at = Duration::ZERO;
     }
 
-    /// Reads the cards of all members.
-    pub(super) fn scan(&mut self, now: Duration) -> Result<(), Error> {
+    /// Reads the cards of all members if that is due, and returns whether it was. A judgement needs
+    /// the latest cards, because its member may have left.
+    pub(super) fn scan(&mut self, is_judging: bool, now: Duration) -> Result<bool, Error> {
+        if now < self.scan_at && (!is_judging || self.is_current()?) {
+            return Ok(false);
+        }
         self.scan_at = now + GIVE_UP;
         // Scan under the lock. While a view exists, a write would copy the host's whole map.
         self.host.read(|host| {
             self.scanned = host.member_change_count();
             self.roster.scan(host, &self.place, now);
-        })
+        })?;
+        Ok(true)
     }
 
     /// Shows the members at these indices in their new states.
@@ -120,7 +125,9 @@ impl Membership {
     }
 
     /// Publishes `card` with this node's place, if that changes anything. Returns whether it does.
-    pub(super) fn publish(&mut self, card: Card, links: &Links) -> Result<bool, Error> {
+    pub(super) fn publish(&mut self, mut card: Card, links: &Links) -> Result<bool, Error> {
+        // A node that takes no calls ranks last anyway.
+        card.is_impaired &= !card.addresses.is_empty();
         self.learn_place(links);
         ignore_nonfatal(self.update_card(card))
     }

@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::Phase;
 use crate::node::engine::context::{Command, Context};
-use crate::node::engine::io::{Ends, ignore_nonfatal};
+use crate::node::engine::io::ignore_nonfatal;
 use crate::node::engine::links::link::{CloseReason, Hold, Link};
 use crate::node::engine::times::{SILENCE, STUCK_CONFLICT, TICK};
 use crate::node::refusals;
@@ -88,7 +88,16 @@ impl Identity {
     ///
     /// That node learns no reason. If it is new, it should be the one that changes its id. So this
     /// node calls back, and is refused in turn. Equal default ids imply equal ports.
-    pub(crate) fn on_twin(&mut self, ends: Ends, cx: &mut Context) -> Result<(), Error> {
+    pub(crate) fn on_closed(
+        &mut self,
+        link: &Link,
+        reason: CloseReason,
+        cx: &mut Context,
+    ) -> Result<(), Error> {
+        if link.is_outbound() || reason != CloseReason::Refused(plasmid_core::Error::Conflict) {
+            return Ok(());
+        }
+        let ends = link.ends;
         if self.default.is_none() {
             let note = refusals::explain_duplicate_id(&self.current, Some(ends.remote.ip()));
             cx.ask(Command::Complain(note));
