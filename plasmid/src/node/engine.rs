@@ -45,7 +45,6 @@ mod tests;
 mod times;
 
 use std::collections::VecDeque;
-use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -434,9 +433,7 @@ impl Engine {
             LinkEvent::NeedsRound(id) => self.rounds.on_needed(id, cx),
             LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
             LinkEvent::CallFailed(address, error, time) => {
-                if error.kind() == ErrorKind::ConnectionRefused {
-                    self.liveness.on_refused((address, time), None, cx);
-                }
+                self.liveness.on_call_failed((address, time), error.kind(), cx);
                 self.discovery.on_call_failed(address, &error, cx);
             }
             LinkEvent::Closed(link, reason) => {

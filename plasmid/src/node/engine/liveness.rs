@@ -40,6 +40,7 @@ mod verdicts;
 mod watch;
 
 use std::cell::LazyCell;
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -136,14 +137,20 @@ impl Liveness {
             || self.watch.waits_for(member)
     }
 
-    /// Records that none of the members at an address is there, except for the one that `answered`.
-    /// The `call` has that address, and the time that it has taken.
-    pub(super) fn on_refused(
+    pub(super) fn on_call_failed(
         &mut self,
         call: (SocketAddr, Duration),
-        answered: Option<Tag>,
+        error: ErrorKind,
         cx: &Context,
     ) {
+        if error == ErrorKind::ConnectionRefused {
+            self.on_refused(call, None, cx);
+        }
+    }
+
+    /// Records that none of the members at an address is there, except for the one that `answered`.
+    /// The `call` has that address, and the time that it has taken.
+    fn on_refused(&mut self, call: (SocketAddr, Duration), answered: Option<Tag>, cx: &Context) {
         for member in cx.roster.at(call.0).filter(|member| Some(member.tag) != answered) {
             self.losses.on_refused(member, call, cx);
             if member.is_up() {
