@@ -379,8 +379,7 @@ impl Engine {
         let (mut network, ring) = (self.links.stats(), self.siblings.counts());
         network.bytes_in += ring.bytes_in;
         network.bytes_out += ring.bytes_out;
-        let synced_at = self.membership.roster().members().first().map(|_| self.rounds.synced_at());
-        let behind = self.now.saturating_sub(synced_at.unwrap_or(self.now));
+        let behind = self.rounds.behind(self.membership.roster(), self.now);
         let dismissed = self.links.dismissed();
         Counts { network, judgements: self.liveness.counts(), ring, behind, dismissed }
     }

@@ -20,6 +20,7 @@ use crate::error::Error;
 use crate::node::engine::context::{Context, Urgency};
 use crate::node::engine::io::LinkId;
 use crate::node::engine::links::link::Link;
+use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::times::{PROMPT, TICK};
 
 /// The bucket sustains this many rounds in a tick, and holds half as many.
@@ -72,8 +73,13 @@ impl Rounds {
         self.lendable > 0
     }
 
-    pub(super) const fn synced_at(&self) -> Duration {
-        self.synced_at
+    /// The time since the last complete round. A node that knows no member is never behind.
+    pub(super) fn behind(&self, roster: &Roster, now: Duration) -> Duration {
+        if roster.members().is_empty() {
+            Duration::ZERO
+        } else {
+            now.saturating_sub(self.synced_at)
+        }
     }
 
     pub(super) const fn next_at(&self) -> Duration {
