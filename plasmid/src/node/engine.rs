@@ -658,10 +658,7 @@ impl Engine {
         self.pushes.owed(self.layout.routes()).into_iter().try_for_each(|peer| self.push(peer))?;
         self.layout.poll(context!(self));
         self.siblings.follow(&self.layout, &*context!(self));
-        self.host.lock().write(|host| match self.layout.routes().last_stops() {
-            Some(sources) => host.relay_all_but(sources),
-            None => host.relay_nothing(),
-        })?;
+        self.host.lock().write(|host| self.layout.routes().set_last_stops(host))?;
         self.dispatch()
     }
 

@@ -99,10 +99,14 @@ impl Routes {
         feeds_ring || !self.clients.is_empty() || !self.is_above(peer)
     }
 
-    /// The sources whose changes go no further, or `None` if that holds for all.
-    pub(crate) fn last_stops(&self) -> Option<BTreeSet<ShortId>> {
+    /// Tells the host the sources whose changes go no further.
+    pub(crate) fn set_last_stops(&self, host: &mut plasmid_core::Host) {
         let stops = self.above().chain([RING]).filter(|peer| !self.passes_on(*peer));
-        (self.count() > 0).then(|| stops.collect())
+        if self.count() > 0 {
+            host.relay_all_but(BTreeSet::from_iter(stops))
+        } else {
+            host.relay_nothing()
+        }
     }
 
     /// Whether any client needs this node to reach another peer.
