@@ -54,9 +54,9 @@ pub(crate) fn complete(visit: &Visit) -> Result<bool> {
     })?;
     let (mut progress, mut answered, mut silent) =
         (Progress::start(visit.timeout), BTreeSet::new(), BTreeMap::new());
-    let mut keys = visit.host().read(|host| host.view().total())?;
+    let mut keys = visit.host().read(|host| host.view().held_count())?;
     let is_done = loop {
-        let before = mem::replace(&mut keys, visit.host().read(|host| host.view().total())?);
+        let before = mem::replace(&mut keys, visit.host().read(|host| host.view().held_count())?);
         if keys > before {
             progress.renew();
         }

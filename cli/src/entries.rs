@@ -1,6 +1,6 @@
 //! Reads the shared keys, or the own keys of a member, from a view.
 
-use plasmid::core::SharedWrite;
+use plasmid::core::internal::SharedWrite;
 use plasmid::{Participant, Status, View};
 
 use crate::failure::{Code, Failure, Result};

@@ -30,7 +30,7 @@ use std::process::ExitCode;
 
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 use plasmid::NodeBuilder;
-use plasmid::core::Scope;
+use plasmid::core::internal::Scope;
 
 use crate::args::{Command, Program};
 use crate::commands::{bulk, doctor, inspect, members, messages, read, totals, watch, write};

@@ -2,8 +2,380 @@
 //!
 //! Programs should not use this module or its methods, so the documentation hides them.
 
+use alloc::collections::BTreeSet;
+use alloc::string::{String, ToString};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::panic::AssertUnwindSafe;
+use core::time::Duration;
+
+use crate::error::{Error, Limit};
+use crate::host::Host;
+use crate::host::steps::Answer;
+use crate::maps::participant::Participant;
+use crate::round::flow::Flow;
+use crate::round::terms::Terms;
+use crate::seal::Secret;
+use crate::shared::write::write_of;
+use crate::state::clock::TimeSource;
+use crate::state::view::View;
+use crate::stream::{Exchange, Stream};
+use crate::visitors;
+use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
+use crate::wire::short::ShortId;
+
+pub use crate::shared::write::SharedWrite;
+pub use crate::stream::control::Control;
+pub use crate::stream::fanout::Fanout;
+pub use crate::stream::lack::Lack;
+pub use crate::stream::outbox::Source;
+pub use crate::stream::pusher::Pusher;
+pub use crate::wire::notice::{Invitation, Notice};
+pub use crate::wire::receipt::{Objection, Question, Receipt};
+pub use crate::wire::scope::Scope;
+
+#[doc(hidden)]
+impl Host {
+    // The life of a node.
+
+    /// Whether a host whose clock shows `now` would refuse all peers that are as new as itself.
+    pub fn is_too_early(&self, now: Duration) -> bool {
+        self.view().is_too_early(now)
+    }
+
+    /// Makes this the host of a node, which must have ticked already. The host then calls `read`
+    /// for the time since 1970 whenever it stamps a write or checks a TTL. It still needs ticks.
+    pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
+        self.data.state.view.time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
+        self.data.shared.on_node_started(&self.data.state);
+    }
+
+    /// Whether the host keeps any message of its own, which a peer may still lack.
+    pub fn has_messages(&self) -> bool {
+        self.messages.has_own()
+    }
+
+    /// Sets whether the host's node has yet to become ready.
+    pub const fn set_searching(&mut self, is_searching: bool) {
+        self.messages.set_searching(is_searching);
+    }
+
+    pub const fn is_searching(&self) -> bool {
+        self.messages.is_searching()
+    }
+
+    /// Writes the marker of this process's last message, and the packs of its shares. Both must
+    /// outlast it. Call this before it stops. [`leave`](Host::leave) does so.
+    pub fn prepare_to_stop(&mut self) {
+        self.hand_over();
+    }
+
+    /// Packs the shares of all maps, if this host has left and no member that stays knows of that.
+    /// The others may have been killed a moment ago, and a data directory keeps only the packs.
+    pub fn pack_if_last(&mut self) {
+        self.totals.pack_if_last(&mut self.data);
+        self.pass_on();
+    }
+
+    /// Like [`member_change_count`](Host::member_change_count), but counts this host too.
+    pub const fn all_member_change_count(&self) -> u64 {
+        self.data.copies.member_changes().0 + self.data.copies.member_changes().1
+    }
+
+    /// The rate behind that advice, in bytes per 1,000 seconds.
+    pub fn write_pace(&self) -> Option<u64> {
+        self.data.sinks.flow.as_deref().map(Flow::pace)
+    }
+
+    /// Returns the limit that has last made the host skip an update, and a message about it.
+    /// Returns `None` if that has not happened since the last call.
+    pub fn take_excess(&mut self) -> Option<(Limit, String)> {
+        self.reconciler.take_excess().map(|excess| (excess.limit, excess.to_string()))
+    }
+
+    /// Sets whether the changes that this host receives can be pushed on to other peers.
+    pub const fn set_relaying(&mut self, is_relaying: bool) {
+        self.data.sinks.outbox.is_relaying = is_relaying;
+    }
+
+    /// Stops recording the changes that this host receives, because no peer would get them.
+    pub const fn relay_nothing(&mut self) {
+        self.data.sinks.outbox.is_relaying = false;
+    }
+
+    /// Lets the changes that this host receives be pushed on, unless they come from `peers`.
+    pub fn relay_all_but(&mut self, peers: BTreeSet<u64>) {
+        (self.data.sinks.outbox.is_relaying, self.data.sinks.outbox.unrelayed) = (true, peers);
+    }
+
+    // The shared map.
+
+    /// Like [`delete_shared`](Host::delete_shared), but a value that has not arrived yet is deleted
+    /// only if it is older than the node. So a program that polls for a value, and removes it when
+    /// it is there, does not destroy a value that is on its way. That holds also if an earlier
+    /// value has arrived.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`set_shared`](Host::set_shared).
+    pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        self.data.shared.take(&mut self.data.state, &mut self.data.sinks, key)
+    }
+
+    /// The number of shared sets and deletes that this process has made.
+    pub const fn shared_write_count(&self) -> u64 {
+        self.data.shared.write_count()
+    }
+
+    /// The number of shared sets and deletes that this process has made, up to the last one that
+    /// has not expired.
+    pub fn unexpired_write_count(&self) -> u64 {
+        self.data.shared.unexpired_write_count(&self.data.state)
+    }
+
+    /// Whether the host holds a value or a delete of a shared key that has not expired.
+    pub fn has_unexpired_writes(&self) -> bool {
+        let now_ms = self.data.state.shared_now();
+        self.view().shared_writes().any(|write| write.end_ms.is_none_or(|end_ms| now_ms < end_ms))
+    }
+
+    /// The number of shared sets and deletes that this process has made or received.
+    pub const fn shared_change_count(&self) -> u64 {
+        self.data.shared.change_count()
+    }
+
+    /// Whether `version` is that of a shared write, and not of the host's own map.
+    pub fn is_shared_version(&self, version: u64) -> bool {
+        version > self.data.own().max_version && self.data.state.could_be_shared(version)
+    }
+
+    /// Returns the new warnings about shared keys that a clock or a limit has cost.
+    pub fn take_warnings(&mut self) -> Vec<String> {
+        self.data.shared.take_warnings(&self.data.state)
+    }
+
+    /// Returns only the warning about writes of this host that a wrong time may have cost. The
+    /// program can see the other problems in the counters of a host without a node.
+    pub fn take_lost_writes(&mut self) -> Option<String> {
+        self.data.shared.take_lost_writes(&self.data.state)
+    }
+
+    /// Describes the shared keys that this host has set aside, if there are any.
+    pub fn set_aside_problem(&self) -> Option<String> {
+        self.data.shared.set_aside_problem(&self.data.state)
+    }
+
+    // Visitors.
+
+    /// The start of the id of every visitor.
+    pub const VISITOR_PREFIX: &'static [u8] = visitors::PREFIX;
+
+    /// Whether the peer with this id is a visitor.
+    pub fn is_visitor(&self, id: &[u8]) -> bool {
+        visitors::is_visitor(self.view(), id)
+    }
+
+    /// Makes a visitor ask only for the keys in `scope`. Peers of earlier releases send all keys.
+    /// Call this before the first message. It has no effect on any other host.
+    pub fn set_scope(&mut self, scope: Scope) {
+        self.data.state.view.own_scope = visitors::has_prefix(self.id()).then_some(scope);
+    }
+
+    /// The number of permanent shared keys in the cluster, if a peer has followed the scope.
+    pub const fn reported_keys(&self) -> Option<u64> {
+        self.reported_keys
+    }
+
+    /// Like [`evict`](Host::evict), but without a change of the host's own map. So only rounds
+    /// carry the eviction, and no file stores it before the next tick.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::UnknownParticipant`] and [`Error::OwnParticipant`].
+    pub fn evict_as_visitor(&mut self, participant: &[u8]) -> Result<(), Error> {
+        visitors::evict(&mut self.data, participant).inspect(|()| self.pass_on())
+    }
+}
+
+#[doc(hidden)]
+impl View {
+    /// The generation and the visible version of the host's own map.
+    pub fn reached(&self) -> (u64, u64) {
+        self.own().reached()
+    }
+
+    /// Returns the short id of a participant.
+    pub fn short_id(&self, id: &[u8]) -> ShortId {
+        self.short(id)
+    }
+
+    /// Returns the id of the participant with this short id, or the shared key and its writer.
+    pub fn subject(&self, short: ShortId) -> Option<(&[u8], Option<&[u8]>)> {
+        let copy = self.held(short)?;
+        Some((copy.head().id, copy.write().map(|write| write.writer)))
+    }
+
+    /// The size of the entries of the host's own map, in bytes.
+    pub fn own_bytes(&self) -> usize {
+        self.own.log.len()
+    }
+
+    /// The highest version of any shared key so far.
+    pub const fn newest_shared(&self) -> u64 {
+        self.shared.newest()
+    }
+
+    /// Returns the newest write of a shared key.
+    pub fn shared_write(&self, key: &[u8]) -> Option<SharedWrite<'_>> {
+        write_of(self.shared_key(key).filter(|copy| !copy.is_set_aside())?)
+    }
+
+    /// Returns the milliseconds until the value of a shared key expires. The inner `None` is for a
+    /// value without a TTL.
+    pub fn shared_ttl_ms(&self, key: &[u8]) -> Option<Option<u64>> {
+        let end_ms = self.get_shared(key).and(self.shared_write(key))?.end_ms;
+        Some(end_ms.map(|end_ms| end_ms.saturating_sub(self.shared_now())))
+    }
+
+    /// Returns the newest write of each shared key, in no particular order.
+    pub fn shared_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
+        self.shared_keys()
+            .filter(|(_, copy)| !copy.is_set_aside())
+            .filter_map(|(_, copy)| write_of(copy))
+    }
+
+    /// Returns the values that are set aside, in no particular order.
+    pub fn set_aside_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
+        self.shared_keys()
+            .filter(|(_, copy)| copy.is_set_aside())
+            .filter_map(|(_, copy)| write_of(copy))
+    }
+}
+
+#[doc(hidden)]
+impl Participant<'_> {
+    /// Whether the copy has all updates that this host knows to exist.
+    pub fn is_complete(&self) -> bool {
+        self.copy.extras.missed.is_none() && self.copy.horizon <= self.copy.max_version
+    }
+}
+
+#[doc(hidden)]
+impl Stream {
+    /// Makes this end talk without a seal, to a peer that has no secret. Its host must
+    /// [accept](crate::Config::accept_unsealed) the answers.
+    pub const fn unseal(&mut self) {
+        self.end.is_unsealed = true;
+    }
+
+    /// Whether [`unseal`](Stream::unseal) was called.
+    pub const fn is_unsealed(&self) -> bool {
+        self.end.is_unsealed
+    }
+
+    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
+    /// accepts. It leaves any need for a round in the [`Pusher`].
+    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+        self.push_along(host, |source| wants(source.host));
+    }
+
+    /// Like `push_from`, but `wants` also learns how each change has arrived.
+    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
+        self.end.push(&mut host.data, wants);
+    }
+
+    /// The state of the pushes, if they are enabled.
+    pub fn pusher(&mut self) -> Option<&mut Pusher> {
+        self.end.pusher.as_mut()
+    }
+
+    /// Like `pusher`, for reading.
+    pub const fn pusher_ref(&self) -> Option<&Pusher> {
+        self.end.pusher.as_ref()
+    }
+}
+
+#[doc(hidden)]
+impl Exchange {
+    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
+    /// accepts.
+    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+        self.push_along(host, |source| wants(source.host));
+    }
+
+    /// Like `push_from`, but `wants` also learns how each change has arrived.
+    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
+        self.end.push(&mut host.data, wants);
+    }
+
+    /// The state of the pushes, if they are enabled.
+    pub fn pusher(&mut self) -> Option<&mut Pusher> {
+        self.end.pusher.as_mut()
+    }
+
+    /// Like `pusher`, for reading.
+    pub const fn pusher_ref(&self) -> Option<&Pusher> {
+        self.end.pusher.as_ref()
+    }
+}
+
+#[doc(hidden)]
+impl Terms {
+    /// Whether a [decoded](Terms::decode) message is a push. It needs no answer.
+    pub fn is_push(&self, message: &Message<'_>) -> bool {
+        matches!(self.push_in(message), Ok(Some(_)))
+    }
+}
+
+#[doc(hidden)]
+impl Answer {
+    /// The generation of this host's id in the digest or sketch of the received message.
+    pub fn shown_generation(&self) -> Option<u64> {
+        self.report.own.map(|(generation, _)| generation)
+    }
+
+    /// Takes the updates that the received message has shown the peer of a stream to lack.
+    pub fn take_lacks(&mut self) -> Vec<Lack> {
+        core::mem::take(&mut self.lacks)
+    }
+}
+
+#[doc(hidden)]
+impl Secret {
+    /// Removes the [`warning`](Secret::warning), for a binding that has shown it already.
+    #[must_use]
+    pub const fn without_warning(mut self) -> Secret {
+        self.needs_warning = false;
+        self
+    }
+}
+
+#[doc(hidden)]
+impl ParticipantDelta<'_> {
+    /// Takes off the first entries, with about `len` bytes. The two parts are like the deltas of
+    /// two successive messages. Returns `None` if no entry would be left.
+    #[inline]
+    pub fn split_first(&mut self, len: usize) -> Option<Self> {
+        let (entries, to) = self.entries.split_first(len)?;
+        let first = ParticipantDelta { entries, to, fragment: None, ..*self };
+        (self.from, self.keep) = (to, None);
+        Some(first)
+    }
+}
+
+impl Pusher {
+    /// Whether some changes of the host have been neither pushed nor skipped.
+    pub fn has_changes(&self, host: &Host) -> bool {
+        self.is_behind(&host.data)
+    }
+
+    /// Passes over all changes so far, except those of the host's own map.
+    pub fn skip(&mut self, host: &Host) {
+        self.skip_outbox(&host.data);
+    }
+}
 
 #[doc(hidden)]
 impl Message<'_> {

@@ -51,7 +51,8 @@ mod data;
 mod error;
 mod feed;
 mod host;
-mod internal;
+#[doc(hidden)]
+pub mod internal;
 mod maps;
 mod messages;
 #[doc(hidden)]
@@ -90,23 +91,15 @@ pub use round::terms::{StreamTerms, Terms};
 pub use seal::Secret;
 pub use seal::text::SecretError;
 pub use shared::refusal::Refusal;
-#[doc(hidden)]
-pub use shared::write::SharedWrite;
 pub use state::view::View;
-#[doc(hidden)]
-pub use stream::lack::Lack;
 pub use stream::{Exchange, Mode, Rounds, Stream};
-#[doc(hidden)]
-pub use stream::{control::Control, pusher::Pusher};
-#[doc(hidden)]
-pub use wire::receipt::{Objection, Question, Receipt};
-#[doc(hidden)]
-pub use wire::scope::Scope;
 pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
+
+// Earlier releases had these names in the root.
 #[doc(hidden)]
-pub use {
-    stream::broadcast::Broadcast, stream::outbox::Source, wire::notice::Invitation,
-    wire::notice::Notice,
+pub use internal::{
+    Control, Fanout as Broadcast, Invitation, Lack, Notice, Objection, Pusher, Question, Receipt,
+    Scope, SharedWrite, Source,
 };
 
 #[doc(hidden)]

@@ -52,7 +52,6 @@ mod shared_keys;
 mod snapshot;
 pub(crate) mod stored;
 
-#[doc(hidden)]
 pub use crate::deprecated::lag::{catch_up, set_lagging, shared_due};
 pub use checkpoint::{Checkpoint, StoredCopies};
 pub use recovery::{Durability, Recovery};

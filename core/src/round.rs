@@ -13,6 +13,7 @@
 pub(crate) mod answer;
 pub(crate) mod apply;
 pub(crate) mod compare;
+mod compression;
 pub(crate) mod decide;
 pub(crate) mod describe;
 pub(crate) mod excess;
@@ -103,7 +104,7 @@ impl Reconciler {
 
     /// Chooses between a digest and a sketch, and whether the Syn has the host's own new updates.
     pub(crate) fn begin(&mut self, state: &mut State, own: &mut OwnMap, terms: &Terms) -> Plan {
-        let request = self.sizing.next_request(state.total(), state.journal.changes(), terms);
+        let request = self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
         if request.needs_full_sketch(state) {
             state.view.track_full_sketch();
         }

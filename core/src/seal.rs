@@ -37,7 +37,7 @@ pub struct Secret {
     /// about the secret.
     id: [u8; ID_LEN],
     cipher: Aes256GcmSiv,
-    needs_warning: bool,
+    pub(crate) needs_warning: bool,
 }
 
 // Compile-time check that the AES key schedule inside the cipher is zeroized on drop.
@@ -83,14 +83,6 @@ impl Secret {
             "a secret looks like a password, which is easier to guess than 32 random bytes: \
              generate a new secret, and rotate to it",
         )
-    }
-
-    /// Removes the [`warning`](Secret::warning), for a binding that has shown it already.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn without_warning(mut self) -> Secret {
-        self.needs_warning = false;
-        self
     }
 
     /// Whether the sealed message carries this secret's id. This does not authenticate the message.

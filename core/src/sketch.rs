@@ -67,7 +67,7 @@ pub(crate) struct FullSketch {
     /// The same sketch, folded into four rows of `SHORT_ROW` cells.
     short: Vec<Cell>,
     /// The same sketch, folded into one cell.
-    total: Cell,
+    sum: Cell,
 }
 
 impl FullSketch {
@@ -77,7 +77,7 @@ impl FullSketch {
             salt: Salt::new(cluster),
             long: vec![Cell::default(); MAX_CELLS],
             short: vec![Cell::default(); ROWS * SHORT_ROW],
-            total: Cell::default(),
+            sum: Cell::default(),
         }
     }
 
@@ -85,7 +85,7 @@ impl FullSketch {
     pub(crate) fn change(&mut self, short: ShortId, before: Numbers, after: Numbers) {
         for (placement, value) in changes(&self.salt, short, before, after) {
             let cell = Cell::of(value, &placement);
-            self.total = self.total.plus(&cell);
+            self.sum = self.sum.plus(&cell);
             for (cells, row) in [(&mut self.long, MAX_ROW), (&mut self.short, SHORT_ROW)] {
                 for at in placement.cells(row) {
                     cells[at] = cells[at].plus(&cell);
@@ -113,7 +113,7 @@ impl FullSketch {
 
     fn fold(&self, size: usize) -> Vec<Cell> {
         if size == 1 {
-            return vec![self.total];
+            return vec![self.sum];
         }
         let row = size / ROWS;
         let (cells, long_row) = match SHORT_ROW.is_multiple_of(row) {

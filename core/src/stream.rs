@@ -15,9 +15,9 @@
 //! 3. [`control`] lists what else nodes tell each other in a push.
 //! 4. [`fanout`] builds and applies the pushes that many hosts read.
 
-pub(crate) mod broadcast;
 pub(crate) mod control;
 mod endpoint;
+pub(crate) mod fanout;
 pub(crate) mod frame;
 pub(crate) mod lack;
 pub(crate) mod outbox;
@@ -32,10 +32,8 @@ use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::terms::StreamTerms;
 use crate::stream::endpoint::Endpoint;
-use crate::stream::outbox::Source;
 use crate::stream::pusher::Pusher;
 use crate::wire::message::Kind;
-use crate::wire::short::ShortId;
 
 pub use crate::stream::endpoint::Rounds;
 
@@ -72,13 +70,13 @@ impl Host {
     /// # }
     /// ```
     pub fn create_stream(&self, rounds: Rounds, mode: Mode) -> Stream {
-        let end = Endpoint::new(self, rounds, mode == Mode::Pull, None);
+        let end = Endpoint::new(&self.data, rounds, mode == Mode::Pull, None);
         Stream { end, is_round_requested: rounds == Rounds::One }
     }
 
     /// Creates the responder's end of a connection.
     pub fn exchange(&self, rounds: Rounds) -> Exchange {
-        Exchange { end: Endpoint::new(self, rounds, false, Some(Kind::Syn)) }
+        Exchange { end: Endpoint::new(&self.data, rounds, false, Some(Kind::Syn)) }
     }
 
     /// Creates the responder's end of a connection to a *follower*: a peer that may read the whole
@@ -97,7 +95,7 @@ impl Host {
 /// The initiator's end of a connection, created by [`Host::create_stream`].
 #[derive(Debug)]
 pub struct Stream {
-    end: Endpoint,
+    pub(crate) end: Endpoint,
     /// Whether the program has requested a round that has not started yet.
     is_round_requested: bool,
 }
@@ -108,19 +106,6 @@ impl Stream {
     /// starts automatically.
     pub fn gossip(&mut self) {
         self.is_round_requested |= self.end.rounds == Rounds::Many;
-    }
-
-    /// Makes this end talk without a seal, to a peer that has no secret. Its host must
-    /// [accept](crate::Config::accept_unsealed) the answers.
-    #[doc(hidden)]
-    pub const fn unseal(&mut self) {
-        self.end.is_unsealed = true;
-    }
-
-    /// Whether [`unseal`](Stream::unseal) was called.
-    #[doc(hidden)]
-    pub const fn is_unsealed(&self) -> bool {
-        self.end.is_unsealed
     }
 
     /// Lets this end send and receive *pushes*: messages that deliver a change at once, without a
@@ -153,7 +138,7 @@ impl Stream {
     /// # }
     /// ```
     pub fn enable_push(&mut self, host: &mut Host) {
-        self.end.enable_push(host);
+        self.end.enable_push(&mut host.data);
     }
 
     /// Queues one push with the host's new own and shared writes, unless earlier bytes still wait
@@ -163,33 +148,8 @@ impl Stream {
     /// If a push has failed in either direction, this requests a round that repairs it.
     pub fn push(&mut self, host: &mut Host) {
         let own = host.view().own_short();
-        self.end.push(host, |source| source.host == own);
+        self.end.push(&mut host.data, |source| source.host == own);
         self.is_round_requested |= self.pusher().is_some_and(Pusher::take_need_for_round);
-    }
-
-    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
-    /// accepts. It leaves any need for a round in the [`Pusher`].
-    #[doc(hidden)]
-    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
-        self.push_along(host, |source| wants(source.host));
-    }
-
-    /// Like `push_from`, but `wants` also learns how each change has arrived.
-    #[doc(hidden)]
-    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
-        self.end.push(host, wants);
-    }
-
-    /// The state of the pushes, if they are enabled.
-    #[doc(hidden)]
-    pub fn pusher(&mut self) -> Option<&mut Pusher> {
-        self.end.pusher.as_mut()
-    }
-
-    /// Like `pusher`, for reading.
-    #[doc(hidden)]
-    pub const fn pusher_ref(&self) -> Option<&Pusher> {
-        self.end.pusher.as_ref()
     }
 
     /// Processes bytes read from the connection. They need not end at a message boundary.
@@ -264,44 +224,19 @@ impl Stream {
 /// The responder's end of a connection, created by [`Host::exchange`].
 #[derive(Debug)]
 pub struct Exchange {
-    end: Endpoint,
+    pub(crate) end: Endpoint,
 }
 
 impl Exchange {
     /// Lets this end send and receive pushes, like [`Stream::enable_push`].
     pub fn enable_push(&mut self, host: &mut Host) {
-        self.end.enable_push(host);
+        self.end.enable_push(&mut host.data);
     }
 
     /// Queues one push with the host's new own and shared writes, like [`Stream::push`].
     pub fn push(&mut self, host: &mut Host) {
         let own = host.view().own_short();
-        self.end.push(host, |source| source.host == own);
-    }
-
-    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
-    /// accepts.
-    #[doc(hidden)]
-    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
-        self.push_along(host, |source| wants(source.host));
-    }
-
-    /// Like `push_from`, but `wants` also learns how each change has arrived.
-    #[doc(hidden)]
-    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
-        self.end.push(host, wants);
-    }
-
-    /// The state of the pushes, if they are enabled.
-    #[doc(hidden)]
-    pub fn pusher(&mut self) -> Option<&mut Pusher> {
-        self.end.pusher.as_mut()
-    }
-
-    /// Like `pusher`, for reading.
-    #[doc(hidden)]
-    pub const fn pusher_ref(&self) -> Option<&Pusher> {
-        self.end.pusher.as_ref()
+        self.end.push(&mut host.data, |source| source.host == own);
     }
 
     /// Processes bytes read from the connection. They need not end at a message boundary.

@@ -107,7 +107,7 @@ impl Host {
         if len > SMALL_MESSAGE_BYTES {
             return Ok(None);
         }
-        self.lock().write(|host| (host.view().total() <= FEW_PARTICIPANTS).then(|| work(host)))
+        self.lock().write(|host| (host.view().held_count() <= FEW_PARTICIPANTS).then(|| work(host)))
     }
 
     /// Starts a round and returns its Syn.

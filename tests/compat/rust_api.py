@@ -60,6 +60,15 @@ def types(description: Path) -> set[tuple[str, str]]:
 
     modules = [item["inner"]["module"] for item in index.values() if "module" in item["inner"]]
     items = [index[str(number)] for module in modules for number in module["items"]]
+    # A re-export can keep the former name of an item.
+    uses = [
+        item["inner"]["use"]
+        for item in items
+        if item["visibility"] == "public" and "use" in item["inner"]
+    ]
+    items += [
+        {**index[str(use["id"])], "name": use["name"]} for use in uses if str(use["id"]) in index
+    ]
     return {one for item in items if is_public(item) for one in describe("", item)}
 
 

@@ -107,6 +107,12 @@ impl Host {
 impl View {
     participant_methods!();
 
+    /// The number of participants and shared keys that the host knows.
+    #[deprecated(note = "use `held_count`")]
+    pub const fn total(&self) -> usize {
+        self.held_count()
+    }
+
     /// Serializes the view like [`Host::snapshot`]. If the host has a store, the view must come
     /// from `persist::stored_view`.
     #[deprecated(note = "use `Host::snapshot`, or `persist::snapshot`")]

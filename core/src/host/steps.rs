@@ -86,18 +86,6 @@ impl Answer {
         self.features.is_read_only
     }
 
-    /// The generation of this host's id in the digest or sketch of the received message.
-    #[doc(hidden)]
-    pub fn shown_generation(&self) -> Option<u64> {
-        self.report.own.map(|(generation, _)| generation)
-    }
-
-    /// Takes the updates that the received message has shown the peer of a stream to lack.
-    #[doc(hidden)]
-    pub fn take_lacks(&mut self) -> Vec<Lack> {
-        core::mem::take(&mut self.lacks)
-    }
-
     /// Whether the peer will reply to this answer. If not, the round is complete.
     pub const fn asks(&self) -> bool {
         self.report.asks

@@ -102,12 +102,6 @@ impl<'a> Participant<'a> {
         self.copy.extras.member_state
     }
 
-    /// Whether the copy has all updates that this host knows to exist.
-    #[doc(hidden)]
-    pub fn is_complete(&self) -> bool {
-        self.copy.extras.missed.is_none() && self.copy.horizon <= self.copy.max_version
-    }
-
     /// The time since the participant's last known sign of life: a message that it sent to this
     /// host, or one that another host has reported. 0 for the host itself. `None` if there was no
     /// sign of life, or if the host has no clock ([`Host::tick`](crate::Host::tick)).

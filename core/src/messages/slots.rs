@@ -39,10 +39,10 @@ impl Slots {
     /// Returns the slot for a new message, and the number of oldest messages that must go so that
     /// all fit into `max_bytes`. The slot is that of the first of those, if there is one.
     pub(super) fn choose(&self, bytes: usize, max_bytes: usize, now_ms: u64) -> (u32, usize) {
-        let mut total = self.bytes + bytes;
+        let mut needed = self.bytes + bytes;
         let is_needed = |it: &&Kept| {
-            let is_over = total > max_bytes;
-            total -= it.bytes;
+            let is_over = needed > max_bytes;
+            needed -= it.bytes;
             is_over
         };
         let dropped = self.kept.iter().take_while(is_needed).count();

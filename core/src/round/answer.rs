@@ -86,7 +86,7 @@ pub(crate) fn answer(
     // `until` makes the peer request more updates, which is pointless in pull mode.
     let until = summary.until.into_iter().chain(summary.missing_until).min();
     let until = until.filter(|_| terms.is_stream() && !terms.is_pull());
-    let in_sync = if until.is_none() { view.total().saturating_sub(missing.len()) } else { 0 };
+    let in_sync = if until.is_none() { view.held_count().saturating_sub(missing.len()) } else { 0 };
     let progress = terms.stream.map(|stream| Progress::after(message, stream.progress, in_sync));
     let draft = Draft {
         kind: if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack },

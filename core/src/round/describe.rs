@@ -159,7 +159,8 @@ impl Request {
         let Request::Sketch { cells, digest_factor } = self else {
             return false;
         };
-        view.total() * MAX_LINE_LEN > max_digest_len(view, round_up_size(*cells), *digest_factor)
+        view.held_count() * MAX_LINE_LEN
+            > max_digest_len(view, round_up_size(*cells), *digest_factor)
     }
 
     /// Encodes the request in at most `space` bytes. Returns `None` if the request is empty.
@@ -235,7 +236,7 @@ fn digest(view: &View, rng: &mut Rng, space: usize) -> RequestSections {
 }
 
 fn complete_digest(view: &View, space: usize) -> Option<RequestSections> {
-    if view.total() * SHORT_LINE_LEN > space {
+    if view.held_count() * SHORT_LINE_LEN > space {
         return None;
     }
     let (digest, end) = digest_of(view, Range::COMPLETE, space);

@@ -7,9 +7,9 @@ use alloc::borrow::Cow;
 use alloc::vec::Vec;
 
 use crate::error::{Error, Limit};
+use crate::round::compression::{compress, decompress};
 use crate::round::terms::Terms;
 use crate::seal::SEALED;
-use crate::stream::frame::{compress, decompress};
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::short::keyed_hash;
 

@@ -41,7 +41,7 @@ impl Sample {
     pub(super) fn part(&self, view: &View, digest: &Digest<'_>) -> Range {
         let (range, max_copies) = (digest.range, digest.len() + self.max_copies);
         if self.is_stream
-            || view.total() <= max_copies
+            || view.held_count() <= max_copies
             || view.in_range(range).nth(max_copies).is_none()
         {
             return range;

@@ -159,12 +159,6 @@ impl Terms {
         if is_agreed { Extensions::push(message) } else { Ok(None) }
     }
 
-    /// Whether a [decoded](Terms::decode) message is a push. It needs no answer.
-    #[doc(hidden)]
-    pub fn is_push(&self, message: &Message<'_>) -> bool {
-        matches!(self.push_in(message), Ok(Some(_)))
-    }
-
     /// Whether the comparison found enough of the differences to continue the round. In a datagram,
     /// up to a tenth may be left for the next round. On a stream, a sketch must decode completely.
     pub(crate) const fn is_sufficient(&self, summary: &Summary) -> bool {

@@ -97,12 +97,6 @@ impl View {
         self.shared_keys().filter_map(|(_, copy)| self.shared_value_at(&copy, || now)).count()
     }
 
-    /// The highest version of any shared key so far.
-    #[doc(hidden)]
-    pub const fn newest_shared(&self) -> u64 {
-        self.shared.newest()
-    }
-
     /// Whether `version` is in the range of the versions of shared writes so far.
     pub(crate) const fn could_be_shared(&self, version: u64) -> bool {
         time_of(version) > 0 && version <= self.shared.newest

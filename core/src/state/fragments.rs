@@ -19,7 +19,7 @@ pub(crate) const PARTIAL_UPDATE_COST: usize = 200;
 #[derive(Clone, Debug)]
 pub(crate) struct PartialUpdate {
     version: u64,
-    total: u64,
+    whole_len: u64,
     bytes: Vec<u8>,
     /// The number of fragments of other updates that have arrived since the last fragment of this
     /// one.
@@ -65,7 +65,7 @@ impl PartialUpdate {
 
     /// The update, if all of its fragments have arrived.
     pub(crate) fn whole(&self) -> Option<&[u8]> {
-        (self.bytes.len() as u64 == self.total).then_some(&self.bytes)
+        (self.bytes.len() as u64 == self.whole_len).then_some(&self.bytes)
     }
 }
 
@@ -87,11 +87,12 @@ pub(crate) fn add(
     fragment: &Fragment<'_>,
     capacity: Capacity,
 ) -> Reassembly {
-    let Fragment { version, total, offset, bytes } = *fragment;
-    if total > capacity.max_update_bytes {
+    let Fragment { version, total: whole_len, offset, bytes } = *fragment;
+    if whole_len > capacity.max_update_bytes {
         return Reassembly::TooLarge;
     }
-    let is_other = partial.as_ref().is_none_or(|s| (s.version, s.total) != (version, total));
+    let is_other =
+        partial.as_ref().is_none_or(|s| (s.version, s.whole_len) != (version, whole_len));
     if is_other {
         if let Some(partial) = partial {
             let partial = Arc::make_mut(partial);
@@ -109,7 +110,7 @@ pub(crate) fn add(
         return Reassembly::Full;
     }
     let partial = partial.get_or_insert_with(|| {
-        Arc::new(PartialUpdate { version, total, bytes: Vec::new(), unrelated: 0, touched: 0 })
+        Arc::new(PartialUpdate { version, whole_len, bytes: Vec::new(), unrelated: 0, touched: 0 })
     });
     let known = partial.bytes.len() as u64;
     let Some(skip) = known.checked_sub(offset).and_then(|skip| usize::try_from(skip).ok()) else {

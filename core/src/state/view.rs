@@ -301,19 +301,13 @@ impl View {
     }
 
     /// The number of participants and shared keys that the host knows.
-    pub const fn total(&self) -> usize {
+    pub const fn held_count(&self) -> usize {
         self.count() + self.shared.len()
-    }
-
-    /// The size of the entries of the host's own map, in bytes.
-    #[doc(hidden)]
-    pub fn own_bytes(&self) -> usize {
-        self.own.log.len()
     }
 
     /// Returns the short id of a random participant or shared key.
     pub(crate) fn random(&self, rng: &mut Rng) -> ShortId {
-        let at = random::below(rng, self.total());
+        let at = random::below(rng, self.held_count());
         let shared = at.checked_sub(self.count());
         shared.map_or_else(|| self.nth(at), |at| self.shared.nth(at)).unwrap_or(0)
     }

@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
+use crate::data::Data;
 use crate::error::Error;
-use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::round::resume::{Position, Progress};
 use crate::round::terms::{OUT_OF_TURN, Pushes, StreamTerms};
@@ -31,7 +31,7 @@ pub enum Rounds {
 
 /// The state machine for one end of a connection, of the initiator or of the responder.
 #[derive(Debug)]
-pub(super) struct Endpoint {
+pub(crate) struct Endpoint {
     inbound: Inbound,
     pub(super) outbound: Outbound,
     /// The hello byte to send before the first message, or `None` once it is queued.
@@ -44,7 +44,7 @@ pub(super) struct Endpoint {
     /// Whether this end only sends updates, and learns nothing from the other end.
     pub(super) is_read_only: bool,
     /// Whether this end starts its rounds without a seal.
-    pub(super) is_unsealed: bool,
+    pub(crate) is_unsealed: bool,
     /// The host at the other end, or `None` before its first message.
     peer: Option<ShortId>,
     /// The kind of message that must arrive next, or `None` if no message is expected.
@@ -57,7 +57,7 @@ pub(super) struct Endpoint {
     progress: Option<Progress>,
     pub(super) completed_rounds: u64,
     /// `None` unless pushes are enabled.
-    pub(super) pusher: Option<Pusher>,
+    pub(crate) pusher: Option<Pusher>,
     /// Whether the last queued message is a push.
     has_pushed_last: bool,
     error: Option<Error>,
@@ -65,7 +65,7 @@ pub(super) struct Endpoint {
 
 impl Endpoint {
     pub(super) fn new(
-        host: &Host,
+        data: &Data,
         rounds: Rounds,
         is_pull: bool,
         first_kind: Option<Kind>,
@@ -73,7 +73,7 @@ impl Endpoint {
         Endpoint {
             inbound: Inbound::default(),
             outbound: Outbound::default(),
-            hello: Some(if host.config().compression.is_some() { HELLO_COMPRESSED } else { 0 }),
+            hello: Some(if data.state.config.compression.is_some() { HELLO_COMPRESSED } else { 0 }),
             accepts_compressed: None,
             rounds,
             is_pull,
@@ -138,23 +138,23 @@ impl Endpoint {
         self.queue(syn);
     }
 
-    pub(super) fn enable_push(&mut self, host: &mut Host) {
+    pub(super) fn enable_push(&mut self, data: &mut Data) {
         if self.rounds == Rounds::Many && self.pusher.is_none() {
-            self.pusher = Some(Pusher::new(host));
+            self.pusher = Some(Pusher::new(data));
         }
     }
 
     /// Queues a push with the changes from the sources that `wants` accepts, if the queue is
     /// empty.
     #[inline]
-    pub(super) fn push(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
+    pub(crate) fn push(&mut self, data: &mut Data, wants: impl Fn(Source) -> bool) {
         let (terms, is_responder) = (self.terms(None), self.first_kind.is_some());
         let Some(pusher) = self.pusher.as_mut().filter(|_| self.error.is_none()) else {
             return;
         };
-        pusher.observe(host);
+        pusher.observe(data);
         if self.outbound.is_empty()
-            && let Some(push) = pusher.next(host, terms, is_responder, wants)
+            && let Some(push) = pusher.next(data, terms, is_responder, wants)
         {
             self.outbound.push(push);
             self.has_pushed_last = true;

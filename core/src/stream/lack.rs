@@ -2,7 +2,6 @@
 
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
-use crate::state::view::View;
 use crate::wire::bounds::EVICTED;
 use crate::wire::short::ShortId;
 
@@ -38,26 +37,5 @@ impl Lack {
             }
             Payload::HeaderOnly(_) => None,
         }
-    }
-}
-
-impl View {
-    /// The generation and the visible version of the host's own map.
-    #[doc(hidden)]
-    pub fn reached(&self) -> (u64, u64) {
-        self.own().reached()
-    }
-
-    /// Returns the short id of a participant.
-    #[doc(hidden)]
-    pub fn short_id(&self, id: &[u8]) -> ShortId {
-        self.short(id)
-    }
-
-    /// Returns the id of the participant with this short id, or the shared key and its writer.
-    #[doc(hidden)]
-    pub fn subject(&self, short: ShortId) -> Option<(&[u8], Option<&[u8]>)> {
-        let copy = self.held(short)?;
-        Some((copy.head().id, copy.write().map(|write| write.writer)))
     }
 }

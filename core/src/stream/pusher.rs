@@ -8,7 +8,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::host::Host;
+use crate::data::Data;
 use crate::maps::log::scan::Quota;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
@@ -32,7 +32,7 @@ use crate::wire::varint;
 
 /// The space in a push for the host's own map, and again for all other changes. Two of these and
 /// the longest other sections fit into a message on a stream.
-const SHARE: Quota = Quota { bytes: 120 << 10, entries: 2048 };
+const QUOTA: Quota = Quota { bytes: 120 << 10, entries: 2048 };
 
 /// A point in the changes of a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,8 +45,8 @@ struct Mark {
 
 impl Mark {
     /// The end of the changes that are visible now. A durable write is visible once it is stored.
-    fn of(host: &Host) -> Self {
-        Mark { own: host.data.state.own().reached(), outbox: host.data.sinks.outbox.end() }
+    fn of(data: &Data) -> Self {
+        Mark { own: data.state.own().reached(), outbox: data.sinks.outbox.end() }
     }
 }
 
@@ -54,7 +54,6 @@ impl Mark {
 struct NeedsRound;
 
 /// The pushes of one end of a stream.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Pusher {
     /// What this end announces.
@@ -85,21 +84,21 @@ pub struct Pusher {
     relay: Relay,
     peer_relay: Relay,
     message_bytes: usize,
-    /// The space in a push, which is [`SHARE`] on a stream.
-    pub(super) share: Quota,
+    /// The space in a push, which is [`QUOTA`] on a stream.
+    pub(super) quota: Quota,
     /// The `from` of the next push of the own map, if that has no entries between it and `sent`.
     pub(super) own_from: Option<u64>,
 }
 
 impl Pusher {
-    pub(crate) fn new(host: &mut Host) -> Self {
-        host.data.sinks.outbox.is_used = true;
+    pub(crate) fn new(data: &mut Data) -> Self {
+        data.sinks.outbox.is_used = true;
         Pusher {
             offer: Features { accepts_pushes: true, ..Features::default() },
             agreed: Features::default(),
             sent: None,
-            latest: Mark::of(host),
-            round_start: Mark::of(host),
+            latest: Mark::of(data),
+            round_start: Mark::of(data),
             is_peer_sealing: true,
             needs_round: false,
             must_ping: false,
@@ -111,7 +110,7 @@ impl Pusher {
             relay: None,
             peer_relay: None,
             message_bytes: MAX_STREAM_MESSAGE,
-            share: SHARE,
+            quota: QUOTA,
             own_from: None,
         }
     }
@@ -223,15 +222,20 @@ impl Pusher {
     }
 
     /// Whether some changes of the host have been neither pushed nor skipped.
-    pub fn has_changes(&self, host: &Host) -> bool {
-        self.sent.is_some_and(|sent| sent != Mark::of(host))
+    pub(crate) fn is_behind(&self, data: &Data) -> bool {
+        self.sent.is_some_and(|sent| sent != Mark::of(data))
+    }
+
+    /// Passes over all changes so far, except those of the host's own map.
+    pub(crate) fn skip_outbox(&mut self, data: &Data) {
+        self.sent.iter_mut().for_each(|sent| sent.outbox = data.sinks.outbox.end());
     }
 
     /// Returns the shared key or the copy, if one change of it is all that is left to push.
-    pub(crate) fn sole_item(&self, host: &Host) -> Option<ShortId> {
+    pub(crate) fn sole_item(&self, data: &Data) -> Option<ShortId> {
         let sent =
-            self.sent.filter(|it| Mark { outbox: it.outbox + 1, ..*it } == Mark::of(host))?;
-        Some(host.data.sinks.outbox.since(sent.outbox)?.next()?.short)
+            self.sent.filter(|it| Mark { outbox: it.outbox + 1, ..*it } == Mark::of(data))?;
+        Some(data.sinks.outbox.since(sent.outbox)?.next()?.short)
     }
 
     /// The version of the own map that the peer was sent.
@@ -240,16 +244,11 @@ impl Pusher {
     }
 
     /// Whether all that is left to push is one write of the own key that was sent last.
-    pub(super) fn is_sole_rewrite(&self, host: &Host) -> bool {
+    pub(super) fn is_sole_rewrite(&self, data: &Data) -> bool {
         let Some(Mark { own: (generation, sent @ 1..), outbox }) = self.sent else { return false };
         let has_replaced = |it: Entry<'_>| it.version > sent && matches!(it.body, Body::One(_));
-        Mark { own: (generation, sent + 1), outbox } == Mark::of(host)
-            && host.data.state.own().log.after(sent - 1).next().is_some_and(has_replaced)
-    }
-
-    /// Passes over all changes so far, except those of the host's own map.
-    pub fn skip(&mut self, host: &Host) {
-        self.sent.iter_mut().for_each(|sent| sent.outbox = host.data.sinks.outbox.end());
+        Mark { own: (generation, sent + 1), outbox } == Mark::of(data)
+            && data.state.own().log.after(sent - 1).next().is_some_and(has_replaced)
     }
 
     /// Whether a round is needed to repair a push.
@@ -278,14 +277,14 @@ impl Pusher {
     }
 
     /// Lets the pushes carry a new generation from its start, in place of a round.
-    pub(crate) fn follow_generation(&mut self, host: &Host) {
-        let start = (host.data.state.own().generation, 0);
+    pub(crate) fn follow_generation(&mut self, data: &Data) {
+        let start = (data.state.own().generation, 0);
         self.sent.iter_mut().for_each(|sent| sent.own = sent.own.max(start));
     }
 
     /// Records the host's current state. Every round that starts later covers it.
-    pub(crate) fn observe(&mut self, host: &Host) {
-        self.latest = Mark::of(host);
+    pub(crate) fn observe(&mut self, data: &Data) {
+        self.latest = Mark::of(data);
     }
 
     pub(crate) fn on_round_started(&mut self) {
@@ -317,12 +316,12 @@ impl Pusher {
     /// that `wants` accepts. Only the responder asks for rounds, because the initiator starts them.
     pub(crate) fn next(
         &mut self,
-        host: &mut Host,
+        data: &mut Data,
         stream: StreamTerms,
         is_responder: bool,
         wants: impl Fn(Source) -> bool,
     ) -> Option<Vec<u8>> {
-        let has_changes = self.has_changes(host) && !stream.is_pull;
+        let has_changes = self.is_behind(data) && !stream.is_pull;
         let has_requests = self.must_ping || self.needs_round && is_responder;
         let has_requests = has_requests || self.outgoing.iter().next().is_some();
         if !self.is_agreed() || !has_changes && !has_requests && !self.must_answer {
@@ -330,9 +329,9 @@ impl Pusher {
             return None;
         }
         if self.outgoing.iter().any(|it| matches!(it, Control::Question(_))) {
-            host.data.state.view.track_full_sketch();
+            data.state.view.track_full_sketch();
         }
-        let (view, outbox) = (host.view(), &host.data.sinks.outbox);
+        let (view, outbox) = (&data.state.view, &data.sinks.outbox);
         let mut terms = view.stream_terms(stream);
         // A peer that does not seal may have no secret. Its answers are not sealed either.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
@@ -342,22 +341,22 @@ impl Pusher {
             let push = Push::default();
             Extensions { push: Some(&push), doubts: Some(&lines), ..Extensions::default() }
                 .put(&mut out);
-            return Some(terms.pack(out.finish(), false, host.data.state.rng.u64(..)));
+            return Some(terms.pack(out.finish(), false, data.state.rng.u64(..)));
         }
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
             let result = out.delta(usize::MAX, 200, |out, _| {
                 if wants(Source::own(view.own_short())) {
-                    put_own(out, view, &mut sent.own, self.own_from, self.share)?;
+                    put_own(out, view, &mut sent.own, self.own_from, self.quota)?;
                 }
-                put_outbox(out, view, outbox, &mut sent.outbox, self.share, wants)
+                put_outbox(out, view, outbox, &mut sent.outbox, self.quota, wants)
             });
             if result.is_err() {
                 (self.sent, self.needs_round) = (None, true);
             }
         }
         let has_updates = out.len() > start;
-        let is_complete = !self.has_changes(host);
+        let is_complete = !self.is_behind(data);
         let (mut relay, mut notice, mut question, mut receipt) = (None, None, None, None);
         let is_due = |it: &Control| is_complete || !matches!(it, Control::Question(_));
         while let Some(control) = self.outgoing.take(is_due) {
@@ -386,17 +385,17 @@ impl Pusher {
             push: Some(&push),
             question: question.as_ref().and_then(|question| Some((question, view.cell()?))),
             receipt: receipt.as_ref(),
-            ledger: question.as_ref().and_then(|_| host.data.shared.own_span(&host.data.state)),
+            ledger: question.as_ref().and_then(|_| data.shared.own_span(&data.state)),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
             ..Extensions::default()
         };
         extensions.put(&mut out);
         if has_updates {
-            let own = host.data.state.own();
-            host.data.own.sent.add(own.max_version, own.log.checksum());
+            let own = data.state.own();
+            data.own.sent.add(own.max_version, own.log.checksum());
         }
-        Some(terms.pack(out.finish(), has_updates, host.data.state.rng.u64(..)))
+        Some(terms.pack(out.finish(), has_updates, data.state.rng.u64(..)))
     }
 }
 

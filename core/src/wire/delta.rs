@@ -151,17 +151,6 @@ impl<'a> ParticipantDelta<'a> {
         Ok(())
     }
 
-    /// Takes off the first entries, with about `len` bytes. The two parts are like the deltas of
-    /// two successive messages. Returns `None` if no entry would be left.
-    #[doc(hidden)]
-    #[inline]
-    pub fn split_first(&mut self, len: usize) -> Option<Self> {
-        let (entries, to) = self.entries.split_first(len)?;
-        let first = ParticipantDelta { entries, to, fragment: None, ..*self };
-        (self.from, self.keep) = (to, None);
-        Some(first)
-    }
-
     /// The short id of the participant, or of the shared key.
     pub(crate) fn short(&self, cluster: u64) -> ShortId {
         if self.is_shared { shared_short_id(cluster, self.id) } else { short_id(cluster, self.id) }

@@ -72,7 +72,7 @@ impl<'a> Entries<'a> {
     /// Takes off the entries that start in the first `len` bytes, unless those are all. Returns
     /// them and their last version.
     #[inline]
-    pub(super) fn split_first(&mut self, len: usize) -> Option<(Self, u64)> {
+    pub(crate) fn split_first(&mut self, len: usize) -> Option<(Self, u64)> {
         let (all, most) = (self.bytes(), self.byte_len().checked_sub(len)?);
         let mut rest = *self;
         let last = loop {

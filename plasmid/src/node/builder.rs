@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::Scope;
 use plasmid_core::Secret;
+use plasmid_core::internal::Scope;
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;

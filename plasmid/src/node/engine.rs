@@ -49,8 +49,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::internal::{Control, Invitation};
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Control, Invitation};
 
 use crate::error::Error;
 use crate::host::Host;

@@ -6,8 +6,9 @@ use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use plasmid_core::Host;
+use plasmid_core::internal::{Fanout, Source};
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Broadcast, Host, Source};
 
 use crate::error::Error;
 use crate::lock::{Lock, Siblings};
@@ -35,7 +36,7 @@ struct Reader {
 }
 
 struct Writer {
-    broadcast: Broadcast,
+    fanout: Fanout,
     /// The peers whose changes stay out of the ring.
     skipped: BTreeSet<ShortId>,
     pushed: Pushed,
@@ -63,8 +64,8 @@ pub(crate) struct Pushed {
 impl RingEnd {
     /// Starts after all changes of the host and of the ring. `writer` marks this node's records.
     pub(crate) fn new(host: &mut Host, memory: Memory, writer: u64) -> Self {
-        let (ring, broadcast) = (Ring::new(memory, writer), Broadcast::new(host));
-        let writer = Writer { broadcast, skipped: BTreeSet::new(), pushed: Pushed::default() };
+        let (ring, fanout) = (Ring::new(memory, writer), Fanout::new(host));
+        let writer = Writer { fanout, skipped: BTreeSet::new(), pushed: Pushed::default() };
         RingEnd { ring, reader: Mutex::default(), writer: writer.into() }
     }
 
@@ -118,16 +119,16 @@ impl Siblings for RingEnd {
     }
 
     fn push(&self, host: &mut Host, is_about_members: bool) -> Option<Bell> {
-        let Writer { broadcast, skipped, pushed } = &mut *locked(&self.writer);
-        let wants = |it: Source| it.host != Broadcast::PEER && !skipped.contains(&it.host);
+        let Writer { fanout, skipped, pushed } = &mut *locked(&self.writer);
+        let wants = |it: Source| it.host != Fanout::PEER && !skipped.contains(&it.host);
         let (before, mut is_urgent) = (pushed.bytes, false);
-        while let subject = broadcast.choose_subject(host)
-            && let Some(push) = broadcast.next(host, wants)
+        while let subject = fanout.choose_subject(host)
+            && let Some(push) = fanout.next(host, wants)
         {
             is_urgent |= self.ring.append(&push, subject) || is_about_members;
             pushed.bytes += push.len();
         }
-        if broadcast.take_need_for_rounds(host) {
+        if fanout.take_need_for_rounds(host) {
             // The alarm wakes this node's engine too.
             is_urgent |= !std::mem::replace(&mut pushed.needs_rounds, true);
         }
@@ -178,13 +179,13 @@ fn apply<'a>(
     let (mut pushes, mut failed) = (pushes.peekable(), Vec::new());
     while pushes.peek().is_some() {
         lock.write(|host| {
-            let (mut terms, mut len) = (Broadcast::terms(host), 0);
+            let (mut terms, mut len) = (Fanout::terms(host), 0);
             while let Some(push) = pushes.next_if(|_| len < BYTES_PER_LOCK) {
                 len += push.len();
                 let (plain, before) = (terms.unpack(push), host.shared_change_count());
                 let plain = plain.unwrap_or_default();
                 let message = terms.decode(&plain);
-                if !message.as_ref().is_ok_and(|message| Broadcast::apply(host, message)) {
+                if !message.as_ref().is_ok_and(|message| Fanout::apply(host, message)) {
                     failed.push(push);
                 }
                 if let (Ok(message), after) = (&message, host.shared_change_count())

@@ -7,8 +7,9 @@
 use std::collections::BTreeMap;
 use std::mem;
 
+use plasmid_core::Answer;
+use plasmid_core::internal::Lack;
 use plasmid_core::wire::{Acked, Message, ShortId};
-use plasmid_core::{Answer, Lack};
 
 use crate::error::Error;
 use crate::host::Host;

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Host, MemberState, Objection, Participant, Status};
+use plasmid_core::{Host, MemberState, Participant, Status};
 
 use crate::wait::quorum::{Peers, Quorum};
 use crate::wait::receipts::Receipts;

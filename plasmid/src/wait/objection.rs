@@ -1,7 +1,8 @@
 //! Says why a peer does not confirm a write. The peer's card shows its limits.
 
+use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Host, Limits, Objection};
+use plasmid_core::{Host, Limits};
 
 /// The limits whose use this host cannot measure for the peer.
 const UNMEASURED: [&str; 4] =

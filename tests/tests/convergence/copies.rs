@@ -99,7 +99,7 @@ fn without_limits(world: &mut World) {
         world.call(at, Call::Set(b"k".into(), vec![n], None));
         let answer = world[at].receive(&syn, 4096).expect("the Syn is valid").message;
         world[0].receive(&answer.expect("every Syn is answered"), 0).expect("the answer is valid");
-        assert_eq!(world[0].view().total(), usize::from(n) + 2);
+        assert_eq!(world[0].view().held_count(), usize::from(n) + 2);
         world.machines.pop();
     }
 }

@@ -96,7 +96,7 @@ fn the_number_of_unfinished_shared_keys_is_bounded() {
         });
         send(&mut host, fragments);
     }
-    assert!(host.view().total() <= 1025);
+    assert!(host.view().held_count() <= 1025);
 }
 
 /// After a flood of unfinished shared keys, an honest peer's large value still arrives. This takes

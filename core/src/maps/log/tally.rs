@@ -1,4 +1,4 @@
-//! The running totals of a log, updated as entries are added and removed.
+//! The running counts of a log, updated as entries are added and removed.
 
 use crate::maps::log::batches::{Batches, Superseded};
 use crate::maps::log::checksum::Checksum;
@@ -6,7 +6,7 @@ use crate::maps::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
 use crate::wire::reserved::is_reserved;
 
-/// The running totals of a log.
+/// The running counts of a log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     /// The number of keys that have a value, without those that carry messages.
@@ -51,7 +51,7 @@ impl Tally {
         }
     }
 
-    /// Updates the totals after the encoded `Set` entry `set` of `key` was replaced. Returns
+    /// Updates the counts after the encoded `Set` entry `set` of `key` was replaced. Returns
     /// whether that entry stays in the log.
     #[inline]
     pub(crate) fn supersede_value(&mut self, key: &[u8], set: &[u8], history: bool) -> bool {

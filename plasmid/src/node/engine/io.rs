@@ -4,7 +4,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use plasmid_core::Invitation;
+use plasmid_core::internal::Invitation;
 
 use crate::error::Error;
 use crate::node::memory::Memory;

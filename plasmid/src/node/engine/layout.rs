@@ -21,8 +21,8 @@ pub(super) mod routes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use plasmid_core::internal::{Control, Invitation, Notice};
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Control, Invitation, Notice};
 
 use crate::node::card::mapped::Mapped;
 use crate::node::engine::context::{Command, Context, Urgency};

@@ -15,8 +15,8 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use plasmid_core::internal::{Control, Notice, Pusher, Source};
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Control, Notice, Pusher, Source};
 
 use crate::error::Error;
 use crate::host::Host;

@@ -45,7 +45,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Control, MemberState};
+use plasmid_core::MemberState;
+use plasmid_core::internal::Control;
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, Lines, LostMember};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plasmid_core::Source;
+use plasmid_core::internal::Source;
 use plasmid_core::wire::ShortId;
 
 use crate::node::engine::io::LinkId;

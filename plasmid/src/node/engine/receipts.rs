@@ -9,7 +9,7 @@ mod seeking;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use plasmid_core::{Control, Question, Receipt};
+use plasmid_core::internal::{Control, Question, Receipt};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -250,7 +250,7 @@ fn note_witnessed(
         let subject = view.subject(*short).filter(|_| asked.wish.members.contains(short));
         let Some(member) = subject.and_then(|(id, _)| view.participant(id)) else { continue };
         let refuses = match *objection {
-            Some(plasmid_core::Objection::Refuses(subject)) => {
+            Some(plasmid_core::internal::Objection::Refuses(subject)) => {
                 vec![Refused { writer: view.short_id(host.id()), subject }]
             }
             _ => Vec::new(),

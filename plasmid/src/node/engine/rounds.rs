@@ -164,7 +164,8 @@ impl Rounds {
         if urgency > Some(Urgency::Paced) {
             return Ok(true);
         }
-        let (changes, keys) = cx.host.read(|host| (host.change_count(), host.view().total()))?;
+        let (changes, keys) =
+            cx.host.read(|host| (host.change_count(), host.view().held_count()))?;
         let is_flood = changes - self.flood.0 > FLOOD_CHANGES;
         let can_skip = self.flood.1 < SKIPS.1.min(SKIPS.0 + keys / KEYS_PER_SKIP);
         let is_skipped = is_flood && can_skip && link.short.is_some() && urgency.is_none();

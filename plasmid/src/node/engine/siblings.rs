@@ -9,7 +9,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use plasmid_core::Invitation;
+use plasmid_core::internal::Invitation;
 
 use crate::error::Error;
 use crate::host::Host;

@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
 use mio::{Registry, Token};
-use plasmid_core::Invitation;
+use plasmid_core::internal::Invitation;
 
 use crate::node::engine::io::{Event, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};

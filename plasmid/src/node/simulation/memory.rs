@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use plasmid_core::Invitation;
+use plasmid_core::internal::Invitation;
 
 use crate::node::engine::io::{Event, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};

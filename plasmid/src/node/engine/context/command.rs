@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::Control;
+use plasmid_core::internal::Control;
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::tag::Tag;

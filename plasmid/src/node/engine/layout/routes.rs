@@ -13,11 +13,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use plasmid_core::internal::{Fanout, Source};
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Broadcast, Source};
 
 /// The ring in shared memory, as a source.
-pub(crate) const RING: ShortId = Broadcast::PEER;
+pub(crate) const RING: ShortId = Fanout::PEER;
 
 #[derive(Debug, Default)]
 pub(crate) struct Routes {

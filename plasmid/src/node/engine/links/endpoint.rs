@@ -1,6 +1,7 @@
 //! Either end of a stream, behind one set of methods.
 
-use plasmid_core::{Mode, Pusher, Rounds, Source};
+use plasmid_core::internal::{Pusher, Source};
+use plasmid_core::{Mode, Rounds};
 
 use crate::error::Error;
 use crate::host::Host;

@@ -3,7 +3,7 @@
 //! One question is open at a time. If the peer has another state, a round follows, and then the
 //! next question. A peer of an earlier release gets only the rounds.
 
-use plasmid_core::Question;
+use plasmid_core::internal::Question;
 use plasmid_core::wire::ShortId;
 
 use crate::wait::receipts::Position;

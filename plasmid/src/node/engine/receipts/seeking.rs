@@ -8,8 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use plasmid_core::Host;
+use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Host, Objection};
 
 use crate::error::Error;
 use crate::node::engine::context::Context;

@@ -16,40 +16,40 @@ use crate::wire::short::ShortId;
 
 /// A push has space for the largest key and value that the default limits allow. No round could
 /// bring them once their writer is killed.
-const SHARE_BYTES: usize = (1 << 20) + (4 << 10);
+const QUOTA_BYTES: usize = (1 << 20) + (4 << 10);
 
 const MAX_REPEATED_BYTES: usize = 64 << 10;
 
 /// The pushes of one host to all readers.
 #[derive(Debug)]
-pub struct Broadcast {
+pub struct Fanout {
     pusher: Pusher,
     /// The version before the latest *run* of the own map: entries that each replace the last one.
     run_from: u64,
 }
 
-impl Broadcast {
+impl Fanout {
     /// Stands for the writer and for all readers, wherever a peer is named.
     pub const PEER: ShortId = 0;
 
     /// Starts after all changes so far. A small own map goes out whole with the first push, so a
     /// reader can apply that without a round.
     pub fn new(host: &mut Host) -> Self {
-        let mut pusher = Pusher::new(host);
-        pusher.share.bytes = SHARE_BYTES;
+        let mut pusher = Pusher::new(&mut host.data);
+        pusher.quota.bytes = QUOTA_BYTES;
         pusher.on_features(pusher.offer);
         pusher.on_round_completed();
-        if host.view().own_bytes() <= MAX_REPEATED_BYTES {
+        if host.view().own().log.len() <= MAX_REPEATED_BYTES {
             pusher.repeat_own();
         }
-        Broadcast { run_from: pusher.own_sent(), pusher }
+        Fanout { run_from: pusher.own_sent(), pusher }
     }
 
     /// Builds a push with the next changes from the sources that `wants` accepts.
     pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
-        self.pusher.follow_generation(host);
+        self.pusher.follow_generation(&host.data);
         let before = self.pusher.own_sent();
-        let push = self.pusher.next(host, stream_terms(), false, wants);
+        let push = self.pusher.next(&mut host.data, stream_terms(), false, wants);
         if self.pusher.own_from.take().is_none() && self.pusher.own_sent() != before {
             self.run_from = self.pusher.own_sent().saturating_sub(1);
         }
@@ -60,15 +60,15 @@ impl Broadcast {
     /// host with that subject makes this one needless. So a push of a run covers the whole run.
     #[inline]
     pub fn choose_subject(&mut self, host: &Host) -> Option<u64> {
-        self.pusher.own_from = self.pusher.is_sole_rewrite(host).then_some(self.run_from);
+        self.pusher.own_from = self.pusher.is_sole_rewrite(&host.data).then_some(self.run_from);
         let run = self.pusher.own_from.map(|from| host.generation().rotate_left(32) ^ from);
-        run.or_else(|| self.pusher.sole_item(host).filter(|it| host.view().at(*it).is_none()))
+        run.or_else(|| self.pusher.sole_item(&host.data).filter(|it| host.view().at(*it).is_none()))
     }
 
     /// Whether changes are left for another push.
     #[inline]
     pub fn has_changes(&self, host: &Host) -> bool {
-        self.pusher.has_changes(host)
+        self.pusher.is_behind(&host.data)
     }
 
     /// Returns whether some change fits into no push. Rounds must then carry all changes so far.
@@ -76,7 +76,7 @@ impl Broadcast {
     pub fn take_need_for_rounds(&mut self, host: &mut Host) -> bool {
         let needs_rounds = self.pusher.needs_round();
         if needs_rounds {
-            *self = Broadcast::new(host);
+            *self = Fanout::new(host);
         }
         needs_rounds
     }
@@ -91,7 +91,7 @@ impl Broadcast {
     pub fn apply(host: &mut Host, push: &Message<'_>) -> bool {
         let source = Source { host: Self::PEER, is_push: true };
         let tally = Tally {
-            // Only an answer needs this field, and a broadcast gets none. Setting it saves lookups.
+            // Only an answer needs this field, and this push gets none. Setting it saves lookups.
             is_news: true,
             peer: push.sender.short,
             seed: host.data.state.rng.u64(..),
