@@ -25,8 +25,8 @@ use crate::wire::short::short_id;
 pub struct Changes<'a> {
     /// The changes, grouped by participant, and in version order within each group.
     pub list: Vec<Change<'a>>,
-    /// The opaque cursor to pass to the next [`Host::changes`] call. The reader can store these
-    /// bytes anywhere.
+    /// The opaque cursor to pass to the next [`Host::changes`](crate::Host::changes) call. The
+    /// reader can store these bytes anywhere.
     pub cursor: Vec<u8>,
     /// Whether more changes are available right now.
     pub more: bool,

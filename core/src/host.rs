@@ -571,10 +571,11 @@ impl Host {
     ///
     /// Call again with the returned cursor: immediately if `more` is set, otherwise when the host
     /// may have changed. The host keeps no state per reader, so there can be any number of readers.
-    /// A reader that falls too far behind gets [`Change::Replace`] and all keys of the participant.
-    /// If the cursor is unusable, or the reader may have missed a shared key with a TTL, it gets
-    /// [`Change::Reset`] and the whole state. A change made between two pages may be reported
-    /// twice, mainly while a whole map is being reported.
+    /// A reader that falls too far behind gets [`Change::Replace`](crate::Change::Replace) and all
+    /// keys of the participant. If the cursor is unusable, or the reader may have missed a shared
+    /// key with a TTL, it gets [`Change::Reset`](crate::Change::Reset) and the whole state. A
+    /// change made between two pages may be reported twice, mainly while a whole map is being
+    /// reported.
     ///
     /// A page can be longer than `limit`, because batches are never split.
     ///

@@ -222,3 +222,23 @@ fn delete_slot(data: &mut Data, key: &[u8]) {
     // This fails only if the host has run out of versions.
     let _ = data.writer().write_all(&[Op { key, value: None }]);
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn events_alone_give_a_reader_its_messages_and_gaps() {
+        let (a, b) = (&mut Data::of(b"a"), &mut Data::of(b"b"));
+        let (mut sender, mut receiver) = (Messages::default(), Messages::default());
+        let reader = receiver.subscribe(b, b"");
+        sender.broadcast(a, b"topic", b"one").expect("a small message");
+        let (short, id) = (a.state.own_short(), a.own().id.clone());
+        for event in [a.advanced(0), a.advanced(0), Event::BrokenOff { short, id }] {
+            receiver.on_event(&b.state, &event);
+        }
+        let taken = receiver.take(reader, 10);
+        let taken = Vec::from_iter(taken.iter().map(|it| (it.kind().name(), it.value())));
+        assert_eq!(taken, [("message", &b"one"[..]), ("gap", b"")]);
+    }
+}

@@ -154,8 +154,8 @@ impl SharedMap {
         }
     }
 
-    /// Adds a fragment of a write, and applies the write once it is complete. Until then, readers see
-    /// the old value.
+    /// Adds a fragment of a write, and applies the write once it is complete. Until then, readers
+    /// see the old value.
     fn apply_fragment(
         &mut self,
         state: &mut State,
@@ -226,7 +226,7 @@ impl SharedMap {
     /// | does not win over the host's | is ignored | is ignored |
     /// | is [dead](ledger) | gets an objection | is set aside |
     /// | is too far ahead of the clock | is refused | is withheld |
-    /// | is too old to be gossiped, and replaces nothing | is ignored | is withheld while it is live |
+    /// | is too old to be gossiped, and replaces nothing | is ignored | is withheld while live |
     /// | exceeds a limit | is refused | is kept |
     fn admit(
         &mut self,
@@ -347,7 +347,8 @@ impl SharedMap {
             && state.shared.get(short).is_some_and(|copy| copy.withheld == Some(Withheld::Ahead))
     }
 
-    /// Stores a write of a shared key. The caller has made it, or has [admitted](SharedMap::admit) it.
+    /// Stores a write of a shared key. The caller has made it, or has [admitted](SharedMap::admit)
+    /// it.
     fn put(
         &mut self,
         state: &mut State,

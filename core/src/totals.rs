@@ -287,3 +287,22 @@ fn own_carrier(data: &Data) -> Carrier {
 fn narrow(sum: i128) -> Result<i64, Error> {
     sum.try_into().map_err(|_| Error::Overflow)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_event_of_a_map_or_of_a_pack_alone_brings_a_share() {
+        let (a, b) = (&mut Data::of(b"a"), &Data::of(b"b"));
+        a.state.events.watch(Totals::watches);
+        let mut adder = Totals::new(&a.state);
+        assert_eq!(adder.add(a, b"hits/", b"x", 5, Duration::from_secs(60)), Ok(5));
+        adder.pack_own(a);
+        for event in [a.advanced(0), a.state.events.take().pop().expect("a pack")] {
+            let mut reader = Totals::new(&b.state);
+            reader.on_event(&event);
+            assert_eq!(reader.get(b, b"hits/", b"x"), Ok(5), "{event:?}");
+        }
+    }
+}

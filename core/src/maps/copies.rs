@@ -223,7 +223,8 @@ impl Copies {
         state.journal.restart();
     }
 
-    /// Returns the generation in which a peer has evicted this host, if one has since the last call.
+    /// Returns the generation in which a peer has evicted this host, if one has since the last
+    /// call.
     pub(super) const fn take_own_eviction(&mut self) -> Option<u64> {
         self.own_evicted.take()
     }

@@ -61,7 +61,8 @@ impl Queue {
         self.push(|out| change.put(out));
     }
 
-    /// Queues a shared write, and the part of the ledger about the value in `view` that it replaces.
+    /// Queues a shared write, and the part of the ledger about the value in `view` that it
+    /// replaces.
     pub(crate) fn push_shared(&mut self, view: &View, short: ShortId, new: &SharedKey<'_>) {
         let old = view.shared.get(short).filter(|old| old.version < new.version);
         self.push(|out| {

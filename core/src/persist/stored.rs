@@ -27,7 +27,7 @@ const SHARED: u8 = 3;
 /// The stored generation of a shared key that is set aside. Earlier releases ignore it.
 const SET_ASIDE: u64 = 1;
 
-/// The stored generation of a record of [the ledger](super::shared::stored_ledger).
+/// The stored generation of a record of [the ledger](super::ledger).
 pub(crate) const LEDGER: u64 = 2;
 
 pub(super) const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");

@@ -1,4 +1,4 @@
-//! `rates := <desired (Varint)> <allowed (Varint)>`: the section of [flow control](crate::round::flow).
+//! `rates := <desired (Varint)> <allowed (Varint)>`: the section of flow control.
 
 use alloc::vec::Vec;
 

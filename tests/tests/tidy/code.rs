@@ -82,6 +82,25 @@ fn modules_of_the_core_import_from_the_module_that_defines_a_name() {
 }
 
 #[test]
+fn the_parts_of_the_core_extend_neither_the_host_nor_its_state() {
+    let mut files = core_sources();
+    files.retain(|file| !file.name.contains("/deprecated/"));
+    let homes = [
+        ("impl Host ", "host host/protocol host/parts internal stream persist/snapshot"),
+        ("impl State ", "state"),
+        ("impl Data ", "data"),
+        // A field cannot stand in another file than its struct.
+        ("#[doc(hidden)]", "internal lib config"),
+    ];
+    for (start, names) in homes {
+        check(&files, &format!("this belongs in one of: {names}"), |file, line| {
+            let is_home = |name| file.name == format!("core/src/{name}.rs");
+            line.trim_start().starts_with(start) && !names.split(' ').any(is_home)
+        });
+    }
+}
+
+#[test]
 fn the_parts_of_the_engine_know_nothing_of_it_and_have_their_times_in_one_place() {
     let mut files = sources();
     files.retain(|file| file.name.starts_with("plasmid/src/") && file.name.ends_with(".rs"));

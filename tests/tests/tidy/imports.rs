@@ -1,4 +1,4 @@
-//! Checks that the imports of a crate form no cycle.
+//! Checks that the imports of a crate form no cycle, and that the core keeps its layers.
 //!
 //! A module can import the modules below it. If two modules need each other, they are one idea, or
 //! one of them is in the wrong place.
@@ -161,6 +161,38 @@ fn imports_form_no_cycles() {
         found.extend(cycles(&files).iter().map(|cycle| format!("{root}: {cycle}")));
     }
     assert!(found.is_empty(), "these imports form cycles:\n{}", found.join("\n"));
+}
+
+/// Each row has some folders of the core, and the folders and files that they must not import.
+const LAYERS: [(&str, &str); 5] = [
+    ("wire", "state maps shared round stream feed persist messages totals visitors data host"),
+    ("state maps shared", "round stream persist messages totals visitors data host"),
+    ("round", "stream feed persist messages totals visitors data host"),
+    ("feed messages", "round stream persist totals host"),
+    ("feed totals", "round stream persist messages host"),
+];
+
+#[test]
+fn rounds_and_maps_know_no_feature_and_features_know_no_round() {
+    let sources = sources();
+    let files: Vec<_> = sources
+        .iter()
+        .filter_map(|file| Some((file.name.strip_prefix("core/src/")?, file.text.as_str())))
+        .collect();
+    let is_in = |folders: &str, file: &str| {
+        folders.split(' ').any(|folder| file.split(['/', '.']).next() == Some(folder))
+    };
+    let (imports, mut wrong) = (imports(&files), Vec::new());
+    for (folders, banned) in LAYERS {
+        for folder in folders.split(' ').chain(banned.split(' ')) {
+            assert!(imports.keys().any(|file| is_in(folder, file)), "there is no {folder}");
+        }
+        for (file, used) in imports.iter().filter(|(file, _)| is_in(folders, file)) {
+            let used = used.iter().filter(|other| is_in(banned, other));
+            wrong.extend(used.map(|other| format!("{file} imports {other}")));
+        }
+    }
+    assert!(wrong.is_empty(), "let the host pass this on:\n{}", wrong.join("\n"));
 }
 
 #[test]
