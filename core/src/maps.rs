@@ -1,8 +1,9 @@
 //! The participants' maps. Each has one writer, its owner, and the other hosts hold copies of it.
 //!
-//! Start with [`Replica`](copy::Replica), which is one copy. The owner writes through [`change`],
-//! and programs read through [`Participant`](participant::Participant). [`catch_up`] has the rules
-//! for a copy that has missed a compaction.
+//! Start with [`Replica`](copy::Replica), which is one copy. [`copies`] keeps all of them. The
+//! owner writes through [`own`], and programs read through
+//! [`Participant`](participant::Participant). [`catch_up`] has the rules for a copy that has missed
+//! a compaction, and [`identity`] those for new generations.
 
 pub(crate) mod acks;
 pub(crate) mod alive;

@@ -6,19 +6,19 @@
 
 mod blocks;
 pub(crate) mod key;
-pub(crate) mod key_store;
+mod key_store;
 mod key_table;
 mod keys;
 pub(crate) mod ledger;
-pub(crate) mod losses;
+mod losses;
 mod own_writes;
 mod ranking;
-pub(crate) mod read;
+mod read;
 pub(crate) mod refusal;
-pub(crate) mod remembered;
+mod remembered;
 mod spans;
 mod stamp;
-pub(crate) mod stubs;
+mod stubs;
 mod tie_cache;
 pub(crate) mod view;
 pub(crate) mod vouch;

@@ -1,4 +1,4 @@
-//! Writes the host's own map. Every change is one entry with the next version.
+//! Writes the host's own map. Every change is one entry with the next version (paper, §3.2).
 //!
 //! A host with full durability keeps its own participant twice: the *written* copy, and the
 //! *visible* one that readers and peers see. A change goes into the written copy at once. It goes

@@ -1,6 +1,6 @@
 //! The rules for building and applying a delta, as pure functions on small numbers.
 //!
-//! "Rule 1" to "rule 4" refer to the list in `core/src/replica/copies/catch_up.rs`.
+//! "Rule 1" to "rule 4" refer to the list in `core/src/maps/catch_up.rs`.
 
 use crate::guards::{Guard, Rules};
 use crate::replica::{CatchUp, EVICTED, Log, Replica, within};
