@@ -48,6 +48,7 @@ impl Data {
     /// Counts the time of a tick, or that of a message at a host without a clock.
     pub(crate) fn pass_time(&mut self, step_ms: u64) {
         self.state.view.elapsed_ms += step_ms;
+        self.state.view.pins.expire(self.state.elapsed_ms);
         self.sinks.flow.iter_mut().for_each(|flow| flow.on_time(step_ms));
     }
 

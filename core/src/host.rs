@@ -3,6 +3,7 @@
 //!
 //! [`protocol`] shows how a host handles messages.
 
+pub(crate) mod ignored;
 mod parts;
 mod protocol;
 pub(crate) mod refused;
@@ -19,6 +20,7 @@ use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::feed::change::Filter;
 use crate::feed::{Changes, Feed};
+use crate::host::ignored::Ignored;
 use crate::host::refused::RefusedMessages;
 use crate::maps::copy::Replica;
 use crate::maps::identity::Identity;
@@ -54,6 +56,7 @@ pub struct Host {
     pub(crate) messages: Messages,
     pub(crate) totals: Totals,
     unheard: Unheard,
+    pub(crate) ignored: Ignored,
     refused: RefusedMessages,
     /// The value of [`Host::learned_count`].
     learned: u64,
@@ -85,6 +88,7 @@ impl Host {
             messages: Messages::default(),
             totals: Totals::new(&state),
             unheard: Unheard::default(),
+            ignored: Ignored::default(),
             refused: RefusedMessages::default(),
             learned: 0,
             reported_keys: None,

@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 use core::panic::AssertUnwindSafe;
 use core::time::Duration;
 
+use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::host::steps::Answer;
@@ -156,10 +157,11 @@ impl Host {
         self.data.shared.take_warnings(&self.data.state)
     }
 
-    /// Returns only the warning about writes of this host that a wrong time may have cost. The
-    /// program can see the other problems in the counters of a host without a node.
+    /// Returns only a warning about ignored peers, or about writes that a wrong time may have cost.
+    /// The program can see the other problems in the counters of a host without a node.
     pub fn take_lost_writes(&mut self) -> Option<String> {
-        self.data.shared.take_lost_writes(&self.data.state)
+        let Data { state, shared, .. } = &mut self.data;
+        self.ignored.take_warning(state).or_else(|| shared.take_lost_writes(state))
     }
 
     /// Describes the shared keys that this host has set aside, if there are any.

@@ -20,11 +20,13 @@ pub(crate) mod excess;
 pub(crate) mod flow;
 pub(crate) mod grant;
 mod packing;
+pub(crate) mod pinning;
 pub(crate) mod put;
 pub(crate) mod resume;
 pub(crate) mod sample;
 pub(crate) mod select;
 pub(crate) mod sizing;
+pub(crate) mod sweep;
 pub(crate) mod terms;
 mod write;
 
@@ -42,6 +44,7 @@ use crate::round::excess::Excess;
 use crate::round::grant::Grant;
 use crate::round::sample::Sample;
 use crate::round::sizing::Sizing;
+use crate::round::sweep::Sweep;
 use crate::round::terms::{Pushes, Terms};
 use crate::round::write::Draft;
 use crate::state::State;
@@ -86,6 +89,7 @@ pub(crate) enum Standing {
 #[derive(Debug)]
 pub(crate) struct Reconciler {
     sizing: Sizing,
+    sweep: Sweep,
     room_needed: usize,
     skipped: u64,
     /// The last received update that has exceeded a limit.
@@ -96,6 +100,7 @@ impl Reconciler {
     pub(crate) fn new(id: &[u8]) -> Self {
         Reconciler {
             sizing: Sizing::new(short_id(0, id)),
+            sweep: Sweep::default(),
             room_needed: 0,
             skipped: 0,
             excess: None,
@@ -104,7 +109,11 @@ impl Reconciler {
 
     /// Chooses between a digest and a sketch, and whether the Syn has the host's own new updates.
     pub(crate) fn begin(&mut self, state: &mut State, own: &mut OwnMap, terms: &Terms) -> Plan {
-        let request = self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
+        let mut request =
+            self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
+        if !terms.is_stream() {
+            request = self.sweep.request(state, terms.budget, request);
+        }
         if request.needs_full_sketch(state) {
             state.view.track_full_sketch();
         }
@@ -130,6 +139,7 @@ pub(crate) fn syn(
         kind: Kind::Syn,
         peer: None,
         missing: plan.held.and_then(|held| own_updates(view, held)).into_iter().collect(),
+        is_outdated: false,
         shared_first: true,
         until: None,
         progress: terms.stream.map(|_| Default::default()),
@@ -152,18 +162,6 @@ fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
     (missing.len() <= MAX_SYN_DELTA_LEN).then_some(missing)
 }
 
-/// Prepares for a received message. The answer only reads, so this builds all that it needs.
-pub(crate) fn prepare(Maps { state, copies, .. }: Maps<'_>, message: &Message<'_>) -> Tally {
-    if needs_sketch(message) {
-        state.view.track_full_sketch();
-    }
-    let peer = message.sender.short;
-    if state.has_whole_copies() {
-        copies.track_checksums(state, peer);
-    }
-    Tally { peer, seed: state.rng.u64(..), ..Tally::default() }
-}
-
 pub(crate) fn needs_sketch(message: &Message<'_>) -> bool {
     message.sketch.is_some() || Extensions::need_sketch(message)
 }
@@ -183,6 +181,22 @@ pub(crate) fn compare<'a>(
 }
 
 impl Reconciler {
+    /// Prepares for a received message. The answer only reads, so this builds all that it needs.
+    pub(crate) fn prepare(
+        &self,
+        Maps { state, copies, .. }: Maps<'_>,
+        message: &Message<'_>,
+    ) -> Tally {
+        if needs_sketch(message) {
+            state.view.track_full_sketch();
+        }
+        let peer = message.sender.short;
+        if state.has_whole_copies() {
+            copies.track_checksums(state, peer);
+        }
+        Tally { peer, sweep: self.sweep, seed: state.rng.u64(..), ..Tally::default() }
+    }
+
     /// Applies the updates of one participant or shared key. The [events](State::events) then tell
     /// what has changed.
     #[inline]
@@ -222,6 +236,10 @@ impl Reconciler {
         }
         identity.on_message(own, message, report.own);
         self.sizing.note_differences(report.differences);
+        if report.datagram_budget.is_some() {
+            self.sweep = report.sweep;
+            own.state.view.pins.renew(&report.pinning, own.state.view.config.limits.fragment_bytes);
+        }
         self.room_needed = report.room_needed;
     }
 

@@ -10,7 +10,7 @@ mod key_store;
 mod key_table;
 mod keys;
 pub(crate) mod ledger;
-mod losses;
+pub(crate) mod losses;
 mod own_writes;
 mod ranking;
 mod read;
@@ -36,7 +36,7 @@ use crate::config::{Config, millis};
 use crate::error::{Error, Limit};
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::keys::Keys;
-use crate::shared::losses::{FIRST_REAL_MS, Losses, Overruled};
+use crate::shared::losses::{Losses, Overruled};
 use crate::shared::own_writes::{OwnWrites, Successor};
 use crate::shared::refusal::Refusal;
 use crate::shared::remembered::{Expiring, Remembered, Retention};
@@ -177,11 +177,9 @@ impl SharedMap {
             self.keys.store(state, short, &SharedKey::new(key, &[]), None, |_| {});
         }
         let added = self.keys.change_partial(state, short, |partial, config, others| {
-            // A newer write makes the partially received one obsolete.
-            partial.take_if(|partial| partial.version() < fragment.version);
             // A write with the same version can still win by its tie-breaker.
             let is_new = held <= Some(fragment.version);
-            is_new.then(|| others.add_fragment(partial, fragment, config))
+            is_new.then(|| others.add_fragment(partial, fragment, peer, config))
         });
         let outcome = match added {
             Some(Ok(Some(partial))) => {
@@ -766,13 +764,6 @@ impl SharedMap {
 
     pub(crate) const fn dropped_count(&self) -> u64 {
         self.losses.dropped.count
-    }
-
-    /// Records a message that the host has ignored, because its clock may be far behind.
-    pub(crate) fn note_ignored(&mut self, view: &View) {
-        let wall_ms = view.clock.filter(|_| !view.is_node()).map(|clock| clock.wall_ms);
-        let is_early = |ms| ms < FIRST_REAL_MS && view.is_too_early(Duration::from_millis(ms));
-        self.losses.early.count += u64::from(wall_ms.is_some_and(is_early));
     }
 
     pub(crate) fn unexpired_write_count(&self, state: &State) -> u64 {

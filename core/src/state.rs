@@ -6,6 +6,7 @@ pub(crate) mod events;
 pub(crate) mod fragments;
 pub(crate) mod held;
 pub(crate) mod outcome;
+pub(crate) mod pins;
 pub(crate) mod sink;
 pub(crate) mod usage;
 pub(crate) mod view;
@@ -23,6 +24,7 @@ use crate::maps::table::Table;
 use crate::shared::view::SharedView;
 use crate::state::clock::{Clock, Step};
 use crate::state::events::Events;
+use crate::state::pins::Pins;
 use crate::state::usage::Usage;
 use crate::state::view::View;
 use crate::wire::short::{ShortId, cluster_hash, short_id};
@@ -68,6 +70,7 @@ impl State {
                 own_scope: None,
                 peer_scope: None,
                 forgotten: 0,
+                pins: Pins::default(),
             },
             usage: Usage::default(),
             rng,

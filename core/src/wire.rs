@@ -43,6 +43,7 @@ pub(crate) mod scope;
 pub(crate) mod shared;
 pub(crate) mod short;
 pub(crate) mod sketch;
+pub(crate) mod swept;
 pub(crate) mod time;
 pub(crate) mod unheard;
 pub(crate) mod varint;

@@ -3,6 +3,7 @@
 
 use crate::data::Data;
 use crate::host::Host;
+use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::maps::member_state::MemberState;
 use crate::round::apply::Tally;
@@ -114,9 +115,10 @@ impl Host {
         }
         let Data { state, copies, shared, sinks, .. } = &mut self.data;
         let standing = standing(state, &message.sender);
-        if standing == Standing::Doubtful {
-            shared.note_ignored(state);
-        } else if let Some(flow) = &mut sinks.flow {
+        if let Some(reason) = why_ignored(state, message, answer) {
+            self.ignored.add(reason);
+        }
+        if let Some(flow) = sinks.flow.as_mut().filter(|_| standing != Standing::Doubtful) {
             flow.on_message(message, &answer.report, copies.present(state) as u64);
         }
         if answer.message.is_some() {
@@ -127,6 +129,16 @@ impl Host {
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
         self.reported_keys = self.reported_keys.max(reported_keys);
         standing
+    }
+}
+
+fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Reason> {
+    let must_answer = message.kind == Kind::Syn && answer.report.datagram_budget > Some(0);
+    // A node reports a wrong clock among its problems.
+    if view.clock.is_some() && !view.is_node() && view.is_too_far_ahead(message.sender.generation) {
+        Some(Reason::Clock)
+    } else {
+        (must_answer && answer.message.is_none()).then_some(Reason::Unpadded)
     }
 }
 

@@ -103,7 +103,7 @@ impl Host {
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
         self.before_message(message);
-        let tally = round::prepare(self.data.maps(), message);
+        let tally = self.reconciler.prepare(self.data.maps(), message);
         self.applied(tally, message)
     }
 

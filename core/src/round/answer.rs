@@ -8,9 +8,12 @@ use crate::round::apply::Tally;
 use crate::round::compare::{Comparison, Coverage, Missing, Summary, Wanted};
 use crate::round::describe::Request;
 use crate::round::grant::Grant;
+use crate::round::pinning;
 use crate::round::resume::{Position, Progress};
+use crate::round::sweep::Sweep;
 use crate::round::terms::Terms;
 use crate::round::write::{Draft, EncodedMessage, write};
+use crate::state::pins::Pin;
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -49,6 +52,8 @@ pub(crate) struct Report {
     pub(crate) datagram_budget: Option<usize>,
     /// Whether some updates did not fit into the answer.
     pub(crate) has_omitted: bool,
+    pub(crate) sweep: Sweep,
+    pub(crate) pinning: Vec<Pin>,
 }
 
 /// Builds the answer to `message`. It carries the `extensions`, if there is one.
@@ -63,21 +68,36 @@ pub(crate) fn answer(
     let Comparison { mut missing, wants, summary } = found;
     let mut excerpts = Vec::new();
     grant.cut(view, &mut missing, &mut excerpts, terms.budget);
+    let (pinning, is_outdated) = match terms.stream {
+        None => pinning::serve(view, message, &mut missing, terms.budget),
+        Some(_) => (Vec::new(), false),
+    };
     let request = choose_request(message, wants, &summary, terms);
     let asked = terms.stream.and_then(|stream| {
         let rest = Position::after(stream.asked, view, message, summary.until, tally.is_news)?;
         Some(start_of_rest(rest, message, &request, &missing))
     });
     let request = asked.map_or(request, |asked| Request::Rest(asked.short));
-    let again = tally.is_news && message.more.is_some();
+    let (has_request, mut sweep) = (!request.is_empty(), tally.sweep);
+    let is_sweeping = !terms.is_stream()
+        && sweep.follow(
+            view,
+            message,
+            summary.coverage,
+            (tally.is_news, has_request),
+            terms.full_budget,
+        );
+    let again = is_sweeping || tally.is_news && message.more.is_some();
+    extensions.swept = summary.swept;
     let report = Report {
         peer: message.sender.short,
         own: summary.own,
+        sweep,
+        pinning,
         differences: differences(message, summary),
         datagram_budget: (!terms.is_stream()).then_some(terms.full_budget),
         ..Report::default()
     };
-    let has_request = !request.is_empty();
     let has_news = has_request || !missing.is_empty() || extensions.wanted_len() > 0;
     if !needs_answer(message, has_news, terms) {
         return Reply { message: None, again, report };
@@ -92,6 +112,7 @@ pub(crate) fn answer(
         kind: if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack },
         peer: Some((message.sender.short, message.sender.generation)),
         missing,
+        is_outdated,
         shared_first: grant.shared_first,
         until,
         progress,
@@ -99,7 +120,7 @@ pub(crate) fn answer(
     };
     let EncodedMessage { bytes, has_updates, more, truncated, room_needed } =
         write(view, draft, extensions, tally.seed, terms);
-    let report = Report {
+    let mut report = Report {
         asks: has_request || more.is_some_and(|more| more.from.is_some()),
         asked,
         progress: more.and(progress).map(|progress| progress.truncated_at(truncated)),
@@ -110,7 +131,11 @@ pub(crate) fn answer(
     };
     // An answer with a truncated delta makes the peer start another round. If this host started one
     // too, the number of rounds would double each time.
-    Reply { message: Some(bytes), again: again && !(has_updates && more.is_some()), report }
+    let is_peers_turn = has_updates && more.is_some();
+    if is_peers_turn {
+        report.sweep.yield_turn();
+    }
+    Reply { message: Some(bytes), again: again && !is_peers_turn, report }
 }
 
 fn choose_request(

@@ -15,6 +15,7 @@ use crate::maps::copies::Copies;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::log::memory::Size;
 use crate::maps::status::Status;
+use crate::round::sweep::Sweep;
 use crate::shared::SharedMap;
 use crate::state::events::Event;
 use crate::state::held::Held;
@@ -50,6 +51,8 @@ pub(crate) struct Tally {
     /// The seed for the random choices in the answer. It is generated while applying, because the
     /// answer step is read-only and cannot advance the host's random number generator.
     pub(crate) seed: u64,
+    /// The state of the sweep before the message.
+    pub(crate) sweep: Sweep,
 }
 
 /// Applies the updates of one participant.
@@ -110,7 +113,7 @@ fn apply_with_retries(
         let outcome = if updates.is_shared {
             shared.apply(state, updates, short, tally.peer)
         } else {
-            try_apply(state, copies, updates, short, replaced)
+            try_apply(state, copies, updates, (short, tally.peer), replaced)
         };
         match outcome {
             Outcome::FragmentLimit if tally.discarded_partials == MAX_DISCARDED_PARTIALS => {
@@ -146,7 +149,7 @@ fn try_apply(
     state: &mut State,
     copies: &mut Copies,
     updates: &ParticipantDelta<'_>,
-    short: ShortId,
+    (short, peer): (ShortId, ShortId),
     replaced: Option<ShortId>,
 ) -> Outcome {
     let copy = state.at(short);
@@ -165,8 +168,15 @@ fn try_apply(
     }
     let (mut found, is_watched) = (Found::default(), state.events.watched());
     let outcome = copies.change(state, short, |copy, settings, others| {
-        let mut target =
-            Target { copy, before: max_version, settings, others, is_watched, found: &mut found };
+        let mut target = Target {
+            copy,
+            before: max_version,
+            peer,
+            settings,
+            others,
+            is_watched,
+            found: &mut found,
+        };
         let outcome = target.apply(updates, catch_up);
         // New updates are evidence that the participant is alive.
         let has_advanced = outcome == Outcome::Complete && updates.to > max_version && !is_new;
@@ -274,6 +284,7 @@ struct Target<'a> {
     copy: &'a mut Replica,
     /// The version of the copy before this delta.
     before: u64,
+    peer: ShortId,
     settings: Settings<'a>,
     others: &'a OtherUsage,
     is_watched: fn(&[u8]) -> bool,
@@ -401,8 +412,10 @@ impl Target<'_> {
             return Outcome::Complete;
         }
         let (config, others) = (self.settings.config, self.others);
-        let added =
-            self.copy.extras.change(|it| others.add_fragment(&mut it.partial, fragment, config));
+        let added = self
+            .copy
+            .extras
+            .change(|it| others.add_fragment(&mut it.partial, fragment, self.peer, config));
         let partial = match added {
             Ok(Some(partial)) => partial,
             Ok(None) => return Outcome::Complete,

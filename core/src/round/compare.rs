@@ -21,6 +21,7 @@ use crate::wire::lines::{CatchUpLine, FragmentLine, Lines};
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
 use crate::wire::sketch::Sketch;
+use crate::wire::swept::Swept;
 use crate::wire::want::{Want, WantLine};
 
 /// The differences between two hosts.
@@ -46,6 +47,8 @@ pub(crate) struct Summary {
     /// If set, [`Comparison::missing`] is complete only for short ids below this one. It can be
     /// lower than `until`, because [`Sample`] limits the number of copies that are compared.
     pub(crate) missing_until: Option<ShortId>,
+    /// In a sweep, the short ids that were compared.
+    pub(crate) swept: Option<Swept>,
 }
 
 /// The share of the peer's state that a comparison covered.
@@ -126,7 +129,7 @@ impl<'a> Comparison<'a> {
             found: Comparison::default(),
         };
         if let Some(digest) = message.digest {
-            comparer.digest(digest, sample);
+            comparer.digest(digest, sample, sample.is_sweep(message.kind, &digest));
         } else if let Some(sketch) = message.sketch {
             let catch_ups = message.catch_up.into_iter().flatten().map(|line| line.short);
             let unfinished = catch_ups.chain(sample.unfinished(view));
@@ -245,9 +248,9 @@ impl<'a> Comparer<'a, '_> {
 
     /// Compares every participant that the digest lists, and every local copy in a part of the
     /// digest's range. If a copy in that part is not listed, the peer does not have it.
-    fn digest(&mut self, digest: Digest<'_>, sample: Sample) {
+    fn digest(&mut self, digest: Digest<'_>, sample: Sample, is_sweep: bool) {
         let (view, range) = (self.view, digest.range);
-        let (mut part, mut key_bytes) = (sample.part(view, &digest), 0);
+        let (mut part, mut key_bytes) = (sample.part(view, &digest, is_sweep), 0);
         let distance = |short| range.distance(short);
         let mut lines = digest.lines().peekable();
         // The state of the peer's copy of this host's map. It counts as version 0 if the digest
@@ -280,6 +283,8 @@ impl<'a> Comparer<'a, '_> {
         self.found.wants.sort_unstable_by_key(|wanted| wanted.line.short);
         let summary = &mut self.found.summary;
         summary.own = own;
+        summary.swept =
+            is_sweep.then(|| Swept { first: part.first, next: part.last.wrapping_add(1) });
         summary.coverage =
             if part.is_complete() { Coverage::Complete } else { Coverage::PartialDigest };
         (summary.until, summary.missing_until) = (range.end(), part.end());

@@ -118,6 +118,8 @@ pub(crate) enum Request {
     Digest(usize),
     /// A digest that starts at this short id, to continue a round on a stream.
     Rest(ShortId),
+    /// A digest in a datagram, which starts at this short id unless it is complete.
+    Sweep(ShortId),
     /// A want for these participants.
     Want(Vec<Wanted>),
 }
@@ -144,7 +146,9 @@ impl Request {
         match self {
             Request::Nothing => true,
             Request::Want(wanted) => wanted.is_empty(),
-            Request::Sketch { .. } | Request::Digest(_) | Request::Rest(_) => false,
+            Request::Sketch { .. } | Request::Digest(_) | Request::Rest(_) | Request::Sweep(_) => {
+                false
+            }
         }
     }
 
@@ -187,6 +191,9 @@ impl Request {
                 .unwrap_or_else(|| digest(rng, usize::MAX)),
             Request::Digest(max_len) => digest(rng, *max_len),
             Request::Rest(from) => digest_from(*from),
+            Request::Sweep(first) => {
+                complete_digest(view, space).unwrap_or_else(|| partial_digest(view, *first, space))
+            }
         })
     }
 }
@@ -229,7 +236,10 @@ fn digest(view: &View, rng: &mut Rng, space: usize) -> RequestSections {
     }
     // Start at a random copy, so that all copies are equally likely to be covered. With a random
     // short id, an attacker could crowd out a participant by placing many ids just before it.
-    let first = view.random(rng);
+    partial_digest(view, view.random(rng), space)
+}
+
+fn partial_digest(view: &View, first: ShortId, space: usize) -> RequestSections {
     // Exclude `first - 1`, which is not a valid short id. A range over the whole ring would be
     // encoded as a complete digest, whose lines must start at 0.
     digest_of(view, Range { first, last: first.wrapping_sub(2) }, space).0

@@ -5,6 +5,7 @@ use fastrand::Rng;
 
 use crate::state::view::View;
 use crate::wire::digest::{Digest, Range};
+use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
 
 /// The assumed minimum size of a participant delta, in bytes. Used to estimate how many
@@ -26,6 +27,11 @@ impl Sample {
         Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, is_stream }
     }
 
+    /// Whether a message is a round of a [sweep](super::sweep), or can start one.
+    pub(super) fn is_sweep(&self, kind: Kind, digest: &Digest<'_>) -> bool {
+        !self.is_stream && kind == Kind::Syn && !digest.range.is_complete()
+    }
+
     /// Whether a comparison on a stream has found enough for one answer, after this many copies and
     /// bytes of missing shared keys. The next message continues where it ends.
     pub(super) fn is_full(&self, digest: &Digest<'_>, copies: usize, key_bytes: usize) -> bool {
@@ -38,7 +44,7 @@ impl Sample {
     ///
     /// For a datagram, it has at most `max_copies` copies, plus one for each byte of the digest. A
     /// line uses several bytes, so the whole range is compared unless the peer lacks most copies.
-    pub(super) fn part(&self, view: &View, digest: &Digest<'_>) -> Range {
+    pub(super) fn part(&self, view: &View, digest: &Digest<'_>, is_sweep: bool) -> Range {
         let (range, max_copies) = (digest.range, digest.len() + self.max_copies);
         if self.is_stream
             || view.held_count() <= max_copies
@@ -46,8 +52,12 @@ impl Sample {
         {
             return range;
         }
-        // The subrange starts at a random copy, so that none is starved.
-        let first = Some(self.random(view)).filter(|it| range.contains(*it)).unwrap_or(range.first);
+        // The subrange starts at a random copy, so that none is starved. A sweep ensures that
+        // itself.
+        let first = (!is_sweep)
+            .then(|| self.random(view))
+            .filter(|it| range.contains(*it))
+            .unwrap_or(range.first);
         let end = view.in_range(Range { first, ..range }).nth(max_copies);
         Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
     }

@@ -30,6 +30,8 @@ pub(crate) struct Omitted {
     /// The size in bytes of the largest update that is next in line but needs fragmenting, or 0 if
     /// there is none.
     pub(crate) largest: usize,
+    /// In a datagram, the lowest rank of the omitted updates that need no fragments.
+    pub(crate) rank: Option<u64>,
 }
 
 /// The space for the delta in a message.
@@ -48,11 +50,19 @@ pub(crate) struct Order {
     /// Whether shared keys go first. Each has only one update, so it would otherwise wait behind
     /// all participants with more missing updates.
     pub(crate) shared_first: bool,
+    /// In a sweep, they go in the order of their short ids, from this one on.
+    pub(crate) start: Option<ShortId>,
 }
 
 impl Order {
     fn is_first(&self, missing: &Missing<'_>) -> bool {
         self.shared_first && missing.copy.is_key()
+    }
+
+    /// Updates with a lower rank go into a datagram first.
+    fn rank(&self, missing: &Missing<'_>) -> u64 {
+        let of_key = self.start.map_or(0, |start| missing.short.wrapping_sub(start));
+        if self.is_first(missing) { of_key } else { u64::MAX }
     }
 }
 
@@ -95,7 +105,7 @@ fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     if order.ordering == Ordering::Depth {
         // The sort is stable, so ties stay shuffled.
         missing.sort_by_cached_key(|missing| {
-            (!order.is_first(missing), Reverse(missing.updates.remaining()))
+            (order.rank(missing), Reverse(missing.updates.remaining()))
         });
     }
 }
@@ -136,7 +146,11 @@ fn datagram(
         if fit != Fit::All {
             omitted.add(missing);
             let next = missing.next_len();
-            omitted.largest = omitted.largest.max(if next > max_delta { next } else { 0 });
+            if next > max_delta {
+                omitted.largest = omitted.largest.max(next);
+            } else {
+                omitted.rank = Some(order.rank(missing).min(omitted.rank.unwrap_or(u64::MAX)));
+            }
         }
     }
     omitted
@@ -262,7 +276,7 @@ fn breadth(
         missing.iter().map(|missing| missing.updates.clone()).enumerate().collect();
     while !active.is_empty() {
         random::shuffle(rng, &mut active);
-        active.sort_by_key(|(at, _)| !order.is_first(&missing[*at]));
+        active.sort_by_key(|(at, _)| order.rank(&missing[*at]));
         active.retain_mut(|(at, updates)| {
             let share = &mut shares[*at];
             let next = updates.next();

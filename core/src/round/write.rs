@@ -15,6 +15,7 @@ use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
 use crate::wire::short::ShortId;
+use crate::wire::swept::Swept;
 
 /// The minimum budget at which space is always reserved for the status sections (`heard` and
 /// `acked`). With a smaller budget, only the request has reserved space.
@@ -31,6 +32,8 @@ pub(super) struct Draft<'a> {
     pub(super) peer: Option<(ShortId, u64)>,
     /// The updates that the peer lacks.
     pub(super) missing: Vec<Missing<'a>>,
+    /// Whether this host has newer updates than some of these.
+    pub(super) is_outdated: bool,
     /// Whether shared keys take priority if not all updates fit.
     pub(super) shared_first: bool,
     /// If set, `missing` is complete only for short ids below this one.
@@ -61,7 +64,7 @@ pub(super) fn write(
     seed: u64,
     terms: &Terms,
 ) -> EncodedMessage {
-    let Draft { kind, peer, missing, shared_first, until, progress, request } = draft;
+    let Draft { kind, peer, missing, shared_first, until, progress, request, .. } = draft;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
@@ -92,10 +95,18 @@ pub(super) fn write(
 
     let start = out.len();
     let delta_budget = DeltaBudget { bytes: space - description.len(), max_delta };
-    let order = Order { ordering: view.config.ordering, shared_first };
+    let order = Order {
+        ordering: view.config.ordering,
+        shared_first,
+        start: extensions.swept.map(|it| it.first),
+    };
     let omitted = select(&mut out, missing, order, rng, delta_budget, progress);
     let has_updates = out.len() > start;
-    let more = more(&omitted, until, is_stream);
+    if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(omitted.rank) {
+        *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));
+    }
+    let more = more(&omitted, until, is_stream)
+        .or(draft.is_outdated.then_some(More { left: 1, from: None }));
     more.into_iter().for_each(|more| out.more(more));
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {

@@ -10,7 +10,7 @@ use crate::shared::refusal::Refusals;
 const REPEAT_MS: u64 = 60_000;
 
 /// A time in the year 1970 comes from no real clock.
-pub(crate) const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
+const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
 
 /// The occurrences of one kind of problem.
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ pub(crate) struct Tally {
 
 impl Tally {
     /// If a warning is due, returns the number of occurrences since the last one.
-    fn take(&mut self, elapsed_ms: u64) -> Option<u64> {
+    pub(crate) fn take(&mut self, elapsed_ms: u64) -> Option<u64> {
         if self.count == self.warned || elapsed_ms < self.quiet_until {
             return None;
         }
@@ -81,8 +81,6 @@ pub(crate) struct Losses {
     /// The writes that were overruled, and the last of them.
     pub(crate) overruled: (Tally, Overruled),
     pub(crate) untimed: Untimed,
-    /// The messages that a host without a node has ignored, because its clock is in 1970.
-    pub(crate) early: Tally,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     pub(crate) newest_missed: u64,
     /// Whether some keys were set aside at the last check.
@@ -122,11 +120,6 @@ impl Losses {
 
     /// Returns the warning about the writes of this host that a wrong time may have cost.
     pub(crate) fn take_lost_writes(&mut self, elapsed_ms: u64) -> Option<String> {
-        if self.early.take(elapsed_ms).is_some() {
-            let text = "this host learns nothing from its peers, because its clock is far behind: \
-                        `tick` needs the time since 1970, and a number must be in milliseconds";
-            return Some(text.into());
-        }
         let (overruled, last) = (self.overruled.0.take(elapsed_ms), &self.overruled.1);
         if let Some(count) = self.untimed.due.take(elapsed_ms) {
             let what =

@@ -7,6 +7,7 @@ use crate::maps::log::memory::reserve_tight;
 use crate::wire::delta::Fragment;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
+use crate::wire::short::ShortId;
 
 /// A partial update may be discarded after this many consecutive fragments of other updates of the
 /// same participant. By then, probably no peer has that update any more.
@@ -21,6 +22,8 @@ pub(crate) struct PartialUpdate {
     version: u64,
     whole_len: u64,
     bytes: Vec<u8>,
+    /// The peer that has sent the latest fragment.
+    sender: ShortId,
     /// The number of fragments of other updates that have arrived since the last fragment of this
     /// one.
     unrelated: u8,
@@ -85,6 +88,7 @@ pub(crate) struct Capacity {
 pub(crate) fn add(
     partial: &mut Option<Arc<PartialUpdate>>,
     fragment: &Fragment<'_>,
+    sender: ShortId,
     capacity: Capacity,
 ) -> Reassembly {
     let Fragment { version, total: whole_len, offset, bytes } = *fragment;
@@ -97,7 +101,9 @@ pub(crate) fn add(
         if let Some(partial) = partial {
             let partial = Arc::make_mut(partial);
             partial.unrelated = partial.unrelated.saturating_add(1);
-            if partial.unrelated < MAX_UNRELATED_FRAGMENTS {
+            // Another peer may just be ahead, but the sender will not continue this update.
+            let is_abandoned = partial.sender == sender && partial.version < version;
+            if !is_abandoned && partial.unrelated < MAX_UNRELATED_FRAGMENTS {
                 return Reassembly::Ignored;
             }
         }
@@ -110,7 +116,14 @@ pub(crate) fn add(
         return Reassembly::Full;
     }
     let partial = partial.get_or_insert_with(|| {
-        Arc::new(PartialUpdate { version, whole_len, bytes: Vec::new(), unrelated: 0, touched: 0 })
+        Arc::new(PartialUpdate {
+            version,
+            whole_len,
+            bytes: Vec::new(),
+            sender,
+            unrelated: 0,
+            touched: 0,
+        })
     });
     let known = partial.bytes.len() as u64;
     let Some(skip) = known.checked_sub(offset).and_then(|skip| usize::try_from(skip).ok()) else {
@@ -122,7 +135,7 @@ pub(crate) fn add(
     let partial = Arc::make_mut(partial);
     reserve_tight(&mut partial.bytes, more.len());
     partial.bytes.extend_from_slice(more);
-    partial.unrelated = 0;
+    (partial.sender, partial.unrelated) = (sender, 0);
     partial.touched = capacity.refusals;
     Reassembly::Added
 }
@@ -148,7 +161,8 @@ mod tests {
     #[test]
     fn fragments_may_overlap_repeat_and_arrive_out_of_order() {
         let mut partial = None;
-        let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
+        let mut put =
+            |fragment: &Fragment<'_>| add(&mut partial, fragment, fragment.version, CAPACITY);
         assert_eq!(put(&fragment(3, 2, b"cd")), Reassembly::Ignored);
         assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Added);
         assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Ignored);
@@ -161,7 +175,8 @@ mod tests {
     #[test]
     fn a_stalled_partial_update_is_discarded() {
         let mut partial = None;
-        let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
+        let mut put =
+            |fragment: &Fragment<'_>| add(&mut partial, fragment, fragment.version, CAPACITY);
         assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Added);
         for _ in 1..MAX_UNRELATED_FRAGMENTS {
             assert_eq!(put(&fragment(5, 0, b"AB")), Reassembly::Ignored);
@@ -174,13 +189,14 @@ mod tests {
     fn a_refused_fragment_changes_nothing() {
         let mut partial = None;
         assert_eq!(
-            add(&mut partial, &fragment(3, 0, b"abc"), Capacity { free_bytes: 2, ..CAPACITY }),
+            add(&mut partial, &fragment(3, 0, b"abc"), 0, Capacity { free_bytes: 2, ..CAPACITY }),
             Reassembly::Full
         );
         assert_eq!(
             add(
                 &mut partial,
                 &fragment(3, 0, b"abc"),
+                0,
                 Capacity { max_update_bytes: 5, ..CAPACITY }
             ),
             Reassembly::TooLarge

@@ -106,6 +106,7 @@ impl OtherUsage {
         &self,
         partial: &mut Option<Arc<PartialUpdate>>,
         fragment: &Fragment<'_>,
+        sender: ShortId,
         config: &Config,
     ) -> Result<Option<Arc<PartialUpdate>>, Outcome> {
         let limits = &config.limits;
@@ -115,7 +116,7 @@ impl OtherUsage {
             max_update_bytes: limits.message_bytes.min(max_len),
             refusals: self.refusals,
         };
-        match fragments::add(partial, fragment, space) {
+        match fragments::add(partial, fragment, sender, space) {
             fragments::Reassembly::Full => return Err(Outcome::FragmentLimit),
             fragments::Reassembly::TooLarge => return Err(Outcome::Exceeds(Limit::MessageBytes)),
             fragments::Reassembly::Ignored => return Ok(None),

@@ -23,6 +23,7 @@ use crate::sketch::FullSketch;
 use crate::state::clock::{Clock, TimeSource};
 use crate::state::fragments::PartialUpdate;
 use crate::state::held::Held;
+use crate::state::pins::Pins;
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
 use crate::wire::scope::Scope;
@@ -85,6 +86,7 @@ pub struct View {
     /// The full sketch of all copies except the host's own. `None` until it is first needed.
     pub(crate) full_sketch: Option<Arc<FullSketch>>,
     pub(crate) forgotten: u64,
+    pub(crate) pins: Pins,
     /// The keys that this host, a visitor, asks for. Its copies then lack entries.
     pub(crate) own_scope: Option<Scope>,
     /// In a [narrowed](View::narrowed) view, the keys that the peer has asked for.

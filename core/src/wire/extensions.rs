@@ -17,6 +17,7 @@ use crate::wire::receipt::{Question, Receipt};
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::Cell;
+use crate::wire::swept::Swept;
 use crate::wire::time::Time;
 use crate::wire::unheard;
 
@@ -47,6 +48,7 @@ pub(crate) struct Extensions<'a> {
     pub(crate) rates: Option<Rates>,
     pub(crate) keeps_lasting: bool,
     pub(crate) unheard: Vec<ShortId>,
+    pub(crate) swept: Option<Swept>,
 }
 
 // Reading.
@@ -118,6 +120,10 @@ impl Extensions<'_> {
         body(message, tag::UNHEARD).map(unheard::read)
     }
 
+    pub(crate) fn swept(message: &Message<'_>) -> Option<Swept> {
+        Swept::read(body(message, tag::SWEPT)?)
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
         message.skipped.retain(|section| section.0 != tag::OBJECTIONS);
@@ -142,6 +148,7 @@ impl Extensions<'_> {
             + self.rates.map_or(0, |_| Rates::LEN)
             + usize::from(self.keeps_lasting) * FLAG_LEN
             + unheard::len(&self.unheard)
+            + self.swept.map_or(0, |_| Swept::LEN)
     }
 }
 
@@ -179,6 +186,7 @@ impl Extensions<'_> {
             out.flag(tag::LASTING);
         }
         put(out, tag::UNHEARD, Some(&*self.unheard).filter(|it| !it.is_empty()), unheard::put);
+        put(out, tag::SWEPT, self.swept.as_ref(), Swept::put);
     }
 }
 

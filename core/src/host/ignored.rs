@@ -1,0 +1,53 @@
+//! The warnings of a host that learns nothing from a peer, although no call fails.
+
+use alloc::format;
+use alloc::string::String;
+use core::time::Duration;
+
+use crate::shared::losses::Tally;
+use crate::state::view::View;
+
+/// Why a host has ignored a message.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Reason {
+    /// The sender's generation is too far ahead of this host's clock.
+    Clock,
+    /// A Syn was too short for any answer.
+    Unpadded,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Ignored {
+    tally: Tally,
+    last: Option<Reason>,
+}
+
+impl Ignored {
+    pub(crate) const fn add(&mut self, reason: Reason) {
+        self.tally.count += 1;
+        self.last = Some(reason);
+    }
+
+    /// Returns a warning about the last message, at most once a minute.
+    pub(crate) fn take_warning(&mut self, view: &View) -> Option<String> {
+        self.tally.take(view.elapsed_ms)?;
+        let wall = Duration::from_millis(view.clock.map_or(0, |clock| clock.wall_ms));
+        Some(match self.last? {
+            Reason::Clock if view.is_too_early(wall) => {
+                "this host learns nothing from its peers, because its clock is far behind: `tick` \
+                 needs the time since 1970, and a number must be in milliseconds"
+                    .into()
+            }
+            Reason::Clock => format!(
+                "this host learns nothing from a peer that has started far ahead of this host's \
+                 clock, which shows the year {}. Correct the clock that is wrong",
+                1970 + wall.as_secs() / 31_556_952
+            ),
+            Reason::Unpadded => {
+                "this host does not answer a peer whose requests are not padded: give all hosts \
+                 the same `pad_datagrams`"
+                    .into()
+            }
+        })
+    }
+}

@@ -1,0 +1,69 @@
+//! Lets a large value arrive that is rewritten faster than its fragments travel.
+//!
+//! A peer that asks for the rest of a replaced value gets the current state [pinned](Pin). The host
+//! answers from that state until the peer has all of it. To the peer, the host then looks like one
+//! that is behind, so all rules of a round still hold.
+
+use alloc::vec::Vec;
+
+use crate::round::compare::Missing;
+use crate::round::decide::{Payload, PeerCopy, decide};
+use crate::state::held::Held;
+use crate::state::pins::Pin;
+use crate::state::view::View;
+use crate::wire::message::Message;
+
+/// The number of pins that one answer can make. Each can cost a copy of a map.
+const MAX_NEW_PINS: usize = 2;
+
+/// Replaces the `missing` updates that have a pin. Returns the pins to keep, and whether the answer
+/// now lacks newer updates.
+pub(super) fn serve<'a>(
+    view: &'a View,
+    message: &Message<'_>,
+    missing: &mut [Missing<'a>],
+    budget: usize,
+) -> (Vec<Pin>, bool) {
+    let (peer, mut kept, mut is_outdated) = (message.sender.short, Vec::new(), false);
+    let mut new_pins = 0..MAX_NEW_PINS;
+    // What fits into one message is better than any former state.
+    for missing in missing.iter_mut().filter(|missing| missing.len() > budget / 2) {
+        let pin = view.pins.get(peer, missing.short);
+        let is_replaced = missing.partial.is_some() && !missing.has_partial();
+        if let Some((pin, former)) =
+            pin.and_then(|pin| Some((pin, rest(pin.held(), missing, message)?)))
+        {
+            is_outdated |= former.copy.reached() != missing.copy.reached();
+            *missing = former;
+            kept.push(pin.clone());
+        } else if (pin.is_some() || is_replaced && view.pins.has_room())
+            && new_pins.next().is_some()
+        {
+            kept.push(Pin::new(peer, missing.short, missing.copy));
+        }
+    }
+    kept.iter_mut().for_each(|pin| pin.used_ms = view.elapsed_ms);
+    (kept, is_outdated)
+}
+
+/// Returns what the sender of `message` lacks of a pinned state, if that can still help it.
+fn rest<'a>(pinned: Held<'a>, now: &Missing<'_>, message: &Message<'_>) -> Option<Missing<'a>> {
+    let (Payload::Updates(from) | Payload::WithKeepList { from, .. }) = now.payload else {
+        return None;
+    };
+    let (short, partial, (generation, _)) = (now.short, now.partial, now.copy.reached());
+    let payload = match pinned {
+        Held::Key(key) => (partial?.0 == key.version).then_some(now.payload)?,
+        // A peer that has nothing of this generation can as well start with the current state.
+        Held::Map(copy) if copy.generation != generation || from == 0 && partial.is_none() => {
+            return None;
+        }
+        Held::Map(copy) => {
+            let line = message.catch_up.into_iter().flatten().find(|line| line.short == short);
+            let catch_up = line.map(|line| line.catch_up);
+            let reached = Some((generation, from));
+            decide(copy, &PeerCopy { reached, catch_up, ..PeerCopy::default() })?
+        }
+    };
+    Some(Missing { short, copy: pinned, payload, updates: pinned.sendable_after(from), partial })
+}
