@@ -102,6 +102,14 @@ pub enum Limit {
     /// A host starts a total only while it has fewer than one share for each 512 bytes of
     /// [`Limits::state_bytes`](crate::Limits::state_bytes).
     Shares,
+    /// The length of an address of a [`Gossiper`](crate::Gossiper): 1 to 255 bytes.
+    AddressBytes,
+    /// The number of seeds of a gossiper: at most 1,024.
+    Seeds,
+    /// The interval of a gossiper's rounds: 10 ms to a day.
+    Interval,
+    /// The failure timeout of a gossiper: from two intervals to 30 days.
+    FailureTimeout,
 }
 
 impl Limit {
@@ -125,6 +133,10 @@ impl Limit {
             Limit::Ttl => "ttl_ms",
             Limit::Totals => "totals",
             Limit::Shares => "shares",
+            Limit::AddressBytes => "address_bytes",
+            Limit::Seeds => "seeds",
+            Limit::Interval => "interval_ms",
+            Limit::FailureTimeout => "failure_timeout_ms",
         }
     }
 
@@ -147,6 +159,8 @@ impl Limit {
         match self {
             _ if max == self.ceiling() => FIXED,
             Limit::Participants | Limit::Departed | Limit::ChangeRecords | Limit::Ttl => FIXED,
+            Limit::Seeds | Limit::Interval | Limit::FailureTimeout => FIXED,
+            Limit::AddressBytes => "use a shorter address",
             Limit::IdBytes => "use a shorter id",
             // Shared keys have a fixed limit of 128 bytes, so raising the option may not help.
             Limit::KeyBytes if max == 128 => "use a shorter key",
@@ -220,6 +234,9 @@ impl fmt::Display for Error {
             }
             Error::Limit { limit: Limit::KeyBytes, value: 0, .. } => {
                 f.write_str("key_bytes is 0, but a key has at least 1 byte")
+            }
+            Error::Limit { limit: Limit::AddressBytes, value: 0, .. } => {
+                f.write_str("address_bytes is 0, but an address has at least 1 byte")
             }
             Error::Limit { limit: Limit::Ttl, .. } => {
                 f.write_str("ttl_ms is 0, but a total lasts for at least 1 ms")

@@ -11,6 +11,7 @@ use core::time::Duration;
 
 use crate::data::Data;
 use crate::error::{Error, Limit};
+use crate::gossiper::Gossiper;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
@@ -27,6 +28,7 @@ use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
+pub use crate::gossiper::Confirmation;
 pub use crate::shared::write::SharedWrite;
 pub use crate::stream::control::Control;
 pub use crate::stream::fanout::Fanout;
@@ -44,6 +46,11 @@ impl Host {
     /// Whether a host whose clock shows `now` would refuse all peers that are as new as itself.
     pub fn is_too_early(&self, now: Duration) -> bool {
         self.view().is_too_early(now)
+    }
+
+    /// Whether this is the host of a node.
+    pub const fn has_node(&self) -> bool {
+        self.view().is_node()
     }
 
     /// Makes this the host of a node, which must have ticked already. The host then calls `read`
@@ -364,6 +371,20 @@ impl ParticipantDelta<'_> {
         let first = ParticipantDelta { entries, to, fragment: None, ..*self };
         (self.from, self.keep) = (to, None);
         Some(first)
+    }
+}
+
+#[doc(hidden)]
+impl Gossiper {
+    /// Asks up to `count` of these `members` to confirm the host's state. Repeat the call with the
+    /// same ticket before each `transmit`, until enough have confirmed.
+    pub fn confirm(&mut self, ticket: u64, count: usize, members: &BTreeSet<ShortId>) {
+        self.ask(ticket, count, |member| members.contains(&member));
+    }
+
+    /// Takes the confirmation in the last received datagram.
+    pub const fn take_confirmation(&mut self) -> Option<Confirmation> {
+        self.confirmation.take()
     }
 }
 

@@ -34,6 +34,7 @@
 //! # }
 //! ```
 //!
+//! A [`Gossiper`] starts the rounds of a whole cluster, and notices failed members.
 //! On a byte stream, [`Host::create_stream`] and [`Host::exchange`] run complete rounds of any
 //! size. The module [`wire`] describes the messages.
 
@@ -50,6 +51,7 @@ mod config;
 mod data;
 mod error;
 mod feed;
+mod gossiper;
 mod host;
 #[doc(hidden)]
 pub mod internal;
@@ -78,6 +80,8 @@ pub use error::{Error, Limit};
 pub use feed::Changes;
 pub use feed::change::{Change, Filter, Origin};
 pub use feed::cursor::MAX_CURSOR_BYTES;
+pub use gossiper::Gossiper;
+pub use gossiper::config::{GossiperConfig, MAX_ADDRESS_BYTES};
 pub use host::Host;
 pub use host::refused::RefusedMessages;
 pub use host::steps::{Answer, Applied, Opening};

@@ -22,6 +22,7 @@
 //! ```
 
 pub(crate) mod bounds;
+pub(crate) mod call;
 pub(crate) mod checksum;
 pub(crate) mod delta;
 pub(crate) mod digest;

@@ -45,6 +45,7 @@ mod read;
 mod shared;
 
 mod gossip;
+mod gossiper;
 mod stream;
 
 mod changes;
@@ -77,15 +78,16 @@ mod throttle;
 pub mod deprecated;
 
 pub use plasmid_core::{
-    self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, Limit, Limits,
-    LocalState, MAX_CURSOR_BYTES, MAX_ID_BYTES, MIN_BUDGET, MemberState, Message, MessageKind,
-    Mode, Ordering, Origin, Participant, Process, Refusal, RefusedMessages, Rounds, Secret,
-    SecretError, Status, Update, View,
+    self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, GossiperConfig,
+    Limit, Limits, LocalState, MAX_ADDRESS_BYTES, MAX_CURSOR_BYTES, MAX_ID_BYTES, MIN_BUDGET,
+    MemberState, Message, MessageKind, Mode, Ordering, Origin, Participant, Process, Refusal,
+    RefusedMessages, Rounds, Secret, SecretError, Status, Update, View,
 };
 
 pub use crate::changes::Changes;
 pub use crate::error::kind::ErrorKind;
 pub use crate::error::{Error, FileError, InvalidOption};
+pub use crate::gossiper::Gossiper;
 pub use crate::host::Host;
 pub use crate::live::Live;
 pub use crate::live::diff::{Diff, LiveEntry};

@@ -4,6 +4,7 @@ use alloc::format;
 use alloc::string::String;
 use core::time::Duration;
 
+use crate::error::Error;
 use crate::shared::losses::Tally;
 use crate::state::view::View;
 
@@ -14,6 +15,8 @@ pub(crate) enum Reason {
     Clock,
     /// A Syn was too short for any answer.
     Unpadded,
+    /// A gossiper has dropped a datagram.
+    Invalid(Error),
 }
 
 #[derive(Debug, Default)]
@@ -43,6 +46,7 @@ impl Ignored {
                  clock, which shows the year {}. Correct the clock that is wrong",
                 1970 + wall.as_secs() / 31_556_952
             ),
+            Reason::Invalid(error) => format!("the gossiper has dropped a datagram: {error}"),
             Reason::Unpadded => {
                 "this host does not answer a peer whose requests are not padded: give all hosts \
                  the same `pad_datagrams`"

@@ -20,6 +20,7 @@ use crate::stream::lack::Lack;
 use crate::stream::outbox::Source;
 use crate::stream::unheard::Unheard;
 use crate::visitors;
+use crate::wire::call::CallSection;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Sender};
@@ -170,6 +171,7 @@ pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms
 fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
     Extensions {
         scope: view.own_scope.as_ref().filter(|_| terms.is_stream()),
+        call: terms.call,
         keeps_lasting: vouch::keeps_lasting(view),
         ..Extensions::default()
     }
@@ -213,6 +215,9 @@ pub(super) fn extend_answer<'a>(
         }
     } else if is_syn {
         out.rates = applied.rates.filter(|_| Extensions::rates(message).is_some());
+    }
+    if let Some(CallSection::Answer { lacks, .. }) = &mut out.call {
+        *lacks = found.wants.len().try_into().ok().filter(|_| found.is_complete());
     }
     answer.has_all_shared = is_syn && found.lacks_no_shared_key();
     if terms.is_read_only() {

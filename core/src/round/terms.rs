@@ -9,6 +9,7 @@ use crate::round::compare::{Coverage, Summary};
 use crate::round::resume::{Position, Progress};
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
+use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::push::{Features, Push};
@@ -31,6 +32,8 @@ pub struct Terms {
     pub(crate) is_sealed: bool,
     /// The state of the stream, or `None` for a datagram.
     pub(crate) stream: Option<StreamTerms>,
+    /// The section `call` that a gossiper wants in the message.
+    pub(crate) call: Option<CallSection>,
 }
 
 /// The state of a stream that is needed to handle its next message. A [`Stream`](crate::Stream) or
@@ -117,6 +120,7 @@ impl View {
             full_budget: budget,
             is_sealed: !self.config.secrets.is_empty() && !stream.is_some_and(|it| it.is_unsealed),
             stream,
+            call: None,
         }
     }
 }

@@ -36,22 +36,22 @@ const QUOTA: Quota = Quota { bytes: 120 << 10, entries: 2048 };
 
 /// A point in the changes of a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Mark {
+pub(crate) struct Mark {
     /// The generation and version of the host's own map.
-    own: (u64, u64),
+    pub(crate) own: (u64, u64),
     /// The position in the host's outbox.
-    outbox: u64,
+    pub(crate) outbox: u64,
 }
 
 impl Mark {
     /// The end of the changes that are visible now. A durable write is visible once it is stored.
-    fn of(data: &Data) -> Self {
+    pub(crate) fn of(data: &Data) -> Self {
         Mark { own: data.state.own().reached(), outbox: data.sinks.outbox.end() }
     }
 }
 
 /// Some changes cannot be pushed, because they are too large or are no longer listed.
-struct NeedsRound;
+pub(crate) struct NeedsRound;
 
 /// The pushes of one end of a stream.
 #[derive(Debug)]
@@ -400,7 +400,7 @@ impl Pusher {
 }
 
 /// Appends the updates of the host's own map after `sent`, and advances `sent`.
-fn put_own(
+pub(crate) fn put_own(
     out: &mut Vec<u8>,
     view: &View,
     sent: &mut (u64, u64),
@@ -427,7 +427,7 @@ fn put_own(
 }
 
 /// Appends the current state of the items from `position` on, and advances `position`.
-fn put_outbox(
+pub(crate) fn put_outbox(
     out: &mut Vec<u8>,
     view: &View,
     outbox: &Outbox,

@@ -6,6 +6,7 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::wire::call::CallSection;
 use crate::wire::doubts;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
 use crate::wire::message::{CRC_LEN, Message, Writer, tag};
@@ -49,6 +50,7 @@ pub(crate) struct Extensions<'a> {
     pub(crate) keeps_lasting: bool,
     pub(crate) unheard: Vec<ShortId>,
     pub(crate) swept: Option<Swept>,
+    pub(crate) call: Option<CallSection>,
 }
 
 // Reading.
@@ -124,6 +126,10 @@ impl Extensions<'_> {
         Swept::read(body(message, tag::SWEPT)?)
     }
 
+    pub(crate) fn call(message: &Message<'_>) -> Option<CallSection> {
+        CallSection::read(body(message, tag::CALL)?)
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
         message.skipped.retain(|section| section.0 != tag::OBJECTIONS);
@@ -149,6 +155,7 @@ impl Extensions<'_> {
             + usize::from(self.keeps_lasting) * FLAG_LEN
             + unheard::len(&self.unheard)
             + self.swept.map_or(0, |_| Swept::LEN)
+            + self.call.map_or(0, |_| CallSection::LEN)
     }
 }
 
@@ -187,6 +194,7 @@ impl Extensions<'_> {
         }
         put(out, tag::UNHEARD, Some(&*self.unheard).filter(|it| !it.is_empty()), unheard::put);
         put(out, tag::SWEPT, self.swept.as_ref(), Swept::put);
+        put(out, tag::CALL, self.call.as_ref(), CallSection::put);
     }
 }
 

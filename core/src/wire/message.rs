@@ -49,6 +49,7 @@ pub(super) mod tag {
     pub(crate) const LASTING: u64 = 48;
     pub(crate) const UNHEARD: u64 = 50;
     pub(crate) const SWEPT: u64 = 52;
+    pub(crate) const CALL: u64 = 54;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

@@ -21,9 +21,10 @@ impl Host {
     ///   that version.
     /// * The version of a shared write has the same effect as `None`.
     /// * With `None`, the data is the host's whole state at the time of the call, including shared
-    ///   keys and copies of other maps. Without a node, only rounds on streams can confirm
-    ///   this. A round that this host initiates must use [`PushPull`](crate::Mode::PushPull). If
-    ///   the peer lacked something in it, it counts after the next round on the same stream.
+    ///   keys and copies of other maps. Without a node or a gossiper, only rounds on streams
+    ///   can confirm this. A round that this host initiates must use
+    ///   [`PushPull`](crate::Mode::PushPull). If the peer lacked something in it, it counts after
+    ///   the next round on the same stream.
     ///
     /// A peer does not count if it refuses a write of this host.
     ///

@@ -53,7 +53,6 @@ impl Waiters {
     }
 
     /// The pending waits, oldest first.
-    #[cfg(feature = "node")]
     pub(crate) fn all(&self) -> Vec<Arc<Waiter>> {
         self.waiting().clone()
     }

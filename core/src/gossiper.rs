@@ -1,0 +1,469 @@
+//! Runs a whole cluster over any transport of datagrams. It has no thread, socket or clock.
+//!
+//! | Part | Decides |
+//! |---|---|
+//! | [`members`] | who is where and who is alive, from the [cards](card) and from the answers |
+//! | [`seeds`] | which addresses to try beside those of the members |
+//! | [`calls`] | when to repeat a call, and how many datagrams its answer may have |
+//! | [`pushes`] | when to pass news on without a round |
+//! | [`outlet`] | when the next datagram may leave |
+//!
+//! This file passes their results on. All times are milliseconds in which the gossiper has run.
+
+mod calls;
+mod card;
+pub(crate) mod config;
+mod members;
+mod outlet;
+mod pushes;
+mod seeds;
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use fastrand::Rng;
+
+use crate::config::millis;
+use crate::data::Data;
+use crate::error::Error;
+use crate::gossiper::calls::{Callee, Calls, Purpose};
+use crate::gossiper::config::{GossiperConfig, Pace, check_address};
+use crate::gossiper::members::Members;
+use crate::gossiper::outlet::Outlet;
+use crate::gossiper::pushes::Pushes;
+use crate::gossiper::seeds::Seeds;
+use crate::host::Host;
+use crate::host::ignored::Reason;
+use crate::maps::copy::Replica;
+use crate::maps::status::Status;
+use crate::round::terms::Terms;
+use crate::state::view::View;
+use crate::wire::bounds::MIN_BUDGET;
+use crate::wire::call::{CallSection, Segment};
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Kind, Message, Sender, Writer};
+use crate::wire::short::{ShortId, short_id};
+
+/// The longest time between two ticks of the host.
+const TICK_MS: u64 = 1000;
+
+/// A seed or a failed member is tried in one of this many rounds.
+const LOST_EVERY: u64 = 5;
+
+/// The number of members that a host which has left tells at a time.
+const FAREWELLS: usize = 3;
+
+/// The ticket of the confirmation that a host which has left waits for.
+const FAREWELL: u64 = u64::MAX;
+
+/// A member has confirmed that it holds all that this host had when it asked with `ticket`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Confirmation {
+    /// The id of the member.
+    pub id: Vec<u8>,
+    /// Its generation.
+    pub generation: u64,
+    /// The number that the host has passed to `Gossiper::confirm`.
+    pub ticket: u64,
+}
+
+/// Finds the peers of a host, keeps it up to date, and notices which members have failed. The
+/// program only carries the datagrams. An address is any bytes that the program can send to.
+///
+/// Pass the same host to every call. Each call [ticks](Host::tick) it with `now`, the time since
+/// 1970.
+///
+/// ```
+/// # use core::time::Duration;
+/// # use plasmid_core::{Config, Gossiper, GossiperConfig, Host, Process};
+/// # fn main() -> Result<(), plasmid_core::Error> {
+/// let process = |nonce| Process { generation: 1, nonce, seed: nonce };
+/// let mut a = Host::new(b"a", process(1), Config::default())?;
+/// let mut b = Host::new(b"b", process(2), Config::default())?;
+/// let mut at_a = Gossiper::new(&mut a, GossiperConfig::new("here").seed("there"))?;
+/// let mut at_b = Gossiper::new(&mut b, GossiperConfig::new("there"))?;
+/// b.set(b"shape", b"round")?;
+///
+/// let now = Duration::from_secs(1);
+/// while let Some((_address, datagram)) = at_a.transmit(&mut a, now) {
+///     at_b.receive(&mut b, &datagram, b"here", now)?;
+///     while let Some((_address, datagram)) = at_b.transmit(&mut b, now) {
+///         at_a.receive(&mut a, &datagram, b"there", now)?;
+///     }
+/// }
+/// assert_eq!(a.participant(b"b").and_then(|b| b.get(b"shape")), Some(&b"round"[..]));
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Debug)]
+pub struct Gossiper {
+    pace: Pace,
+    rng: Rng,
+    members: Members,
+    seeds: Seeds,
+    calls: Calls,
+    pushes: Pushes,
+    outlet: Outlet,
+    /// The program's time at the last call.
+    wall_ms: Option<u64>,
+    now: u64,
+    /// The time at which some part has work.
+    due: u64,
+    next_round: u64,
+    /// The last ticket for which members were asked, and the time at which to ask again.
+    asking: (u64, u64),
+    /// The confirmation in the last datagram.
+    pub(crate) confirmation: Option<Confirmation>,
+    /// The generation in which a member has confirmed this host's `Leave`.
+    farewell: Option<u64>,
+}
+
+impl Gossiper {
+    /// Starts to gossip for a host, which must have no other gossiper. The gossiper writes the
+    /// host's [card](Host::set_card), and [marks](Host::mark) the members that have a gossiper.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Limit`] if an address or an option is out of range. [`Error::BudgetTooSmall`] as
+    /// for [`Host::initiate`].
+    pub fn new(host: &mut Host, config: GossiperConfig) -> Result<Self, Error> {
+        let pace = config.pace(host.view())?;
+        let mut seeds = Seeds::new(&config.address);
+        config.seeds.iter().try_for_each(|seed| seeds.add(seed))?;
+        if host.config().evict_after.is_none() {
+            Arc::make_mut(&mut host.data.state.view.config).evict_after = config.eviction(&pace);
+        }
+        Ok(Gossiper {
+            pace,
+            // Processes with the same seed must not expect the same tokens.
+            rng: Rng::with_seed(
+                host.data.state.rng.u64(..) ^ short_id(host.view().nonce, host.id()),
+            ),
+            pushes: Pushes::new(&mut host.data),
+            members: Members::new(host, config.address, pace),
+            seeds,
+            calls: Calls::new(pace),
+            outlet: Outlet::new(config.bytes_per_second, pace),
+            wall_ms: None,
+            now: 0,
+            due: 0,
+            next_round: 0,
+            asking: (0, 0),
+            confirmation: None,
+            farewell: None,
+        })
+    }
+
+    /// Adds an address at which a member may be found. The next `transmit` calls it.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Limit`] unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+    pub fn add_seed(&mut self, address: &[u8]) -> Result<(), Error> {
+        self.due = self.now;
+        self.seeds.add(address)
+    }
+
+    /// Handles a datagram from the address `sender`. Call [`transmit`](Gossiper::transmit) next.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Host::receive`], and [`Error::Limit`] unless `sender` has 1 to 255 bytes. The
+    /// datagram is then dropped and counted, and the gossiper goes on.
+    pub fn receive(
+        &mut self,
+        host: &mut Host,
+        datagram: &[u8],
+        sender: &[u8],
+        now: Duration,
+    ) -> Result<(), Error> {
+        self.tick(host, now);
+        (self.due, self.confirmation) = (self.now, None);
+        let result = check_address(sender).and_then(|()| match Segment::read(datagram) {
+            None => self.on_message(host, datagram, sender),
+            Some(segment) => {
+                let whole =
+                    self.calls.on_segment(&segment, self.now, host.config().limits.message_bytes);
+                whole.map_or(Ok(()), |message| self.on_message(host, &message, sender))
+            }
+        });
+        result.inspect_err(|error| {
+            host.note_refused(error);
+            host.ignored.add(Reason::Invalid(*error));
+        })
+    }
+
+    /// Returns the next address and the datagram to send there. Call this until it returns `None`:
+    /// after [`receive`](Gossiper::receive), after a write, and at the
+    /// [timeout](Gossiper::timeout).
+    pub fn transmit(&mut self, host: &mut Host, now: Duration) -> Option<(Vec<u8>, Vec<u8>)> {
+        self.tick(host, now);
+        self.outlet.take().or_else(|| {
+            self.work(host);
+            self.outlet.take()
+        })
+    }
+
+    /// The time from the last call until [`transmit`](Gossiper::transmit) has work, if nothing
+    /// arrives and nothing is written. It is at most a second.
+    pub fn timeout(&self) -> Duration {
+        let wait_ms = self.due.saturating_sub(self.now).min(TICK_MS);
+        Duration::from_millis(self.outlet.wait_ms().map_or(wait_ms, |it| it.min(wait_ms)))
+    }
+
+    /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
+    /// confirmed the host's whole state, or when no live member and no seed is left to tell.
+    pub fn has_left(&self, host: &Host) -> bool {
+        let own = host.view().own();
+        let is_last =
+            self.members.is_alone(host) && !self.calls.is_searching() && self.seeds.are_tried();
+        own.status != Status::Present
+            && !self.pushes.has_news(&host.data)
+            && self.outlet.wait_ms().is_none()
+            && (self.farewell == Some(own.generation) || is_last)
+    }
+
+    /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
+    /// the same ticket asks again only after a while.
+    pub(crate) fn ask(&mut self, ticket: u64, count: usize, is_open: impl Fn(ShortId) -> bool) {
+        if ticket != self.asking.0 || self.now >= self.asking.1 {
+            self.asking = (ticket, self.now + self.pace.retry_ms());
+            for callee in self.members.pick(&mut self.rng, count, is_open) {
+                self.call(callee, Purpose::Confirm(ticket));
+            }
+        }
+    }
+
+    /// Advances the time. A step of the clock or a pause of the process counts as one interval at
+    /// most, so the silence of members in that time is no evidence.
+    fn tick(&mut self, host: &mut Host, now: Duration) {
+        let (wall_ms, before) = (millis(now), self.wall_ms);
+        if self.wall_ms.replace(wall_ms) != Some(wall_ms) {
+            let step = before
+                .map_or(0, |before| wall_ms.saturating_sub(before))
+                .min(self.pace.interval_ms);
+            self.now += step;
+            self.outlet.on_time(step);
+            host.tick(now);
+        }
+    }
+
+    fn call(&mut self, callee: Callee, purpose: Purpose) {
+        self.calls.start(callee, purpose, self.rng.u64(..), self.now);
+    }
+}
+
+// What arrives.
+impl Gossiper {
+    fn on_message(&mut self, host: &mut Host, bytes: &[u8], sender: &[u8]) -> Result<(), Error> {
+        let mut terms = host.view().datagram_terms(self.pace.budget)?;
+        let bytes = terms.unpack(bytes)?;
+        let message = terms.decode(&bytes)?;
+        let (peer, section) = (message.sender.short, Extensions::call(&message));
+        let call = self.calls.on_answer(&message, sender, self.now);
+        if let Some(call) = &call {
+            self.seeds.on_answer(&call.address, peer);
+            self.members.on_answer(host, peer, self.now);
+        }
+        let follow_up = call.as_ref().filter(|call| call.needs_follow_up(&message));
+        let token = self.rng.u64(..);
+        terms.call = follow_up.map(|_| CallSection::Ask { token, window: 1 });
+        self.fit_answer(&mut terms, &message, sender);
+
+        let applied = host.apply(&message);
+        let answer = host.view().answer(&message, applied, &terms);
+        host.learn(&message, &answer);
+        if peer == host.view().own_short() {
+            // A seed is this host under another name, or a twin.
+            self.calls
+                .on_own_call(section)
+                .into_iter()
+                .for_each(|it| self.seeds.on_answer(&it, peer));
+            return Ok(());
+        }
+
+        if let Some(call) =
+            follow_up.filter(|_| answer.message.is_some() && !answer.report.has_omitted)
+        {
+            self.calls.expect(call, token, self.now);
+        }
+        if let Some(ticket) = call.as_ref().and_then(|call| call.confirms(section)) {
+            self.on_confirmed(host, &message.sender, ticket);
+        }
+        // A push tells that it lacks updates with `more`, or shows that earlier ones are lost.
+        let is_push = message.kind == Kind::Ack && message.heard.is_none();
+        let is_behind =
+            answer.again || is_push && (message.more.is_some() || applied.tally.has_skipped);
+        let pong = || match section? {
+            CallSection::Ask { token, .. } => {
+                let has_all = message.kind == Kind::Ack
+                    && message.delta.is_some()
+                    && !applied.tally.has_skipped;
+                Some(signal(
+                    &mut host.data,
+                    &terms,
+                    CallSection::Answer { token, lacks: has_all.then_some(0) },
+                ))
+            }
+            CallSection::Answer { .. } => None,
+        };
+        let reply = answer.message.or_else(pong);
+        if is_behind && !self.calls.is_pulling() {
+            self.pull(peer, sender, call.map(|call| call.address), reply.is_some());
+        }
+        match (reply, terms.call) {
+            (Some(long), Some(CallSection::Answer { token, .. }))
+                if long.len() > self.pace.budget =>
+            {
+                Segment::cut(&long, token, self.pace.budget)
+                    .for_each(|it| self.outlet.add(sender, it));
+            }
+            (reply, _) => reply.into_iter().for_each(|reply| self.outlet.add(sender, reply)),
+        }
+        Ok(())
+    }
+
+    /// Sets the size and the section `call` of the answer to a message.
+    fn fit_answer(&mut self, terms: &mut Terms, message: &Message<'_>, sender: &[u8]) {
+        let (token, window) = match Extensions::call(message) {
+            Some(CallSection::Ask { token, window }) => (token, usize::from(window)),
+            // The section tells every SynAck of a gossiper from that of a plain host.
+            _ if message.kind == Kind::Syn => (0, 1),
+            _ => (0, 0),
+        };
+        if window > 0 {
+            terms.call = Some(CallSection::Answer { token, lacks: None });
+        }
+        if !self.outlet.has_room_for_answer() {
+            (terms.budget, terms.full_budget) = (0, 0);
+        } else if window > 1 && self.calls.has_answered(sender) {
+            let len =
+                window.min(self.outlet.spare_datagrams()) * (self.pace.budget - Segment::HEAD_LEN);
+            let len = len.min(terms.message_bytes as usize).saturating_sub(terms.config.seal_len());
+            terms.budget = len.max(terms.full_budget);
+        } else if let Some(callee) =
+            self.members.callee(message.sender.short).filter(|_| window > 1)
+        {
+            // The sender's address could be forged, so it must answer first.
+            self.call(callee, Purpose::Ping);
+        }
+    }
+
+    /// Starts another round with a peer that has more updates. `called` is the address at which it
+    /// has just answered.
+    fn pull(&mut self, peer: ShortId, sender: &[u8], called: Option<Vec<u8>>, has_replied: bool) {
+        let stranger = |address| Callee::stranger(address, &self.pace);
+        let called = called.filter(|it| self.calls.has_answered(sender) || self.seeds.has(it));
+        if let Some(callee) = called.map(stranger).or_else(|| self.members.callee(peer)) {
+            self.call(callee, Purpose::Pull);
+        } else if !has_replied {
+            // An unknown address gets one datagram for each of its own.
+            self.call(stranger(sender.to_vec()), Purpose::Once);
+        }
+    }
+
+    fn on_confirmed(&mut self, host: &Host, peer: &Sender<'_>, ticket: u64) {
+        if ticket != FAREWELL {
+            self.confirmation =
+                Some(Confirmation { id: peer.id.into(), generation: peer.generation, ticket });
+        } else if host.view().at(peer.short).is_some_and(Replica::is_running) {
+            self.farewell = Some(host.generation());
+        }
+    }
+}
+
+// What the gossiper sends by itself.
+impl Gossiper {
+    fn work(&mut self, host: &mut Host) {
+        let (now, is_round_due) = (self.now, self.now >= self.next_round);
+        let silent = self.calls.take_silent(now);
+        let mut doubted = self.members.follow(host, now, is_round_due || !silent.is_empty());
+        for (short, since, is_check) in silent {
+            doubted.extend(self.members.on_silence(host, short, since, is_check));
+        }
+        self.calls.retain_checks(|short, since| self.members.is_doubted_since(short, since));
+        doubted.into_iter().for_each(|(callee, purpose)| self.call(callee, purpose));
+        self.members.publish(host);
+
+        while let Some(seed) = self.seeds.take_new() {
+            self.call(Callee::stranger(seed, &self.pace), Purpose::Seed);
+        }
+        if is_round_due {
+            self.start_rounds(host.view());
+        }
+        if host.view().own().status == Status::Left && self.farewell != Some(host.generation()) {
+            self.ask(FAREWELL, FAREWELLS, |_| true);
+        }
+        self.push(&mut host.data);
+        self.send_calls(host);
+
+        let calls = self.calls.due().filter(|_| self.outlet.has_room_for_call());
+        let later = [self.members.due(host), self.pushes.due(&host.data), Some(self.asking.1)];
+        let later = later.into_iter().flatten().filter(|at| *at > now);
+        self.due = later.chain(calls).fold(self.next_round, u64::min);
+    }
+
+    /// Starts the rounds of one interval. They are also the probes of the members.
+    fn start_rounds(&mut self, view: &View) {
+        let Pace { interval_ms, .. } = self.pace;
+        // The first interval is random, so that hosts which start together do not stay in step.
+        let len = if self.next_round == 0 { self.rng.u64(1..=interval_ms) } else { interval_ms };
+        self.next_round = (self.next_round + len).max(self.now + len.div_ceil(2));
+        let turn = self.wall_ms.unwrap_or(0) / interval_ms;
+        let mut callees = Vec::from_iter(self.members.in_turn(view.own_short(), turn));
+        // Where few links work, the member in turn is seldom behind one of them.
+        if self.calls.has_overdue() {
+            callees.extend(self.members.pick(&mut self.rng, 1, |_| true));
+        }
+        callees.into_iter().for_each(|callee| self.call(callee, Purpose::Round));
+
+        if turn.is_multiple_of(LOST_EVERY) || self.members.live_count() == 0 {
+            let is_live = |short| short == view.own_short() || self.members.is_live(short);
+            let seed = self.seeds.next_lost(is_live).map(|seed| Callee::stranger(seed, &self.pace));
+            for callee in seed.into_iter().chain(self.members.any_failed(&mut self.rng)) {
+                self.call(callee, Purpose::Once);
+            }
+        }
+    }
+
+    fn push(&mut self, data: &mut Data) {
+        let Some(push) = self.pushes.next(data, &self.pace, self.now, self.calls.is_pulling())
+        else {
+            return;
+        };
+        // With this many, a push misses some host of the cluster in about one of twenty cases.
+        let fanout = (self.members.live_count() + 1).ilog2() as usize + 2;
+        let fanout = fanout.min(self.outlet.spare_bytes() / 2 / push.message.len());
+        for callee in self.members.pick(&mut self.rng, fanout, |short| Some(short) != push.source) {
+            self.outlet.add(&callee.address, push.message.clone());
+        }
+    }
+
+    fn send_calls(&mut self, host: &mut Host) {
+        while self.outlet.has_room_for_call()
+            && let Some(attempt) = self.calls.next_attempt(self.now)
+            && let Ok(mut terms) = host.view().syn_terms(self.pace.budget)
+        {
+            terms.call = Some(attempt.section);
+            let datagram = if attempt.is_round {
+                let opening = host.begin(&terms);
+                host.view().syn(&opening, &terms)
+            } else {
+                signal(&mut host.data, &terms, attempt.section)
+            };
+            self.outlet.add(&attempt.address, datagram);
+            // Members often fail together, and the rounds alone would take long to reach them all.
+            let others = attempt.overdue.map(|short| self.members.on_overdue(short, self.now));
+            others.into_iter().flatten().for_each(|callee| self.call(callee, Purpose::Ping));
+        }
+    }
+}
+
+/// Builds a ping or its answer: an Ack that has only the section `call`.
+fn signal(data: &mut Data, terms: &Terms, call: CallSection) -> Vec<u8> {
+    let mut out = Writer::new(Kind::Ack, data.state.cluster, data.state.sender(), MIN_BUDGET);
+    Extensions { call: Some(call), ..Extensions::default() }.put(&mut out);
+    terms.pack(out.finish(), false, data.state.rng.u64(..))
+}

@@ -1,0 +1,63 @@
+//! The card of a member that has a gossiper.
+//!
+//! ```text
+//! gossiper <address in hexadecimal> <failure timeout in milliseconds>
+//! doubts <tag in hexadecimal> ...
+//! ```
+
+use alloc::vec::Vec;
+use core::fmt;
+
+use crate::gossiper::config::{MAX_TIMEOUT_MS, check_address};
+use crate::maps::copy::Replica;
+use crate::wire::short::keyed_hash;
+
+/// This many doubts fit on a card beside the longest address.
+pub(super) const MAX_DOUBTS: usize = 200;
+
+/// Stands for one member in one generation and version. So any newer version refutes a doubt.
+pub(super) type Tag = u64;
+
+pub(super) fn tag_of(copy: &Replica) -> Tag {
+    keyed_hash(copy.generation, copy.max_version, &copy.id)
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Card {
+    pub(super) address: Vec<u8>,
+    pub(super) timeout_ms: u64,
+    /// The members that have not answered this one, oldest first.
+    pub(super) doubts: Vec<Tag>,
+}
+
+impl Card {
+    /// Returns `None` unless the card is that of a gossiper. Skips unknown lines and further words.
+    pub(super) fn parse(card: &[u8]) -> Option<Card> {
+        let text = core::str::from_utf8(card).ok()?;
+        let words =
+            |start| text.lines().find_map(|line| Some(line.strip_prefix(start)?.split(' ')));
+        let mut head = words("gossiper ")?;
+        let digits = head.next()?;
+        let byte = |at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
+        let address: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
+        check_address(&address).ok()?;
+        let timeout_ms = head.next()?.parse::<u64>().ok()?.min(MAX_TIMEOUT_MS);
+        let doubts = words("doubts ").into_iter().flatten().take(MAX_DOUBTS);
+        let doubts = doubts.filter_map(|tag| Tag::from_str_radix(tag, 16).ok()).collect();
+        Some(Card { address, timeout_ms, doubts })
+    }
+}
+
+impl fmt::Display for Card {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("gossiper ")?;
+        self.address.iter().try_for_each(|byte| write!(f, "{byte:02x}"))?;
+        writeln!(f, " {}", self.timeout_ms)?;
+        if self.doubts.is_empty() {
+            return Ok(());
+        }
+        f.write_str("doubts")?;
+        self.doubts.iter().try_for_each(|tag| write!(f, " {tag:x}"))?;
+        writeln!(f)
+    }
+}

@@ -1,0 +1,96 @@
+//! The options of a gossiper, and the times that follow from them.
+
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use crate::config::millis;
+use crate::error::{Error, Limit};
+use crate::state::view::View;
+
+const DAY_MS: u64 = 24 * 3600 * 1000;
+
+/// The highest failure timeout.
+pub(super) const MAX_TIMEOUT_MS: u64 = 30 * DAY_MS;
+
+/// The maximum length of an address of a [`Gossiper`](crate::Gossiper), in bytes.
+pub const MAX_ADDRESS_BYTES: usize = 255;
+
+/// The options of a [`Gossiper`](crate::Gossiper).
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct GossiperConfig {
+    /// The address at which the other members reach this one.
+    pub address: Vec<u8>,
+    /// Addresses at which members may be found. One is enough, and it may be the own address.
+    pub seeds: Vec<Vec<u8>>,
+    /// The maximum size of a datagram. It must be the same for all members. Default: 1,200 bytes.
+    pub budget: usize,
+    /// The time between two rounds that this member starts. Default: a second.
+    pub interval: Duration,
+    /// The most that this member sends on average. Default: 0, which is no limit.
+    pub bytes_per_second: u64,
+    /// For how long this member can be silent before the others show it as failed. By default, that
+    /// is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
+    pub failure_timeout: Option<Duration>,
+    /// Stands in for [`Config::evict_after`](crate::Config::evict_after) if the host has none. Zero
+    /// evicts nobody. The default is 360 failure timeouts, and at least an hour.
+    pub evict_after: Option<Duration>,
+}
+
+impl GossiperConfig {
+    /// Returns the default options for a member at `address`.
+    pub fn new(address: impl AsRef<[u8]>) -> Self {
+        GossiperConfig {
+            address: address.as_ref().into(),
+            seeds: Vec::new(),
+            budget: 1200,
+            interval: Duration::from_secs(1),
+            bytes_per_second: 0,
+            failure_timeout: None,
+            evict_after: None,
+        }
+    }
+
+    /// Adds a seed.
+    #[must_use]
+    pub fn seed(mut self, address: impl AsRef<[u8]>) -> Self {
+        self.seeds.push(address.as_ref().into());
+        self
+    }
+
+    pub(super) fn pace(&self, view: &View) -> Result<Pace, Error> {
+        check_address(&self.address)?;
+        let budget = view.syn_terms(self.budget)?.budget + view.config.seal_len();
+        let interval_ms = millis(self.interval);
+        Limit::Interval.check(interval_ms, 10, DAY_MS)?;
+        let datagram_ms = (budget as u64 * 1000).checked_div(self.bytes_per_second).unwrap_or(0);
+        let usual_ms = (10 * interval_ms.max(datagram_ms)).clamp(10_000, MAX_TIMEOUT_MS);
+        let timeout_ms = self.failure_timeout.map_or(usual_ms, millis);
+        Limit::FailureTimeout.check(timeout_ms, 2 * interval_ms, MAX_TIMEOUT_MS)?;
+        Ok(Pace { budget, interval_ms, timeout_ms })
+    }
+
+    pub(super) fn eviction(&self, pace: &Pace) -> Option<Duration> {
+        let usual = Duration::from_millis(360 * pace.timeout_ms.max(10_000));
+        Some(self.evict_after.unwrap_or(usual)).filter(|time| !time.is_zero())
+    }
+}
+
+pub(super) fn check_address(address: &[u8]) -> Result<(), Error> {
+    Limit::AddressBytes.check(address.len() as u64, 1, MAX_ADDRESS_BYTES as u64)
+}
+
+/// The checked options that the parts of a gossiper need.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Pace {
+    pub(super) budget: usize,
+    pub(super) interval_ms: u64,
+    pub(super) timeout_ms: u64,
+}
+
+impl Pace {
+    /// The time after which to ask again, if no round trip has been measured.
+    pub(super) const fn retry_ms(&self) -> u64 {
+        self.interval_ms / 4
+    }
+}

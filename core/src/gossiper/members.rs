@@ -1,0 +1,328 @@
+//! The members that have a gossiper: their addresses, and who is alive. Suspicion works as in SWIM.
+//!
+//! 1. A host that calls a member in vain for half of its failure timeout puts a *doubt* on its
+//! card. 2. The member refutes that with any newer version of its map. 3. Each host that sees the
+//! doubt *checks* the member itself, for the other half. 4. The member has failed if there is
+//! neither an answer nor a newer version. Either revives it.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::ToString;
+use alloc::vec::Vec;
+use core::mem;
+
+use fastrand::Rng;
+
+use crate::gossiper::calls::{Callee, Purpose};
+use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, tag_of};
+use crate::gossiper::config::Pace;
+use crate::host::Host;
+use crate::maps::copy::Replica;
+use crate::maps::member_state::MemberState;
+use crate::maps::status::Status;
+use crate::random;
+use crate::state::view::View;
+use crate::wire::short::{ShortId, keyed_hash};
+
+/// The number of further members that a host pings when one is overdue.
+const SPREAD: usize = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Health {
+    Alive,
+    Doubted,
+    /// The member has answered this host since the doubt about its version.
+    Cleared,
+    Failed,
+}
+
+#[derive(Debug)]
+struct Member {
+    card: Card,
+    tag: Tag,
+    health: Health,
+    /// The time of its last answer or new version.
+    heard_at: Option<u64>,
+    /// Whether a call has been overdue since its last answer.
+    is_unreachable: bool,
+    /// The time before which it gets no ping because another member is overdue.
+    spared_until: u64,
+}
+
+impl Member {
+    fn callee(&self, short: ShortId) -> Callee {
+        Callee {
+            address: self.card.address.clone(),
+            member: Some(short),
+            timeout_ms: self.card.timeout_ms,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Members {
+    all: BTreeMap<ShortId, Member>,
+    /// The members that have not failed, in ascending order.
+    live: Vec<ShortId>,
+    /// The doubts on all cards.
+    doubts: BTreeSet<Tag>,
+    own: Card,
+    /// The card that the host has, and its generation.
+    published: Option<(Card, u64)>,
+    /// The host's counts of all changes and of those of members, at the last look.
+    seen: Option<(u64, u64)>,
+    /// The earliest time of the next look. In a large cluster, a look takes long.
+    next_look: u64,
+}
+
+impl Members {
+    pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: Pace) -> Self {
+        let own = Card { address, timeout_ms: pace.timeout_ms, doubts: Vec::new() };
+        let (all, live, doubts) = Default::default();
+        let mut members =
+            Members { all, live, doubts, own, published: None, seen: None, next_look: 0 };
+        members.publish(host);
+        // These members come from a file, and may have ended long ago.
+        let view = host.view();
+        let known =
+            view.others().filter(|(_, copy)| copy.is_running() && card_of(view, copy).is_some());
+        for short in Vec::from_iter(known.map(|(short, _)| short)) {
+            mark(host, short, MemberState::Suspect);
+        }
+        members
+    }
+
+    pub(super) fn due(&self, host: &Host) -> Option<u64> {
+        self.seen.is_none_or(|seen| seen.1 != host.member_change_count()).then_some(self.next_look)
+    }
+
+    /// Reads the cards and versions that have changed. Returns the calls that this needs. With
+    /// `is_thorough`, it does so at once, and also after writes that concern no card.
+    pub(super) fn follow(
+        &mut self,
+        host: &mut Host,
+        now: u64,
+        is_thorough: bool,
+    ) -> Vec<(Callee, Purpose)> {
+        let has_changed = self.seen.is_none_or(|seen| seen.0 != host.change_count());
+        if !(is_thorough && has_changed || self.due(host).is_some_and(|at| at <= now)) {
+            return Vec::new();
+        }
+        let mut calls = Vec::new();
+        for short in self.read_cards(host.view(), now) {
+            // A version may be old, and have only arrived late.
+            calls.extend(self.callee(short).map(|callee| (callee, Purpose::Ping)));
+            if self.all[&short].heard_at.is_some() {
+                mark(host, short, MemberState::Alive);
+            }
+        }
+        self.own.doubts.retain(|tag| self.all.values().any(|member| member.tag == *tag));
+        let cards = self.all.values().map(|member| &member.card).chain([&self.own]);
+        self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
+        for (short, member) in &mut self.all {
+            if member.health == Health::Alive && self.doubts.contains(&member.tag) {
+                member.health = Health::Doubted;
+                calls.push((member.callee(*short), Purpose::Check));
+            }
+        }
+        self.list_live();
+        self.seen = Some((host.change_count(), host.member_change_count()));
+        self.next_look = now + self.all.len() as u64 / 8;
+        calls
+    }
+
+    /// Returns the members that are new or have a new version, and are not marked as alive.
+    fn read_cards(&mut self, view: &View, now: u64) -> Vec<ShortId> {
+        let mut unproven = Vec::new();
+        let mut known = mem::take(&mut self.all).into_iter().peekable();
+        let members = view.others().filter_map(|(short, copy)| {
+            while known.next_if(|(other, _)| *other < short).is_some() {}
+            let old = known.next_if(|(other, _)| *other == short).map(|(_, old)| old);
+            let tag = (copy.status == Status::Present).then(|| tag_of(copy))?;
+            if old.as_ref().is_some_and(|old| old.tag == tag) {
+                return Some((short, old?));
+            }
+            // The card of a new generation can come after other updates.
+            let former = || {
+                old.as_ref().filter(|_| copy.max_version < copy.horizon).map(|it| it.card.clone())
+            };
+            let card = card_of(view, copy).or_else(former)?;
+            unproven.extend((copy.extras.member_state != MemberState::Alive).then_some(short));
+            let is_unreachable = old.as_ref().is_some_and(|old| {
+                old.is_unreachable
+                    && old.health != Health::Failed
+                    && old.card.address == card.address
+            });
+            let (heard_at, spared_until) =
+                old.map_or((None, 0), |old| (Some(now), old.spared_until));
+            Some((
+                short,
+                Member { card, tag, health: Health::Alive, heard_at, is_unreachable, spared_until },
+            ))
+        });
+        self.all = members.collect();
+        unproven
+    }
+
+    fn list_live(&mut self) {
+        let live = self.all.iter().filter(|(_, member)| member.health != Health::Failed);
+        self.live = live.map(|(short, _)| *short).collect();
+    }
+
+    /// Writes this host's card if that has changed, or to refute a doubt. A host that cannot write
+    /// tries again at the next call.
+    pub(super) fn publish(&mut self, host: &mut Host) {
+        let own = host.data.own();
+        let generation = own.generation;
+        let is_current =
+            self.published.as_ref().is_some_and(|it| (&it.0, it.1) == (&self.own, generation));
+        let is_doubted = !self.doubts.is_empty() && self.doubts.contains(&tag_of(own));
+        if (!is_current || is_doubted) && host.set_card(self.own.to_string().as_bytes()).is_ok() {
+            self.published = Some((self.own.clone(), generation));
+        }
+    }
+
+    pub(super) fn on_answer(&mut self, host: &mut Host, short: ShortId, now: u64) {
+        let Some(member) = self.all.get_mut(&short) else { return };
+        (member.heard_at, member.is_unreachable) = (Some(now), false);
+        if member.health != Health::Alive
+            && mem::replace(&mut member.health, Health::Cleared) == Health::Failed
+        {
+            self.list_live();
+        }
+        mark(host, short, MemberState::Alive);
+    }
+
+    /// Records that a member is overdue. Returns the next members, to find out whether they are
+    /// too.
+    pub(super) fn on_overdue(&mut self, short: ShortId, now: u64) -> Vec<Callee> {
+        let member = self.all.get_mut(&short);
+        if member.is_none_or(|member| mem::replace(&mut member.is_unreachable, true)) {
+            return Vec::new();
+        }
+        let (before, after) = self.live.split_at(self.live.partition_point(|other| *other < short));
+        let others = after.iter().chain(before).filter_map(|short| {
+            let member = self
+                .all
+                .get_mut(short)
+                .filter(|it| !it.is_unreachable && it.spared_until <= now)?;
+            member.spared_until = now + member.card.timeout_ms;
+            Some(member.callee(*short))
+        });
+        others.take(SPREAD).collect()
+    }
+
+    /// Records that a call has had no answer `since` a time. Returns the check that this needs.
+    pub(super) fn on_silence(
+        &mut self,
+        host: &mut Host,
+        short: ShortId,
+        since: u64,
+        is_check: bool,
+    ) -> Option<(Callee, Purpose)> {
+        let member = self.all.get_mut(&short).filter(|member| member.heard_at <= Some(since))?;
+        let (tag, callee) = (member.tag, member.callee(short));
+        match member.health {
+            Health::Alive | Health::Cleared if !is_check => {
+                member.health = Health::Doubted;
+                self.make_room_for_doubt();
+                self.add_doubt(tag);
+                return Some((callee, Purpose::Check));
+            }
+            Health::Doubted if is_check => {
+                member.health = Health::Failed;
+                mark(host, short, MemberState::Failed);
+                self.list_live();
+            }
+            // The first doubter may have left. New hosts need a doubt, and so does a return.
+            Health::Failed => self.add_doubt(tag),
+            Health::Alive | Health::Cleared | Health::Doubted => {}
+        }
+        None
+    }
+
+    fn add_doubt(&mut self, tag: Tag) {
+        if self.own.doubts.len() < MAX_DOUBTS && self.doubts.insert(tag) {
+            self.own.doubts.push(tag);
+        }
+    }
+
+    fn make_room_for_doubt(&mut self) {
+        let is_open = |tag: &Tag| self.live.iter().any(|short| self.all[short].tag == *tag);
+        if self.own.doubts.len() == MAX_DOUBTS && !is_open(&self.own.doubts[0]) {
+            self.own.doubts.remove(0);
+        }
+    }
+
+    pub(super) fn is_doubted_since(&self, short: ShortId, since: u64) -> bool {
+        self.all
+            .get(&short)
+            .is_some_and(|it| it.health == Health::Doubted && it.heard_at <= Some(since))
+    }
+}
+
+// Whom to call.
+impl Members {
+    pub(super) fn callee(&self, short: ShortId) -> Option<Callee> {
+        Some(self.all.get(&short)?.callee(short))
+    }
+
+    pub(super) fn is_live(&self, short: ShortId) -> bool {
+        self.live.binary_search(&short).is_ok()
+    }
+
+    pub(super) const fn live_count(&self) -> usize {
+        self.live.len()
+    }
+
+    pub(super) fn is_alone(&self, host: &Host) -> bool {
+        self.live.is_empty() && self.due(host).is_none()
+    }
+
+    /// Returns the member for the round of an interval. In each `turn`, all hosts go the same
+    /// random number of places along the ring of members. So each member gets one call if the
+    /// clocks agree.
+    pub(super) fn in_turn(&self, own: ShortId, turn: u64) -> Option<Callee> {
+        let places = keyed_hash(turn, 0, b"").checked_rem(self.live.len() as u64)? as usize;
+        self.callee(
+            self.live[(self.live.partition_point(|it| *it < own) + places) % self.live.len()],
+        )
+    }
+
+    /// Returns up to `count` random live members that `is_wanted` accepts. It takes the unreachable
+    /// ones only if there is no other.
+    pub(super) fn pick(
+        &self,
+        rng: &mut Rng,
+        count: usize,
+        is_wanted: impl Fn(ShortId) -> bool,
+    ) -> Vec<Callee> {
+        let (mut rest, mut picked, mut unreachable) = (self.live.clone(), Vec::new(), None);
+        while picked.len() < count && !rest.is_empty() {
+            let short = rest.swap_remove(random::below(rng, rest.len()));
+            match &self.all[&short] {
+                _ if !is_wanted(short) => {}
+                member if member.is_unreachable => unreachable = Some(short),
+                member => picked.push(member.callee(short)),
+            }
+        }
+        picked
+            .extend(unreachable.filter(|_| picked.is_empty()).and_then(|short| self.callee(short)));
+        picked
+    }
+
+    pub(super) fn any_failed(&self, rng: &mut Rng) -> Option<Callee> {
+        let count = Some(self.all.len() - self.live.len()).filter(|count| *count > 0)?;
+        let mut failed = self.all.iter().filter(|(_, member)| member.health == Health::Failed);
+        failed.nth(random::below(rng, count)).map(|(short, member)| member.callee(*short))
+    }
+}
+
+fn card_of(view: &View, copy: &Replica) -> Option<Card> {
+    Card::parse(copy.log.card(&view.hasher)?)
+}
+
+fn mark(host: &mut Host, short: ShortId, state: MemberState) {
+    if let Some(id) = host.view().at(short).map(|copy| copy.id.clone()) {
+        host.mark(&id, state);
+    }
+}

@@ -1,0 +1,80 @@
+//! The datagrams that wait for the program, and the limit of bytes a second.
+//!
+//! When bytes get scarce, pushes stop first. Then answers shrink to one datagram, and then to a
+//! sign of life. The host's own calls wait for their turn.
+
+use alloc::collections::VecDeque;
+use alloc::vec::Vec;
+
+use crate::gossiper::config::Pace;
+
+/// The queue drops further datagrams, like a full link.
+const MAX_DATAGRAMS: usize = 1024;
+
+#[derive(Debug)]
+pub(super) struct Outlet {
+    /// Each address with its datagram.
+    queue: VecDeque<(Vec<u8>, Vec<u8>)>,
+    queued_bytes: usize,
+    budget: usize,
+    /// 0 is no limit.
+    bytes_per_second: u64,
+    /// The bytes that may leave at once: those of half an interval.
+    burst: usize,
+    /// The sent bytes that the time has not paid for yet, in thousandths.
+    debt: u64,
+}
+
+impl Outlet {
+    pub(super) fn new(bytes_per_second: u64, Pace { budget, interval_ms, .. }: Pace) -> Self {
+        let most = budget.saturating_mul(MAX_DATAGRAMS / 4).min(1 << 28);
+        let burst = match bytes_per_second.saturating_mul(interval_ms) {
+            0 => most,
+            thousandths => (thousandths / 2000).min(most as u64) as usize,
+        };
+        Outlet { queue: VecDeque::new(), queued_bytes: 0, budget, bytes_per_second, burst, debt: 0 }
+    }
+
+    pub(super) const fn on_time(&mut self, step_ms: u64) {
+        self.debt = self.debt.saturating_sub(step_ms.saturating_mul(self.bytes_per_second));
+    }
+
+    /// The further bytes that could leave now.
+    pub(super) const fn spare_bytes(&self) -> usize {
+        self.burst.saturating_sub(self.queued_bytes + (self.debt / 1000) as usize)
+    }
+
+    pub(super) const fn spare_datagrams(&self) -> usize {
+        self.spare_bytes() / self.budget
+    }
+
+    pub(super) const fn has_room_for_answer(&self) -> bool {
+        self.queued_bytes <= self.burst
+    }
+
+    pub(super) fn has_room_for_call(&self) -> bool {
+        self.has_room_for_answer() && self.queue.len() < MAX_DATAGRAMS / 2
+    }
+
+    pub(super) fn add(&mut self, address: &[u8], datagram: Vec<u8>) {
+        if self.queue.len() < MAX_DATAGRAMS && self.queued_bytes <= 2 * (self.burst + self.budget) {
+            self.queued_bytes += datagram.len();
+            self.queue.push_back((address.into(), datagram));
+        }
+    }
+
+    /// The time until the next datagram may leave, if there is one.
+    pub(super) fn wait_ms(&self) -> Option<u64> {
+        let excess = self.debt.saturating_sub(self.burst as u64 * 1000);
+        self.queue.front().map(|_| excess.div_ceil(self.bytes_per_second.max(1)))
+    }
+
+    pub(super) fn take(&mut self) -> Option<(Vec<u8>, Vec<u8>)> {
+        let (address, datagram) = (self.wait_ms()? == 0).then(|| self.queue.pop_front())??;
+        self.queued_bytes -= datagram.len();
+        if self.bytes_per_second > 0 {
+            self.debt += datagram.len() as u64 * 1000;
+        }
+        Some((address, datagram))
+    }
+}

@@ -1,0 +1,62 @@
+//! The addresses at which the program expects members.
+
+use alloc::vec::Vec;
+
+use crate::error::{Error, Limit};
+use crate::gossiper::config::check_address;
+use crate::wire::short::ShortId;
+
+const MAX_SEEDS: u64 = 1024;
+
+#[derive(Debug)]
+pub(super) struct Seeds {
+    own: Vec<u8>,
+    /// Each address, and the host that has last answered there.
+    all: Vec<(Vec<u8>, Option<ShortId>)>,
+    /// The number of seeds that have had their first call.
+    tried: usize,
+    /// The seed that was last tried again.
+    turn: usize,
+}
+
+impl Seeds {
+    pub(super) fn new(own: &[u8]) -> Self {
+        Seeds { own: own.into(), all: Vec::new(), tried: 0, turn: 0 }
+    }
+
+    pub(super) fn add(&mut self, address: &[u8]) -> Result<(), Error> {
+        check_address(address)?;
+        if address != self.own && !self.has(address) {
+            Limit::Seeds.check(self.all.len() as u64 + 1, 0, MAX_SEEDS)?;
+            self.all.push((address.into(), None));
+        }
+        Ok(())
+    }
+
+    pub(super) fn has(&self, address: &[u8]) -> bool {
+        self.all.iter().any(|(seed, _)| seed == address)
+    }
+
+    pub(super) fn on_answer(&mut self, address: &[u8], peer: ShortId) {
+        if let Some((_, host)) = self.all.iter_mut().find(|(seed, _)| seed == address) {
+            *host = Some(peer);
+        }
+    }
+
+    pub(super) fn take_new(&mut self) -> Option<Vec<u8>> {
+        let (seed, _) = self.all.get(self.tried)?;
+        self.tried += 1;
+        Some(seed.clone())
+    }
+
+    pub(super) const fn are_tried(&self) -> bool {
+        self.tried == self.all.len()
+    }
+
+    /// Returns the next seed that is not known to be a live member. Rounds reach the others anyway.
+    pub(super) fn next_lost(&mut self, is_live: impl Fn(ShortId) -> bool) -> Option<Vec<u8>> {
+        let mut turns = (1..=self.all.len()).map(|step| (self.turn + step) % self.all.len());
+        self.turn = turns.find(|turn| !self.all[*turn].1.is_some_and(&is_live))?;
+        Some(self.all[self.turn].0.clone())
+    }
+}

@@ -1,0 +1,85 @@
+//! The section by which a gossiper matches an answer with its call, and the segments of a long
+//! answer.
+//!
+//! ```text
+//! call    := <0 (Byte)> <token (U64)> <window (Varint)>
+//!          | <1 (Byte)> <token (U64)> <lacks (Varint)>?
+//! Segment := <3 (Byte)> <token (U64)> <index (Byte)> <count (Byte)> <a part of the message>
+//! ```
+
+use alloc::vec::Vec;
+
+use crate::wire::reader::Reader;
+use crate::wire::varint;
+
+/// The first byte of a segment. No message starts with it.
+const SEGMENT: u8 = 3;
+
+/// The maximum number of segments of an answer.
+pub(crate) const MAX_WINDOW: u8 = 16;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CallSection {
+    /// Asks for an answer in up to `window` datagrams.
+    Ask { token: u64, window: u8 },
+    /// `lacks` is the number of maps and keys in which the sender is behind, if it knows that.
+    Answer { token: u64, lacks: Option<u16> },
+}
+
+impl CallSection {
+    /// The maximum size of the section, in bytes.
+    pub(super) const LEN: usize = 14;
+
+    pub(super) fn read(mut body: Reader<'_>) -> Option<Self> {
+        let (role, token, number) = (body.byte().ok()?, body.u64().ok()?, body.varint().ok());
+        match role {
+            0 => {
+                Some(CallSection::Ask { token, window: number?.clamp(1, MAX_WINDOW.into()) as u8 })
+            }
+            1 => {
+                Some(CallSection::Answer { token, lacks: number.and_then(|it| it.try_into().ok()) })
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
+        let (role, token, number) = match *self {
+            CallSection::Ask { token, window } => (0, token, Some(window.into())),
+            CallSection::Answer { token, lacks } => (1, token, lacks.map(u64::from)),
+        };
+        out.push(role);
+        out.extend(token.to_be_bytes());
+        number.into_iter().for_each(|number| varint::put(out, number));
+    }
+}
+
+/// One datagram of an answer that has several. Only the whole message has a checksum and a seal.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Segment<'a> {
+    pub(crate) token: u64,
+    pub(crate) index: u8,
+    pub(crate) count: u8,
+    pub(crate) bytes: &'a [u8],
+}
+
+impl<'a> Segment<'a> {
+    pub(crate) const HEAD_LEN: usize = 11;
+
+    /// Returns `None` unless the datagram is a segment.
+    pub(crate) fn read(datagram: &'a [u8]) -> Option<Self> {
+        let mut reader = Reader::new(datagram.strip_prefix(&[SEGMENT])?);
+        let (token, index, count) = (reader.u64().ok()?, reader.byte().ok()?, reader.byte().ok()?);
+        let segment = Segment { token, index, count, bytes: reader.rest() };
+        (index < count && count <= MAX_WINDOW).then_some(segment)
+    }
+
+    /// Cuts a message into datagrams of at most `budget` bytes.
+    pub(crate) fn cut(message: &[u8], token: u64, budget: usize) -> impl Iterator<Item = Vec<u8>> {
+        let parts = message.chunks(budget - Segment::HEAD_LEN);
+        let count = parts.len() as u8;
+        (0..).zip(parts).map(move |(index, bytes)| {
+            [&[SEGMENT][..], &token.to_be_bytes(), &[index, count], bytes].concat()
+        })
+    }
+}

@@ -1,0 +1,203 @@
+//! The gossiper of the thread-safe host.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use plasmid_core::{GossiperConfig, persist};
+
+use crate::error::{Error, InvalidOption};
+use crate::host::Host;
+use crate::sys;
+use crate::wait::receipts::Position;
+
+/// The time between two saves of a host with a file.
+const SAVE_EVERY: Duration = Duration::from_secs(1);
+
+/// Runs a whole cluster over the program's own transport of datagrams. It finds the peers of a
+/// host, keeps it up to date, and notices which members have failed. It has no thread or socket.
+///
+/// An address is 1 to 255 bytes that the program can send to. The gossiper ticks its host.
+///
+/// ```
+/// use plasmid::{Config, Gossiper, GossiperConfig, Host};
+///
+/// # fn main() -> Result<(), plasmid::Error> {
+/// let (a, b) = (Host::new("a", Config::default())?, Host::new("b", Config::default())?);
+/// let mut at_a = Gossiper::new(&a, GossiperConfig::new("here").seed("there"))?;
+/// let mut at_b = Gossiper::new(&b, GossiperConfig::new("there"))?;
+/// b.set("shape", "round")?;
+///
+/// // In a program, these datagrams cross a network.
+/// for (_address, datagram) in at_a.transmit()? {
+///     at_b.receive(&datagram, "here")?;
+/// }
+/// for (_address, datagram) in at_b.transmit()? {
+///     at_a.receive(&datagram, "there")?;
+/// }
+/// assert_eq!(a.get_from("b", "shape")?, Some(b"round".to_vec()));
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Debug)]
+pub struct Gossiper {
+    host: Host,
+    core: plasmid_core::Gossiper,
+    saved_at: Duration,
+}
+
+/// An address, and the datagram to send there.
+type Datagram = (Vec<u8>, Vec<u8>);
+
+impl Gossiper {
+    /// Starts to gossip for a host, which must have no other gossiper.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Host`] if an address or an option is out of range. [`Error::Option`] if the host
+    /// belongs to a node. Otherwise the same as for [`Host::change`].
+    pub fn new(host: &Host, config: GossiperConfig) -> Result<Self, Error> {
+        host.check_open()?;
+        if host.read(plasmid_core::Host::has_node)? {
+            let text = "a node gossips for its host: give the gossiper a host of its own";
+            return Err(InvalidOption(text.into()).into());
+        }
+        let core = host.change(|host| plasmid_core::Gossiper::new(host, config))??;
+        Ok(Gossiper { host: host.clone(), core, saved_at: Duration::ZERO })
+    }
+
+    /// The host for which this gossips.
+    pub const fn host(&self) -> &Host {
+        &self.host
+    }
+
+    /// Adds an address at which a member may be found. The next `transmit` calls it.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Host`] unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+    pub fn add_seed(&mut self, address: impl AsRef<[u8]>) -> Result<(), Error> {
+        Ok(self.core.add_seed(address.as_ref())?)
+    }
+
+    /// Handles a datagram from the address `sender`. Call [`transmit`](Gossiper::transmit) next.
+    ///
+    /// Anybody can send a datagram, so an invalid one is no error. The host counts it among its
+    /// refused messages, and warns at most once a minute.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
+    pub fn receive(&mut self, datagram: &[u8], sender: impl AsRef<[u8]>) -> Result<(), Error> {
+        self.receive_at(datagram, sender, now()?)
+    }
+
+    /// Like [`receive`](Gossiper::receive), but uses `now`, the time since the Unix epoch.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`receive`](Gossiper::receive).
+    pub fn receive_at(
+        &mut self,
+        datagram: &[u8],
+        sender: impl AsRef<[u8]>,
+        now: Duration,
+    ) -> Result<(), Error> {
+        let Gossiper { host, core, .. } = self;
+        host.check_open()?;
+        host.lock().write(|inner| core.receive(inner, datagram, sender.as_ref(), now).ok())?;
+        if let Some(peer) = core.take_confirmation() {
+            let holds = Position { ticket: peer.ticket, ..Position::default() };
+            let peer = (&*peer.id, peer.generation);
+            host.read(|inner| host.receipts().note_holds(inner, peer, holds, Vec::new()))?;
+        }
+        host.wake_waiters();
+        host.report_lost_writes();
+        Ok(())
+    }
+
+    /// Returns the datagrams to send now, each after its address. Call this after
+    /// [`receive`](Gossiper::receive), after a write, and at the [timeout](Gossiper::timeout).
+    ///
+    /// # Errors
+    ///
+    /// Same as [`receive`](Gossiper::receive). A host whose file fails keeps gossiping, and its
+    /// next write reports the error.
+    pub fn transmit(&mut self) -> Result<Vec<Datagram>, Error> {
+        self.transmit_at(now()?)
+    }
+
+    /// Like [`transmit`](Gossiper::transmit), but uses `now`, the time since the Unix epoch.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`transmit`](Gossiper::transmit).
+    pub fn transmit_at(&mut self, now: Duration) -> Result<Vec<Datagram>, Error> {
+        self.host.check_open()?;
+        let mut datagrams = Vec::new();
+        // A new card of a durable host becomes visible when it is stored.
+        let has_written = self.drain(now, &mut datagrams)?;
+        let must_save = has_written || now.abs_diff(self.saved_at) >= SAVE_EVERY;
+        if must_save {
+            self.saved_at = now;
+            let _ = self.host.tick_at(now);
+        }
+        if self.ask_for_confirmations()? || must_save {
+            self.drain(now, &mut datagrams)?;
+        }
+        Ok(datagrams)
+    }
+
+    /// Adds the datagrams that are due. Returns whether that has queued a change for a file.
+    fn drain(&mut self, now: Duration, datagrams: &mut Vec<Datagram>) -> Result<bool, Error> {
+        let Gossiper { host, core, .. } = self;
+        let (has_marked, has_written) = host.lock().write(|host| {
+            let (marks, made) = (host.learned_count(), persist::made(host));
+            datagrams.extend(std::iter::from_fn(|| core.transmit(host, now)));
+            (host.learned_count() != marks, persist::made(host) != made)
+        })?;
+        // A wait for all members ends when the last one that is missing has failed.
+        if has_marked {
+            host.wake_waiters();
+        }
+        Ok(has_written)
+    }
+
+    /// Asks the members for which calls of `wait_seen` are waiting. Returns whether there are any.
+    fn ask_for_confirmations(&mut self) -> Result<bool, Error> {
+        if !self.host.waiters().is_any() {
+            return Ok(false);
+        }
+        let (ticket, waiters) = (self.host.waiters().ticket(), self.host.waiters().all());
+        let (mut count, mut members) = (0, BTreeSet::new());
+        self.host.query(|host, receipts| {
+            for goal in waiters.iter().map(|waiter| &waiter.goal) {
+                count = count.max(goal.tally(host, receipts).missing());
+                members.extend(
+                    goal.unanswered(host, receipts).iter().map(|id| host.view().short_id(id)),
+                );
+            }
+        })?;
+        self.core.confirm(ticket, count, &members);
+        Ok(count > 0)
+    }
+
+    /// The time from the last call until [`transmit`](Gossiper::transmit) has work, if nothing
+    /// arrives and nothing is written. It is at most a second.
+    pub fn timeout(&self) -> Duration {
+        self.core.timeout()
+    }
+
+    /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
+    /// confirmed the host's whole state, or when no live member and no seed is left to tell.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`].
+    pub fn has_left(&self) -> Result<bool, Error> {
+        self.host.read(|host| self.core.has_left(host))
+    }
+}
+
+fn now() -> Result<Duration, Error> {
+    if sys::has_clock() { Ok(sys::wall_clock()) } else { Err(Error::Entropy) }
+}
