@@ -6,6 +6,7 @@
 pub mod checksum;
 pub mod contents;
 pub mod craft;
+pub mod datagrams;
 pub mod disk;
 pub mod dump;
 pub mod fleet;

@@ -2,6 +2,7 @@
 //! endless overwriting, lagging copies, silent participants, and values far larger than a datagram.
 //! The transcripts cover the same subjects with short examples.
 
+mod again;
 mod catching_up;
 mod generations;
 mod large_values;

@@ -7,6 +7,7 @@ mod crash;
 mod deprecated;
 mod durable;
 mod fleets;
+mod gossiper;
 mod host;
 mod hostile;
 mod large_states;

@@ -137,7 +137,7 @@ pub(super) struct Calls {
     open: Vec<Call>,
     /// The mean round-trip time and its mean deviation, in eighths of a millisecond.
     trip: Option<(u64, u64)>,
-    /// The datagrams for the answer to a pull. The number doubles, and halves at a loss.
+    /// The number of datagrams for the answer to a pull. It grows by one, and halves at a loss.
     window: u8,
     /// The addresses from which answers have come, newest first.
     answered: VecDeque<Vec<u8>>,
@@ -223,6 +223,7 @@ impl Calls {
                     .min(ping_ms.max(retry_ms))
                     .min(call.patience.max(1))
             }
+            _ if now < call.deadline => call.deadline.min(now + ping_ms),
             _ => now + ping_ms,
         };
         let token = call.token.wrapping_add(now - call.started);
@@ -287,7 +288,7 @@ impl Calls {
             self.answered.push_front(sender.into());
         }
         if call.purpose == Purpose::Pull {
-            self.window = MAX_WINDOW.min(2 * self.window);
+            self.window = MAX_WINDOW.min(self.window + 1);
         }
         Some(call)
     }

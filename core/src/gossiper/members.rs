@@ -40,6 +40,7 @@ struct Member {
     card: Card,
     tag: Tag,
     health: Health,
+    known_since: u64,
     /// The time of its last answer or new version.
     heard_at: Option<u64>,
     /// Whether a call has been overdue since its last answer.
@@ -49,6 +50,11 @@ struct Member {
 }
 
 impl Member {
+    const fn new(card: Card, tag: Tag, known_since: u64) -> Self {
+        let (health, heard_at) = (Health::Alive, None);
+        Member { card, tag, health, known_since, heard_at, is_unreachable: false, spared_until: 0 }
+    }
+
     fn callee(&self, short: ShortId) -> Callee {
         Callee {
             address: self.card.address.clone(),
@@ -121,6 +127,12 @@ impl Members {
         for (short, member) in &mut self.all {
             if member.health == Health::Alive && self.doubts.contains(&member.tag) {
                 member.health = Health::Doubted;
+                // This doubt is older than the host's knowledge of the member, perhaps by far.
+                if member.heard_at.is_none()
+                    && now < member.known_since + member.card.timeout_ms / 2
+                {
+                    mark(host, *short, MemberState::Suspect);
+                }
                 calls.push((member.callee(*short), Purpose::Check));
             }
         }
@@ -152,12 +164,12 @@ impl Members {
                     && old.health != Health::Failed
                     && old.card.address == card.address
             });
-            let (heard_at, spared_until) =
-                old.map_or((None, 0), |old| (Some(now), old.spared_until));
-            Some((
-                short,
-                Member { card, tag, health: Health::Alive, heard_at, is_unreachable, spared_until },
-            ))
+            let (health, heard_at) = (Health::Alive, Some(now));
+            let member = match old {
+                Some(old) => Member { card, tag, health, heard_at, is_unreachable, ..old },
+                None => Member::new(card, tag, now),
+            };
+            Some((short, member))
         });
         self.all = members.collect();
         unproven

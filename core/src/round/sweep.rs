@@ -24,6 +24,9 @@ const SYN_OVERHEAD: usize = 180;
 /// A generous estimate of the size of a line in a digest, in bytes.
 const LINE_LEN: usize = 32;
 
+/// A state whose [`lap`] is longer never fits into one digest.
+const MIN_LAP: usize = 4;
+
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Sweep {
     phase: Phase,
@@ -49,20 +52,24 @@ enum Phase {
 impl Sweep {
     /// Returns the request for a Syn in a datagram. `usual` is the one without a sweep.
     pub(super) fn request(&mut self, view: &View, budget: usize, usual: Request) -> Request {
+        let fits = |row: &usize| ROWS * row * CELL_LEN <= space(view, budget);
+        let largest = ROW_LENGTHS.into_iter().rfind(fits).map_or(1, |row| ROWS * row);
         if matches!(self.phase, Phase::Idle | Phase::Sampling) {
             let is_digest = matches!(usual, Request::Digest(_));
             self.phase = if is_digest { Phase::Sampling } else { Phase::Idle };
-            return usual;
+            return match usual {
+                // A partial digest would take the sketch's place, and start a needless sweep.
+                Request::Sketch { cells, digest_factor } if lap(view, budget) > MIN_LAP => {
+                    Request::Sketch { cells: cells.min(largest), digest_factor }
+                }
+                _ => usual,
+            };
         }
         (self.phase, self.rounds) = (Phase::Sweeping, self.rounds % SKETCH_EVERY + 1);
         if self.rounds > 1 || view.config.digests == Digests::Plain {
             return Request::Sweep(self.next);
         }
-        let fits = |row: &usize| ROWS * row * CELL_LEN <= space(view, budget);
-        Request::Sketch {
-            cells: ROW_LENGTHS.into_iter().rfind(fits).map_or(1, |row| ROWS * row),
-            digest_factor: 1,
-        }
+        Request::Sketch { cells: largest, digest_factor: 1 }
     }
 
     /// Follows a received datagram. Returns whether the sweep needs another round now.
@@ -104,8 +111,7 @@ impl Sweep {
                 return false;
             }
         }
-        let lap = view.held_count() * LINE_LEN / space(view, budget).max(LINE_LEN);
-        if !is_news && self.wasted.0 as usize > lap + SKETCH_EVERY as usize {
+        if !is_news && self.wasted.0 as usize > lap(view, budget) + SKETCH_EVERY as usize {
             // Each further round then causes at most one more.
             (self.phase, self.wasted.0) = (Phase::Idle, self.wasted.0 - 1);
             return false;
@@ -121,6 +127,11 @@ impl Sweep {
             self.phase = Phase::Sweeping;
         }
     }
+}
+
+/// The number of digests that cover the whole state, at most.
+fn lap(view: &View, budget: usize) -> usize {
+    view.held_count() * LINE_LEN / space(view, budget).max(LINE_LEN)
 }
 
 /// The space for the request in a Syn.

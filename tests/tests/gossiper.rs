@@ -1,0 +1,71 @@
+//! Gossipers on a simulated network, in virtual time.
+
+mod failures;
+mod membership;
+mod strangers;
+mod traffic;
+
+use plasmid_core::{Config, GossiperConfig, MemberState};
+use plasmid_tests::datagrams::{Member, Network, options};
+use plasmid_tests::seeds::{Coverage, run_all};
+
+type Cluster = Network<Member>;
+
+/// The default failure timeout, and the five seconds that a verdict may take beyond it.
+const VERDICT_MS: u64 = 15_000;
+
+/// Runs a test with some seeds.
+fn seeds(count: u64, test: impl Fn(u64) + Sync) {
+    run_all(count, &[], |seed| {
+        test(seed);
+        Coverage::new()
+    });
+}
+
+fn cluster(seed: u64, count: usize) -> Cluster {
+    cluster_with(seed, count, &Config::default(), |_| {})
+}
+
+/// Starts members that have one seed, and waits until each knows all.
+fn cluster_with(
+    seed: u64,
+    count: usize,
+    config: &Config,
+    change: impl Fn(&mut GossiperConfig),
+) -> Cluster {
+    let (mut net, mut interval_ms) = (Network::new(seed), 0);
+    for at in 0..count {
+        let mut options = options(at);
+        change(&mut options);
+        interval_ms = options.interval.as_millis() as u64;
+        net.add(Member::new(at, net.now_ms, config.clone(), options));
+    }
+    net.until(20 * interval_ms, |it| it.host.view().count() == count).expect("all have joined");
+    net.run(3 * interval_ms);
+    net
+}
+
+fn set(net: &mut Cluster, at: usize, key: &str, value: &[u8]) {
+    net.processes[at].host.set(key.as_bytes(), value).expect("a write");
+    net.pump(at);
+}
+
+fn has_failed(id: usize) -> impl Fn(&Member) -> bool {
+    move |member| member.state(id) == Some(MemberState::Failed)
+}
+
+fn is_alive(id: usize) -> impl Fn(&Member) -> bool {
+    move |member| member.state(id) == Some(MemberState::Alive)
+}
+
+/// Checks that the members from `first` on stay alive for each other.
+#[track_caller]
+fn stay_alive(net: &mut Cluster, first: usize, ms: u64) {
+    let (count, mut seen) = (net.processes.len(), vec![0; net.processes.len()]);
+    net.watch(ms, |at, member| {
+        let changes = member.host.member_change_count();
+        if at >= first && std::mem::replace(&mut seen[at], changes) != changes {
+            (first..count).for_each(|id| assert!(is_alive(id)(member), "{id} has failed at {at}"));
+        }
+    });
+}

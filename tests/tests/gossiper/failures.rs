@@ -1,0 +1,150 @@
+//! Who fails, and who does not.
+
+use std::time::Duration;
+
+use plasmid_core::{Config, Host, MemberState, Status};
+use plasmid_tests::datagrams::{Member, name, options, process};
+
+use super::{VERDICT_MS, cluster, cluster_with, has_failed, is_alive, seeds, set, stay_alive};
+
+#[test]
+fn all_know_of_a_death_in_time_and_of_a_return() {
+    seeds(6, |seed| {
+        let mut net = cluster(seed, [2, 5, 24][seed as usize % 3]);
+        net.loss = Box::new(move |_, _| 0.3 * (seed % 2) as f64);
+        net.stop(1);
+        stay_alive(&mut net, 0, 9_000);
+        net.until(VERDICT_MS - 9_000, has_failed(1)).expect("a verdict");
+        net.run(30_000);
+        net.pump(1);
+        net.until(VERDICT_MS, is_alive(1)).expect("a return");
+        stay_alive(&mut net, 0, 20_000);
+    });
+}
+
+#[test]
+fn many_deaths_take_no_longer_than_one() {
+    seeds(3, |seed| {
+        let (mut net, left) = (cluster(seed, 40), [1, 3, 20][seed as usize % 3]);
+        (left..40).for_each(|at| net.stop(at));
+        net.until(VERDICT_MS, |it| (left..40).all(|id| has_failed(id)(it))).expect("all verdicts");
+    });
+}
+
+#[test]
+fn each_member_has_its_own_failure_timeout() {
+    let mut net = cluster_with(1, 4, &Config::default(), |options| {
+        let seconds = if options.address == name(1) { 60 } else { 2 };
+        options.failure_timeout = Some(Duration::from_secs(seconds));
+    });
+    (1..3).for_each(|at| net.stop(at));
+    let first_ms = net.until(7_000, has_failed(2)).expect("a quick verdict");
+    let second_ms = net.until(65_000 - first_ms, has_failed(1)).expect("a late verdict");
+    assert!(first_ms + second_ms >= 60_000);
+}
+
+#[test]
+fn nobody_fails_at_30_percent_loss() {
+    seeds(2, |seed| {
+        let mut net = cluster(seed, [2, 12][seed as usize % 2]);
+        (net.loss, net.delay_ms) = (Box::new(|_, _| 0.3), (5, 300));
+        stay_alive(&mut net, 0, 600_000);
+    });
+}
+
+#[test]
+fn a_member_with_a_bad_link_fails_no_other() {
+    seeds(3, |seed| {
+        let mut net = cluster(seed, 12);
+        let (out, back) = [(0.0, 1.0), (1.0, 0.0), (0.8, 0.8)][seed as usize % 3];
+        net.loss = Box::new(move |from, to| {
+            if from == 0 {
+                out
+            } else if to == 0 {
+                back
+            } else {
+                0.1
+            }
+        });
+        stay_alive(&mut net, 1, 120_000);
+    });
+}
+
+#[test]
+fn a_member_that_only_others_reach_stays_alive_and_up_to_date() {
+    let shapes: [fn(usize, usize) -> bool; 3] =
+        [|a, b| a + b != 1, |a, b| a == 0 || b == 0, |a, b| a.abs_diff(b) == 1];
+    seeds(3, |seed| {
+        let (mut net, has_link) = (cluster(seed, 8), shapes[seed as usize % 3]);
+        net.loss = Box::new(move |from, to| if has_link(from, to) { 0.1 } else { 1.0 });
+        stay_alive(&mut net, 0, 120_000);
+        set(&mut net, 1, "news", b"1");
+        net.until(10_000, |it| it.get(1, "news").is_some()).expect("the write");
+        net.stop(7);
+        net.until(VERDICT_MS, has_failed(7)).expect("a verdict");
+    });
+}
+
+#[test]
+fn time_in_which_a_host_did_not_run_is_no_evidence() {
+    seeds(4, |seed| {
+        let mut net = cluster(seed, 3);
+        // The calls of this time are open when the host stops.
+        net.loss = Box::new(|_, _| 1.0);
+        net.run(8_000);
+        (0..3).for_each(|at| net.stop(at));
+        net.run(600_000);
+        net.loss = Box::new(|_, _| 0.0);
+        (0..3).for_each(|at| net.pump(at));
+        stay_alive(&mut net, 0, 30_000);
+    });
+}
+
+#[test]
+fn a_step_of_the_clock_neither_causes_nor_delays_a_verdict() {
+    for step_ms in [86_400_000, -86_400_000] {
+        let mut net = cluster(1, 2);
+        net.stop(1);
+        net.run(3_000);
+        net.processes[0].skew_ms = step_ms;
+        stay_alive(&mut net, 0, 7_000);
+        net.until(5_000, has_failed(1)).expect("a verdict");
+    }
+}
+
+#[test]
+fn a_new_host_learns_who_has_failed() {
+    seeds(2, |seed| {
+        let mut net = cluster(seed, 30);
+        net.stop(1);
+        net.run(60_000);
+        net.add(Member::new(30, net.now_ms, Config::default(), options(30)));
+        net.until(2_000, |it| it.state(1).is_some_and(|it| it != MemberState::Alive))
+            .expect("a doubt");
+        net.until(VERDICT_MS, has_failed(1)).expect("a verdict");
+    });
+}
+
+#[test]
+fn members_from_a_snapshot_are_suspect_until_they_answer() {
+    let mut net = cluster(1, 3);
+    net.stop(1);
+    let snapshot = net.processes[2].host.snapshot();
+    let host = Host::restore(&snapshot, process(2, net.now_ms), Config::default()).expect("a host");
+    net.processes[2] = Member::of(host, options(2));
+    net.pump(2);
+    net.run(100);
+    let states = [0, 1].map(|id| net.processes[2].state(id));
+    assert_eq!(states, [MemberState::Alive, MemberState::Suspect].map(Some));
+    net.until(VERDICT_MS, has_failed(1)).expect("a verdict");
+}
+
+#[test]
+fn only_a_failed_member_is_evicted() {
+    let mut net = cluster(1, 3);
+    net.stop(1);
+    let status = |it: &Member, id| it.host.participant(&name(id)).expect("a member").status();
+    let time_ms = net.until(7_500_000, |it| status(it, 1) == Status::Evicted).expect("an eviction");
+    assert!(time_ms > 3_500_000);
+    assert_eq!(status(&net.processes[0], 2), Status::Present);
+}

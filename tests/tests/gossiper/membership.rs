@@ -1,0 +1,133 @@
+//! Joining, moving and leaving.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use plasmid_core::{Config, GossiperConfig, Limits, Status};
+use plasmid_tests::datagrams::{Member, Network, Process as _, name, options};
+
+use super::{
+    Cluster, VERDICT_MS, cluster, cluster_with, has_failed, is_alive, seeds, set, stay_alive,
+};
+
+#[test]
+fn a_seed_can_be_added_later_and_can_start_later() {
+    let mut net = cluster(1, 3);
+    net.add(Member::new(3, net.now_ms, Config::default(), GossiperConfig::new(name(3))));
+    net.processes[1].gossiper.as_mut().expect("a gossiper").add_seed(&name(4)).expect("a seed");
+    net.run(60_000);
+    net.add(Member::new(
+        4,
+        net.now_ms,
+        Config::default(),
+        GossiperConfig::new(name(4)).seed(name(3)),
+    ));
+    net.until(10_000, |it| it.host.others_alive() == 4).expect("one cluster");
+}
+
+#[test]
+fn a_partition_heals_even_after_evictions() {
+    seeds(4, |seed| {
+        let evict_after = Some(Duration::from_secs(60 * (seed % 2)));
+        let mut net = cluster_with(seed, 10, &Config::default(), |it| it.evict_after = evict_after);
+        net.loss = Box::new(|from, to| if from % 2 == to % 2 { 0.1 } else { 1.0 });
+        net.until(VERDICT_MS, |it| it.host.others_alive() == 4).expect("two clusters");
+        set(&mut net, 1, "news", b"1");
+        net.run(300_000);
+        net.loss = Box::new(|_, _| 0.1);
+        let is_whole = |it: &Member| it.host.others_alive() == 9 && it.get(1, "news").is_some();
+        net.until(VERDICT_MS, is_whole).expect("one cluster");
+        net.run(5_000);
+        stay_alive(&mut net, 0, 30_000);
+    });
+}
+
+#[test]
+fn a_member_returns_at_another_address_and_its_old_one_is_reused() {
+    let mut net = cluster(1, 4);
+    net.processes[1] = Member::new(9, net.now_ms, Config::default(), options(1));
+    net.until(VERDICT_MS, has_failed(1)).expect("the new host does not answer for the old one");
+    net.add(Member::new(1, net.now_ms, Config::default(), options(4)));
+    net.until(2_000, is_alive(1)).expect("a return");
+    net.run(10_000);
+    let changes = net.processes[0].host.member_change_count();
+    net.run(60_000);
+    assert_eq!(net.processes[0].host.member_change_count(), changes, "nobody doubts it");
+}
+
+#[test]
+fn the_only_seed_restarts_without_its_state() {
+    for down_ms in [0, 60_000] {
+        let mut net = cluster(1, 4);
+        net.stop(0);
+        net.run(down_ms);
+        net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
+        net.pump(0);
+        net.until(7_000, |it| it.host.others_alive() == 3).expect("one cluster");
+        stay_alive(&mut net, 0, 30_000);
+    }
+}
+
+/// Lets a member leave, and stops it as soon as it may.
+fn leave(net: &mut Cluster, at: usize) -> Option<u64> {
+    net.processes[at].host.leave().expect("a present host");
+    net.pump(at);
+    let has_left =
+        |it: &Member| it.gossiper.as_ref().is_some_and(|gossiper| gossiper.has_left(&it.host));
+    let time_ms = net.until(VERDICT_MS, |it| it.host.id() != name(at) || has_left(it));
+    net.stop(at);
+    time_ms
+}
+
+#[test]
+fn a_script_that_has_left_has_handed_over_its_writes() {
+    seeds(6, |seed| {
+        let mut net = cluster(seed, 4);
+        net.loss = Box::new(|_, _| 0.3);
+        net.add(Member::new(4, net.now_ms, Config::default(), options(4)));
+        net.run(seed % 2 * 5_000);
+        for key in 0..200 {
+            net.processes[4].host.set_shared(&name(key), b"on", None).expect("a write");
+        }
+        leave(&mut net, 4).expect("a confirmation");
+        let has_left = |it: &Member| {
+            it.host.participant(&name(4)).is_some_and(|it| it.status() == Status::Left)
+        };
+        net.until(20_000, |it| has_left(it) && it.host.view().shared_len() == 200).expect("all");
+    });
+}
+
+#[test]
+fn the_last_member_can_leave() {
+    let mut net = cluster(1, 2);
+    assert!(leave(&mut net, 0).is_some_and(|ms| (20..100).contains(&ms)));
+    assert_eq!(leave(&mut net, 1), Some(0));
+}
+
+#[test]
+fn a_member_confirms_a_state_only_if_it_holds_it() {
+    for (len, is_held) in [(10, true), (200, false)] {
+        let limits = Limits { value_bytes: 100, ..Limits::default() };
+        let mut net: Cluster = Network::new(1);
+        net.add(Member::new(0, net.now_ms, Config::default(), options(0)));
+        net.add(Member::new(1, net.now_ms, Config { limits, ..Config::default() }, options(1)));
+        net.run(5_000);
+        let (now_ms, [a, b]) = (net.now_ms, &mut net.processes[..]) else { panic!("two members") };
+        a.host.set_shared(b"flag", &vec![0; len], None).expect("a write");
+        // The push is lost.
+        a.transmit(now_ms);
+        let members = BTreeSet::from([a.host.view().short_id(&name(1))]);
+        a.gossiper.as_mut().expect("a gossiper").confirm(7, 1, &members);
+        let mut tickets = Vec::new();
+        for _ in 0..5 {
+            a.transmit(now_ms).iter().for_each(|(_, datagram)| b.receive(datagram, 0, now_ms));
+            for (_, datagram) in b.transmit(now_ms) {
+                a.receive(&datagram, 1, now_ms);
+                let confirmation = a.gossiper.as_mut().and_then(|it| it.take_confirmation());
+                assert!(confirmation.is_none() || b.host.view().get_shared(b"flag").is_some());
+                tickets.extend(confirmation.map(|it| it.ticket));
+            }
+        }
+        assert_eq!(tickets, Vec::from_iter(is_held.then_some(7)));
+    }
+}

@@ -1,0 +1,87 @@
+//! How fast data travels, and what that costs. All times are virtual.
+
+use std::time::Duration;
+
+use plasmid_core::{Config, LocalState, Secret};
+use plasmid_tests::datagrams::name;
+
+use super::{cluster, cluster_with, has_failed, seeds, set, stay_alive};
+
+#[test]
+fn a_write_spreads_in_a_few_hops_and_an_idle_member_sends_little() {
+    let mut net = cluster(1, 32);
+    net.run(40_000);
+    assert!(net.run(10_000) <= 4_000);
+    net.loss = Box::new(|_, _| 0.1);
+    let mut times_ms = Vec::from_iter((0..5).map(|at| {
+        set(&mut net, at, "news", b"1");
+        net.until(5_000, |it| it.get(at, "news").is_some()).expect("the write")
+    }));
+    times_ms.sort_unstable();
+    assert!(times_ms[2] <= 50, "{times_ms:?}");
+}
+
+#[test]
+fn bulk_has_several_datagrams_for_each_round_trip() {
+    for (loss, value_ms, keys_ms) in [(0.0, 3_000, 5_000), (0.1, 15_000, 20_000)] {
+        let mut net = cluster(1, 2);
+        (net.loss, net.delay_ms) = (Box::new(move |_, _| loss), (8, 12));
+        set(&mut net, 0, "large", &vec![7; 1_000_000]);
+        net.until(value_ms, |it| it.get(0, "large").is_some()).expect("the value");
+        for key in 0..10_000 {
+            net.processes[0].host.set_shared(&name(key), b"on", None).expect("a write");
+        }
+        net.pump(0);
+        net.until(keys_ms, |it| it.host.view().held_count() == 10_002).expect("the keys");
+    }
+}
+
+#[test]
+fn sealed_datagrams_keep_the_smallest_budget() {
+    let secret = Secret::new(Vec::from_iter((0..32).map(|at| at * 7))).expect("a secret");
+    let config = Config { secrets: vec![secret], ..Config::default() };
+    let mut net = cluster_with(1, 20, &config, |options| options.budget = 545);
+    set(&mut net, 1, "large", &[7; 20_000]);
+    net.until(5_000, |it| it.get(1, "large").is_some()).expect("the value");
+}
+
+#[test]
+fn an_overload_keeps_the_limit_fails_nobody_and_ends() {
+    seeds(2, |seed| {
+        let config = Config { state: LocalState { history: false }, ..Config::default() };
+        let limit = [2_000, 10_000][seed as usize % 2];
+        let mut net = cluster_with(seed, 8, &config, |options| options.bytes_per_second = limit);
+        net.loss = Box::new(|_, _| 0.1);
+        net.sent.fill(0);
+        for step in 0..300 {
+            (0..8).for_each(|at| set(&mut net, at, &format!("k{}", step % 20), &[step as u8; 200]));
+            stay_alive(&mut net, 0, 100);
+        }
+        assert!(
+            net.sent.iter().all(|sent| (10 * limit..32 * limit).contains(sent)),
+            "{:?}",
+            net.sent
+        );
+        let is_new = |value: &[u8]| value[0] == 299_u32 as u8;
+        net.until(120_000, |it| (0..8).all(|id| it.get(id, "k19").is_some_and(is_new)))
+            .expect("the end");
+    });
+}
+
+#[test]
+fn a_radio_with_one_round_a_minute_works() {
+    seeds(2, |seed| {
+        let mut net = cluster_with(seed, 5, &Config::default(), |options| {
+            (options.interval, options.budget) = (Duration::from_secs(60), 512);
+            options.bytes_per_second = 30;
+        });
+        (net.loss, net.delay_ms) = (Box::new(|_, _| 0.2), (1_000, 3_000));
+        set(&mut net, 1, "news", &[7; 2_000]);
+        net.until(1_800_000, |it| it.get(1, "news").is_some()).expect("the write");
+        net.sent.fill(0);
+        stay_alive(&mut net, 0, 3_600_000);
+        assert!(net.sent.iter().all(|sent| *sent < 15 * 3_600), "{:?}", net.sent);
+        net.stop(1);
+        net.until(900_000, has_failed(1)).expect("a verdict within 15 intervals");
+    });
+}
