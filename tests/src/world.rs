@@ -13,21 +13,25 @@ mod call;
 pub mod checkers;
 mod host;
 mod interleave;
+pub mod lives;
 mod machine;
+pub mod messages;
 mod network;
 mod oracle;
 mod pushes;
 mod schedule;
 pub mod steps;
 mod streams;
+pub mod totals;
 mod workload;
 
+use std::collections::BTreeMap;
 use std::mem;
 use std::ops::{Index, IndexMut, Range};
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Answer, Error, Host, View};
+use plasmid_core::{Answer, Error, Host, Message, ReaderId, View};
 
 pub use call::{Call, Map, map_of};
 pub use host::AnyHost;
@@ -76,6 +80,14 @@ pub enum Event<'a> {
     Streamed(&'a [u8], usize),
     /// The host has received the last updates of a round on a stream: (stream number, peer).
     RoundCompleted(u64, usize),
+    /// The program has started a reader of the messages with this prefix.
+    ReaderOpened(ReaderId, &'a [u8]),
+    /// The program has ended a reader.
+    ReaderClosed(ReaderId),
+    /// A reader has taken a message or a gap.
+    Taken(ReaderId, &'a Message),
+    /// All hosts are in sync, and their readers have taken everything. See [`lives::settle`].
+    Settled,
 }
 
 impl Event<'_> {
@@ -108,6 +120,10 @@ pub struct World {
     seed: u64,
     /// The last number that was assigned to a process or a stream.
     serial: u64,
+    /// The number of messages that the programs have tried to send.
+    posts: u64,
+    /// The number of adds that the programs have tried, by the name of the total.
+    adds: BTreeMap<&'static str, u32>,
     prints_events: bool,
 }
 

@@ -11,6 +11,7 @@ mod host;
 mod hostile;
 mod large_states;
 mod lifecycle;
+mod lives;
 mod memory;
 mod nodes;
 mod push;

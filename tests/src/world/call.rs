@@ -11,6 +11,9 @@ pub type Map = BTreeMap<Vec<u8>, Vec<u8>>;
 /// A change of one key: a new value, or `None` for a delete.
 pub(super) type Op = (Vec<u8>, Option<Vec<u8>>);
 
+/// The prefix of all totals.
+pub(super) const TOTALS: &[u8] = b"hits/";
+
 /// A call to a host, with its arguments.
 #[derive(Clone, Debug)]
 pub enum Call {
@@ -26,6 +29,12 @@ pub enum Call {
     SetShared(Vec<u8>, Vec<u8>, Option<Duration>),
     /// Deletes a shared key. The result is 0 if the key has no value.
     DeleteShared(Vec<u8>),
+    /// Sends a message to one member or to all: (member, topic, value).
+    Post(Option<Vec<u8>>, &'static str, Vec<u8>),
+    /// Adds to a total: (name, amount, TTL). The result is the total.
+    Add(&'static str, u64, Duration),
+    /// Clears the total with this name.
+    Clear(&'static str),
     /// Compacts the map up to a version, or entirely.
     Compact(Option<u64>),
     /// Leaves the cluster.
@@ -34,6 +43,8 @@ pub enum Call {
     Evict(Vec<u8>),
     /// Takes a new generation.
     Renew,
+    /// Takes another id.
+    Rename(Vec<u8>),
     /// Sets the member state of the participant with this id.
     Mark(Vec<u8>, MemberState),
     /// Sets the clock.
@@ -66,10 +77,19 @@ impl Call {
             Call::SetCard(card) => host.set_card(card),
             Call::SetShared(key, value, ttl) => host.set_shared(key, value, *ttl),
             Call::DeleteShared(key) => host.delete_shared(key).map(Option::unwrap_or_default),
+            Call::Post(None, topic, value) => host.broadcast(topic.as_bytes(), value).map(|()| 0),
+            Call::Post(Some(to), topic, value) => {
+                host.send(to, topic.as_bytes(), value).map(|()| 0)
+            }
+            Call::Add(name, amount, ttl) => {
+                host.add_to_total(TOTALS, name.as_bytes(), *amount as i64, *ttl).map(|it| it as u64)
+            }
+            Call::Clear(name) => host.clear_total(TOTALS, name.as_bytes()).map(|()| 0),
             Call::Compact(up_to) => host.compact(*up_to),
             Call::Leave => host.leave(),
             Call::Evict(id) => host.evict(id),
             Call::Renew => host.renew(),
+            Call::Rename(id) => host.rename(id),
             Call::Mark(id, state) => {
                 host.mark(id, *state);
                 Ok(0)

@@ -3,7 +3,7 @@
 use std::mem;
 
 use plasmid::DurableState;
-use plasmid_core::{Config, Host, Limits, Process, persist};
+use plasmid_core::{Config, Host, Limits, Process, ReaderId, persist};
 
 use super::{AnyHost, Call, Event, World};
 use crate::disk::SimDisk;
@@ -85,6 +85,8 @@ pub struct Machine {
     /// The disk, which a host in memory does not use.
     pub disk: SimDisk,
     pub(super) reader: Reader,
+    /// The open readers of messages.
+    pub(super) subscriptions: Vec<ReaderId>,
     pub(super) snapshot: Option<Vec<u8>>,
     pub(super) is_isolated: bool,
     /// Whether the current process has met another process with the same id.
@@ -102,6 +104,7 @@ impl World {
             host,
             disk,
             reader,
+            subscriptions: Vec::new(),
             snapshot,
             is_isolated,
             has_met_twin,
@@ -116,6 +119,7 @@ impl World {
         let machine = &mut self.machines[at];
         let previous = mem::replace(&mut machine.host, host);
         machine.has_met_twin = false;
+        machine.subscriptions.clear();
         self.connections.retain(|connection| !connection.hosts.contains(&at));
         self.count("restarts");
         self.report(at, Event::Started(source, Some(&previous)));

@@ -40,6 +40,9 @@ impl Checker for Refusals {
                 let has_reason = match (call, error) {
                     (Call::Renew | Call::SetShared(..) | Call::DeleteShared(_), _) => false,
                     (Call::Evict(id), Error::OwnParticipant) => *id == spec.id,
+                    (Call::Post(Some(id), ..), Error::UnknownParticipant) => {
+                        host.view().participant(id).is_none_or(|it| it.status() != Status::Present)
+                    }
                     (_, Error::Left) => own(&host.view()).status() != Status::Present,
                     (_, Error::Conflict) => host.read(Host::conflicts) > 0,
                     _ => spec.has_low_limits(),
