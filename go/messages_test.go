@@ -13,7 +13,6 @@ func TestMessagesCountFromTheCallAndEndWithTheHost(t *testing.T) {
 	other := newNode(t, plasmid.Options{Cluster: cluster, ID: "other"})
 	messages := one.Messages(patient(t), "chat/")
 	succeeds(t, one.Broadcast("chat/1", nil))
-	fails(t, one.Send("nobody", "chat/1", nil), plasmid.ErrNotFound, "unknown")
 
 	var got []plasmid.Message
 	for message, err := range messages {

@@ -4,6 +4,8 @@ package plasmid_test
 
 import (
 	"cmp"
+	"context"
+	"iter"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -22,6 +24,8 @@ func (c *call) run(object any) (any, error) {
 		return c.create(string(object))
 	case *plasmid.Stream:
 		return c.onStream(object)
+	case *messageReader:
+		return c.onReader(object)
 	}
 	return c.onHost(object.(*plasmid.Host))
 }
@@ -84,6 +88,45 @@ func (c *call) onStream(stream *plasmid.Stream) (any, error) {
 	panic("unknown verb " + c.verb)
 }
 
+// A messageReader runs the loop over messages step by step.
+type messageReader struct {
+	next         func() (plasmid.Message, error, bool)
+	stop, cancel func()
+}
+
+func newMessageReader(host *plasmid.Host, prefix string) *messageReader {
+	// Only the wait for a missing message takes this long.
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	next, stop := iter.Pull2(host.Messages(ctx, prefix))
+	return &messageReader{next, stop, cancel}
+}
+
+func (r *messageReader) Close() error {
+	r.stop()
+	r.cancel()
+	return nil
+}
+
+func (c *call) onReader(reader *messageReader) (any, error) {
+	switch c.verb {
+	case "close":
+		return nil, reader.Close()
+	case "take":
+		var rows list
+		for range c.number() {
+			it, err, _ := reader.next()
+			if err != nil {
+				return nil, err
+			}
+			kind := map[bool]string{false: "message", true: "gap"}[it.IsGap]
+			topic := orNone([]byte(it.Topic), !it.IsGap || it.Topic != "")
+			rows = append(rows, list{kind, []byte(it.Sender), topic, it.Value})
+		}
+		return rows, nil
+	}
+	panic("unknown verb " + c.verb)
+}
+
 func (c *call) onHost(host *plasmid.Host) (any, error) {
 	switch c.verb {
 	case "set":
@@ -97,6 +140,22 @@ func (c *call) onHost(host *plasmid.Host) (any, error) {
 		return orNone(version, version != 0), err
 	case "batch":
 		return host.Commit(c.batch())
+	case "broadcast":
+		return nil, host.Broadcast(c.text(), c.bytes())
+	case "send":
+		return nil, host.Send(c.text(), c.text(), c.bytes())
+	case "messages":
+		return newMessageReader(host, c.text()), nil
+	case "total_add":
+		ttl := must(time.ParseDuration(c.option("ttl_ms") + "ms"))
+		return host.Totals(c.text()).Add(c.text(), must(strconv.ParseInt(c.word(), 10, 64)), ttl)
+	case "total_get":
+		return host.Totals(c.text()).Get(c.text())
+	case "total_ttl_ms":
+		ttl, err := host.Totals(c.text()).TTL(c.text())
+		return orNone(ttl.Milliseconds(), ttl != 0), err
+	case "total_clear":
+		return nil, host.Totals(c.text()).Clear(c.text())
 	case "leave":
 		return host.Leave()
 	case "evict":

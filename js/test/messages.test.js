@@ -13,14 +13,12 @@ const { Host } = require('../lib/index.js')
 const { createAdapter } = require('../lib/socket.io.js')
 const { gossip } = require('./helpers.js')
 
-test('a reader gets decoded messages and gaps from its start, and ends with the host', async () => {
+test('a reader gets decoded messages and gaps, and ends with the host', async () => {
   const [a, b] = [new Host('a', { encoding: 'json' }), new Host('b')]
-  a.broadcast('chat/0', 'old')
   const messages = a.messages('chat/')
   a.broadcast('chat/1', [1])
   gossip(a, b)
   b.send('a', 'chat/2', 'no JSON')
-  assert.throws(() => b.send('nobody', 'chat/2', ''), /unknown participant/)
   gossip(a, b)
   a.evict('b')
   a.close()

@@ -16,15 +16,12 @@ from plasmid.channels import ChannelLayer
 django_settings.configure()
 
 
-def test_a_reader_gets_decoded_messages_and_gaps_from_its_start() -> None:
+def test_a_reader_gets_decoded_messages_and_gaps_and_ends_with_its_host() -> None:
     a, b = plasmid.Host("a", encoding="json"), plasmid.Host("b")
-    a.broadcast("chat/0", "old")
     messages = a.messages("chat/")
     a.broadcast("chat/1", None)
     exchange(a, b)
     b.send("a", "chat/2", "[1]")
-    with pytest.raises(plasmid.UnknownParticipantError):
-        b.send("nobody", "chat/2", "")
     exchange(a, b)
     a.evict("b")
     a.close()

@@ -72,6 +72,11 @@ def call(target: Any, verb: str, arguments: list[Any], options: dict[str, Any]) 
         case "entries":
             [id] = arguments
             return [(target.history(k, participant=id)[0][0], k, v) for k, v in target.items(id)]
+        case "messages":
+            return target.messages(*arguments, timeout=0)
+        case "take":
+            messages = [next(target) for _ in range(*arguments)]
+            return [(Word(one.kind), one.sender, one.topic, one.value) for one in messages]
         case "shared_entries":
             return list(target.shared.items())
         case "shared_last_refusal":
@@ -82,6 +87,9 @@ def call(target: Any, verb: str, arguments: list[Any], options: dict[str, Any]) 
             return Word(target.status(*arguments) or "none")
     if verb.startswith("shared_"):
         target, verb = target.shared, verb.removeprefix("shared_")
+    if verb.startswith("total_"):
+        prefix, *arguments = arguments
+        target, verb = target.totals(prefix), verb.removeprefix("total_")
     found = getattr(target, verb)
     return found(*arguments, **options) if callable(found) else found
 
@@ -89,11 +97,11 @@ def call(target: Any, verb: str, arguments: list[Any], options: dict[str, Any]) 
 def parse(word: str) -> Any:
     if re.fullmatch("x[0-9a-f]*", word):
         return bytes.fromhex(word[1:])
-    return int(word) if word.isdigit() else WORDS.get(word, word)
+    return int(word) if word.removeprefix("-").isdigit() else WORDS.get(word, word)
 
 
 def show(result: Any, objects: list[Any]) -> str:
-    """Format a result as in a recording. A new host or stream is added to `objects`."""
+    """Format a result as in a recording. A new host, stream or reader is added to `objects`."""
     match result:
         case Word():
             return result

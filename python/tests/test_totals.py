@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from common import ROOT, exchange, wait_until
+from common import ROOT, wait_until
 from limits.errors import ConfigurationError, StorageError
 from limits.storage import storage_from_string
 from limits.strategies import (
@@ -23,18 +23,14 @@ from plasmid.limits import PlasmidStorage
 DAY = 86_400
 
 
-def test_totals_add_up_end_and_convert_their_arguments() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b", encoding="json")
-    assert a.totals("hits/").add("alice", 5, ttl_ms=60_000) == 5
-    exchange(a, b)
-    hits = b.totals(b"hits/")
-    assert (hits.add("alice", -7, 1), hits.add(17, 1, 1000)) == (-2, 1)
-    assert (hits.names(), hits.ttl_ms(17), hits.ttl_ms("bob")) == (["17", "alice"], 1000, None)
+def test_totals_convert_their_arguments_and_list_their_names() -> None:
+    host = plasmid.Host("a", encoding="json")
+    assert host.totals("hits/").add("alice", 5, ttl_ms=60_000) == 5
+    hits = host.totals(b"hits/")
+    assert (hits.add(17, 1, 1000), hits.get(17), hits.ttl_ms(17)) == (1, 1, 1000)
+    assert hits.names() == ["17", "alice"]
     # A program that reads all keys as JSON can read the shares.
-    assert all(isinstance(value, str) for _, value in b.items())
-    hits.clear("alice")
-    exchange(a, b)
-    assert (hits.get("alice"), a.totals("hits/").get("alice"), hits.get(17)) == (0, 0, 1)
+    assert [type(value) for _, value in host.items()] == [str, str]
 
 
 def test_wrong_amounts_and_ttls_are_refused() -> None:

@@ -292,6 +292,52 @@ static plasmid_status receive(plasmid_host *host) {
   return status;
 }
 
+static plasmid_status broadcast(plasmid_host *host) {
+  const plasmid_slice topic = next_bytes(), value = next_bytes();
+  return with_none(plasmid_host_broadcast(host, topic.data, topic.len, value.data, value.len));
+}
+
+static plasmid_status send_to(plasmid_host *host) {
+  const plasmid_slice to = next_bytes(), topic = next_bytes(), value = next_bytes();
+  return with_none(
+      plasmid_host_send(host, to.data, to.len, topic.data, topic.len, value.data, value.len));
+}
+
+static int64_t total;
+
+static plasmid_status with_total(plasmid_status status) {
+  if (status == PLASMID_OK) fprintf(printed, "%" PRId64, total);
+  return status;
+}
+
+static plasmid_status total_add(plasmid_host *host) {
+  const plasmid_slice prefix = next_bytes(), name = next_bytes();
+  const int64_t amount = strtoll(next_word(), NULL, 10);
+  const uint64_t ttl = number_of(only_option("ttl_ms"));
+  return with_total(
+      plasmid_total_add(host, prefix.data, prefix.len, name.data, name.len, amount, ttl, &total));
+}
+
+static plasmid_status read_total(plasmid_host *host, uint64_t *ttl) {
+  const plasmid_slice prefix = next_bytes(), name = next_bytes();
+  // The call must overwrite both outputs, also if there is no total.
+  total = -1;
+  if (ttl) *ttl = UINT64_MAX;
+  return plasmid_total_get(host, prefix.data, prefix.len, name.data, name.len, &total, ttl);
+}
+
+static plasmid_status total_get(plasmid_host *host) { return with_total(read_total(host, NULL)); }
+
+static plasmid_status total_ttl_ms(plasmid_host *host) {
+  const plasmid_status status = read_total(host, &number);
+  return number == 0 ? with_none(status) : with_number(status);
+}
+
+static plasmid_status total_clear(plasmid_host *host) {
+  const plasmid_slice prefix = next_bytes(), name = next_bytes();
+  return with_none(plasmid_total_clear(host, prefix.data, prefix.len, name.data, name.len));
+}
+
 // The dispatch table for recorded calls. Each row sets one pointer: `call` for a function in this
 // file, or another field for a library function with that signature.
 static const struct {
@@ -305,6 +351,7 @@ static const struct {
     {"acked_by", .call = acked_by},
     {"acked_version", .read_of = plasmid_host_acked_version},
     {"batch", .call = batch},
+    {"broadcast", .call = broadcast},
     {"changes", .call = changes},
     {"compact", .call = compact},
     {"conflicts", .read = plasmid_host_conflicts},
@@ -326,6 +373,7 @@ static const struct {
     {"receive", .call = receive},
     {"renew", .change = plasmid_host_renew},
     {"room_needed", .call = room_needed},
+    {"send", .call = send_to},
     {"set", .call = set},
     {"shared_delete", .call = shared_delete},
     {"shared_entries", .call = shared_entries},
@@ -339,6 +387,10 @@ static const struct {
     {"staleness", .read_of = plasmid_host_staleness},
     {"status", .call = presence},
     {"tick", .call = tick},
+    {"total_add", .call = total_add},
+    {"total_clear", .call = total_clear},
+    {"total_get", .call = total_get},
+    {"total_ttl_ms", .call = total_ttl_ms},
     {"updates", .call = updates},
     {"write_delay_ms", .read = plasmid_host_write_delay},
 };

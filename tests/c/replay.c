@@ -8,11 +8,12 @@
 
 #include "calls.h"
 
-// A host, a stream or an exchange. At most one of the pointers is set.
+// A host, a stream, an exchange or a reader. At most one of the pointers is set.
 typedef struct {
   plasmid_host *host;
   plasmid_stream *stream;
   plasmid_exchange *exchange;
+  plasmid_messages *messages;
 } object;
 
 enum { MAX_OBJECTS = 4096 };
@@ -24,6 +25,7 @@ static void free_object(object *freed) {
   plasmid_host_free(freed->host);
   plasmid_stream_free(freed->stream);
   plasmid_exchange_free(freed->exchange);
+  plasmid_messages_free(freed->messages);
   memset(freed, 0, sizeof *freed);
 }
 
@@ -127,11 +129,47 @@ static plasmid_status call_end(const object *on, const char *name) {
   return with_none(plasmid_stream_gossip(stream));
 }
 
+static plasmid_status new_reader(plasmid_host *host, object *created) {
+  const plasmid_slice prefix = next_bytes();
+  return plasmid_host_messages(host, prefix.data, prefix.len, &created->messages);
+}
+
+// Replay `take COUNT`, after which the queue must be empty.
+static plasmid_status take(plasmid_messages *messages) {
+  plasmid_message message;
+  int count = 0;
+  fputc('[', printed);
+  for (uint64_t left = next_number(); left > 0; left--) {
+    OK(plasmid_messages_next(messages, 0, &message));
+    const plasmid_slice parts[] = {message.sender, message.topic, message.value};
+    CHECK(message.kind == PLASMID_MESSAGE || message.kind == PLASMID_GAP);
+    print_comma(&count);
+    fputs(message.kind == PLASMID_GAP ? "[gap" : "[message", printed);
+    for (size_t i = 0; i < COUNT(parts); i++) {
+      fputc(',', printed);
+      print_bytes(parts[i]);
+    }
+    fputc(']', printed);
+  }
+  fputc(']', printed);
+  CHECK_STATUS(PLASMID_TIMED_OUT, plasmid_messages_next(messages, 0, &message));
+  return PLASMID_OK;
+}
+
+static plasmid_status call_reader(object *on, const char *name) {
+  if (strcmp(name, "take") == 0) return take(on->messages);
+  if (strcmp(name, "close") != 0) fault("unknown call", name);
+  free_object(on);
+  return with_none(PLASMID_OK);
+}
+
 // Run the call `name` on the object `on`. If it creates an object, store that in `created`.
 static plasmid_status call(object *on, const char *name, object *created) {
   const int is_stream = strcmp(name, "create_stream") == 0;
   if (on == objects) return new_host(name, &created->host);
+  if (on->messages) return call_reader(on, name);
   if (!on->host) return call_end(on, name);
+  if (strcmp(name, "messages") == 0) return new_reader(on->host, created);
   if (is_stream || strcmp(name, "exchange") == 0) return new_end(on->host, is_stream, created);
   if (strcmp(name, "close") != 0) return call_host(on->host, name);
   OK(plasmid_host_close(on->host));
@@ -178,7 +216,7 @@ static void replay(char *line) {
   if (status != PLASMID_OK) {
     print_reason(at == 0 ? created : on, status);
     free_object(created);
-  } else if (created->host || created->stream || created->exchange) {
+  } else if (created->host || created->stream || created->exchange || created->messages) {
     fprintf(printed, "@%zu", ++last_object);
   }
   fclose(printed);

@@ -3,12 +3,13 @@
 
 mod ends;
 mod hosts;
+mod readers;
 mod refusal;
 mod value;
 
 use std::collections::BTreeMap;
 
-use plasmid::Host;
+use plasmid::{Host, Messages};
 
 use crate::disk::SimDisk;
 use ends::End;
@@ -41,7 +42,7 @@ pub type Outcome = Result<Value, Failure>;
 /// A recording in progress, with the hosts and streams that it has created.
 #[derive(Default)]
 pub struct Recorder {
-    /// The open hosts and stream ends, by object number.
+    /// The open hosts, stream ends and readers, by object number.
     objects: BTreeMap<usize, Object>,
     /// The number of the most recently created object.
     last: usize,
@@ -54,6 +55,7 @@ enum Object {
     /// A host, and the path of its file.
     Host(Host, Option<String>),
     End(Box<End>),
+    Reader(Messages),
 }
 
 impl Recorder {
@@ -66,6 +68,27 @@ impl Recorder {
         options: &[Setting<'_>],
     ) -> Outcome {
         let outcome = self.execute(on, verb, arguments, options);
+        self.record(on, verb, arguments, options, outcome)
+    }
+
+    /// Takes all queued messages of the reader `on`. The recorded call has their number, because
+    /// some languages can only wait for a message.
+    pub fn take(&mut self, on: usize) -> Outcome {
+        let Some(Object::Reader(reader)) = self.objects.get_mut(&on) else {
+            return Err(Failure::Fault(format!("there is no reader @{on}")));
+        };
+        let rows = readers::take(reader)?;
+        self.record(on, "take", &[rows.list().len().into()], &[], Ok(rows))
+    }
+
+    fn record(
+        &mut self,
+        on: usize,
+        verb: &str,
+        arguments: &[Value],
+        options: &[Setting<'_>],
+        outcome: Outcome,
+    ) -> Outcome {
         let result = match &outcome {
             Ok(value) => value.to_string(),
             Err(Failure::Refused(reason)) => format!("! {reason}"),
@@ -136,6 +159,18 @@ impl Recorder {
                 let end = End::new(host, verb, options)?;
                 Ok(self.add(Object::End(end.into())))
             }
+            (Some(Object::Host(host, _)), "messages") => {
+                let [Value::Bytes(prefix)] = arguments else {
+                    return Err(unknown(verb, arguments));
+                };
+                let reader = host.messages(prefix)?;
+                Ok(self.add(Object::Reader(reader)))
+            }
+            (Some(Object::Reader(_)), "close") => {
+                self.objects.remove(&on);
+                Ok(Value::None)
+            }
+            (Some(Object::Reader(_)), _) => Err(unknown(verb, arguments)),
             (Some(Object::Host(host, _)), "close") => {
                 host.close()?;
                 self.objects.remove(&on);

@@ -64,7 +64,7 @@ enum Output {
     Bytes(Vec<u8>),
     /// Bytes, and the lines to print instead of their size.
     BytesWithLines(Vec<u8>, Vec<String>),
-    /// A new host or stream.
+    /// A new host, stream or reader.
     Object(usize),
 }
 
@@ -77,7 +77,7 @@ struct Interpreter {
     recorder: Recorder,
     /// The recorder's object number for each host name.
     hosts: BTreeMap<String, usize>,
-    /// The recorder's object number for each named end of a stream.
+    /// The recorder's object number for each named end of a stream, and for each reader.
     ends: BTreeMap<String, usize>,
     buffers: BTreeMap<String, Vec<u8>>,
     /// The number of `host` commands so far, which is the nonce of the last one.
@@ -111,7 +111,8 @@ impl Interpreter {
         let (bytes, lines) = match output {
             Output::Lines(lines) => return Ok(lines),
             Output::Object(object) => {
-                self.ends.insert(name.ok_or("a stream needs a name")?.to_owned(), object);
+                self.ends
+                    .insert(name.ok_or("a stream or a reader needs a name")?.to_owned(), object);
                 return Ok(Vec::new());
             }
             Output::BytesWithLines(bytes, lines) => (bytes, lines),
@@ -162,6 +163,7 @@ impl Interpreter {
             }
             ("initiate" | "transmit" | "snapshot", Value::Bytes(bytes)) => Output::Bytes(bytes),
             ("tick" | "close" | "gossip" | "receive", Value::None) => Output::Lines(Vec::new()),
+            ("broadcast" | "send" | "total_clear", Value::None) => Output::Lines(Vec::new()),
             (_, value) => Output::Lines(show::lines(&value)),
         })
     }

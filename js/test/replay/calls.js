@@ -39,6 +39,24 @@ class StreamAdapter {
   }
 }
 
+/** Adapts a reader of messages to the recorded calls. Both return promises. */
+class ReaderAdapter {
+  constructor(messages) {
+    this.messages = messages
+  }
+  async take(count) {
+    const rows = []
+    while (rows.length < count) {
+      const { kind, sender, topic, value } = (await this.messages.next()).value
+      rows.push([kind, sender, topic, value])
+    }
+    return rows
+  }
+  async close() {
+    await this.messages.return()
+  }
+}
+
 const row = ({ version, key, value }) => [version, key, value]
 
 /** The recorded calls that do not map directly to a method or property. */
@@ -68,6 +86,11 @@ const calls = {
     new StreamAdapter(host.exchange({ end: oneRound, highWaterMark: 0 })),
   shared_entries: (host) => host.shared.updates().map(row),
   shared_len: (host) => host.shared.size,
+  messages: (host, prefix) => new ReaderAdapter(host.messages(prefix)),
+  total_add: (host, prefix, ...rest) => host.totals(prefix).add(...rest),
+  total_get: (host, prefix, name) => host.totals(prefix).get(name),
+  total_ttl_ms: (host, prefix, name) => host.totals(prefix).ttl(name),
+  total_clear: (host, prefix, name) => host.totals(prefix).clear(name),
 }
 
 const settings = ({ secrets, ...options }) => ({

@@ -11,11 +11,11 @@ const camel = (name) =>
 /** Parse one argument of a recorded call. */
 function parseArgument(word) {
   if (/^x([0-9a-f]{2})*$/.test(word)) return Buffer.from(word.slice(1), 'hex')
-  if (/^\d+$/.test(word)) return word.length < 16 ? Number(word) : BigInt(word)
+  if (/^-?\d+$/.test(word)) return word.length < 16 ? Number(word) : BigInt(word)
   return { true: true, false: false }[word] ?? word
 }
 
-/** Format a result as in a recording. A new host or stream is added to `objects`. */
+/** Format a result as in a recording. A new host, stream or reader is added to `objects`. */
 function formatResult(result, objects) {
   if (Buffer.isBuffer(result)) return `x${result.toString('hex')}${result.again ? ' again' : ''}`
   if (Array.isArray(result)) return `[${result.map((item) => formatResult(item))}]`
@@ -25,6 +25,8 @@ function formatResult(result, objects) {
 /** Format an error as in a recording. */
 function formatError(error) {
   if (error.name !== 'PlasmidError') return String(error)
+  // This error has no property `limit`.
+  if (/LIMIT/.test(error.code) && /^total overflow/.test(error.message)) return '! limit total'
   const code = error.code.replace('ERR_PLASMID_', '').replace('DAMAGED', 'MALFORMED')
   const detail = error.limit?.replace(/[A-Z]/g, '_$&') ?? error.needed ?? ''
   return `! ${code} ${detail}`.trim().toLowerCase()
@@ -44,20 +46,24 @@ function run(objects, [object, verb, ...words]) {
   const options = pairs.map(([name, word]) => [camel(name), parseArgument(word)])
   if (options.length > 0) given.push(Object.fromEntries(options))
   try {
-    return formatResult(call(objects[object.slice(1)], verb, given), objects)
+    const result = call(objects[object.slice(1)], verb, given)
+    const format = (value) => formatResult(value, objects)
+    return result instanceof Promise ? result.then(format, formatError) : format(result)
   } catch (error) {
     return formatError(error)
   }
 }
 
 /**
- * Replay a recording, and throw at the first result that differs. State files go in `directory`.
+ * Replay a recording, and reject at the first result that differs. State files go in `directory`.
  */
-exports.replay = (recording, directory) => {
+exports.replay = async (recording, directory) => {
   const objects = [library(directory)]
   for (const [at, line] of recording.trimEnd().split('\n').entries()) {
     const [words, expected] = line.split(' = ')
     const result = run(objects, words.split(' '))
-    assert.equal(result, expected, `line ${at + 1}: ${words.slice(0, 200)}`)
+    // Only readers wait. Between other calls, a stream must not move bytes by itself.
+    const actual = result instanceof Promise ? await result : result
+    assert.equal(actual, expected, `line ${at + 1}: ${words.slice(0, 200)}`)
   }
 }

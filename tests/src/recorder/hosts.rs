@@ -7,7 +7,7 @@ use plasmid::{
     Batch, Change, DurableState, Error, FileError, Filter, Host, Options, Participant, Update,
 };
 
-use super::value::Value::{Bytes, Flag, List, None as Nothing, Number, Word};
+use super::value::Value::{Bytes, Flag, List, None as Nothing, Number, Signed, Word};
 use super::{Failure, Object, Outcome, Recorder, Setting, Value, unknown};
 
 impl Recorder {
@@ -94,6 +94,22 @@ pub(super) fn call(
         ("batch", writes, []) => host.commit(&batch(writes)?)?.into(),
         ("compact", [], []) => host.change(|host| host.compact(None))??.into(),
         ("compact", [Number(up_to)], []) => host.change(|host| host.compact(Some(*up_to)))??.into(),
+        ("broadcast", [Bytes(topic), Bytes(value)], []) => {
+            host.broadcast(topic, value).map(|()| Nothing)?
+        }
+        ("send", [Bytes(member), Bytes(topic), Bytes(value)], []) => {
+            host.send(member, topic, value).map(|()| Nothing)?
+        }
+        ("total_add", [Bytes(prefix), Bytes(name), Signed(amount)], [("ttl_ms", Number(ttl))]) => {
+            Signed(host.totals(prefix).add(name, *amount, Duration::from_millis(*ttl))?)
+        }
+        ("total_get", [Bytes(prefix), Bytes(name)], []) => Signed(host.totals(prefix).get(name)?),
+        ("total_ttl_ms", [Bytes(prefix), Bytes(name)], []) => {
+            host.totals(prefix).ttl(name)?.map(|ttl| ttl.as_millis() as u64).into()
+        }
+        ("total_clear", [Bytes(prefix), Bytes(name)], []) => {
+            host.totals(prefix).clear(name).map(|()| Nothing)?
+        }
         ("leave", [], []) => host.leave()?.into(),
         ("evict", [Bytes(id)], []) => host.evict(id)?.into(),
         ("renew", [], []) => host.renew()?.into(),

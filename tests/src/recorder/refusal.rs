@@ -27,6 +27,7 @@ impl From<Refusal> for Failure {
             Refusal::UnknownSecret => refused("unknown_secret"),
             Refusal::Limit { limit, .. } => refused(&format!("limit {}", limit.name())),
             Refusal::BudgetTooSmall { needed } => refused(&format!("budget {needed}")),
+            Refusal::Overflow => refused("limit total"),
             Refusal::Conflict => refused("conflict"),
             Refusal::Left => refused("left"),
             Refusal::UnknownParticipant => refused("unknown_participant"),

@@ -11,6 +11,8 @@ pub enum Value {
     Flag(bool),
     /// A number.
     Number(u64),
+    /// A total, or an amount to add to one.
+    Signed(i64),
     /// A keyword, such as `present`. In a result, it can also be a whole sentence.
     Word(String),
     /// A key, a value, an id, a message, a cursor, or a snapshot.
@@ -19,7 +21,7 @@ pub enum Value {
     Answer(Vec<u8>, bool),
     /// Several values, such as the fields of an update.
     List(Vec<Value>),
-    /// The number of a new host or stream.
+    /// The number of a new host, stream or reader.
     Object(usize),
 }
 
@@ -39,6 +41,7 @@ impl fmt::Display for Value {
             Value::None => f.write_str("none"),
             Value::Flag(flag) => write!(f, "{flag}"),
             Value::Number(number) => write!(f, "{number}"),
+            Value::Signed(number) => write!(f, "{number}"),
             Value::Word(word) => f.write_str(word),
             Value::Bytes(bytes) | Value::Answer(bytes, false) => f.write_str(&hex(bytes)),
             Value::Answer(bytes, true) => write!(f, "{} again", hex(bytes)),

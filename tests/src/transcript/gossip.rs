@@ -1,8 +1,8 @@
 //! The transcript commands that run rounds and streams.
 
 use super::{
-    DEFAULT_BYTES, Failure, Interpreter, Outcome, line, lookup, not_understood, number,
-    size_or_default,
+    DEFAULT_BYTES, Failure, Interpreter, Outcome, Output, line, lookup, not_understood, number,
+    show, size_or_default,
 };
 use crate::recorder::Value;
 
@@ -44,6 +44,7 @@ impl Interpreter {
             ["transmit", ref max @ ..] => {
                 self.call(end, "transmit", &[size_or_default(max)?.into()], &[])
             }
+            ["take"] => Ok(Output::Lines(show::lines(&self.recorder.take(end)?))),
             [verb] => self.call(end, verb, &[], &[]),
             _ => Err(not_understood(words)),
         }

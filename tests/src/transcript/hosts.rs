@@ -80,6 +80,11 @@ impl Interpreter {
             ["tick" | "compact" | "acked_by", n] => {
                 self.call(host, words[0], &[number(n)?.into()], &options)
             }
+            ["total_add", prefix, name, amount] => {
+                let amount = amount.parse().map_err(|_| format!("not an amount: {amount}"))?;
+                let arguments = [bytes(prefix)?, bytes(name)?, Value::Signed(amount)];
+                self.call(host, "total_add", &arguments, &options)
+            }
             ["batch", ref writes @ ..] => self.call(host, "batch", &batch(writes)?, &options),
             ["get_from", p, key] => {
                 self.call(host, "get", &[bytes(key)?], &[("participant", bytes(p)?)])

@@ -3,9 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use plasmid_core::{
-    Change, Config, Error, Filter, Host, Limit, MemberState, MessageKind, Process, ReaderId,
-};
+use plasmid_core::{Change, Config, Filter, Host, MemberState, MessageKind, Process, ReaderId};
 
 use crate::host::gossip;
 
@@ -54,26 +52,6 @@ fn read(host: &mut Host, reader: ReaderId) -> Vec<String> {
 }
 
 #[test]
-fn a_reader_gets_the_later_messages_with_its_prefix_that_are_for_its_host() {
-    let (mut a, mut b, all) = pair();
-    let mut c = host("c");
-    post(&mut a, &["old"]);
-    sync(&mut a, &mut b);
-    sync(&mut a, &mut c);
-    let readers = [&mut a, &mut b, &mut c].map(|host| host.subscribe(b"chat/"));
-    a.broadcast(b"chat/1", b"one").expect("a short value");
-    a.send(b"c", b"chat/2", b"two").expect("a member");
-    a.broadcast(b"other", b"three").expect("a short value");
-    sync(&mut a, &mut b);
-    sync(&mut b, &mut c);
-    sync(&mut a, &mut c);
-    assert_eq!(read(&mut a, readers[0]), ["one"]);
-    assert_eq!(read(&mut b, readers[1]), ["one"]);
-    assert_eq!(read(&mut c, readers[2]), ["one", "two"]);
-    assert_eq!(read(&mut b, all), ["old", "one", "three"]);
-}
-
-#[test]
 fn messages_are_no_keys() {
     let (mut a, mut b, _) = pair();
     let cursor = b.changes(None, 100, Filter::default()).cursor;
@@ -87,18 +65,6 @@ fn messages_are_no_keys() {
     }
     let refusal = a.set(b"\0plasmid0000", b"forged").expect_err("a reserved key").to_string();
     assert!(refusal.contains("use another key"), "{refusal}");
-}
-
-#[test]
-fn a_large_value_and_an_unknown_member_are_refused_without_a_gap() {
-    let (mut a, mut b, reader) = pair();
-    let largest = vec![b'v'; (1 << 20) - 193];
-    let error = a.broadcast(b"tt", &largest);
-    assert!(matches!(error, Err(Error::Limit { limit: Limit::ValueBytes, .. })), "{error:?}");
-    assert_eq!(a.send(b"nobody", b"t", b""), Err(Error::UnknownParticipant));
-    a.send(b"b", b"t", &largest).expect("the largest value");
-    sync(&mut a, &mut b);
-    assert_eq!(read(&mut b, reader), ["vvvvvv"]);
 }
 
 #[test]

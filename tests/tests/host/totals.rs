@@ -68,22 +68,6 @@ fn limit(result: Result<i64, Error>) -> Limit {
 }
 
 #[test]
-fn a_total_has_the_adds_of_all_hosts_and_ends_a_ttl_after_the_first() {
-    let (mut a, mut b) = (host("a"), host("b"));
-    assert_eq!((get(&a), ttl(&a), add(&mut a, 5)), (0, None, 5));
-    sync(&mut a, &mut b);
-    tick(&mut b, 20);
-    assert_eq!(b.add_to_total(b"hits/", b"alice", -2, Duration::from_secs(1)), Ok(3));
-    assert_eq!(b.add_to_total(b"hits/", b"bob", 1, HOUR), Ok(1));
-    sync(&mut a, &mut b);
-    tick(&mut a, 59);
-    assert_eq!((get(&a), ttl(&a), a.total_names(b"hits/").len()), (3, Some(1), 2));
-    tick(&mut a, 60);
-    assert_eq!((get(&a), a.total_names(b"hits/")), (0, vec![&b"bob"[..]]));
-    assert_eq!((add(&mut a, 1), ttl(&a)), (1, Some(60)));
-}
-
-#[test]
 fn a_total_outlives_its_writer_for_survivors_and_newcomers() {
     type End = fn(&mut Host, &mut Host);
     let ends: [End; 4] = [
@@ -243,18 +227,6 @@ fn a_writer_can_clear_and_add_many_times_in_one_millisecond() {
         }
         a.clear_total(b"hits/", b"alice").expect("a host that can write");
     }
-}
-
-#[test]
-fn an_overflow_is_an_error_and_changes_nothing() {
-    let (mut a, mut b) = (host("a"), host("b"));
-    add(&mut a, i64::MAX);
-    add(&mut b, 1);
-    assert_eq!(a.add_to_total(b"hits/", b"alice", 1, MINUTE), Err(Error::Overflow));
-    assert_eq!(get(&a), i64::MAX);
-    sync(&mut a, &mut b);
-    assert_eq!(b.total(b"hits/", b"alice"), Err(Error::Overflow));
-    assert_eq!(add(&mut b, -2), i64::MAX - 1);
 }
 
 #[test]
