@@ -19,6 +19,7 @@ pub mod seal;
 pub mod seeds;
 pub mod sketches;
 pub mod transcript;
+pub mod values;
 pub mod words;
 pub mod world;
 pub mod writer;

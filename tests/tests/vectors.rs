@@ -3,6 +3,7 @@
 //! from hand-written messages. A change of any vector's bytes is a change of the wire format.
 
 mod completeness;
+mod envelopes;
 mod extensions;
 mod hosts;
 mod json;
@@ -16,6 +17,7 @@ mod requests;
 mod sealed;
 mod sections;
 mod shared;
+mod shares;
 mod sketches;
 mod states;
 mod streams;
@@ -227,11 +229,24 @@ fn an_independent_decoder_agrees() {
     assert_eq!(run_decoder(&[]), json!(expected));
 }
 
+#[test]
+fn an_independent_decoder_reads_the_same_messages_and_totals() {
+    let expected = [
+        golden("envelopes.json", envelopes::vectors).len(),
+        golden("shares.json", shares::vectors).len(),
+    ];
+    assert_eq!(run_python("decode_values.py", &[]), json!(expected));
+}
+
 /// Runs `decode.py`, and returns what it prints.
 fn run_decoder(arguments: &[&str]) -> Value {
+    run_python("decode.py", arguments)
+}
+
+fn run_python(program: &str, arguments: &[&str]) -> Value {
     let lock = FILES.lock().unwrap_or_else(PoisonError::into_inner);
     let output =
-        Command::new("python3").arg(directory().join("decode.py")).args(arguments).output();
+        Command::new("python3").arg("-B").arg(directory().join(program)).args(arguments).output();
     drop(lock);
     let output = output.expect("python3 is needed for this test");
     let [printed, errors] =

@@ -1,6 +1,12 @@
 //! Helpers for the deterministic hosts that generate the vectors.
 
-use plasmid_core::{Config, Host, Process};
+use std::time::Duration;
+
+use plasmid_core::{Config, Host, Process, wire};
+use plasmid_tests::craft::{Craft, tag};
+
+/// The time of the vectors of messages between members and of totals.
+pub(crate) const NOW_MS: u64 = 1_000_000;
 
 /// A budget that is large enough for every vector.
 pub(crate) const BUDGET: usize = 65_536;
@@ -56,4 +62,21 @@ pub(crate) fn run_round(a: &mut Host, b: &mut Host) {
         turns += 1;
     }
     assert!(turns <= 4, "a round has at most four messages");
+}
+
+/// Creates a host whose time is [`NOW_MS`].
+pub(crate) fn host_with_clock(id: &[u8], nonce: u64) -> Host {
+    let mut host = host(id, nonce);
+    host.tick(Duration::from_millis(NOW_MS));
+    host
+}
+
+/// Returns the answer to the digest of a new host.
+pub(crate) fn whole_state(host: &mut Host) -> Vec<u8> {
+    answer(host, &Craft::new(1, wire::cluster_hash(b"")).section(tag::DIGEST, &[0]).finish())
+}
+
+/// Returns an Ack with these participant deltas.
+pub(crate) fn with_delta(delta: &[u8]) -> Vec<u8> {
+    Craft::new(3, wire::cluster_hash(b"")).section(tag::DELTA, delta).finish()
 }

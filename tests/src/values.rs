@@ -1,0 +1,56 @@
+//! Writes envelopes, shares and packs as `core/PROTOCOL.md` describes them, without the library.
+
+use crate::craft::{self, ParticipantDelta, prefixed, varint};
+
+/// The key that holds the stamp of a sender's last message.
+pub const MARKER: &[u8] = b"\0plasmidlast";
+
+/// Returns the key of one of the first ten slots.
+pub fn slot(number: u8) -> Vec<u8> {
+    format!("\0plasmid{number:04}").into()
+}
+
+/// Encodes a stamp.
+pub fn stamp(generation: u64, number: u64, sent_us: u64) -> Vec<u8> {
+    [generation, number, sent_us].map(varint).concat()
+}
+
+/// Encodes an envelope. An empty `member` means all members.
+pub fn envelope(stamp: &[u8], member: &[u8], topic: &[u8], value: &[u8]) -> Vec<u8> {
+    [stamp, &prefixed(member), &prefixed(topic), value].concat()
+}
+
+/// Returns the key of a share or of a pack.
+pub fn share_key(start: &[u8], writer: u64) -> Vec<u8> {
+    [start, format!("#{writer:016x}").as_bytes()].concat()
+}
+
+/// Encodes the value of a share.
+pub fn share(numbers: &str) -> Vec<u8> {
+    format!("\"share {numbers}\"").into()
+}
+
+/// Encodes a pack from the key and the numbers of each share.
+pub fn pack(shares: &[(Vec<u8>, impl AsRef<str>)]) -> Vec<u8> {
+    let escape = |byte: &u8| match byte {
+        ..=b' ' | b'"' | b'\\' | b'%' | b',' | 0x7f.. => format!("%{byte:02x}"),
+        _ => char::from(*byte).into(),
+    };
+    let items = shares.iter().map(|(key, numbers)| {
+        format!("{} {}", String::from_iter(key.iter().map(escape)), numbers.as_ref())
+    });
+    format!("\"shares {}\"", Vec::from_iter(items).join(",")).into()
+}
+
+/// Encodes a participant delta that sets keys, with the versions after `from`.
+pub fn sets(id: &[u8], generation: u64, from: u64, pairs: &[(Vec<u8>, Vec<u8>)]) -> Vec<u8> {
+    let entries =
+        pairs.iter().zip(from + 1..).flat_map(|((key, value), at)| craft::set(at, key, value));
+    craft::updates(id, generation, from, from + pairs.len() as u64, &Vec::from_iter(entries))
+}
+
+/// Encodes a participant delta in which `p` sets a shared key that expires at `end_ms`.
+pub fn shared_set(key: &[u8], value: &[u8], version: u64, end_ms: u64) -> Vec<u8> {
+    let entry = craft::shared(version, b"p", end_ms, Some(value));
+    ParticipantDelta::new(key, 0, 0, version).entries(&entry).shared().finish()
+}
