@@ -1,7 +1,7 @@
 //! Hostile input: one [`grammar`], one [mutator](mutate), and one set of [`checks`].
 //!
 //! The tests in `tests/tests/hostile` drive them with seeded random numbers. `make fuzz` drives
-//! them with libFuzzer, whose targets in `fuzz/` call the five functions below.
+//! them with libFuzzer, whose targets in `fuzz/` call the six functions below.
 
 pub mod calls;
 pub mod checks;
@@ -16,6 +16,7 @@ pub mod mutate;
 pub mod seeds;
 pub mod shared_memory;
 pub mod stream;
+pub mod values;
 
 use self::choices::Choices;
 use self::connection::Connection;
@@ -28,8 +29,14 @@ pub const OWN: &[u8] = b"target";
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets, by name.
-pub const TARGETS: [(&str, Target); 5] =
-    [("message", message), ("stream", stream), ("file", file), ("calls", calls), ("ring", ring)];
+pub const TARGETS: [(&str, Target); 6] = [
+    ("message", message),
+    ("stream", stream),
+    ("file", file),
+    ("calls", calls),
+    ("ring", ring),
+    ("values", values),
+];
 
 /// Delivers `input` as a datagram, and on a stream in every role. Its last four bytes seed the
 /// configuration of the receiving host, and are replaced with a valid checksum.
@@ -63,4 +70,9 @@ pub fn file(input: &[u8]) {
 /// Generates a sequence of messages and API calls from `input`.
 pub fn calls(input: &[u8]) {
     calls::run(&mut Choices::given(input), usize::MAX);
+}
+
+/// Generates envelopes, shares and packs from `input`, and calls for messages and totals.
+pub fn values(input: &[u8]) {
+    values::run(&mut Choices::given(input), usize::MAX);
 }

@@ -50,6 +50,7 @@ mod sketches;
 mod snapshots;
 mod status;
 mod streams;
+mod values;
 mod wants;
 
 /// Multiplies a test's default number of inputs by the environment variable `FUZZ`.

@@ -3,6 +3,8 @@
 //! Every message decodes. Its ids and numbers are close to those in the state of its receiver, so
 //! that it has an effect. Some messages also have the greatest numbers that a host accepts.
 
+pub mod values;
+
 use std::collections::BTreeSet;
 
 use plasmid_core::wire::{self, Cell, Kind};
@@ -51,6 +53,8 @@ pub struct Grammar<'a, 'b> {
     /// Whether numbers can be the greatest ones. They often end all changes of a copy, so they are
     /// rare if no members run that could repair it.
     is_extreme: bool,
+    /// Whether the message uses the rules for [`values`].
+    has_values: bool,
 }
 
 /// Generates the body of a section.
@@ -60,7 +64,8 @@ impl<'a, 'b> Grammar<'a, 'b> {
     /// Prepares a message for `receiver`.
     pub fn new(pick: &'a mut Choices<'b>, receiver: &'a Host, members: &'a [&'a Host]) -> Self {
         let is_extreme = pick.u8(..16) > if members.is_empty() { 14 } else { 3 };
-        let mut grammar = Grammar { pick, receiver, members, victim: b"", is_extreme };
+        let mut grammar =
+            Grammar { pick, receiver, members, victim: b"", is_extreme, has_values: false };
         grammar.victim = grammar.participant();
         grammar
     }
@@ -406,6 +411,9 @@ impl<'a, 'b> Grammar<'a, 'b> {
     }
 
     fn entry(&mut self, version: u64) -> Vec<u8> {
+        if self.has_values && !self.chance(4) {
+            return self.entry_with_value(version);
+        }
         let value = self.value(version);
         match self.pick.u8(..20) {
             0..9 => craft::set(version, self.one_of(&KEYS), &value),
@@ -424,6 +432,9 @@ impl<'a, 'b> Grammar<'a, 'b> {
 
     /// Returns a write of a shared key, or a fragment of one.
     fn shared_write(&mut self) -> Vec<u8> {
+        if self.has_values && self.chance(2) {
+            return self.pack();
+        }
         let (key, version) = self.shared_version();
         let version = version.max(1);
         // Members without clocks disagree about which values have expired.

@@ -12,7 +12,7 @@ use crate::fuzz::{OWN, seeds};
 pub const NOW: Duration = Duration::from_secs(1_000);
 
 /// Limits low enough for the generated messages to exceed them.
-const LIMITS: Limits = Limits {
+pub const LIMITS: Limits = Limits {
     key_bytes: 20,
     value_bytes: 60,
     message_bytes: 4096,
@@ -31,12 +31,17 @@ const REMEMBERED: usize = 100;
 
 /// Creates a host with arbitrary options. Half of the hosts are preloaded with [`seeds::messages`].
 pub fn target(pick: &mut Choices) -> Host {
+    with_limits(pick, LIMITS)
+}
+
+/// Like [`target`], with other limits.
+pub fn with_limits(pick: &mut Choices, limits: Limits) -> Host {
     let config = Config {
         state: LocalState { history: pick.bool() },
         digests: [Digests::Smallest, Digests::Plain, Digests::Sketch][pick.usize(..3)],
         ordering: if pick.bool() { Ordering::Depth } else { Ordering::Breadth },
         evict_after: pick.bool().then_some(Duration::from_secs(100)),
-        limits: Limits { departed: if pick.bool() { 2 } else { LIMITS.departed }, ..LIMITS },
+        limits: Limits { departed: if pick.bool() { 2 } else { limits.departed }, ..limits },
         remembered: if pick.bool() { 1 } else { REMEMBERED },
         compression: pick.bool().then_some(plasmid::ZSTD),
         ..answering()

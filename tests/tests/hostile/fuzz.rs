@@ -6,7 +6,7 @@ use plasmid_core::Host;
 use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::connection::Role;
 use plasmid_tests::fuzz::{
-    TARGETS, calls, checks, corpus, grammar, host, mutate, seeds, shared_memory, stream,
+    TARGETS, calls, checks, corpus, grammar, host, mutate, seeds, shared_memory, stream, values,
 };
 use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::{checksum, words};
@@ -63,6 +63,17 @@ fn versions_never_decrease_and_readers_match_the_host() {
         calls::run(&mut Choices::random(seed), 150);
         Coverage::new()
     });
+}
+
+#[test]
+fn envelopes_shares_and_packs_with_any_contents_do_no_harm() {
+    let minimums = [
+        ("messages of peers", 5.0),
+        ("totals changed by peers", 5.0),
+        ("own messages", 3.0),
+        ("adds", 5.0),
+    ];
+    run_all(scaled(4).max(10), &minimums, |seed| values::run(&mut Choices::random(seed), 150));
 }
 
 #[test]
