@@ -13,6 +13,9 @@ from releases import Release
 # The tests of all languages read these files.
 DATA = ["examples/*", "tests/vectors/*"]
 
+# No released test that runs here uses these files. left_out.py omits the replays of recordings.
+UNUSED = ["tests/vectors/README.md", "js/test/replay/*", "go/replay_*"]
+
 
 @functools.cache
 def changed_files(release: Release) -> list[str]:
@@ -25,6 +28,8 @@ def is_repeat(release: Release, tests: str, *helpers: str, other_tests: str = ""
     """Whether some tests and all that they use are unchanged. Each argument is a pattern."""
 
     def matters(file: str) -> bool:
+        if any(fnmatch(file, pattern) for pattern in UNUSED):
+            return False
         is_used = any(fnmatch(file, pattern) for pattern in [*helpers, *DATA])
         return fnmatch(file, tests) or (is_used and not fnmatch(file, other_tests))
 
