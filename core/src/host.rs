@@ -96,7 +96,7 @@ impl Host {
     /// [event](crate::state::events::Event) ends with this.
     #[inline]
     pub(crate) fn pass_on(&mut self) {
-        if !self.data.state.events.is_empty() {
+        while !self.data.state.events.is_empty() {
             self.pass_on_waiting();
         }
     }
@@ -104,7 +104,7 @@ impl Host {
     fn pass_on_waiting(&mut self) {
         for event in self.data.state.events.take() {
             self.messages.on_event(&self.data.state, &event);
-            self.totals.on_event(&event);
+            self.totals.on_event(&mut self.data, &event);
         }
     }
 

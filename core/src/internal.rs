@@ -84,7 +84,7 @@ impl Host {
         self.data.copies.member_changes().0 + self.data.copies.member_changes().1
     }
 
-    /// The rate behind that advice, in bytes per 1,000 seconds.
+    /// The rate of writes that flow control allows, in bytes per 1,000 seconds.
     pub fn write_pace(&self) -> Option<u64> {
         self.data.sinks.flow.as_deref().map(Flow::pace)
     }

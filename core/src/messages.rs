@@ -57,7 +57,7 @@ impl Messages {
             }
             Event::BrokenOff { short, id } => self.inbox.on_broken_off(*short, id),
             Event::Removed(short) => self.inbox.forget(*short),
-            Event::SharedSet { .. } => {}
+            Event::SharedSet { .. } | Event::Stranger { .. } => {}
         }
     }
 

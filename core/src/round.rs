@@ -3,10 +3,10 @@
 //! The functions below stand in the order of a round:
 //!
 //! 1. [`Reconciler::begin`] and [`syn`]: the initiator [describes](describe) its copies.
-//! 2. [`compare()`]: the responder finds the updates that each of the two hosts lacks.
-//! 3. [`answer()`]: it [selects](select) the updates that fit, and requests its own.
-//! 4. [`Reconciler::apply`]: the initiator merges them into its copies, and answers likewise.
-//! 5. [`Reconciler::learn`]: each host records what a message shows beside its updates.
+//! 2. [`Reconciler::apply`]: the receiver of each message merges its updates, if it has any.
+//! 3. [`compare()`]: it finds the updates that each of the two hosts lacks.
+//! 4. [`answer()`]: it [selects](select) the updates that fit, and requests its own.
+//! 5. [`Reconciler::learn`]: it records what the message shows beside its updates.
 //!
 //! [`flow`] has the paper's flow control.
 
@@ -45,6 +45,7 @@ use crate::round::sizing::Sizing;
 use crate::round::terms::{Pushes, Terms};
 use crate::round::write::Draft;
 use crate::state::State;
+use crate::state::events::Event;
 use crate::state::held::Held;
 use crate::state::outcome::Outcome;
 use crate::state::sink::Sink;
@@ -162,6 +163,13 @@ pub(crate) fn prepare(Maps { state, copies, .. }: Maps<'_>, message: &Message<'_
         copies.track_checksums(state, peer);
     }
     Tally { peer, seed: state.rng.u64(..), ..Tally::default() }
+}
+
+/// Reports the sender of a message as an event, if the host has not met that process.
+pub(crate) fn greet(state: &mut State, own: &OwnMap, sender: &Sender<'_>) {
+    if !own.acks.has_met(sender) {
+        state.events.add(Event::Stranger { short: sender.short, generation: sender.generation });
+    }
 }
 
 pub(crate) fn needs_sketch(message: &Message<'_>) -> bool {

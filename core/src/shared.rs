@@ -78,7 +78,7 @@ struct Refused(Option<Limit>);
 
 /// A write of this host that has no version yet.
 #[derive(Clone, Copy)]
-struct Draft<'a> {
+struct Unversioned<'a> {
     key: &'a [u8],
     value: Option<&'a [u8]>,
     end_ms: u64,
@@ -415,7 +415,7 @@ impl SharedMap {
         let now = self.write_time(state);
         let end_ms = |ttl| millis(now).saturating_add(millis(ttl)).clamp(1, MAX_VERSION);
         let end_ms = ttl.map_or(0, end_ms);
-        self.write(state, sink, 0, Draft { key, value: Some(value), end_ms, now })
+        self.write(state, sink, 0, Unversioned { key, value: Some(value), end_ms, now })
     }
 
     /// Deletes the value that a shared key has here, and on a node also those that are under way.
@@ -459,7 +459,7 @@ impl SharedMap {
             let newest_ms = time_of(remembered.newest_if_crowded(end_ms));
             let time = now.min(until.max(Duration::from_millis(newest_ms)));
             return self
-                .write(state, sink, 0, Draft { key, value: None, end_ms, now: time })
+                .write(state, sink, 0, Unversioned { key, value: None, end_ms, now: time })
                 .map(Some);
         }
         let floor = remembered.floor(end_ms);
@@ -467,7 +467,12 @@ impl SharedMap {
             && (1..=MAX_ID_BYTES).contains(&key.len())
             && held.map_or(0, SharedKey::gossiped_version).max(floor) < version_at(until);
         if is_possible || held.is_some_and(SharedKey::is_set_aside) {
-            self.write(state, sink, 0, Draft { key, value: None, end_ms, now: now.min(until) })?;
+            self.write(
+                state,
+                sink,
+                0,
+                Unversioned { key, value: None, end_ms, now: now.min(until) },
+            )?;
         }
         Ok(None)
     }
@@ -504,9 +509,9 @@ impl SharedMap {
         state: &mut State,
         sink: &mut impl Sink,
         floor: u64,
-        draft: Draft<'_>,
+        draft: Unversioned<'_>,
     ) -> Result<u64, Error> {
-        let Draft { key, value, end_ms, now } = draft;
+        let Unversioned { key, value, end_ms, now } = draft;
         Limit::KeyBytes.check(key.len() as u64, 1, MAX_ID_BYTES as u64)?;
         let storage = sink.storage();
         if storage == Storage::Closed {
@@ -675,7 +680,7 @@ impl SharedMap {
         if is_own && (span.0 < lowest || highest < span.1) {
             let (name, value) = (copy.key.to_vec(), write.value.map(<[u8]>::to_vec));
             let now = state.shared_time();
-            let draft = Draft { key: &name, value: value.as_deref(), end_ms: 0, now };
+            let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
             if self.write(state, sink, span.1, draft).is_ok() {
                 // The new version is in the time of the earlier process.
                 self.own_writes.versions = Some((lowest, highest));

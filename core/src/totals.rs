@@ -26,8 +26,7 @@ use crate::totals::total::Sum;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::entry::{Entry, Op};
-use crate::wire::message::Sender;
-use crate::wire::short::keyed_hash;
+use crate::wire::short::{ShortId, keyed_hash};
 
 /// The limit on shares is `state_bytes` divided by this. A share needs far fewer bytes, so the
 /// existing totals and other keys still have room at that limit.
@@ -59,7 +58,7 @@ impl Totals {
         share::has_suffix(key)
     }
 
-    pub(crate) fn on_event(&mut self, event: &Event) {
+    pub(crate) fn on_event(&mut self, data: &mut Data, event: &Event) {
         match event {
             Event::Advanced { short, copy, from } => {
                 self.index.read_map(Carrier::map(*short, copy), copy.log.after(*from));
@@ -67,6 +66,7 @@ impl Totals {
             Event::SharedSet { short, version, key, value } if share::has_suffix(key) => {
                 self.index.read_pack(*short, *version, value);
             }
+            Event::Stranger { short, generation } => self.pack_for(data, *short, *generation),
             Event::SharedSet { .. } | Event::BrokenOff { .. } | Event::Removed(_) => {}
         }
     }
@@ -102,12 +102,10 @@ impl Totals {
 
     /// Packs the lost carriers when a new peer calls, so that its first round brings all shares.
     /// The map of an earlier process with the peer's id counts as lost.
-    pub(crate) fn pack_for(&mut self, data: &mut Data, peer: &Sender<'_>) {
-        if !self.index.carriers.is_empty() && !data.own.acks.has_met(peer) {
+    fn pack_for(&mut self, data: &mut Data, peer: ShortId, its_generation: u64) {
+        if !self.index.carriers.is_empty() {
             self.packer(data).pack_lost_and(|carrier| match carrier {
-                Carrier::Map(short, generation) => {
-                    short == peer.short && generation < peer.generation
-                }
+                Carrier::Map(short, generation) => short == peer && generation < its_generation,
                 Carrier::Pack(..) | Carrier::Nobody => false,
             });
         }
@@ -294,15 +292,29 @@ mod tests {
 
     #[test]
     fn the_event_of_a_map_or_of_a_pack_alone_brings_a_share() {
-        let (a, b) = (&mut Data::of(b"a"), &Data::of(b"b"));
+        let (a, b) = (&mut Data::of(b"a"), &mut Data::of(b"b"));
         a.state.events.watch(Totals::watches);
         let mut adder = Totals::new(&a.state);
         assert_eq!(adder.add(a, b"hits/", b"x", 5, Duration::from_secs(60)), Ok(5));
         adder.pack_own(a);
         for event in [a.advanced(0), a.state.events.take().pop().expect("a pack")] {
             let mut reader = Totals::new(&b.state);
-            reader.on_event(&event);
+            reader.on_event(b, &event);
             assert_eq!(reader.get(b, b"hits/", b"x"), Ok(5), "{event:?}");
         }
+    }
+
+    #[test]
+    fn a_pack_stays_that_has_the_key_and_the_version_of_the_lost_one() {
+        let (data, emptied) = (&mut Data::of(b"a"), &mut Data::of(b"a"));
+        data.state.events.watch(Totals::watches);
+        let mut totals = Totals::new(&data.state);
+        assert_eq!(totals.add(data, b"hits/", b"x", 5, Duration::from_secs(60)), Ok(5));
+        totals.pack_own(data);
+        let packed = data.state.events.take().pop().expect("a pack");
+        totals.on_event(data, &packed);
+        totals.on_event(emptied, &Event::Stranger { short: 0, generation: 1 });
+        let Event::SharedSet { key, value, .. } = packed else { panic!("{packed:?}") };
+        assert_eq!(emptied.state.get_shared(&key), Some(&*value));
     }
 }

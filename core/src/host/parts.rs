@@ -50,8 +50,8 @@ impl Host {
         Opening { plan, objections, rates }
     }
 
-    pub(super) fn before_message(&mut self, message: &Message<'_>) {
-        self.totals.pack_for(&mut self.data, &message.sender);
+    /// Gives the parts the optional sections that they need before the updates.
+    pub(super) fn read_extensions(&mut self, message: &Message<'_>) {
         self.data.shared.prepare(&mut self.data.state, &mut self.data.sinks, message);
         self.unheard.read(&self.data.state, message);
         self.pass_on();
@@ -211,7 +211,7 @@ pub(super) fn extend_answer<'a>(
         // The grant of a visitor has removed some of the keys that the peer lacks.
         let is_all = found.is_complete() && !visitors::is_visiting(view);
         let lacked = is_all.then(|| found.missing.iter().map(|missing| missing.copy));
-        out.ledger = vouch::for_answer(view, message, lacked, applied.tally.seed);
+        out.ledger = vouch::for_answer(view, message, lacked, terms.budget, applied.tally.seed);
     }
     out
 }

@@ -102,7 +102,9 @@ impl Host {
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
-        self.before_message(message);
+        round::greet(&mut self.data.state, &self.data.own, &message.sender);
+        self.pass_on();
+        self.read_extensions(message);
         let tally = round::prepare(self.data.maps(), message);
         self.applied(tally, message)
     }

@@ -51,7 +51,7 @@ pub(crate) struct Report {
     pub(crate) has_omitted: bool,
 }
 
-/// Builds the answer to `message`. It carries the `extensions`, if there is one.
+/// Builds the answer to `message`. An answer carries the `extensions`.
 pub(crate) fn answer(
     view: &View,
     message: &Message<'_>,
@@ -78,7 +78,7 @@ pub(crate) fn answer(
         ..Report::default()
     };
     let has_request = !request.is_empty();
-    let has_news = has_request || !missing.is_empty() || extensions.wanted_len() > 0;
+    let has_news = has_request || !missing.is_empty() || extensions.are_worth_a_message();
     if !needs_answer(message, has_news, terms) {
         return Reply { message: None, again, report };
     }

@@ -34,6 +34,7 @@ pub(crate) fn for_answer<'a>(
     view: &View,
     syn: &Message<'_>,
     lacked: Option<impl Iterator<Item = Held<'a>>>,
+    budget: usize,
     seed: u64,
 ) -> Option<Section> {
     let ledger = view.shares_ledger().then_some(&view.shared.ledger)?;
@@ -41,7 +42,7 @@ pub(crate) fn for_answer<'a>(
     let has_page = !ledger.is_doubtful && lacked.is_some_and(|mut all| !all.any(is_permanent));
     let theirs = Extensions::ledger(syn).map(|section| section.outline);
     let lacking = theirs.map_or(0, |theirs| ledger.spans.outline().len.saturating_sub(theirs.len));
-    let max_len = PAGE_LEN + lacking as usize * MAX_LINE_LEN;
+    let max_len = budget.min(PAGE_LEN + lacking as usize * MAX_LINE_LEN);
     Some(section(ledger, has_page.then_some(syn.sender.nonce), theirs, max_len, seed))
 }
 

@@ -16,6 +16,8 @@ pub(crate) enum Event {
     Advanced { short: ShortId, copy: Arc<Replica>, from: u64 },
     /// The process of a participant has failed, or was evicted or replaced.
     BrokenOff { short: ShortId, id: Id },
+    /// A message has come from a process that the host has not met.
+    Stranger { short: ShortId, generation: u64 },
     /// The host has removed a copy.
     Removed(ShortId),
     /// A watched shared key has a new value.

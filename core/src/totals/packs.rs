@@ -86,15 +86,19 @@ impl Packer<'_> {
             return carriers.iter().for_each(|carrier| self.index.carriers.remove(*carrier));
         }
         let now_ms = self.data.state.shared_now();
+        // A new pack can get the key and the version of a lost one, and must not count as old.
+        let is_old = Vec::from_iter(carriers.iter().map(|it| it.pack(&self.data.state).is_some()));
         let mut slots = 0..;
         for pack in self.fill_packs(carriers, now_ms) {
             if self.write_pack(&pack, &mut slots, now_ms).is_err() {
                 return;
             }
         }
-        for carrier in carriers {
+        for (carrier, is_old) in carriers.iter().zip(is_old) {
             // A delete would keep the old pack's place among the keys with a TTL.
-            if let Some(key) = carrier.pack(&self.data.state).map(|(key, _)| key.to_vec()) {
+            if let Some(key) =
+                carrier.pack(&self.data.state).filter(|_| is_old).map(|(key, _)| key.to_vec())
+            {
                 let _ = self.data.set_shared(&key, b"null", Some(Duration::from_millis(1)));
             }
             self.index.carriers.remove(*carrier);

@@ -131,6 +131,11 @@ impl Extensions<'_> {
         self.features.len() + self.time.map_or(0, |_| Time::LEN) + self.last_len()
     }
 
+    /// Whether the sections must be sent even if the round needs no further message.
+    pub(crate) const fn are_worth_a_message(&self) -> bool {
+        !self.objections.is_empty()
+    }
+
     /// The space for the objections, which can be cut. The ledger can take as much again.
     pub(crate) const fn wanted_len(&self) -> usize {
         2 * self.objections.len() * MAX_LINE_LEN
