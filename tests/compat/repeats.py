@@ -10,8 +10,8 @@ from fnmatch import fnmatch
 from commands import run
 from releases import Release
 
-# The tests of all languages read these files.
-DATA = ["examples/*", "tests/vectors/*"]
+# The tests of all languages can read these files. A test that does so has the word in its text.
+DATA = {"examples/*": "example", "tests/vectors/*": "vector"}
 
 # No released test that runs here uses these files. left_out.py omits the replays of recordings.
 UNUSED = ["tests/vectors/README.md", "js/test/replay/*", "go/replay_*"]
@@ -24,13 +24,25 @@ def changed_files(release: Release) -> list[str]:
     return run("git", "diff", *flags, release.commit, "--").splitlines()
 
 
+@functools.cache
+def files_with(release: Release, word: str) -> list[str]:
+    """Return the files of a release that have a word, in upper or lower case."""
+    lines = run("git", "grep", "-il", "--full-name", word, release.commit, "--", ":/").splitlines()
+    return [line.partition(":")[2] for line in lines]
+
+
 def is_repeat(release: Release, tests: str, *helpers: str, other_tests: str = "") -> bool:
     """Whether some tests and all that they use are unchanged. Each argument is a pattern."""
+    data = [
+        pattern
+        for pattern, word in DATA.items()
+        if any(fnmatch(file, tests) for file in files_with(release, word))
+    ]
 
     def matters(file: str) -> bool:
         if any(fnmatch(file, pattern) for pattern in UNUSED):
             return False
-        is_used = any(fnmatch(file, pattern) for pattern in [*helpers, *DATA])
+        is_used = any(fnmatch(file, pattern) for pattern in [*helpers, *data])
         return fnmatch(file, tests) or (is_used and not fnmatch(file, other_tests))
 
     return os.environ.get("NO_REPEATS") == "1" and not any(map(matters, changed_files(release)))

@@ -62,6 +62,10 @@ pub mod tag {
     pub const LASTING: u64 = 48;
     /// The participants that the sender knows only from a file.
     pub const UNHEARD: u64 = 50;
+    /// Where the next partial digest should start.
+    pub const SWEPT: u64 = 52;
+    /// The token of a gossiper's call.
+    pub const CALL: u64 = 54;
 }
 
 /// The version that stands for an eviction.

@@ -80,7 +80,9 @@ impl Process for Member {
         let Some(gossiper) = &mut self.gossiper else { return all };
         while let Some((address, datagram)) = gossiper.transmit(&mut self.host, now) {
             assert!(datagram.len() <= self.budget, "a datagram has {} bytes", datagram.len());
-            all.push((String::from_utf8_lossy(&address[1..]).parse().expect("a name"), datagram));
+            // A hostile card can name any address.
+            let to = String::from_utf8_lossy(&address[1..]).parse().unwrap_or(usize::MAX);
+            all.push((to, datagram));
         }
         assert!(!gossiper.timeout().is_zero(), "the program would spin");
         all

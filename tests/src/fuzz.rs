@@ -1,7 +1,7 @@
 //! Hostile input: one [`grammar`], one [mutator](mutate), and one set of [`checks`].
 //!
 //! The tests in `tests/tests/hostile` drive them with seeded random numbers. `make fuzz` drives
-//! them with libFuzzer, whose targets in `fuzz/` call the six functions below.
+//! them with libFuzzer, whose targets in `fuzz/` call the functions below.
 
 pub mod calls;
 pub mod checks;
@@ -10,6 +10,7 @@ pub mod connection;
 pub mod corpus;
 pub mod file;
 pub mod forgery;
+pub mod gossiper;
 pub mod grammar;
 pub mod host;
 pub mod mutate;
@@ -29,13 +30,14 @@ pub const OWN: &[u8] = b"target";
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets, by name.
-pub const TARGETS: [(&str, Target); 6] = [
+pub const TARGETS: [(&str, Target); 7] = [
     ("message", message),
     ("stream", stream),
     ("file", file),
     ("calls", calls),
     ("ring", ring),
     ("values", values),
+    ("gossiper", gossiper),
 ];
 
 /// Delivers `input` as a datagram, and on a stream in every role. Its last four bytes seed the
@@ -70,6 +72,11 @@ pub fn file(input: &[u8]) {
 /// Generates a sequence of messages and API calls from `input`.
 pub fn calls(input: &[u8]) {
     calls::run(&mut Choices::given(input), usize::MAX);
+}
+
+/// Generates datagrams for a gossiper from `input`, and the cards of its peers.
+pub fn gossiper(input: &[u8]) {
+    gossiper::run(&mut Choices::given(input), 200);
 }
 
 /// Generates envelopes, shares and packs from `input`, and calls for messages and totals.

@@ -11,6 +11,7 @@
 
 mod call;
 pub mod checkers;
+pub mod gossipers;
 mod host;
 mod interleave;
 pub mod lives;
@@ -72,6 +73,8 @@ pub enum Event<'a> {
     Receiving(&'a Packet, usize),
     /// The host has handled a datagram, with this budget for the answer.
     Received(&'a Packet, usize, &'a Result<Answer, Error>),
+    /// The program has called the gossiper of the host.
+    Gossiped,
     /// The host has had a round with a twin: another process with the same id.
     MetTwin,
     /// A stream was opened on which the host receives updates: (stream number, peer).
@@ -93,8 +96,11 @@ pub enum Event<'a> {
 impl Event<'_> {
     /// Whether the state of the host may have changed since its previous event.
     pub fn may_change_state(self) -> bool {
-        use Event::{Called, MetTwin, Received, Started, Streamed};
-        matches!(self, Started(..) | Called(..) | Received(.., Ok(_)) | MetTwin | Streamed(..))
+        use Event::{Called, Gossiped, MetTwin, Received, Started, Streamed};
+        matches!(
+            self,
+            Started(..) | Called(..) | Received(.., Ok(_)) | Gossiped | MetTwin | Streamed(..)
+        )
     }
 }
 

@@ -4,6 +4,8 @@ mod failures;
 mod membership;
 mod strangers;
 mod traffic;
+mod waiting;
+mod world;
 
 use plasmid_core::{Config, GossiperConfig, MemberState};
 use plasmid_tests::datagrams::{Member, Network, options};

@@ -19,7 +19,7 @@ PULL, DELTA, MORE, WANT, DIGEST, SKETCH = 1, 3, 4, 5, 7, 9
 CATCH_UP, FRAGMENTS, HEARD, ACKED, REFUSED = 11, 13, 16, 18, 20
 PADDING, FEATURES, PUSH, TIME, QUESTION, RECEIPT = 22, 24, 26, 28, 30, 32
 LEDGER, OBJECTIONS, DOUBTS, NOTICE, INVITATION, SCOPE, RATES = 34, 36, 38, 40, 42, 44, 46
-LASTING, UNHEARD = 48, 50
+LASTING, UNHEARD, SWEPT, CALL = 48, 50, 52, 54
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -932,6 +932,15 @@ def decode_rates(reader, _message):
     return rates
 
 
+def decode_call(reader, _message):
+    role, token = reader.byte(), hex64(reader.u64())
+    require(role in (0, 1), "a call neither asks nor answers")
+    if role == 0:
+        return {"token": token, "window": min(max(reader.varint(), 1), 16)}
+    counts = valid_lines(reader, lambda it: it.varint(), 1)
+    return {"token": token, "lacks": next((it for it in counts if it < 1 << 16), None)}
+
+
 # The sections whose body cannot make a message malformed. `decode` lists them under "skipped".
 LENIENT = {
     PADDING: lambda reader, _: {"length": len(reader.rest)},
@@ -949,6 +958,8 @@ LENIENT = {
     RATES: decode_rates,
     LASTING: lambda _reader, _message: {},
     UNHEARD: lambda reader, _: valid_lines(reader, lambda it: hex64(it.u64()), 8192),
+    SWEPT: lambda reader, _: {"first": hex64(reader.u64()), "next": hex64(reader.u64() & -STEP)},
+    CALL: decode_call,
 }
 
 

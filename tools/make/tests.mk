@@ -367,7 +367,7 @@ soak-simulation: engine-program ## Simulates more seeds, and faults in 1,000 nod
 # `make fuzz` runs each target for 15 minutes. `make fuzz-message` runs only that target.
 # `make fuzz-corpus` saves the inputs found in tests/corpus, where `make test` replays them.
 FUZZ_SECONDS ?= 900
-fuzz_targets := message stream file calls ring values
+fuzz_targets := message stream file calls ring values gossiper
 cargo_fuzz := $(or $(shell command -v cargo-fuzz),$(CURDIR)/target/tools/bin/cargo-fuzz)
 
 .PHONY: fuzz fuzz-corpus

@@ -168,9 +168,9 @@ impl Calls {
         }
         let patience = timeout_ms / 2;
         let (due, deadline) = match purpose {
-            // The refutation may need two further rounds to arrive.
+            // The refutation may need a further round to arrive.
             Purpose::Check => {
-                (now + patience / 2, now + patience + 2 * self.pace.interval_ms.min(1000))
+                (now + patience / 2, now + patience + self.pace.interval_ms.min(1000) * 3 / 2)
             }
             _ => (now, now + patience),
         };

@@ -134,7 +134,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 16] = [
+        let lenient: [(u64, bool, u8, Rule); 18] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -150,6 +150,8 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::RATES, kind != Kind::Ack, 2, Self::rates),
             (tag::LASTING, !is_push, 2, |_| Vec::new()),
             (tag::UNHEARD, !is_push, 8, Self::unheard),
+            (tag::SWEPT, kind == Kind::SynAck, 4, Self::swept),
+            (tag::CALL, !is_push, 16, Self::call),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -601,6 +603,17 @@ impl<'a, 'b> Grammar<'a, 'b> {
 
     fn unheard(&mut self) -> Vec<u8> {
         self.short_ids(32).into_iter().flat_map(u64::to_be_bytes).collect()
+    }
+
+    fn swept(&mut self) -> Vec<u8> {
+        let mut places = self.short_ids(2);
+        places.resize(2, 0);
+        places.into_iter().flat_map(u64::to_be_bytes).collect()
+    }
+
+    fn call(&mut self) -> Vec<u8> {
+        let (role, token) = (self.pick.u8(..2), self.pick.u64(..4).to_be_bytes());
+        [&[role], &token[..], &varint(self.number(1, MAX_VARINT))].concat()
     }
 
     fn rates(&mut self) -> Vec<u8> {

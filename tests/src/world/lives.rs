@@ -4,7 +4,7 @@
 use plasmid_core::{MemberState, Status};
 
 use super::checkers::in_sync;
-use super::{Call, Event, Source, Spec, Storage, World, messages, pick, steps};
+use super::{Call, Event, Source, Spec, Storage, World, gossipers, messages, pick, steps};
 
 const BUDGET: usize = 1 << 16;
 
@@ -23,7 +23,10 @@ pub fn start(world: &mut World, spec: Spec) -> usize {
 fn begin(world: &mut World, at: usize) {
     world.now_ms += START_UP_MS;
     world.tick(at);
-    world.call(at, Call::SetCard(b"card".into()));
+    match world.machines[at].spec.gossiper_budget {
+        None => world.call(at, Call::SetCard(b"card".into())),
+        Some(_) => gossipers::transmit(world, at),
+    }
     messages::listen(world, at);
 }
 
@@ -106,6 +109,9 @@ pub fn jump_clock(world: &mut World, at: usize) {
 /// all readers take everything, and the checkers get [`Event::Settled`].
 pub fn settle(world: &mut World, _: usize) {
     world.isolate(None);
+    if world.machines[0].spec.gossiper_budget.is_some() {
+        gossipers::converge(world);
+    }
     for pass in 1.. {
         world.all().for_each(|at| detect_failures(world, at));
         // An evicted host returns after a pause, and readers see evictions after a minute.

@@ -3,7 +3,7 @@
 use std::mem;
 
 use plasmid::DurableState;
-use plasmid_core::{Config, Host, Limits, Process, ReaderId, persist};
+use plasmid_core::{Config, Gossiper, Host, Limits, Process, ReaderId, persist};
 
 use super::{AnyHost, Call, Event, World};
 use crate::disk::SimDisk;
@@ -52,6 +52,8 @@ pub struct Spec {
     pub clock_skew_ms: Option<i64>,
     /// Whether messages are handled by separate calls to decode, apply, answer and learn.
     pub is_staged: bool,
+    /// If set, a [gossiper](super::gossipers) with this budget gets the datagrams in flight.
+    pub gossiper_budget: Option<usize>,
 }
 
 impl Spec {
@@ -66,6 +68,7 @@ impl Spec {
             mount: DurableState::on,
             clock_skew_ms: Some(0),
             is_staged: false,
+            gossiper_budget: None,
         }
     }
 
@@ -84,6 +87,7 @@ pub struct Machine {
     pub host: AnyHost,
     /// The disk, which a host in memory does not use.
     pub disk: SimDisk,
+    pub(super) gossiper: Option<Gossiper>,
     pub(super) reader: Reader,
     /// The open readers of messages.
     pub(super) subscriptions: Vec<ReaderId>,
@@ -103,6 +107,7 @@ impl World {
             spec,
             host,
             disk,
+            gossiper: None,
             reader,
             subscriptions: Vec::new(),
             snapshot,
@@ -118,7 +123,7 @@ impl World {
         let host = self.start_successor(at, source).expect("the state cannot be opened");
         let machine = &mut self.machines[at];
         let previous = mem::replace(&mut machine.host, host);
-        machine.has_met_twin = false;
+        (machine.has_met_twin, machine.gossiper) = (false, None);
         machine.subscriptions.clear();
         self.connections.retain(|connection| !connection.hosts.contains(&at));
         self.count("restarts");

@@ -21,6 +21,14 @@ pub struct Packet {
 }
 
 impl Packet {
+    /// The first byte of a segment.
+    pub(super) const SEGMENT: u8 = 3;
+
+    /// Whether this is only a part of a gossiper's message.
+    pub(super) fn is_segment(&self) -> bool {
+        self.bytes[0] == Self::SEGMENT
+    }
+
     /// Decodes the message as it was sent.
     pub fn message(&self) -> Message<'_> {
         Message::decode(&self.bytes).expect("a host sends valid messages")
@@ -30,8 +38,9 @@ impl Packet {
 impl fmt::Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let prefix = if self.corrupted.is_some() { "corrupted " } else { "" };
-        let (kind, len) = (self.message().kind, self.bytes.len());
-        write!(f, "{prefix}{kind:?} of {len} bytes from {} to {}", self.from, self.to)
+        let kind = Message::decode(&self.bytes).map(|it| format!("{:?}", it.kind));
+        let (kind, len) = (kind.unwrap_or("segment".into()), self.bytes.len());
+        write!(f, "{prefix}{kind} of {len} bytes from {} to {}", self.from, self.to)
     }
 }
 

@@ -1,7 +1,7 @@
 //! The oracle: a naive log of every change that each owner has made.
 //!
 //! It is built from the calls to the hosts, and verifies the result of each call. It does not
-//! support files, cards or groups of calls.
+//! support files, groups of calls, or the contents of cards.
 
 use std::collections::BTreeMap;
 
@@ -18,6 +18,7 @@ pub(super) enum Entry {
     Write(BTreeMap<Vec<u8>, Option<Vec<u8>>>),
     /// A compaction up to this version.
     Compact(u64),
+    Card,
     Evict,
     Leave,
 }
@@ -40,7 +41,7 @@ impl Log {
                 Entry::Write(ops) => newest
                     .extend(ops.iter().map(|(key, value)| (&key[..], (version, value.as_deref())))),
                 Entry::Leave => newest.clear(),
-                Entry::Compact(_) | Entry::Evict => {}
+                Entry::Compact(_) | Entry::Card | Entry::Evict => {}
             }
         }
         newest
@@ -133,6 +134,12 @@ impl Oracle {
             assert!(ended.id != view.id() || ended.generation < generation, "an old generation");
             self.ended.push(ended);
         }
+    }
+
+    /// Records the cards that the gossiper of a host has written.
+    pub(super) fn follow_gossiper(&mut self, view: &View, at: usize) {
+        let log = &mut self.owners.get_mut(&at).expect("the host has started").log;
+        log.0.extend((log.version()..own(view).max_version()).map(|_| Entry::Card));
     }
 
     /// Records a successful call, and checks its result. `before` is the state before the call.

@@ -9,7 +9,7 @@ use plasmid_core::{MemberState, Mode, Rounds};
 use super::checkers::{Budgets, Refusals};
 use super::host::own;
 use super::workload::flip_bit;
-use super::{Call, Event, Machine, Source, Spec, Step, World, pick, random_config};
+use super::{Call, Event, Machine, Source, Spec, Step, World, gossipers, pick, random_config};
 use crate::disk::Faults;
 
 // Calls by the program.
@@ -144,10 +144,12 @@ pub fn send(world: &mut World, at: usize) {
 pub fn deliver(world: &mut World, _: usize) {
     let Some(index) = world.rng.choice(0..world.packets.len()) else { return };
     let (packet, budget) = (world.packets.swap_remove(index), world.random_budget());
-    if world.can_reach(packet.from, packet.to)
-        && let Some(answer) = world.deliver(&packet, budget)
-    {
-        world.post(answer);
+    if world.can_reach(packet.from, packet.to) {
+        if world.machines[packet.to].spec.gossiper_budget.is_some() {
+            gossipers::receive(world, &packet);
+        } else if let Some(answer) = world.deliver(&packet, budget) {
+            world.post(answer);
+        }
     }
     world.flush(packet.to);
 }

@@ -6,7 +6,8 @@ use plasmid_core::Host;
 use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::connection::Role;
 use plasmid_tests::fuzz::{
-    TARGETS, calls, checks, corpus, grammar, host, mutate, seeds, shared_memory, stream, values,
+    TARGETS, calls, checks, corpus, gossiper, grammar, host, mutate, seeds, shared_memory, stream,
+    values,
 };
 use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::{checksum, words};
@@ -74,6 +75,12 @@ fn envelopes_shares_and_packs_with_any_contents_do_no_harm() {
         ("adds", 5.0),
     ];
     run_all(scaled(4).max(10), &minimums, |seed| values::run(&mut Choices::random(seed), 150));
+}
+
+#[test]
+fn any_datagrams_and_cards_do_a_gossiper_no_harm() {
+    let minimums = [("refused datagrams", 5.0), ("datagrams with news", 1.0)];
+    run_all(scaled(4).max(10), &minimums, |seed| gossiper::run(&mut Choices::random(seed), 100));
 }
 
 #[test]

@@ -30,6 +30,7 @@ const MESSAGES: Search<DeliveryRule, Deliveries> = Search {
         (12, messages::read_all),
     ],
     checker: Deliveries::new,
+    gossiper_budget: None,
     rules: &[Once, Fresh, LossesAreGaps, NoBacklog, Freed],
     minimums: &[("messages", 15.0), ("gaps", 0.2), ("lost pushes", 0.5)],
     ending: |world| {
@@ -64,6 +65,13 @@ fn short_faults_lose_nothing() {
 #[test]
 fn with_long_faults() {
     MESSAGES.holds_in(&[TIME], &[]);
+}
+
+#[test]
+fn with_gossipers() {
+    let search = Search { gossiper_budget: Some(1200), ..MESSAGES };
+    search.holds_in(&[TIME, WRONG_CLOCKS], &[]);
+    search.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS], &[REPLAY, BACKLOG, SILENT_LOSS]);
 }
 
 #[test]

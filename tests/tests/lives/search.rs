@@ -3,7 +3,7 @@
 use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::world::checkers::Totals;
 use plasmid_tests::world::{
-    Checker, Schedule, Spec, Step, Storage, World, lives, pick, random_config, steps,
+    Checker, Schedule, Spec, Step, Storage, World, gossipers, lives, pick, random_config, steps,
 };
 
 use super::{Defect, START_MS};
@@ -84,6 +84,8 @@ pub(super) struct Search<R: 'static, C> {
     pub(super) minimums: &'static [(&'static str, f64)],
     /// What happens after the hosts have settled.
     pub(super) ending: fn(&mut World),
+    /// Set if all hosts have a gossiper.
+    pub(super) gossiper_budget: Option<usize>,
 }
 
 impl<R: Copy + PartialEq + Sync, C: Checker + 'static> Search<R, C> {
@@ -97,7 +99,8 @@ impl<R: Copy + PartialEq + Sync, C: Checker + 'static> Search<R, C> {
     }
 
     fn schedule(&self, life: &[Steps], seed: u64) -> Schedule {
-        let weights = [self.calls, NETWORK, &life.concat()].concat();
+        let gossip = self.gossiper_budget.map_or(&[][..], |_| gossipers::STEPS);
+        let weights = [self.calls, NETWORK, gossip, &life.concat()].concat();
         let weights = if seed.is_multiple_of(3) { steps::with_pushes(&weights) } else { weights };
         Schedule::random(seed, 30..300, &weights)
     }
@@ -114,7 +117,7 @@ impl<R: Copy + PartialEq + Sync, C: Checker + 'static> Search<R, C> {
             let file = pick(rng, &[Storage::Durable, Storage::Durable, Storage::Relaxed]);
             spec.storage = pick(rng, &[Storage::Memory, file]);
             spec.clock_skew_ms = Some(pick(rng, &[-error_ms, error_ms]));
-            spec.is_staged = rng.bool();
+            (spec.is_staged, spec.gossiper_budget) = (rng.bool(), self.gossiper_budget);
             let at = lives::start(&mut world, spec);
             lives::meet_all(&mut world, at);
         }

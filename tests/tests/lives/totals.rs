@@ -27,6 +27,7 @@ const GROWTH: Defect<TotalRule> = Defect { rule: Small, complaint: "take too muc
 const TOTALS: Search<TotalRule, Totals> = Search {
     calls: &[(24, totals::add), (2, totals::clear)],
     checker: Totals::new,
+    gossiper_budget: None,
     rules: &[Once, Ends, Clears, Lasts, Agreed, Small, Freed],
     minimums: &[("settled adds that must count", 10.0), ("lost pushes", 0.5)],
     ending: |world| {
@@ -52,6 +53,12 @@ fn without_races() {
 #[test]
 fn with_short_faults() {
     TOTALS.holds_in(&[SHORT_FAULTS], &[GROWTH]);
+}
+
+#[test]
+fn with_gossipers() {
+    let search = Search { gossiper_budget: Some(1200), ..TOTALS };
+    search.holds_in(&[TIME, RESTARTS, RENAMES], &[GROWTH]);
 }
 
 #[test]

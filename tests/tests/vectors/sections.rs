@@ -46,6 +46,8 @@ pub(crate) fn vectors() -> Vec<Value> {
         (tag::RATES, rates()),
         (tag::LASTING, lasting()),
         (tag::UNHEARD, unheard()),
+        (tag::SWEPT, swept()),
+        (tag::CALL, calls()),
     ];
     let vector = |tag, (name, meaning, message, fields): Case| {
         let is_crafted = Message::decode(&message).expect(name).sender.nonce == 0;
@@ -160,6 +162,34 @@ fn rates() -> Vec<Case> {
 fn lasting() -> Vec<Case> {
     let syn = crafted(1).section(tag::DIGEST, &digest(&[])).section(tag::LASTING, &[]).finish();
     vec![("lasting", "The sender also keeps the keys that expire last.", syn, json!({}))]
+}
+
+fn swept() -> Vec<Case> {
+    let body = [32u64, 71].map(u64::to_be_bytes).concat();
+    let answer = |body| crafted(2).section(tag::SWEPT, body).finish();
+    let fields = json!({ "first": u64_hex(32), "next": u64_hex(64) });
+    vec![
+        ("swept", "`next` is rounded down to a short id.", answer(&body), fields),
+        ("swept_partial", "It has 15 bytes.", answer(&body[..15]), Value::Null),
+    ]
+}
+
+fn calls() -> Vec<Case> {
+    let body = |role: u8, rest: &[u8]| [&[role][..], &7u64.to_be_bytes(), rest].concat();
+    let syn = |body: Vec<u8>| {
+        crafted(1).section(tag::DIGEST, &digest(&[])).section(tag::CALL, &body).finish()
+    };
+    let answer = |body: Vec<u8>| crafted(2).section(tag::CALL, &body).finish();
+    let asks = |window: u8| json!({ "token": u64_hex(7), "window": window });
+    let answers = |lacks: Option<u8>| json!({ "token": u64_hex(7), "lacks": lacks });
+    vec![
+        ("call", "The answer may have four datagrams.", syn(body(0, &[4])), asks(4)),
+        ("call_wide", "A window is at most 16.", syn(body(0, &[17])), asks(16)),
+        ("call_partial", "The window is missing.", syn(body(0, &[])), Value::Null),
+        ("call_unknown_role", "The first byte is 2.", syn(body(2, &[1])), Value::Null),
+        ("call_answer", "The sender lacks nothing.", answer(body(1, &[0])), answers(Some(0))),
+        ("call_answer_bare", "It may lack anything.", answer(body(1, &[])), answers(None)),
+    ]
 }
 
 fn unheard() -> Vec<Case> {
@@ -512,7 +542,8 @@ fn scopes() -> Vec<Case> {
 
 /// Delivers the message of a vector to the reader, and asserts that it acts on the vector's fields.
 /// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`. The tests
-/// of TTLs and the simulation show those of `lasting` and `unheard`.
+/// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
+/// gossipers show those of `swept` and `call`.
 pub(crate) fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader().0, &vector["fields"]);

@@ -1,0 +1,79 @@
+//! `wait_seen` at a thread-safe host with a gossiper.
+
+use std::time::Duration;
+
+use plasmid::{Config, Gossiper, Host, Quorum};
+use plasmid_tests::datagrams::{Network, Process, name, options};
+
+use super::VERDICT_MS;
+
+struct Program(Gossiper);
+
+impl Process for Program {
+    fn receive(&mut self, datagram: &[u8], from: usize, now_ms: u64) {
+        self.0.receive_at(datagram, name(from), Duration::from_millis(now_ms)).expect("it is open");
+    }
+
+    fn transmit(&mut self, now_ms: u64) -> Vec<(usize, Vec<u8>)> {
+        let all = self.0.transmit_at(Duration::from_millis(now_ms)).expect("it is open");
+        all.into_iter().map(|(address, bytes)| (usize::from(address[1] - b'0'), bytes)).collect()
+    }
+
+    fn timeout_ms(&self) -> u64 {
+        self.0.timeout().as_millis() as u64
+    }
+}
+
+fn cluster(seed: u64) -> Network<Program> {
+    let mut net = Network::new(seed);
+    for at in 0..4 {
+        let process = plasmid_tests::datagrams::process(at, net.now_ms);
+        let host = plasmid_core::Host::new(&name(at), process, Config::default()).expect("a host");
+        net.add(Program(Gossiper::new(&Host::from(host), options(at)).expect("valid options")));
+    }
+    net.run(5_000);
+    net
+}
+
+/// Writes at the first host, and waits. Returns the number of other hosts that then have it all.
+fn write_and_wait(net: &mut Network<Program>, count: usize, quorum: Quorum) -> Option<usize> {
+    let host = net.processes[0].0.host().clone();
+    let value = net.now_ms.to_be_bytes();
+    host.set("own", value).expect("a write");
+    for key in 0..count {
+        host.change(|it| it.set_shared(&name(key), &value, None)).expect("open").expect("a write");
+    }
+    let waiting = host.begin_wait_seen_by(None, quorum).expect("a valid quorum");
+    net.pump(0);
+    let is_over = || waiting.wait(Some(Duration::ZERO), false).expect("no refusal");
+    net.until(2 * VERDICT_MS, |it| {
+        it.0.host().read(|it| it.id() != b"h0").expect("open") || is_over()
+    })?;
+    let has_all = |it: &plasmid_core::Host| {
+        it.participant(b"h0").and_then(|it| it.get(b"own")) == Some(&value)
+            && (0..count).all(|key| it.view().get_shared(&name(key)) == Some(&value))
+    };
+    Some(net.processes[1..].iter().filter(|it| it.0.host().read(has_all).expect("open")).count())
+}
+
+#[test]
+fn a_wait_ends_when_enough_members_have_every_write() {
+    super::seeds(4, |seed| {
+        let net = &mut cluster(seed);
+        net.loss = Box::new(|_, _| 0.2);
+        for count in [0, 1, 300] {
+            assert!(write_and_wait(net, count, Quorum::default().peers(2)) >= Some(2));
+            assert_eq!(write_and_wait(net, count, Quorum::default().all_peers()), Some(3));
+        }
+    });
+}
+
+#[test]
+fn a_dead_member_confirms_nothing_and_holds_a_wait_for_all_up_until_it_fails() {
+    let net = &mut cluster(1);
+    net.stop(3);
+    let start_ms = net.now_ms;
+    assert_eq!(write_and_wait(net, 1, Quorum::default().all_peers()), Some(2));
+    assert!((10_000..VERDICT_MS).contains(&(net.now_ms - start_ms)));
+    assert_eq!(write_and_wait(net, 1, Quorum::default().peers(3)), None);
+}
