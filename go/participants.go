@@ -68,6 +68,16 @@ func (p Participant) Presence() (Presence, bool) {
 	return Presence(presence), found(err)
 }
 
+// State returns whether a participant that is present is alive. The state comes from the host's
+// node or gossiper, or from [Host.Mark].
+func (p Participant) State() (State, bool) {
+	var state C.uint32_t
+	err := p.host.call(func(host *C.plasmid_host) status {
+		return C.plasmid_host_member_state(host, chars(p.id), size(p.id), &state)
+	})
+	return State(state), found(err)
+}
+
 // Len returns the number of keys in the participant's map.
 func (p Participant) Len() (int, bool) {
 	var count C.size_t
@@ -116,6 +126,15 @@ func (p Participant) LastHeard() (time.Duration, bool) {
 func (p Participant) Staleness() (time.Duration, bool) {
 	return p.period(func(h *C.plasmid_host, id *C.char, n C.size_t, out *C.uint64_t) status {
 		return C.plasmid_host_staleness(h, id, n, out)
+	})
+}
+
+// Mark sets the state of another member, for programs with a failure detector of their own. Live
+// views and changes follow the state. It is neither gossiped nor stored. Mark does nothing for a
+// participant that is not present, and returns [ErrInvalid] on a node.
+func (h *Host) Mark(participant string, state State) error {
+	return h.callAlone(func(host *C.plasmid_host) status {
+		return C.plasmid_host_mark(host, chars(participant), size(participant), C.uint32_t(state))
 	})
 }
 

@@ -381,8 +381,8 @@ PLASMID_API plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_h
  * Free a host. NULL is allowed.
  *
  * This closes the host's file like `plasmid_host_close`, but ignores errors. If a node, stream,
- * exchange, batch, receipt, notifier or reader of changes still refers to the host, the file stays
- * open until the last of them is freed.
+ * exchange, gossiper, batch, receipt, notifier or reader of changes still refers to the host, the
+ * file stays open until the last of them is freed.
  */
 PLASMID_API void plasmid_host_free(plasmid_host *host);
 
@@ -1014,7 +1014,7 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *   loop, because another thread can make the value longer between two calls. The getters under
  *   "Bindings for other languages" need no such loop.
  * - There are three exceptions. `plasmid_host_initiate` and `plasmid_host_receive` size their
- *   message to fit the buffer. The `_transmit` functions keep excess bytes for the next call. The
+ *   message to fit the buffer. Streams and exchanges keep excess bytes for the next call. The
  *   `_error` functions truncate their text.
  *
  * Iterators
@@ -1030,8 +1030,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *   which it was created have the text. `plasmid_perror` prints it.
  *
  * Threads and signals
- * - Any thread can call any function. Nodes, hosts, views and configs can be used concurrently.
- *   Readers see each update or batch atomically.
+ * - Any thread can call any function. Nodes, hosts, gossipers, views and configs can be used
+ *   concurrently. Readers see each update or batch atomically.
  * - Only one thread at a time can use a stream, exchange, batch, receipt or iterator. A concurrent
  *   call returns `PLASMID_BUSY`.
  * - Do not free a handle while another thread is using it.
@@ -2100,6 +2100,36 @@ plasmid_status plasmid_host_evict(plasmid_host *host,
                                   size_t participant_len,
                                   uint64_t *version);
 
+/**
+ * Get the state of a member, as a `PLASMID_MEMBER_*` constant. It comes from the host's node or
+ * gossiper, or from `plasmid_host_mark`.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown, has left or was evicted.
+ */
+PLASMID_API
+plasmid_status plasmid_host_member_state(const plasmid_host *host,
+                                         const void *participant,
+                                         size_t participant_len,
+                                         uint32_t *state);
+
+/**
+ * Set the state of another member to a `PLASMID_MEMBER_*` constant. This is for programs with a
+ * failure detector of their own. `plasmid_host_get_from_alive`, live views and the change feed
+ * follow the state. It is neither gossiped nor stored.
+ *
+ * A member that starts a new generation is alive again. For the host itself, and for a participant
+ * that is not present, this does nothing.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: the state is unknown, or the host belongs to a node.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_host_mark(plasmid_host *host,
+                                 const void *participant,
+                                 size_t participant_len,
+                                 uint32_t state);
+
 /*
  * ---- Your own transport -------------------------------------------------------------------------
  *
@@ -2248,6 +2278,141 @@ PLASMID_API
 plasmid_status plasmid_host_acked_by(const plasmid_host *host,
                                      uint64_t version,
                                      uint64_t *count);
+
+/*
+ * With datagrams, a `plasmid_gossiper` runs a whole cluster. It starts the rounds and ticks the
+ * host for you. Repeat these steps, as examples/c/udp.c does:
+ *
+ * 1. Call `plasmid_gossiper_transmit` until it has no more datagrams, and send them.
+ * 2. Wait for a datagram until `plasmid_gossiper_timeout`. Pass it to `plasmid_gossiper_receive`.
+ *
+ * `plasmid_perror` and `plasmid_error_text` have the texts of a gossiper's errors.
+ */
+
+/** The maximum length of a gossiper's address, in bytes. */
+#define PLASMID_MAX_ADDRESS_BYTES 255
+
+/**
+ * Finds the peers of a host, keeps it up to date, and notices which members have failed. It has no
+ * thread and no socket. An address is any bytes that your program can send to.
+ *
+ * A gossiper is thread-safe, so a thread that has written a key can transmit at once.
+ */
+typedef struct plasmid_gossiper plasmid_gossiper;
+
+/** The options of `plasmid_gossiper_new`. A field that is 0 selects its default. */
+typedef struct {
+  /**
+   * The maximum size of a datagram, the same for all members. Default: `PLASMID_DATAGRAM_BYTES`.
+   */
+  size_t budget;
+  /**
+   * The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
+   */
+  uint64_t interval_ms;
+  /** The most that this member sends on average. Default: no limit. */
+  uint64_t bytes_per_second;
+  /**
+   * For how long this member can be silent before the others show it as failed. By default, that
+   * is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
+   */
+  uint64_t failure_timeout_ms;
+  /**
+   * Stands in for `plasmid_config_set_evict_after_ms` if the host has none. `UINT64_MAX` evicts
+   * nobody. The default is 360 failure timeouts, and at least an hour.
+   */
+  uint64_t evict_after_ms;
+} plasmid_gossiper_options;
+
+/**
+ * Start to gossip for a host, which must have no other gossiper. The other members reach it at
+ * `address`, which has 1 to `PLASMID_MAX_ADDRESS_BYTES` bytes. `options` may be NULL.
+ *
+ * Free `*gossiper` with `plasmid_gossiper_free`. A gossiper can outlive its host.
+ *
+ * Errors:
+ * - `PLASMID_LIMIT`: the address or a time is out of range.
+ * - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
+ * - `PLASMID_INVALID_ARGUMENT`: the host belongs to a node.
+ * - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_new(plasmid_host *host,
+                                    const void *address,
+                                    size_t address_len,
+                                    const plasmid_gossiper_options *options,
+                                    plasmid_gossiper **gossiper);
+
+/** Free a gossiper. NULL is allowed. The host does not leave: see `plasmid_gossiper_has_left`. */
+PLASMID_API void plasmid_gossiper_free(plasmid_gossiper *gossiper);
+
+/**
+ * Add an address at which a member may be found. One seed is enough, and it may be the own
+ * address. The next `plasmid_gossiper_transmit` calls it.
+ *
+ * Returns `PLASMID_LIMIT` if the address is empty or too long, or if there are 1,024 seeds.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
+                                         const void *address,
+                                         size_t address_len);
+
+/**
+ * Handle a datagram from the address `sender`, and tick the host with `now_ms`, the Unix time in
+ * milliseconds. Call `plasmid_gossiper_transmit` next.
+ *
+ * Anybody can send a datagram, so an invalid one is no error. The host counts it among its refused
+ * messages, and prints a warning to standard error at most once a minute.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
+                                        const void *data,
+                                        size_t data_len,
+                                        const void *sender,
+                                        size_t sender_len,
+                                        uint64_t now_ms);
+
+/**
+ * Copy the next datagram to `out`, and the address to which you must send it to `address`. Both
+ * lengths are 0 if there is none. Call this until then: after `plasmid_gossiper_receive`, after a
+ * write, and at the timeout. It ticks the host with `now_ms`, so a host with a file can block.
+ *
+ * `PLASMID_MAX_ADDRESS_BYTES` and the budget are always enough for the two buffers. Addresses come
+ * from peers, so drop a datagram whose address you cannot use.
+ *
+ * Errors:
+ * - `PLASMID_BUFFER_TOO_SHORT`: one of the buffers is too short. Both lengths receive the required
+ *   capacities, and the datagram stays for the next call.
+ * - The errors of `plasmid_gossiper_receive`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
+                                         void *out,
+                                         size_t out_cap,
+                                         size_t *out_len,
+                                         void *address,
+                                         size_t address_cap,
+                                         size_t *address_len,
+                                         uint64_t now_ms);
+
+/**
+ * Get the milliseconds from the last call until `plasmid_gossiper_transmit` has work, if nothing
+ * arrives and nothing is written. They are at most 1,000.
+ */
+PLASMID_API plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
+
+/**
+ * Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
+ * stop when a member that stays has confirmed the host's whole state, or when no live member and
+ * no seed is left to tell.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
+                                         uint32_t *flag);
 
 /*
  * On a byte stream, such as a TCP connection, one round transfers all missing updates, regardless

@@ -473,6 +473,11 @@ inline std::uint64_t ms(std::chrono::milliseconds time) {
   return time.count() < 0 ? 0 : static_cast<std::uint64_t>(time.count());
 }
 
+/// Convert a point in time to milliseconds since 1970 for plasmid.h.
+inline std::uint64_t unix_ms(std::chrono::system_clock::time_point time) {
+  return ms(std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()));
+}
+
 /// Convert a timeout to milliseconds for plasmid.h. std::nullopt means no timeout.
 inline std::uint64_t ms(std::optional<std::chrono::milliseconds> timeout) {
   return timeout ? ms(*timeout) : UINT64_MAX;
@@ -1471,12 +1476,18 @@ class Host {
     return version;
   }
 
+  /// Set the state of another member, for programs with a failure detector of their own. Live views
+  /// and changes follow the state. It is neither gossiped nor stored. This does nothing for a
+  /// participant that is not present, and throws PLASMID_INVALID_ARGUMENT for the host of a node.
+  void mark(View member, MemberState state) {
+    const auto constant = static_cast<std::uint32_t>(state);
+    check(plasmid_host_mark(handle(), member.data(), member.size(), constant));
+  }
+
   /// Set the host's clock, and run periodic maintenance: expiry, compaction and eviction. Without a
   /// node, call this about once a second. If the host has a file, the call can block on disk I/O.
   void tick(std::chrono::system_clock::time_point now = std::chrono::system_clock::now()) {
-    const auto since_1970 = now.time_since_epoch();
-    const auto time = std::chrono::duration_cast<std::chrono::milliseconds>(since_1970);
-    check(plasmid_host_tick(handle(), detail::ms(time)));
+    check(plasmid_host_tick(handle(), detail::unix_ms(now)));
   }
 
   /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
@@ -1706,6 +1717,13 @@ class Host {
     return presence ? std::optional(static_cast<Presence>(*presence)) : std::nullopt;
   }
 
+  /// The state of a member, or std::nullopt if the participant is not present. It comes from the
+  /// host's node or gossiper, or from mark().
+  [[nodiscard]] std::optional<MemberState> member_state(View participant) const {
+    const auto state = number<std::uint32_t>(plasmid_host_member_state, participant);
+    return state ? std::optional(static_cast<MemberState>(*state)) : std::nullopt;
+  }
+
   /// The time since a participant was last known to be alive. In a cluster of N hosts, a live
   /// participant can appear silent for up to N/2 rounds. Returns std::nullopt if there is no
   /// evidence that it is alive, or before the first tick().
@@ -1920,6 +1938,105 @@ class Host {
   }
 
   detail::Owned<plasmid_host, plasmid_host_free> handle_;
+};
+
+/// The options of a Gossiper. A time of zero selects the default of plasmid_gossiper_options.
+struct GossiperOptions {
+  /// Addresses at which members may be found. One is enough, and it may be the own address.
+  std::vector<std::string> seeds{};
+  /// The maximum size of a datagram. It must be the same for all members.
+  std::size_t budget = datagram_bytes;
+  /// The time between two rounds that this member starts.
+  std::chrono::milliseconds interval{};
+  /// The most that this member sends on average. 0 is no limit.
+  std::uint64_t bytes_per_second = 0;
+  /// For how long this member can be silent before the others show it as failed.
+  std::chrono::milliseconds failure_timeout{};
+  /// Stands in for the host's option, if the host has none. A negative time evicts nobody.
+  std::chrono::milliseconds evict_after{};
+};
+
+/// What a Gossiper wants the program to send.
+struct Datagram {
+  /// The address comes from a peer or a seed. Drop the datagram if you cannot send there.
+  std::string address;
+  /// The bytes to send.
+  Bytes data;
+};
+
+/// Runs a whole cluster over your own transport of datagrams. It finds the peers of a host, ticks
+/// it, keeps it up to date, and notices which members have failed. It has no thread and no socket.
+///
+/// A gossiper is thread-safe, and can outlive its host.
+class Gossiper {
+ public:
+  /// The clock with which the gossiper ticks its host.
+  using Clock = std::chrono::system_clock;
+
+  /// Start to gossip for a host that has no node and no other gossiper. The other members reach it
+  /// at `address`, which has 1 to 255 bytes. Throws the errors of plasmid_gossiper_new.
+  Gossiper(Host& host, View address, const GossiperOptions& options = {}) {
+    const plasmid_gossiper_options numbers = {
+        options.budget, detail::ms(options.interval), options.bytes_per_second,
+        detail::ms(options.failure_timeout),
+        options.evict_after.count() < 0 ? UINT64_MAX : detail::ms(options.evict_after)};
+    plasmid_gossiper* made = nullptr;
+    const auto status =
+        plasmid_gossiper_new(host.handle(), address.data(), address.size(), &numbers, &made);
+    handle_.reset(made);
+    detail::check(status, host.handle());
+    for (const auto& seed : options.seeds) add_seed(seed);
+  }
+
+  /// Add an address at which a member may be found. The next transmit() calls it.
+  void add_seed(View address) {
+    check(plasmid_gossiper_add_seed(handle(), address.data(), address.size()));
+  }
+
+  /// Handle a datagram from the address `sender`, and call transmit() next. An invalid datagram is
+  /// no error. The host counts it, and prints a warning at most once a minute.
+  void receive(Data datagram, View sender, Clock::time_point now = Clock::now()) {
+    check(plasmid_gossiper_receive(handle(), datagram.data(), datagram.size(), sender.data(),
+                                   sender.size(), detail::unix_ms(now)));
+  }
+
+  /// The datagrams to send now. Call this after receive(), after a write, and at the timeout.
+  [[nodiscard]] std::vector<Datagram> transmit(Clock::time_point now = Clock::now()) {
+    for (std::vector<Datagram> all;;) {
+      char address[PLASMID_MAX_ADDRESS_BYTES];
+      std::size_t address_length = 0;
+      Bytes data;
+      check(detail::read(data, [&](void* out, std::size_t capacity, std::size_t* length) {
+        return plasmid_gossiper_transmit(handle(), out, capacity, length, address, sizeof address,
+                                         &address_length, detail::unix_ms(now));
+      }));
+      if (data.empty()) return all;
+      all.push_back({std::string(address, address_length), std::move(data)});
+    }
+  }
+
+  /// The time from the last call until transmit() has work, if nothing arrives and nothing is
+  /// written. It is at most a second.
+  [[nodiscard]] std::chrono::milliseconds timeout() const {
+    std::uint64_t ms = 0;
+    check(plasmid_gossiper_timeout(handle(), &ms));
+    return std::chrono::milliseconds(ms);
+  }
+
+  /// Whether the program can stop after Host::leave. See plasmid_gossiper_has_left.
+  [[nodiscard]] bool has_left() const {
+    std::uint32_t flag = 0;
+    check(plasmid_gossiper_has_left(handle(), &flag));
+    return flag != 0;
+  }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_gossiper* handle() const noexcept { return handle_.get(); }
+
+ private:
+  void check(plasmid_status status) const { detail::check(status, handle()); }
+
+  detail::Owned<plasmid_gossiper, plasmid_gossiper_free> handle_;
 };
 
 /// The shared map. Every host can write every key, and a value remains after its writer leaves.

@@ -486,6 +486,14 @@ plasmid_status plasmid_host_evict(plasmid_host *host,
                                   const void *participant,
                                   size_t participant_len,
                                   uint64_t *version);
+plasmid_status plasmid_host_member_state(const plasmid_host *host,
+                                         const void *participant,
+                                         size_t participant_len,
+                                         uint32_t *state);
+plasmid_status plasmid_host_mark(plasmid_host *host,
+                                 const void *participant,
+                                 size_t participant_len,
+                                 uint32_t state);
 plasmid_status plasmid_host_new(const void *id,
                                 size_t id_len,
                                 const plasmid_config *config,
@@ -508,6 +516,41 @@ plasmid_status plasmid_host_leave(plasmid_host *host, uint64_t *version);
 plasmid_status plasmid_host_acked_by(const plasmid_host *host,
                                      uint64_t version,
                                      uint64_t *count);
+enum { PLASMID_MAX_ADDRESS_BYTES = 255 };
+typedef struct plasmid_gossiper plasmid_gossiper;
+typedef struct {
+  size_t budget;
+  uint64_t interval_ms;
+  uint64_t bytes_per_second;
+  uint64_t failure_timeout_ms;
+  uint64_t evict_after_ms;
+} plasmid_gossiper_options;
+plasmid_status plasmid_gossiper_new(plasmid_host *host,
+                                    const void *address,
+                                    size_t address_len,
+                                    const plasmid_gossiper_options *options,
+                                    plasmid_gossiper **gossiper);
+void plasmid_gossiper_free(plasmid_gossiper *gossiper);
+plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
+                                         const void *address,
+                                         size_t address_len);
+plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
+                                        const void *data,
+                                        size_t data_len,
+                                        const void *sender,
+                                        size_t sender_len,
+                                        uint64_t now_ms);
+plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
+                                         void *out,
+                                         size_t out_cap,
+                                         size_t *out_len,
+                                         void *address,
+                                         size_t address_cap,
+                                         size_t *address_len,
+                                         uint64_t now_ms);
+plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
+plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
+                                         uint32_t *flag);
 typedef struct plasmid_stream plasmid_stream;
 plasmid_status plasmid_stream_new(plasmid_host *host,
                                   uint32_t one_round,

@@ -111,8 +111,14 @@ impl Buffer {
 
     /// Validates the pointers and the capacity. `(NULL, 0)` is a valid, empty buffer.
     pub(crate) fn check(self) -> Outcome<CheckedBuffer> {
-        check_extent("out", self.start, self.capacity)?;
-        let len = self.len.required()?;
+        self.check_as("out", "out_len")
+    }
+
+    /// Like [`check`](Buffer::check), for arguments with other names.
+    #[inline]
+    pub(crate) fn check_as(self, name: &str, len_name: &'static str) -> Outcome<CheckedBuffer> {
+        check_extent(name, self.start, self.capacity)?;
+        let len = Out { name: len_name, ..self.len }.required()?;
         Ok(CheckedBuffer { start: self.start, capacity: self.capacity, len })
     }
 }

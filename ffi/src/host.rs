@@ -84,8 +84,8 @@ pub unsafe extern "C" fn plasmid_host_new(
 /// Free a host. NULL is allowed.
 ///
 /// This closes the host's file like `plasmid_host_close`, but ignores errors. If a node, stream,
-/// exchange, batch, receipt, notifier or reader of changes still refers to the host, the file stays
-/// open until the last of them is freed.
+/// exchange, gossiper, batch, receipt, notifier or reader of changes still refers to the host, the
+/// file stays open until the last of them is freed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_free(host: *mut plasmid_host) {
     // SAFETY: the C program passes a valid handle, as the header requires.

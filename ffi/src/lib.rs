@@ -24,11 +24,13 @@ mod exchange;
 mod exit;
 #[cfg(feature = "forced-panic")]
 mod forced_panic;
+mod gossiper;
 mod handle;
 mod host;
 mod iterate;
 mod limits;
 mod live;
+mod mark;
 mod messages;
 mod metrics;
 mod monitor;
@@ -61,10 +63,12 @@ pub use exchange::*;
 pub use exit::*;
 #[cfg(feature = "forced-panic")]
 pub use forced_panic::*;
+pub use gossiper::*;
 pub use host::*;
 pub use iterate::*;
 pub use limits::*;
 pub use live::*;
+pub use mark::*;
 pub use messages::*;
 pub use metrics::*;
 pub use monitor::*;

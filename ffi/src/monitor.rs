@@ -87,7 +87,7 @@ pub unsafe extern "C" fn plasmid_node_members(
     })
 }
 
-const fn state_of(state: MemberState) -> u32 {
+pub(crate) const fn state_of(state: MemberState) -> u32 {
     match state {
         MemberState::Alive => PLASMID_MEMBER_ALIVE,
         MemberState::Suspect => PLASMID_MEMBER_SUSPECT,

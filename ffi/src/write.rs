@@ -3,7 +3,7 @@
 use std::ffi::c_void;
 use std::time::{Duration, UNIX_EPOCH};
 
-use plasmid::core;
+use plasmid::{Host, core};
 
 use crate::boundary::{Input, Out};
 use crate::handle::Ref;
@@ -225,16 +225,19 @@ pub unsafe extern "C" fn plasmid_host_evict(
 pub unsafe extern "C" fn plasmid_host_tick(host: *mut plasmid_host, now_ms: u64) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let host = unsafe { Ref::new(host) };
-    host.call(|host| {
-        let now = Duration::from_millis(now_ms);
-        let seconds = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-        // A program may have another time base, so this refuses only today's time in seconds.
-        if seconds.abs_diff(now_ms) < 24 * 3600 && host.read(|host| host.is_too_early(now))? {
-            let text = format!("now_ms is {now_ms}, which looks like seconds: pass milliseconds");
-            return Err(Failure::invalid(text));
-        }
-        Ok(host.tick_at(now)?)
-    })
+    host.call(|host| Ok(host.tick_at(checked_time(host, now_ms)?)?))
+}
+
+/// Converts the argument `now_ms`.
+pub(crate) fn checked_time(host: &Host, now_ms: u64) -> Outcome<Duration> {
+    let now = Duration::from_millis(now_ms);
+    let seconds = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+    // A program may have another time base, so this refuses only today's time in seconds.
+    if seconds.abs_diff(now_ms) < 24 * 3600 && host.read(|host| host.is_too_early(now))? {
+        let text = format!("now_ms is {now_ms}, which looks like seconds: pass milliseconds");
+        return Err(Failure::invalid(text));
+    }
+    Ok(now)
 }
 
 /// Runs `work` with write access to the host. Writes the resulting version or generation to `out`,

@@ -46,6 +46,7 @@ mod shared;
 
 mod gossip;
 mod gossiper;
+mod mark;
 mod stream;
 
 mod changes;

@@ -333,6 +333,29 @@ void moving() {
   was_moved([&] { plasmid::Host("b", config); });
 }
 
+void gossipers() {
+  plasmid::Host a("a"), b("b");
+  plasmid::GossiperOptions options;
+  options.failure_timeout = std::chrono::seconds(1);
+  fails_with(PLASMID_LIMIT, "failure_timeout_ms", [&] { plasmid::Gossiper(a, "here", options); });
+  options.interval = std::chrono::milliseconds(100);
+  options.seeds = {std::string("th\0re", 5)};
+  plasmid::Gossiper first(a, "here", options), at_b(b, options.seeds[0]);
+  plasmid::Gossiper at_a = std::move(first);
+  fails_with(PLASMID_INVALID_ARGUMENT, "moved from", [&] { (void)first.transmit(); });
+
+  b.set("shape", std::string(300, 'o'));
+  for (const auto& [address, data] : at_a.transmit()) {
+    CHECK(address == options.seeds[0]);
+    at_b.receive(data, "here");
+  }
+  CHECK(at_a.timeout() <= options.interval && !at_a.has_left());
+  for (const auto& datagram : at_b.transmit()) at_a.receive(datagram.data, options.seeds[0]);
+  CHECK(a.get_from("b", "shape") == b.get("shape"));
+  a.mark("b", plasmid::MemberState::failed);
+  CHECK(a.member_state("b") == plasmid::MemberState::failed && !a.member_state("c"));
+}
+
 }  // namespace
 
 int main() {
@@ -345,6 +368,7 @@ int main() {
   streams();
   pushes();
   read_only();
+  gossipers();
   moving();
   return 0;
 }

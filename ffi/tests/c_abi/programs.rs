@@ -15,7 +15,7 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 39] = [
+const PROGRAMS: [(&str, Language); 40] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -29,6 +29,7 @@ const PROGRAMS: [(&str, Language); 39] = [
     ("tests/c/event_loop.c", C99),
     ("tests/c/failed.c", C99),
     ("tests/c/fork.c", C99),
+    ("tests/c/gossiper.c", C99),
     ("tests/c/host.c", C99),
     ("tests/c/live.c", C99),
     ("tests/c/messages.c", C99),

@@ -51,6 +51,7 @@ fn every_function_is_called_with_wrong_arguments() {
         "arguments_of_nodes",
         "arguments_of_state",
         "deprecated",
+        "gossiper",
         "live",
         "messages",
         "totals",

@@ -1,0 +1,274 @@
+//! `plasmid_gossiper`: a whole cluster over the program's own transport of datagrams.
+
+use std::collections::VecDeque;
+use std::ffi::c_void;
+use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
+
+use plasmid::{Error, Gossiper, GossiperConfig, Host};
+
+use crate::boundary::{Buffer, Input, Out};
+use crate::handle::{Inner, Object, Ref, free, impl_handle};
+use crate::host::plasmid_host;
+use crate::participant::millis;
+use crate::status::{Failure, Outcome, plasmid_status};
+use crate::write::checked_time;
+
+/// The maximum length of a gossiper's address, in bytes.
+pub const PLASMID_MAX_ADDRESS_BYTES: usize = 255;
+
+const _: () = assert!(PLASMID_MAX_ADDRESS_BYTES == plasmid::MAX_ADDRESS_BYTES);
+
+/// Threads read the clock before they get the lock, so their times can arrive out of order. A time
+/// that is behind by less than this is no step of the clock.
+const MAX_LATENESS: Duration = Duration::from_secs(1);
+
+/// Finds the peers of a host, keeps it up to date, and notices which members have failed. It has no
+/// thread and no socket. An address is any bytes that your program can send to.
+///
+/// A gossiper is thread-safe, so a thread that has written a key can transmit at once.
+pub struct plasmid_gossiper {
+    inner: Inner<LockedGossiper>,
+}
+impl_handle!(plasmid_gossiper, LockedGossiper);
+
+pub(crate) struct LockedGossiper {
+    host: Host,
+    state: Mutex<GossiperState>,
+}
+
+impl Object for LockedGossiper {
+    type Guard<'a> = MutexGuard<'a, GossiperState>;
+
+    fn acquire(&self) -> Outcome<Self::Guard<'_>> {
+        // In a forked child, the lock may never be released.
+        if self.host.is_inherited() {
+            return Err(Error::Forked.into());
+        }
+        self.state.lock().map_err(|_| Failure::panicked())
+    }
+}
+
+pub(crate) struct GossiperState {
+    gossiper: Gossiper,
+    /// The addresses and datagrams that the program has not taken yet.
+    pending: VecDeque<(Vec<u8>, Vec<u8>)>,
+    now: Duration,
+}
+
+impl GossiperState {
+    /// Returns the time for a call with the argument `now_ms`.
+    fn advance(&mut self, now_ms: u64) -> Outcome<Duration> {
+        let now = checked_time(self.gossiper.host(), now_ms)?;
+        if self.now.checked_sub(now).is_none_or(|behind| behind >= MAX_LATENESS) {
+            self.now = now;
+        }
+        Ok(self.now)
+    }
+}
+
+/// The options of `plasmid_gossiper_new`. A field that is 0 selects its default.
+#[repr(C)]
+#[derive(Clone, Copy, Default)]
+pub struct plasmid_gossiper_options {
+    /// The maximum size of a datagram, the same for all members. Default: `PLASMID_DATAGRAM_BYTES`.
+    pub budget: usize,
+    /// The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
+    pub interval_ms: u64,
+    /// The most that this member sends on average. Default: no limit.
+    pub bytes_per_second: u64,
+    /// For how long this member can be silent before the others show it as failed. By default, that
+    /// is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
+    pub failure_timeout_ms: u64,
+    /// Stands in for `plasmid_config_set_evict_after_ms` if the host has none. `UINT64_MAX` evicts
+    /// nobody. The default is 360 failure timeouts, and at least an hour.
+    pub evict_after_ms: u64,
+}
+
+impl plasmid_gossiper_options {
+    fn config(self, address: &[u8]) -> GossiperConfig {
+        let time = |ms| (ms > 0).then(|| Duration::from_millis(ms));
+        let mut config = GossiperConfig::new(address);
+        if self.budget > 0 {
+            config.budget = self.budget;
+        }
+        config.interval = time(self.interval_ms).unwrap_or(config.interval);
+        config.bytes_per_second = self.bytes_per_second;
+        config.failure_timeout = time(self.failure_timeout_ms);
+        config.evict_after = match self.evict_after_ms {
+            u64::MAX => Some(Duration::ZERO),
+            ms => time(ms),
+        };
+        config
+    }
+}
+
+/// Start to gossip for a host, which must have no other gossiper. The other members reach it at
+/// `address`, which has 1 to `PLASMID_MAX_ADDRESS_BYTES` bytes. `options` may be NULL.
+///
+/// Free `*gossiper` with `plasmid_gossiper_free`. A gossiper can outlive its host.
+///
+/// Errors:
+/// - `PLASMID_LIMIT`: the address or a time is out of range.
+/// - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
+/// - `PLASMID_INVALID_ARGUMENT`: the host belongs to a node.
+/// - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_new(
+    host: *mut plasmid_host,
+    address: *const c_void,
+    address_len: usize,
+    options: *const plasmid_gossiper_options,
+    gossiper: *mut *mut plasmid_gossiper,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, address, options, gossiper) = unsafe {
+        (
+            Ref::new(host),
+            Input::new("address", address, address_len),
+            (!options.is_null()).then(|| options.read_unaligned()),
+            Out::new("gossiper", gossiper),
+        )
+    };
+    host.create(gossiper, |host| {
+        let gossiper = Gossiper::new(host, options.unwrap_or_default().config(address.bytes()?))?;
+        let state = GossiperState { gossiper, pending: VecDeque::new(), now: Duration::ZERO };
+        Ok(LockedGossiper { host: host.clone(), state: Mutex::new(state) })
+    })
+}
+
+/// Free a gossiper. NULL is allowed. The host does not leave: see `plasmid_gossiper_has_left`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_free(gossiper: *mut plasmid_gossiper) {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    unsafe { free(gossiper) };
+}
+
+/// Add an address at which a member may be found. One seed is enough, and it may be the own
+/// address. The next `plasmid_gossiper_transmit` calls it.
+///
+/// Returns `PLASMID_LIMIT` if the address is empty or too long, or if there are 1,024 seeds.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_add_seed(
+    gossiper: *mut plasmid_gossiper,
+    address: *const c_void,
+    address_len: usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, address) =
+        unsafe { (Ref::new(gossiper), Input::new("address", address, address_len)) };
+    gossiper.call(|mut state| Ok(state.gossiper.add_seed(address.bytes()?)?))
+}
+
+/// Handle a datagram from the address `sender`, and tick the host with `now_ms`, the Unix time in
+/// milliseconds. Call `plasmid_gossiper_transmit` next.
+///
+/// Anybody can send a datagram, so an invalid one is no error. The host counts it among its refused
+/// messages, and prints a warning to standard error at most once a minute.
+///
+/// Errors:
+/// - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
+/// - `PLASMID_CLOSED`: the host is closed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_receive(
+    gossiper: *mut plasmid_gossiper,
+    data: *const c_void,
+    data_len: usize,
+    sender: *const c_void,
+    sender_len: usize,
+    now_ms: u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, data, sender) = unsafe {
+        (
+            Ref::new(gossiper),
+            Input::new("data", data, data_len),
+            Input::new("sender", sender, sender_len),
+        )
+    };
+    gossiper.call(|mut state| {
+        let (data, sender, now) = (data.bytes()?, sender.bytes()?, state.advance(now_ms)?);
+        Ok(state.gossiper.receive_at(data, sender, now)?)
+    })
+}
+
+/// Copy the next datagram to `out`, and the address to which you must send it to `address`. Both
+/// lengths are 0 if there is none. Call this until then: after `plasmid_gossiper_receive`, after a
+/// write, and at the timeout. It ticks the host with `now_ms`, so a host with a file can block.
+///
+/// `PLASMID_MAX_ADDRESS_BYTES` and the budget are always enough for the two buffers. Addresses come
+/// from peers, so drop a datagram whose address you cannot use.
+///
+/// Errors:
+/// - `PLASMID_BUFFER_TOO_SHORT`: one of the buffers is too short. Both lengths receive the required
+///   capacities, and the datagram stays for the next call.
+/// - The errors of `plasmid_gossiper_receive`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_transmit(
+    gossiper: *mut plasmid_gossiper,
+    out: *mut c_void,
+    out_cap: usize,
+    out_len: *mut usize,
+    address: *mut c_void,
+    address_cap: usize,
+    address_len: *mut usize,
+    now_ms: u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, out, address) = unsafe {
+        (
+            Ref::new(gossiper),
+            Buffer::new(out, out_cap, out_len),
+            Buffer::new(address, address_cap, address_len),
+        )
+    };
+    gossiper.call(|mut state| {
+        let (out, address) = (out.check()?, address.check_as("address", "address_len")?);
+        state.gossiper.host().check_open()?;
+        let now = state.advance(now_ms)?;
+        if state.pending.is_empty() {
+            state.pending = state.gossiper.transmit_at(now)?.into();
+        }
+        let (to, datagram) = state.pending.pop_front().unwrap_or_default();
+        let is_out_short = datagram.len() > out.capacity;
+        if is_out_short || to.len() > address.capacity {
+            let failures = (out.too_short(datagram.len()), address.too_short(to.len()));
+            state.pending.push_front((to, datagram));
+            return Err(if is_out_short { failures.0 } else { failures.1 });
+        }
+        address.put(&to)?;
+        out.put(&datagram)
+    })
+}
+
+/// Get the milliseconds from the last call until `plasmid_gossiper_transmit` has work, if nothing
+/// arrives and nothing is written. They are at most 1,000.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_timeout(
+    gossiper: *const plasmid_gossiper,
+    ms: *mut u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, ms) = unsafe { (Ref::new(gossiper), Out::new("ms", ms)) };
+    gossiper.call(|state| {
+        let timeout = if state.pending.is_empty() { millis(state.gossiper.timeout()) } else { 0 };
+        ms.required()?.put(timeout);
+        Ok(())
+    })
+}
+
+/// Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
+/// stop when a member that stays has confirmed the host's whole state, or when no live member and
+/// no seed is left to tell.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_has_left(
+    gossiper: *const plasmid_gossiper,
+    flag: *mut u32,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, flag) = unsafe { (Ref::new(gossiper), Out::new("flag", flag)) };
+    gossiper.call(|state| {
+        flag.required()?.put((state.pending.is_empty() && state.gossiper.has_left()?).into());
+        Ok(())
+    })
+}

@@ -1,0 +1,107 @@
+// Gossipers and marks: invalid arguments, short buffers, threads, forks and ownership.
+
+#define _POSIX_C_SOURCE 200809L
+
+#include <pthread.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "arguments.h"
+#include "hosts.h"
+
+static uint64_t now, ms;
+static uint32_t flag;
+static char to[PLASMID_MAX_ADDRESS_BYTES];
+static size_t to_len;
+static plasmid_gossiper *gossiper;
+
+static plasmid_status into_out(void *start, size_t cap, size_t *length) {
+  return plasmid_gossiper_transmit(gossiper, start, cap, length, to, sizeof to, &to_len, now);
+}
+
+static plasmid_status into_address(void *start, size_t cap, size_t *length) {
+  return plasmid_gossiper_transmit(gossiper, out, sizeof out, &len, start, cap, length, now);
+}
+
+static void wrong_arguments(plasmid_host *host) {
+  const plasmid_gossiper_options small = {.budget = 511};
+  FAILS(gossiper, plasmid_gossiper_new(NULL, BYTES("a"), NULL, &created));
+  FAILS(gossiper, plasmid_gossiper_new(host, NULL, 1, NULL, &created));
+  FAILS_WITH(PLASMID_BUFFER_TOO_SHORT, gossiper,
+             plasmid_gossiper_new(host, BYTES("a"), &small, &created));
+  INVALID(plasmid_gossiper_new(host, BYTES("a"), NULL, NULL));
+  INVALID(plasmid_gossiper_add_seed(gossiper, "a", TOO_LONG));
+  CHECK_STATUS(PLASMID_LIMIT, plasmid_gossiper_add_seed(gossiper, NULL, 0));
+  INVALID(plasmid_gossiper_receive(gossiper, NULL, 1, BYTES("b"), now));
+  INVALID(plasmid_gossiper_receive(gossiper, BYTES("x"), NULL, 1, now));
+  INVALID(plasmid_gossiper_receive(gossiper, BYTES("x"), BYTES("b"), now / 1000));
+  WRONG_BUFFERS(into_out);
+  WRONG_BUFFERS(into_address);
+  INVALID(plasmid_gossiper_timeout(gossiper, NULL));
+  INVALID(plasmid_gossiper_has_left(gossiper, NULL));
+  INVALID(plasmid_host_mark(host, BYTES("b"), 0));
+  INVALID(plasmid_host_mark(host, NULL, 1, PLASMID_MEMBER_FAILED));
+  INVALID(plasmid_host_member_state(host, BYTES("a"), NULL));
+  plasmid_gossiper_free(NULL);
+}
+
+static void a_short_buffer_loses_nothing(void) {
+  OK(plasmid_gossiper_add_seed(gossiper, BYTES("there")));
+  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, into_out(out, 1, &len));
+  const size_t needed = len;
+  CHECK(needed > 1 && to_len == 5);
+  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, into_address(to, 4, &to_len));
+  OK(plasmid_gossiper_timeout(gossiper, &ms));
+  CHECK(ms == 0 && len == needed && to_len == 5);
+  OK(into_out(out, needed, &len));
+  CHECK(len == needed && IS("there", to, to_len));
+  while (len > 0) OK(into_out(out, sizeof out, &len));
+  CHECK(to_len == 0);
+}
+
+// The times arrive out of order, as those of threads do.
+static void *write_and_transmit(void *host) {
+  char data[PLASMID_DATAGRAM_BYTES], address[5];
+  size_t data_len, address_len;
+  for (uint64_t i = 0; i < 200; i++) {
+    OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
+    OK(plasmid_gossiper_transmit(gossiper, data, sizeof data, &data_len, address, sizeof address,
+                                 &address_len, now + i % 2 * 100));
+  }
+  return NULL;
+}
+
+static void threads_do_not_speed_up_the_clock(plasmid_host *host) {
+  pthread_t other;
+  OK(plasmid_host_set_expiring(host, BYTES("lease"), BYTES("v"), 1000, NULL));
+  CHECK(pthread_create(&other, NULL, write_and_transmit, host) == 0);
+  write_and_transmit(host);
+  CHECK(pthread_join(other, NULL) == 0);
+  OK(plasmid_host_get(host, BYTES("lease"), out, sizeof out, &len));
+}
+
+static void a_child_cannot_gossip(void) {
+  int status;
+  if (fork() == 0) _exit(into_out(out, sizeof out, &len) != PLASMID_CONFLICT);
+  CHECK(wait(&status) > 0 && status == 0);
+}
+
+int main(void) {
+  plasmid_host *host = host_of("a", NULL);
+  now = (uint64_t)time(NULL) * 1000;
+  OK(plasmid_gossiper_new(host, BYTES("here"), NULL, &gossiper));
+  wrong_arguments(host);
+  a_short_buffer_loses_nothing();
+  a_child_cannot_gossip();
+  threads_do_not_speed_up_the_clock(host);
+
+  OK(plasmid_host_close(host));
+  CHECK_STATUS(PLASMID_CLOSED, plasmid_host_mark(host, BYTES("b"), PLASMID_MEMBER_FAILED));
+  plasmid_host_free(host);
+  CHECK_STATUS(PLASMID_CLOSED, into_out(out, sizeof out, &len));
+  OK(plasmid_gossiper_has_left(gossiper, &flag));
+  CHECK(flag == 0);
+  plasmid_gossiper_free(gossiper);
+  return 0;
+}
