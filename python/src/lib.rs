@@ -9,11 +9,13 @@ mod answer;
 mod argument;
 mod batch;
 mod change;
+mod clock;
 mod config;
 mod deprecated;
 mod error;
 mod exit;
 mod gossip;
+mod gossiper;
 mod green;
 mod host;
 mod json;
@@ -46,6 +48,8 @@ mod _native {
 
     #[pymodule_export]
     use crate::batch::Batch;
+    #[pymodule_export]
+    use crate::gossiper::Gossiper;
     #[pymodule_export]
     use crate::host::Host;
     #[pymodule_export]

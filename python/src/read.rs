@@ -114,6 +114,13 @@ impl Host {
         self.read_participant(py, Some(participant), |one| one.status().name())
     }
 
+    /// Return `"alive"`, `"suspect"`, `"failed"` or `"stopped"`, or None if the participant is not
+    /// present. The state comes from the host's node or gossiper, or from `mark`.
+    fn member_state(&self, py: Python<'_>, participant: Key) -> PyResult<Option<&'static str>> {
+        let state = self.host.detached(py, |host| Ok(host.member_state(&*participant)?))?;
+        Ok(state.map(plasmid::MemberState::name))
+    }
+
     /// Return the sorted keys of `participant` (by default, this host).
     #[pyo3(signature = (participant=None))]
     fn keys(&self, py: Python<'_>, participant: Option<Key>) -> Result<Vec<Text>, CallError> {

@@ -1,21 +1,18 @@
 //! The methods of `Host` that write under its id. None of them works in a forked child.
 
-use std::ops::Range;
 use std::time::Duration;
 
-use plasmid::Error;
 use plasmid::core::{self, persist};
-use pyo3::exceptions::{PyKeyError, PyValueError};
+use plasmid::{Error, MemberState};
+use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
 
 use crate::argument::{Key, Unsigned};
 use crate::batch::Batch;
+use crate::clock::checked_time;
+use crate::config::position;
 use crate::error::{CallError, UnknownParticipantError};
 use crate::host::Host;
-
-/// The Unix times of the years 2001 to 2286, in seconds. Read as milliseconds, they would fall in
-/// early 1970, so `tick` treats them as a mix-up of units.
-const PLAUSIBLE_UNIX_SECONDS: Range<u64> = 1_000_000_000..10_000_000_000;
 
 #[pymethods]
 impl Host {
@@ -87,19 +84,13 @@ impl Host {
     /// cannot be written, and `ClosedError` after `close`.
     ///
     /// `now_ms` is for tests, and for programs with a clock of their own: the milliseconds since
-    /// 1970. Raises `ValueError` for a number that looks like seconds.
+    /// 1970. Raises `ValueError` for a number that looks like seconds, unless the host has a time
+    /// base of its own, such as an uptime with `generation_ahead_ms=0`.
     #[pyo3(signature = (now_ms=None))]
     fn tick(&self, py: Python<'_>, now_ms: Option<Unsigned>) -> PyResult<()> {
-        if let Some(Unsigned(now)) = now_ms
-            && PLAUSIBLE_UNIX_SECONDS.contains(&now)
-        {
-            return Err(PyValueError::new_err(format!(
-                "now_ms is {now}, which looks like seconds: call tick() for the time of the \
-                 system, or pass milliseconds"
-            )));
-        }
-        let result = self.host.detached(py, |host| match now_ms {
-            Some(now) => Ok(host.tick_at(Duration::from_millis(now.0))?),
+        let now = checked_time(py, &self.host, "tick()", now_ms)?;
+        let result = self.host.detached(py, |host| match now {
+            Some(now) => Ok(host.tick_at(now)?),
             None => Ok(host.tick()?),
         });
         Ok(result.inspect(|()| self.host.log_new_warnings(py))?)
@@ -158,6 +149,21 @@ impl Host {
             return Err(UnknownParticipantError::new_err(text));
         }
         Ok(evicted?)
+    }
+
+    /// Set the state of another member: `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
+    ///
+    /// This is for programs with a failure detector of their own. `get_from_alive`, live views and
+    /// the change feed follow the state. It is neither gossiped nor stored. A member that starts a
+    /// new generation is alive again. For the host itself, and for a participant that is not
+    /// present, this does nothing.
+    ///
+    /// Raises `ValueError` for another state, and for the host of a node.
+    fn mark(&self, py: Python<'_>, participant: Key, state: &str) -> PyResult<()> {
+        use MemberState::{Alive, Failed, Stopped, Suspect};
+        let states = [Alive, Suspect, Failed, Stopped];
+        let state = states[position("state", &states.map(MemberState::name), state)?];
+        Ok(self.host.detached(py, |host| Ok(host.mark(&*participant, state)?))?)
     }
 
     pub(crate) fn __setitem__(

@@ -114,3 +114,18 @@ def test_every_child_can_create_a_host() -> None:
     assert [ours.recv_bytes() for _ in range(3)] == [b"v", b"w", b"w"]
     process.join()
     assert process.exitcode == 0
+
+
+def test_a_forked_child_cannot_use_the_gossiper_of_its_parent() -> None:
+    gossiper = plasmid.Gossiper(plasmid.Host("a"), address="here", seeds=["there"])
+
+    def gossip() -> None:
+        for call in gossiper.transmit, gossiper.timeout_ms:
+            with pytest.raises(plasmid.ConflictError):
+                call()
+
+    process = FORK.Process(target=gossip)
+    process.start()
+    process.join()
+    assert process.exitcode == 0
+    assert gossiper.transmit()[0][0] == "there"

@@ -113,6 +113,15 @@ def test_tick_refuses_seconds() -> None:
     assert host.last_heard("a") == 0
 
 
+@pytest.mark.parametrize(("ahead_ms", "first_day"), [(0, 0), (0, 12), (3_600_000, 0)])
+def test_tick_accepts_an_uptime(ahead_ms: int, first_day: int) -> None:
+    host, day_ms = plasmid.Host("a", generation_ahead_ms=ahead_ms), 86_400_000
+    for day in range(first_day, 120):
+        host.tick(day * day_ms)
+        assert host.get("lease") is None
+        host.set("lease", day, ttl_ms=1000)
+
+
 def test_tick_without_a_time_uses_the_system_clock() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     b["k"] = "v"

@@ -253,6 +253,11 @@ def streams(host: plasmid.Host) -> None:
         assert_type(end.rounds, int)
 
 
+def gossipers(text: plasmid.Host, binary: plasmid.Host[bytes]) -> None:
+    assert_type(plasmid.Gossiper(text, address="a").transmit(), list[tuple[str, bytes]])
+    assert_type(plasmid.Gossiper(binary, address="a").transmit(), list[tuple[bytes, bytes]])
+
+
 def errors() -> None:
     try:
         plasmid.Host("")

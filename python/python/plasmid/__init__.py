@@ -17,6 +17,7 @@ Processes with the same cluster name find each other. `Node` explains how to con
 - `new_secret` generates a cluster's secret. `plasmid.errors` has `Error` and all other exceptions.
 - `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`. It uses
   `DurableState`, `LocalState`, `Batch`, `Answer`, `Stream` and `Exchange`.
+- `Gossiper` runs a whole cluster of hosts over any transport of datagrams.
 - `plasmid.aio` runs rounds over asyncio streams.
 """
 
@@ -41,6 +42,7 @@ from ._messages import Messages as Messages
 from ._native import Batch as Batch
 from ._native import DurableState as DurableState
 from ._native import Exchange as Exchange
+from ._native import Gossiper as Gossiper
 from ._native import Host as Host
 from ._native import LocalState as LocalState
 from ._native import Node as Node

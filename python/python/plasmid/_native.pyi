@@ -34,11 +34,13 @@ _Json: TypeAlias = dict[str, Any] | list[Any] | tuple[Any, ...] | None
 _D = TypeVar("_D")
 
 _Status: TypeAlias = Literal["present", "left", "evicted"]
+_MemberState: TypeAlias = Literal["alive", "suspect", "failed", "stopped"]
 
 __all__ = [
     "Batch",
     "DurableState",
     "Exchange",
+    "Gossiper",
     "Host",
     "LocalState",
     "Node",
@@ -845,7 +847,8 @@ class Host(Generic[T]):
         cannot be written, and `ClosedError` after `close`.
 
         `now_ms` is for tests, and for programs with a clock of their own: the milliseconds since
-        1970. Raises `ValueError` for a number that looks like seconds.
+        1970. Raises `ValueError` for a number that looks like seconds, unless the host has a time
+        base of its own, such as an uptime with `generation_ahead_ms=0`.
         """
     def compact(self, up_to: int | None = None) -> int:
         """Remove the host's own tombstones and replaced values up to the version `up_to` (by
@@ -876,6 +879,16 @@ class Host(Generic[T]):
 
         Raises `LimitError` if no greater generation is left, and `ClosedError` and `StoreError` as
         `set` does.
+        """
+    def mark(self, participant: _Key, state: _MemberState) -> None:
+        """Set the state of another member: `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
+
+        This is for programs with a failure detector of their own. `get_from_alive`, live views and
+        the change feed follow the state. It is neither gossiped nor stored. A member that starts a
+        new generation is alive again. For the host itself, and for a participant that is not
+        present, this does nothing.
+
+        Raises `ValueError` for another state, and for the host of a node.
         """
     def evict(self, participant: _Key) -> int:
         """Evict a participant that is permanently gone. All hosts drop its map within a minute.
@@ -942,6 +955,10 @@ class Host(Generic[T]):
         `status` is `"present"`, `"left"`, `"evicted"`, or None for all.
 
         A participant is unknown to other hosts until its first write.
+        """
+    def member_state(self, participant: _Key) -> _MemberState | None:
+        """Return `"alive"`, `"suspect"`, `"failed"` or `"stopped"`, or None if the participant is
+        not present. The state comes from the host's node or gossiper, or from `mark`.
         """
     def status(self, participant: _Key) -> _Status | None:
         """Return `"present"`, `"left"` or `"evicted"`, or None if the participant is unknown."""
@@ -1357,6 +1374,85 @@ class Batch:
         traceback: TracebackType | None,
         /,
     ) -> None: ...
+
+@final
+class Gossiper(Generic[T]):
+    """Runs a whole cluster over your own transport of datagrams. It finds the peers of a host,
+    keeps it up to date, and notices which members have failed. It has no thread and no socket.
+
+        gossiper = plasmid.Gossiper(host, address="10.0.0.7:7000", seeds=["10.0.0.8:7000"])
+
+        gossiper.receive(datagram, sender)  # for each datagram that arrives
+        for address, datagram in gossiper.transmit():  # then, after a write, and at the timeout
+            send(address, datagram)
+        gossiper.timeout_ms()  # the time until the next `transmit`
+
+    An address is 1 to 255 bytes that your program can send to. It has the type of the host's ids.
+    The gossiper ticks its host. It is thread-safe, so a thread that has written a key can call
+    `transmit` at once. In a forked child, it raises `ConflictError`.
+
+    Arguments:
+
+    - `host`: a host without a node, and without another gossiper.
+    - `address`: where the other members reach this one.
+    - `seeds`: addresses at which members may be found. One is enough, and it may be the own one.
+    - `budget`: the maximum size of a datagram. It must be the same for all members.
+    - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day.
+    - `bytes_per_second`: the most that this member sends on average. 0 is no limit.
+    - `failure_timeout_ms`: for how long this member can be silent before the others show it as
+      failed. By default, that is the longest of 10 seconds, ten intervals, and the time to send ten
+      full datagrams.
+    - `evict_after_ms`: stands in for the host's option, if the host has none. 0 evicts nobody. The
+      default is 360 failure timeouts, and at least an hour.
+
+    Raises `LimitError` if an address or a time is out of range, `BudgetError` as `Host.initiate`
+    does, and `ValueError` for the host of a node.
+    """
+
+    def __new__(
+        cls,
+        host: Host[T],
+        address: _Key,
+        *,
+        seeds: Iterable[_Key] = (),
+        budget: int = 1200,
+        interval_ms: int = 1000,
+        bytes_per_second: int = 0,
+        failure_timeout_ms: int | None = None,
+        evict_after_ms: int | None = None,
+    ) -> Gossiper[T]: ...
+    def __class_getitem__(cls, key: object) -> GenericAlias: ...
+    def add_seed(self, address: _Key) -> None:
+        """Add an address at which a member may be found. The next `transmit` calls it.
+
+        Raises `LimitError` unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+        """
+    def receive(self, datagram: Buffer, sender: _Key, now_ms: int | None = None) -> None:
+        """Handle a datagram from the address `sender`. Call `transmit` next.
+
+        Anybody can send a datagram, so an invalid one raises nothing. The host counts it in
+        `refused_messages`, and logs a warning at most once a minute.
+
+        `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+        """
+    def transmit(self, now_ms: int | None = None) -> list[tuple[T, bytes]]:
+        """Return a list of `(address, datagram)` to send now. Call this after `receive`, after a
+        write, and at the timeout. For a host with a file, it can wait for the disk.
+
+        Addresses come from peers, so drop a datagram whose address you cannot use. Invalid UTF-8 is
+        decoded with `surrogateescape`.
+
+        `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+        """
+    def timeout_ms(self) -> int:
+        """Return the milliseconds from the last call until `transmit` has work, if nothing arrives
+        and nothing is written. They are 0 to 1,000.
+        """
+    @property
+    def has_left(self) -> bool:
+        """Whether the program can stop after `Host.leave`. That is so when a member that stays has
+        confirmed the host's whole state, or when no live member and no seed is left to tell.
+        """
 
 @final
 class Stream:

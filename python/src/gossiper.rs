@@ -1,0 +1,178 @@
+//! The class `Gossiper`: a whole cluster over the program's own transport of datagrams.
+
+use std::time::Duration;
+
+use plasmid::{Error, GossiperConfig};
+use pyo3::prelude::*;
+
+use crate::argument::{Bytes, Key, Unsigned, items};
+use crate::clock::checked_time;
+use crate::error::CallError;
+use crate::host::Host;
+use crate::text::Text;
+use crate::threads::{HostHandle, Locked};
+
+/// Runs a whole cluster over your own transport of datagrams. It finds the peers of a host, keeps
+/// it up to date, and notices which members have failed. It has no thread and no socket.
+///
+///     gossiper = plasmid.Gossiper(host, address="10.0.0.7:7000", seeds=["10.0.0.8:7000"])
+///
+///     gossiper.receive(datagram, sender)  # for each datagram that arrives
+///     for address, datagram in gossiper.transmit():  # then, after a write, and at the timeout
+///         send(address, datagram)
+///     gossiper.timeout_ms()  # the time until the next `transmit`
+///
+/// An address is 1 to 255 bytes that your program can send to. It has the type of the host's ids.
+/// The gossiper ticks its host. It is thread-safe, so a thread that has written a key can call
+/// `transmit` at once. In a forked child, it raises `ConflictError`.
+///
+/// Arguments:
+///
+/// - `host`: a host without a node, and without another gossiper.
+/// - `address`: where the other members reach this one.
+/// - `seeds`: addresses at which members may be found. One is enough, and it may be the own one.
+/// - `budget`: the maximum size of a datagram. It must be the same for all members.
+/// - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day.
+/// - `bytes_per_second`: the most that this member sends on average. 0 is no limit.
+/// - `failure_timeout_ms`: for how long this member can be silent before the others show it as
+///   failed. By default, that is the longest of 10 seconds, ten intervals, and the time to send ten
+///   full datagrams.
+/// - `evict_after_ms`: stands in for the host's option, if the host has none. 0 evicts nobody. The
+///   default is 360 failure timeouts, and at least an hour.
+///
+/// Raises `LimitError` if an address or a time is out of range, `BudgetError` as `Host.initiate`
+/// does, and `ValueError` for the host of a node.
+#[pyclass(frozen, generic, module = "plasmid._native")]
+pub(crate) struct Gossiper {
+    gossiper: Locked<plasmid::Gossiper>,
+    /// Keeps the host open.
+    host: HostHandle,
+    address: Vec<u8>,
+}
+
+/// The argument `seeds`.
+struct Seeds(Vec<Vec<u8>>);
+
+impl FromPyObject<'_, '_> for Seeds {
+    type Error = PyErr;
+
+    fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
+        let seeds = items(&object, "a list of addresses")?;
+        seeds.map(|seed| Ok(seed?.extract::<Key>()?.to_vec())).collect::<PyResult<_>>().map(Seeds)
+    }
+}
+
+impl Gossiper {
+    /// Runs `work` without the GIL, after the calls of other threads.
+    fn detached<R: Send>(
+        &self,
+        py: Python<'_>,
+        work: impl FnOnce(&mut plasmid::Gossiper) -> Result<R, Error> + Send,
+    ) -> PyResult<R> {
+        // In a forked child, the lock may never be released.
+        if self.host.inner().is_inherited() {
+            return Err(CallError::Host(Error::Forked).into());
+        }
+        Ok(self.gossiper.detached(py, |gossiper| Ok(work(gossiper)?))?)
+    }
+}
+
+#[pymethods]
+impl Gossiper {
+    #[new]
+    #[pyo3(signature = (
+        host, address, *, seeds=None, budget=None, interval_ms=None, bytes_per_second=None,
+        failure_timeout_ms=None, evict_after_ms=None,
+    ))]
+    #[pyo3(text_signature = "(host, address, *, seeds=(), budget=1200, interval_ms=1000, \
+                             bytes_per_second=0, failure_timeout_ms=None, evict_after_ms=None)")]
+    #[expect(clippy::too_many_arguments, reason = "Python passes them by name")]
+    fn new(
+        host: &Bound<'_, Host>,
+        address: Key,
+        seeds: Option<Seeds>,
+        budget: Option<Unsigned>,
+        interval_ms: Option<Unsigned>,
+        bytes_per_second: Option<Unsigned>,
+        failure_timeout_ms: Option<Unsigned>,
+        evict_after_ms: Option<Unsigned>,
+    ) -> PyResult<Self> {
+        let time = |ms: Unsigned| Duration::from_millis(ms.0);
+        let mut config = GossiperConfig::new(&*address);
+        config.seeds = seeds.map(|seeds| seeds.0).unwrap_or_default();
+        config.budget = budget.map_or(config.budget, |budget| budget.size());
+        config.interval = interval_ms.map_or(config.interval, time);
+        config.bytes_per_second = bytes_per_second.map_or(0, |rate| rate.0);
+        config.failure_timeout = failure_timeout_ms.map(time);
+        config.evict_after = evict_after_ms.map(time);
+        let (py, host) = (host.py(), host.get().host.clone());
+        let gossiper = host.detached(py, |host| Ok(plasmid::Gossiper::new(host, config)?))?;
+        Ok(Gossiper { gossiper: Locked::new(gossiper), host, address: address.to_vec() })
+    }
+
+    /// Add an address at which a member may be found. The next `transmit` calls it.
+    ///
+    /// Raises `LimitError` unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+    fn add_seed(&self, py: Python<'_>, address: Key) -> PyResult<()> {
+        self.detached(py, |gossiper| gossiper.add_seed(&*address))
+    }
+
+    /// Handle a datagram from the address `sender`. Call `transmit` next.
+    ///
+    /// Anybody can send a datagram, so an invalid one raises nothing. The host counts it in
+    /// `refused_messages`, and logs a warning at most once a minute.
+    ///
+    /// `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+    #[pyo3(signature = (datagram, sender, now_ms=None))]
+    fn receive(
+        &self,
+        py: Python<'_>,
+        datagram: Bytes,
+        sender: Key,
+        now_ms: Option<Unsigned>,
+    ) -> PyResult<()> {
+        let now = checked_time(py, &self.host, "receive(datagram, sender)", now_ms)?;
+        self.detached(py, |gossiper| match now {
+            Some(now) => gossiper.receive_at(&datagram, &*sender, now),
+            None => gossiper.receive(&datagram, &*sender),
+        })?;
+        self.host.log_new_warnings(py);
+        Ok(())
+    }
+
+    /// Return a list of `(address, datagram)` to send now. Call this after `receive`, after a
+    /// write, and at the timeout. For a host with a file, it can wait for the disk.
+    ///
+    /// Addresses come from peers, so drop a datagram whose address you cannot use. Invalid UTF-8 is
+    /// decoded with `surrogateescape`.
+    ///
+    /// `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+    #[pyo3(signature = (now_ms=None))]
+    fn transmit(&self, py: Python<'_>, now_ms: Option<Unsigned>) -> PyResult<Vec<(Text, Vec<u8>)>> {
+        let now = checked_time(py, &self.host, "transmit()", now_ms)?;
+        let datagrams = self.detached(py, |gossiper| match now {
+            Some(now) => gossiper.transmit_at(now),
+            None => gossiper.transmit(),
+        })?;
+        self.host.log_new_warnings(py);
+        Ok(datagrams.into_iter().map(|(to, bytes)| (self.host.output.wrap(to), bytes)).collect())
+    }
+
+    /// Return the milliseconds from the last call until `transmit` has work, if nothing arrives and
+    /// nothing is written. They are 0 to 1,000.
+    fn timeout_ms(&self, py: Python<'_>) -> PyResult<u64> {
+        self.detached(py, |gossiper| Ok(gossiper.timeout().as_millis() as u64))
+    }
+
+    /// Whether the program can stop after `Host.leave`. That is so when a member that stays has
+    /// confirmed the host's whole state, or when no live member and no seed is left to tell.
+    #[getter]
+    fn has_left(&self, py: Python<'_>) -> PyResult<bool> {
+        self.detached(py, |gossiper| gossiper.has_left())
+    }
+
+    fn __repr__(&self, py: Python<'_>) -> PyResult<String> {
+        let address = self.host.output.object(py, &self.address)?.repr()?;
+        Ok(format!("plasmid.Gossiper(address={address})"))
+    }
+}
