@@ -37,4 +37,11 @@ class Handle {
   }
 }
 
+/**
+ * The handle of each `Host`, for classes that take a host as an argument.
+ * @type {WeakMap<object, Handle>}
+ */
+const handles = new WeakMap()
+
 exports.Handle = Handle
+exports.handles = handles

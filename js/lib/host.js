@@ -12,7 +12,7 @@ const { Batch } = require('./batch.js')
 const { Changes, checkSelection, readPage } = require('./changes.js')
 const { encode, encodeName } = require('./encoding.js')
 const { emitChanges } = require('./events.js')
-const { Handle } = require('./handle.js')
+const { Handle, handles } = require('./handle.js')
 const { Live } = require('./live.js')
 const { Maps } = require('./maps.js')
 const { readMessages } = require('./messages.js')
@@ -42,7 +42,7 @@ const DEFAULT_BUDGET = 1200
  * its peers. Every host can write the map `shared`.
  *
  * A `Node` gossips by itself. With a plain `Host`, your program provides the transport: use
- * `createStream` and `exchange` for streams, or `initiate` and `receive` for datagrams.
+ * `createStream` and `exchange` for streams, or a `Gossiper` for datagrams.
  *
  * The host emits a `change` event for each `Change` that happens after a listener is added. Events
  * are asynchronous, so the last ones can arrive after `close`. To receive the existing state too,
@@ -67,6 +67,7 @@ class Host extends Maps {
     const handle = id instanceof Handle ? id : openHost(id, checkOptions(options))
     super(handle)
     this.#handle = handle
+    handles.set(this, handle)
     this.#shared = new SharedMap(handle)
     this.#promises = new HostPromises(handle)
     this.#watchListeners = emitChanges(this, handle)
@@ -196,6 +197,18 @@ class Host extends Maps {
    */
   evict(participant) {
     return native.evict(this.#handle.forChange(), encodeName(participant))
+  }
+
+  /**
+   * Set the state of another member, for programs with a failure detector of their own. Live views
+   * and changes follow the state. It is neither gossiped nor stored. This does nothing for a
+   * participant that is not present, and throws on a node.
+   * @param {Word} participant
+   * @param {'alive' | 'suspect' | 'failed' | 'stopped'} state
+   */
+  mark(participant, state) {
+    const id = encodeName(participant)
+    native.mark(this.#handle.forChange(), id, checkType('state', state, 'string'))
   }
 
   /**

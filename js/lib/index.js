@@ -5,6 +5,7 @@ const { Batch } = require('./batch.js')
 const { Changes } = require('./changes.js')
 const { PlasmidError } = require('./errors.js')
 const { Follower, follow } = require('./follow.js')
+const { Gossiper } = require('./gossiper.js')
 const { Host } = require('./host.js')
 const { Live } = require('./live.js')
 const { native } = require('./native.js')
@@ -60,6 +61,7 @@ const { Totals } = require('./totals.js')
  * @template {Encoding} [E='utf8']
  * @typedef {import('./follow-changes.js').FollowerChange<E>} FollowerChange
  */
+/** @typedef {import('./gossiper.js').GossiperOptions} GossiperOptions */
 /** @typedef {import('./publish.js').PublishOptions} PublishOptions */
 
 /**
@@ -77,6 +79,7 @@ exports.DurableState = DurableState
 exports.Exchange = Exchange
 exports.Follower = Follower
 exports.GossipStream = GossipStream
+exports.Gossiper = Gossiper
 exports.Host = Host
 exports.Live = Live
 exports.LocalState = LocalState

@@ -171,6 +171,16 @@ class Maps extends EventEmitter {
   }
 
   /**
+   * The state of a member, or `undefined` if the participant is not present. It comes from the node
+   * or the gossiper, or from `mark`.
+   * @param {Word} participant
+   * @returns {'alive' | 'suspect' | 'failed' | 'stopped' | undefined}
+   */
+  memberState(participant) {
+    return native.memberState(this.#handle.host, encodeName(participant)) ?? undefined
+  }
+
+  /**
    * The status of a participant, or `undefined` if the participant is unknown.
    * @param {Word} participant
    * @returns {'present' | 'left' | 'evicted' | undefined}

@@ -15,6 +15,7 @@ mod changes;
 mod error;
 mod follow;
 mod gossip;
+mod gossiper;
 mod handle;
 mod host;
 mod hot;

@@ -135,7 +135,7 @@ test-wasm: $(if $(WASM),wasm js-types examples-js recordings) ## The browser mod
 ifneq ($(WASM),)
 	cd js && $(node-test) test/package.test.js test/wasm/package.test.js
 	$(call test-on-wasm,recordings original wasm/module,BUNDLE=1)
-	$(call test-on-wasm,host changes follow)
+	$(call test-on-wasm,host changes follow gossiper)
 else
 	@echo 'SKIPPED: the tests of the browser module. To run them, $(wasm-fix)'
 endif
