@@ -1,48 +1,41 @@
-"""A host without a node: it gossips with one peer over UDP, and prints all writes.
+"""A member of a cluster over UDP. It prints all writes and failures.
 
-Usage: udp.py PORT PEER_PORT [FILE], like c/udp.c. FILE becomes the key "file".
+Usage: udp.py PORT SEED_PORT [FILE], like c/udp.c. FILE becomes the key "file".
 """
 
 import socket
 import sys
-import time
+from contextlib import suppress
 from pathlib import Path
 
 import plasmid
 
-BUDGET = 1200  # the most bytes in a message, so that it fits into one packet
-
-port, peer_port, *files = sys.argv[1:]
-host = plasmid.Host(port, encoding="bytes")
+own, seed, *files = sys.argv[1:]
+host = plasmid.Host(own, encoding="bytes")
+gossiper = plasmid.Gossiper(host, address=f"127.0.0.1:{own}", seeds=[f"127.0.0.1:{seed}"])
 host["load"] = 17
 for file in files:
     host["file"] = Path(file).read_bytes()
 
 udp = socket.socket(type=socket.SOCK_DGRAM)
-udp.bind(("127.0.0.1", int(port)))
-udp.connect(("127.0.0.1", int(peer_port)))
-cursor, next_round = None, 0.0
+udp.bind(("127.0.0.1", int(own)))
+cursor = None
 
 while True:
-    try:
-        if (rest := next_round - time.monotonic()) <= 0:
-            next_round = time.monotonic() + 1
-            host.tick()
-            udp.send(host.initiate(BUDGET))
-        else:
-            udp.settimeout(rest)
-            answer = host.receive(udp.recv(1 << 16), BUDGET)
-            if answer:
-                udp.send(answer)  # a later round repairs any loss
-            if answer.again:
-                next_round = 0  # the peer has more to send
-    except (TimeoutError, ConnectionRefusedError):
-        pass  # the peer is quiet, or does not run yet
-    except plasmid.Error as error:
-        print("udp:", error, file=sys.stderr)  # a refused datagram changes nothing
+    for address, datagram in gossiper.transmit():
+        with suppress(Exception):  # a peer can have an address that this socket cannot use
+            ip, port = address.split(b":")
+            udp.sendto(datagram, (ip, int(port)))
 
     changes, cursor = host.changes(cursor)
     for change in changes:
         if change.kind == "set":
             sys.stdout.buffer.write(b"%s: %s is %s\n" % change[1:4])
+        elif change.kind == "fail":
+            sys.stdout.buffer.write(b"%s: failed\n" % change.participant)
     sys.stdout.flush()
+
+    udp.settimeout(gossiper.timeout_ms() / 1000)
+    with suppress(OSError):  # nothing has arrived
+        datagram, sender = udp.recvfrom(1 << 16)
+        gossiper.receive(datagram, "{}:{}".format(*sender))

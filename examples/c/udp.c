@@ -1,5 +1,5 @@
-// A host without a node: it gossips with one peer over UDP, and prints all writes until SIGTERM.
-// Usage: udp PORT PEER_PORT [FILE]. Both ports are on 127.0.0.1. FILE becomes the key "file".
+// A member of a cluster over UDP. It prints all writes and failures until SIGTERM.
+// Usage: udp PORT SEED_PORT [FILE]. The seed is any member. FILE becomes the key "file".
 
 #define _POSIX_C_SOURCE 200809L
 
@@ -8,91 +8,81 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <sys/socket.h>
 #include <time.h>
-#include <unistd.h>
 
 static volatile sig_atomic_t must_stop;
 
 static void stop(int number) { must_stop = number; }
 
-static uint64_t now_ms(clockid_t clock) {
+static uint64_t now_ms(void) {
   struct timespec now;
-  clock_gettime(clock, &now);
+  clock_gettime(CLOCK_REALTIME, &now);
   return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static struct sockaddr_in loopback(const char *port) {
-  struct sockaddr_in address = {0};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons((uint16_t)atoi(port));
-  return address;
+static int parse(const char *text, struct sockaddr_in *address) {  // such as "127.0.0.1:9001"
+  char ip[16];
+  unsigned short port;
+  if (sscanf(text, "%15[^:]:%5hu", ip, &port) != 2) return 0;
+  *address = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(port)};
+  return inet_pton(AF_INET, ip, &address->sin_addr);
 }
 
-static void print(plasmid_slice bytes, const char *end) {
-  fwrite(bytes.data, 1, bytes.len, stdout);
-  fputs(end, stdout);
+static void print(plasmid_change change) {
+  if (change.kind != PLASMID_CHANGE_SET && change.kind != PLASMID_CHANGE_FAIL) return;
+  printf("%.*s: ", (int)change.participant.len, change.participant.data);
+  if (change.key.data) printf("%.*s is ", (int)change.key.len, change.key.data);
+  if (change.value.data) fwrite(change.value.data, 1, change.value.len, stdout);
+  puts(change.kind == PLASMID_CHANGE_FAIL ? "failed" : "");
+  fflush(stdout);
 }
 
 int main(int argc, char **argv) {
-  if (argc != 3 && argc != 4) return fprintf(stderr, "usage: udp PORT PEER_PORT [FILE]\n"), 2;
-  static char value[(1 << 20) + 1];  // the host refuses more than 1 MiB
+  if (argc != 3 && argc != 4) return fprintf(stderr, "usage: udp PORT SEED_PORT [FILE]\n"), 2;
+  static char data[(1 << 20) + 1];  // the host refuses a value of more than 1 MiB
   FILE *file = argc == 4 ? fopen(argv[3], "rb") : NULL;
   if (argc == 4 && !file) return perror(argv[3]), 1;
-  size_t value_len = file ? fread(value, 1, sizeof value, file) : 0;
+  size_t len = file ? fread(data, 1, sizeof data, file) : 0, to_len = 0;
   if (file) fclose(file);
 
-  struct sockaddr_in own = loopback(argv[1]), peer = loopback(argv[2]);
+  char own[32], seed[32], sender[32], to[PLASMID_MAX_ADDRESS_BYTES + 1];
+  snprintf(own, sizeof own, "127.0.0.1:%s", argv[1]);
+  snprintf(seed, sizeof seed, "127.0.0.1:%s", argv[2]);
+  struct sockaddr_in at;
   struct pollfd udp = {socket(AF_INET, SOCK_DGRAM, 0), POLLIN, 0};
-  if (bind(udp.fd, (struct sockaddr *)&own, sizeof own) ||
-      connect(udp.fd, (struct sockaddr *)&peer, sizeof peer))
-    return perror("udp"), 1;
+  if (!parse(own, &at)) return fprintf(stderr, "udp: %s is not a port\n", argv[1]), 2;
+  if (bind(udp.fd, (void *)&at, sizeof at)) return perror("udp"), 1;
   signal(SIGTERM, stop);
 
   plasmid_host *host;
   plasmid_changes *changes;
+  plasmid_gossiper *gossiper;
   plasmid_host_new(PLASMID_TEXT(argv[1]), NULL, &host);
   plasmid_host_changes(host, NULL, &changes);
+  plasmid_gossiper_new(host, PLASMID_TEXT(own), NULL, &gossiper);
+  plasmid_gossiper_add_seed(gossiper, PLASMID_TEXT(seed));
   plasmid_status status = plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
-  if (!status && argc == 4)
-    status = plasmid_host_set(host, PLASMID_TEXT("file"), value, value_len, NULL);
-
-  for (uint64_t next_round = 0; !status && !must_stop;) {
-    char message[PLASMID_DATAGRAM_BYTES];  // its size is the budget of this host
-    static char received[1 << 16];         // it holds any datagram, whatever the peer's budget is
-    size_t len = 0;
-    uint32_t again = 0;
-    uint64_t now = now_ms(CLOCK_MONOTONIC);
-    if (now >= next_round) {
-      next_round = now + 1000;
-      status = plasmid_host_tick(host, now_ms(CLOCK_REALTIME));
-      if (!status) status = plasmid_host_initiate(host, message, sizeof message, &len);
-    } else if (poll(&udp, 1, (int)(next_round - now)) > 0) {
-      ssize_t got = recv(udp.fd, received, sizeof received, 0);
-      if (got <= 0) continue;  // the peer does not run yet
-      // A datagram that the host refuses changes nothing, and has no answer.
-      plasmid_status refusal =
-          plasmid_host_receive(host, received, (size_t)got, message, sizeof message, &len, &again);
-      plasmid_perror("udp", host, refusal);
-      if (again) next_round = now;  // the peer has more to send
-    }
-    if (len > 0) send(udp.fd, message, len, 0);  // a later round repairs any loss
-
-    plasmid_change change;
-    while (plasmid_changes_next(changes, &change) == PLASMID_OK)
-      if (change.kind == PLASMID_CHANGE_SET) {
-        print(change.participant, ": ");
-        print(change.key, " is ");
-        print(change.value, "\n");
-      }
-    fflush(stdout);
-  }
+  if (!status && argc == 4) status = plasmid_host_set(host, PLASMID_TEXT("file"), data, len, NULL);
   plasmid_perror("udp", host, status);
 
+  for (uint64_t ms; !status && !must_stop; plasmid_perror("udp", gossiper, status)) {
+    for (plasmid_change change; !plasmid_changes_next(changes, &change);) print(change);
+    status = plasmid_gossiper_transmit(gossiper, data, sizeof data, &len, to, sizeof to - 1,
+                                       &to_len, now_ms());
+    to[to_len] = 0;
+    if (!status && len > 0) {
+      if (parse(to, &at)) sendto(udp.fd, data, len, 0, (void *)&at, sizeof at);
+    } else if (!status && !plasmid_gossiper_timeout(gossiper, &ms) && poll(&udp, 1, (int)ms) > 0) {
+      ssize_t got = recvfrom(udp.fd, data, sizeof data, 0, (void *)&at, &(socklen_t){sizeof at});
+      if (got < 0) continue;
+      snprintf(sender, sizeof sender, "%s:%d", inet_ntoa(at.sin_addr), ntohs(at.sin_port));
+      status =
+          plasmid_gossiper_receive(gossiper, data, (size_t)got, PLASMID_TEXT(sender), now_ms());
+    }
+  }
+
+  plasmid_gossiper_free(gossiper);
   plasmid_changes_free(changes);
   plasmid_host_free(host);
-  close(udp.fd);
   return status != PLASMID_OK;
 }

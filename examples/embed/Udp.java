@@ -1,84 +1,77 @@
-// A host without a node: it gossips with one peer over UDP, like examples/udp.py. It copies the
-// peer's key "file" to its own key "copy". Usage: java -cp jna.jar Udp.java PORT PEER_PORT
+// A member of a cluster over UDP, like examples/udp.py. It prints all writes and failures.
+// Usage: java -cp jna.jar Udp.java PORT SEED_PORT [FILE]. FILE becomes the key "file".
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.sun.jna.Library;
-import com.sun.jna.Native;
-import com.sun.jna.Pointer;
-import com.sun.jna.ptr.PointerByReference;
+import com.sun.jna.*;
 import java.io.IOException;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
-import java.net.PortUnreachableException;
-import java.net.SocketTimeoutException;
-import java.util.Arrays;
+import java.net.*;
+import java.nio.file.*;
 
 public final class Udp {
-  static final int OK = 0, BUDGET = 1200;
-  static final Plasmid C = Native.load("plasmid", Plasmid.class);
+  static final int NOT_FOUND = 1, CHANGE_SET = 1, CHANGE_FAIL = 10;
+  static final NativeLibrary C = NativeLibrary.getInstance("plasmid");
 
-  /** The part of plasmid.h that this program uses. On a 64-bit JVM, a size_t is a long. */
-  public interface Plasmid extends Library {
-    int plasmid_host_new(byte[] id, long idLen, Pointer config, PointerByReference host);
-    int plasmid_host_tick(Pointer host, long nowMs);
-    int plasmid_host_set(
-        Pointer host, byte[] key, long keyLen, byte[] value, long valueLen, long[] version);
-    int plasmid_host_get_from(
-        Pointer host, byte[] id, long idLen, byte[] key, long keyLen,
-        byte[] out, long cap, long[] len);
-    int plasmid_host_initiate(Pointer host, byte[] out, long cap, long[] len);
-    int plasmid_host_receive(
-        Pointer host, byte[] in, long inLen, byte[] out, long cap, long[] len, int[] again);
-    void plasmid_perror(String prefix, Pointer handle, int status);
+  @Structure.FieldOrder({"kind", "shared", "id", "idLen", "key", "keyLen", "value", "len", "rest"})
+  public static final class Change extends Structure {
+    public int kind, shared;
+    public Pointer id, key, value;
+    public long idLen, keyLen, len;
+    public long[] rest = new long[2];
   }
 
-  static void check(Pointer host, int status) {
-    C.plasmid_perror("udp", host, status);
-    if (status != OK) System.exit(1);
+  /** Calls a function of plasmid.h, and throws at an error. On a 64-bit JVM, a size_t is a long. */
+  static boolean call(String name, Object... arguments) {
+    int status = C.getFunction("plasmid_" + name).invokeInt(arguments);
+    if (status <= NOT_FOUND) return status != NOT_FOUND;
+    Object handle = arguments[0] instanceof Pointer ? arguments[0] : null;
+    C.getFunction("plasmid_perror").invokeVoid(new Object[] {name, handle, status});
+    throw new IllegalStateException(name + " has failed");
+  }
+
+  static void print(Pointer bytes, long len, String end) throws IOException {
+    System.out.write(bytes.getByteArray(0, (int) len));
+    System.out.print(end);
   }
 
   public static void main(String[] args) throws IOException {
-    byte[] id = args[0].getBytes(UTF_8), peer = args[1].getBytes(UTF_8);
-    byte[] file = "file".getBytes(UTF_8), copy = "copy".getBytes(UTF_8), copied = null;
-    byte[] message = new byte[BUDGET], value = new byte[1 << 20];
-    var created = new PointerByReference();
-    int status = C.plasmid_host_new(id, id.length, null, created);
-    Pointer host = created.getValue();
-    check(host, status);
+    var udp = new DatagramSocket(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[0])));
+    String own = "127.0.0.1:" + args[0], seed = "127.0.0.1:" + args[1];
+    Pointer[] host = {null}, changes = {null}, gossiper = {null};
+    call("host_new", args[0], (long) args[0].length(), null, host);
+    call("host_changes", host[0], null, changes);
+    call("gossiper_new", host[0], own, (long) own.length(), null, gossiper);
+    call("gossiper_add_seed", gossiper[0], seed, (long) seed.length());
+    call("host_set", host[0], "load", 4L, "17", 2L, null);
+    byte[] file = args.length > 2 ? Files.readAllBytes(Path.of(args[2])) : null;
+    if (file != null) call("host_set", host[0], "file", 4L, file, (long) file.length, null);
 
-    var own = new InetSocketAddress("127.0.0.1", Integer.parseInt(args[0]));
-    try (var udp = new DatagramSocket(own)) {
-      udp.connect(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[1])));
-      for (long nextRound = 0; ; ) {
-        long[] len = {0};
-        int[] again = {0};
-        long now = System.currentTimeMillis();
-        try {
-          if (now >= nextRound) {
-            nextRound = now + 1000;
-            check(host, C.plasmid_host_tick(host, now));
-            check(host, C.plasmid_host_initiate(host, message, BUDGET, len));
-          } else {
-            var got = new DatagramPacket(new byte[1 << 16], 1 << 16);
-            udp.setSoTimeout((int) (nextRound - now));
-            udp.receive(got);
-            byte[] in = got.getData();
-            status = C.plasmid_host_receive(host, in, got.getLength(), message, BUDGET, len, again);
-            C.plasmid_perror("udp", host, status); // a refused datagram changes nothing
-            if (again[0] != 0) nextRound = now; // the peer has more to send
-          }
-          if (len[0] > 0) udp.send(new DatagramPacket(message, (int) len[0]));
-        } catch (SocketTimeoutException | PortUnreachableException quiet) {
-          continue; // a later round repairs any loss
+    byte[] data = new byte[1200], to = new byte[255];
+    long[] len = {0}, toLen = {0}, ms = {0};
+    for (var change = new Change(); ; ) {
+      while (call("changes_next", changes[0], change)) {
+        if (change.kind == CHANGE_FAIL) print(change.id, change.idLen, ": failed\n");
+        if (change.kind != CHANGE_SET) continue;
+        print(change.id, change.idLen, ": ");
+        print(change.key, change.keyLen, " is ");
+        print(change.value, change.len, "\n");
+      }
+      long now = System.currentTimeMillis();
+      call("gossiper_transmit", gossiper[0], data, 1200L, len, to, 255L, toLen, now);
+      try {
+        if (len[0] > 0) {
+          var at = URI.create("udp://" + new String(to, 0, (int) toLen[0]));
+          var address = new InetSocketAddress(at.getHost(), at.getPort());
+          udp.send(new DatagramPacket(data, (int) len[0], address));
+          continue;
         }
-
-        if (C.plasmid_host_get_from(host, peer, peer.length, file, 4, value, 1 << 20, len) == OK
-            && !Arrays.equals(copied, Arrays.copyOf(value, (int) len[0]))) {
-          copied = Arrays.copyOf(value, (int) len[0]);
-          check(host, C.plasmid_host_set(host, copy, copy.length, copied, copied.length, null));
-        }
+        call("gossiper_timeout", gossiper[0], ms);
+        udp.setSoTimeout(Math.max(1, (int) ms[0]));
+        var got = new DatagramPacket(data, data.length);
+        udp.receive(got);
+        String sender = got.getAddress().getHostAddress() + ":" + got.getPort();
+        call("gossiper_receive", gossiper[0], data, (long) got.getLength(),
+            sender, (long) sender.length(), System.currentTimeMillis());
+      } catch (IOException | IllegalArgumentException ignored) {
+        // Nothing has arrived, or a peer has an address that this socket cannot use.
       }
     }
   }

@@ -73,13 +73,12 @@ def test_python_exchanges_a_binary_value_over_udp(prefix: Path, language: str) -
     peer: list[object]
     if language == "C":
         peer = [build(prefix, (EXAMPLES / "c/udp.c").read_text(), "-lplasmid"), other, own, file]
-        expected = {"python": f"{other}: file is ", "peer": f"{own}: file is "}
     else:
         source = EXAMPLES / "embed/Udp.java"
         flags = ["-Xlint:all", "-Werror", "-cp", JNA, "-d", str(prefix)]
         subprocess.run([need("javac"), *flags, source], check=True)
-        peer = ["java", "-cp", f"{JNA}:{prefix}", "Udp", other, own]
-        expected = {"python": f"{other}: copy is "}
+        peer = ["java", "-cp", f"{JNA}:{prefix}", "Udp", other, own, file]
+    expected = {"python": f"{other}: file is ", "peer": f"{own}: file is "}
     with (
         (prefix / "python").open("wb") as ours,
         (prefix / "peer").open("wb") as theirs,

@@ -47,7 +47,7 @@ class Fleet:
             kind, participant, *change = line.split(" ", 3)
             if kind == "set":
                 known[participant, change[0]] = change[1]
-            else:
+            elif kind not in ("suspect", "fail", "recover"):
                 known = {key: value for key, value in known.items() if key[0] != participant}
         return known
 

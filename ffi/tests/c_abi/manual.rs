@@ -109,24 +109,27 @@ fn the_loop_of_libuv_keeps_a_routing_table() {
 }
 
 #[test]
-fn two_hosts_gossip_over_udp() {
-    run_two_over_udp("c/udp.c", |peer| format!("{peer}: load is 17"));
+fn three_hosts_find_each_other_over_udp() {
+    run_over_udp::<3>("c/udp.c", |peer| format!("{peer}: load is 17"));
 }
 
 #[test]
 fn two_paced_hosts_gossip_over_udp() {
-    run_two_over_udp("c/paced.c", |peer| format!("has readings of {peer}"));
+    run_over_udp::<2>("c/paced.c", |peer| format!("has readings of {peer}"));
 }
 
-/// Runs an example twice, until each has printed the `line` about the other's port.
-fn run_two_over_udp(source: &str, line: fn(&str) -> String) {
+/// Runs an example `N` times. Each gets the port of the next one, and must print the `line` about
+/// the port of the one before it.
+fn run_over_udp<const N: usize>(source: &str, line: fn(&str) -> String) {
     let program = build(source, &[]);
-    let sockets = [(); 2].map(|()| UdpSocket::bind("127.0.0.1:0").expect("a free port"));
-    let [a, b] = sockets.map(|socket| socket.local_addr().expect("a socket").port().to_string());
-    let mut hosts =
-        [[&a, &b], [&b, &a]].map(|ports| Member::start(Command::new(&program).args(ports)));
-    hosts[0].expect(&line(&b));
-    hosts[1].expect(&line(&a));
+    let sockets = [(); N].map(|()| UdpSocket::bind("127.0.0.1:0").expect("a free port"));
+    let ports = sockets.map(|socket| socket.local_addr().expect("a socket").port().to_string());
+    let mut hosts: [Member; N] = std::array::from_fn(|at| {
+        Member::start(Command::new(&program).args([&ports[at], &ports[(at + 1) % N]]))
+    });
+    for (at, port) in ports.iter().enumerate() {
+        hosts[(at + 1) % N].expect(&line(port));
+    }
     for host in &mut hosts {
         host.signal(libc::SIGTERM);
         assert!(host.wait().success());
