@@ -24,6 +24,8 @@ func (c *call) run(object any) (any, error) {
 		return c.create(string(object))
 	case *plasmid.Stream:
 		return c.onStream(object)
+	case *plasmid.Gossiper:
+		return c.onGossiper(object)
 	case *messageReader:
 		return c.onReader(object)
 	}
@@ -84,6 +86,40 @@ func (c *call) onStream(stream *plasmid.Stream) (any, error) {
 		return stream.Finished()
 	case "rounds":
 		return stream.Rounds()
+	}
+	panic("unknown verb " + c.verb)
+}
+
+func (c *call) newGossiper(host *plasmid.Host) (any, error) {
+	number := func(name string) int { return must(strconv.Atoi(cmp.Or(c.option(name), "0"))) }
+	options := plasmid.GossiperOptions{
+		Address:        c.text(),
+		Budget:         number("budget"),
+		Interval:       time.Duration(number("interval_ms")) * time.Millisecond,
+		BytesPerSecond: uint64(number("bytes_per_second")),
+		FailureTimeout: time.Duration(number("failure_timeout_ms")) * time.Millisecond,
+		EvictAfter:     time.Duration(number("evict_after_ms")) * time.Millisecond,
+	}
+	for len(c.arguments) > 0 {
+		options.Seeds = append(options.Seeds, c.text())
+	}
+	return host.NewGossiper(options)
+}
+
+func (c *call) onGossiper(gossiper *plasmid.Gossiper) (any, error) {
+	switch c.verb {
+	case "add_seed":
+		return nil, gossiper.AddSeed(c.text())
+	case "receive":
+		return nil, gossiper.Receive(c.bytes(), c.text(), time.UnixMilli(int64(c.number())))
+	case "transmit":
+		all, err := gossiper.Transmit(time.UnixMilli(int64(c.number())))
+		row := func(it plasmid.Datagram) any { return list{[]byte(it.Address), it.Data} }
+		return listOf(all, row), err
+	case "timeout_ms":
+		return gossiper.Timeout().Milliseconds(), nil
+	case "has_left":
+		return gossiper.HasLeft()
 	}
 	panic("unknown verb " + c.verb)
 }
@@ -156,6 +192,14 @@ func (c *call) onHost(host *plasmid.Host) (any, error) {
 		return orNone(ttl.Milliseconds(), ttl != 0), err
 	case "total_clear":
 		return nil, host.Totals(c.text()).Clear(c.text())
+	case "gossiper":
+		return c.newGossiper(host)
+	case "mark":
+		states := map[string]plasmid.State{
+			"alive": plasmid.StateAlive, "suspect": plasmid.StateSuspect,
+			"failed": plasmid.StateFailed, "stopped": plasmid.StateStopped,
+		}
+		return nil, host.Mark(c.text(), states[c.word()])
 	case "leave":
 		return host.Leave()
 	case "evict":
@@ -226,6 +270,8 @@ func (c *call) read(host *plasmid.Host) any {
 		return listOf(host.Participants(presence), func(id string) any { return []byte(id) })
 	case "status":
 		return orNone(participant().Presence())
+	case "member_state":
+		return orNone(participant().State())
 	case "max_version":
 		return first(participant().MaxVersion())
 	case "gc_version":

@@ -72,6 +72,10 @@ def call(target: Any, verb: str, arguments: list[Any], options: dict[str, Any]) 
         case "entries":
             [id] = arguments
             return [(target.history(k, participant=id)[0][0], k, v) for k, v in target.items(id)]
+        case "gossiper":
+            return plasmid.Gossiper(target, arguments[0], seeds=arguments[1:], **options)
+        case "member_state":
+            return Word(target.member_state(*arguments) or "none")
         case "messages":
             return target.messages(*arguments, timeout=0)
         case "take":

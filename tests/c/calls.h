@@ -174,6 +174,21 @@ static plasmid_status presence(plasmid_host *host) {
   return or_none(status);
 }
 
+static plasmid_status member_state(plasmid_host *host) {
+  static const char *const names[] = {"", "alive", "suspect", "failed", "stopped"};
+  const plasmid_slice of = next_bytes();
+  uint32_t found = 0;
+  const plasmid_status status = plasmid_host_member_state(host, of.data, of.len, &found);
+  CHECK(found < COUNT(names));
+  fputs(names[found], printed);
+  return or_none(status);
+}
+
+static plasmid_status mark(plasmid_host *host) {
+  const plasmid_slice of = next_bytes();
+  return with_none(plasmid_host_mark(host, of.data, of.len, (uint32_t)next_number()));
+}
+
 // Recordings show version 0 for an unknown participant.
 static plasmid_status max_version(plasmid_host *host) {
   const plasmid_slice of = next_bytes();
@@ -368,7 +383,9 @@ static const struct {
     {"initiate", .call = initiate},
     {"last_heard", .read_of = plasmid_host_last_heard},
     {"leave", .change = plasmid_host_leave},
+    {"mark", .call = mark},
     {"max_version", .call = max_version},
+    {"member_state", .call = member_state},
     {"participants", .call = participants},
     {"receive", .call = receive},
     {"renew", .change = plasmid_host_renew},

@@ -7,12 +7,14 @@
 #define _POSIX_C_SOURCE 200809L  // getline, open_memstream
 
 #include "calls.h"
+#include "gossiper_calls.h"
 
-// A host, a stream, an exchange or a reader. At most one of the pointers is set.
+// A host, a stream, an exchange, a gossiper or a reader. At most one of the pointers is set.
 typedef struct {
   plasmid_host *host;
   plasmid_stream *stream;
   plasmid_exchange *exchange;
+  plasmid_gossiper *gossiper;
   plasmid_messages *messages;
 } object;
 
@@ -25,6 +27,7 @@ static void free_object(object *freed) {
   plasmid_host_free(freed->host);
   plasmid_stream_free(freed->stream);
   plasmid_exchange_free(freed->exchange);
+  plasmid_gossiper_free(freed->gossiper);
   plasmid_messages_free(freed->messages);
   memset(freed, 0, sizeof *freed);
 }
@@ -168,7 +171,9 @@ static plasmid_status call(object *on, const char *name, object *created) {
   const int is_stream = strcmp(name, "create_stream") == 0;
   if (on == objects) return new_host(name, &created->host);
   if (on->messages) return call_reader(on, name);
+  if (on->gossiper) return call_gossiper(on->gossiper, name);
   if (!on->host) return call_end(on, name);
+  if (strcmp(name, "gossiper") == 0) return new_gossiper(on->host, &created->gossiper);
   if (strcmp(name, "messages") == 0) return new_reader(on->host, created);
   if (is_stream || strcmp(name, "exchange") == 0) return new_end(on->host, is_stream, created);
   if (strcmp(name, "close") != 0) return call_host(on->host, name);
@@ -216,7 +221,8 @@ static void replay(char *line) {
   if (status != PLASMID_OK) {
     print_reason(at == 0 ? created : on, status);
     free_object(created);
-  } else if (created->host || created->stream || created->exchange || created->messages) {
+  } else if (created->host || created->stream || created->exchange || created->gossiper ||
+             created->messages) {
     fprintf(printed, "@%zu", ++last_object);
   }
   fclose(printed);

@@ -63,6 +63,10 @@ static uint64_t number_of(const char *word) {
       {"present", PLASMID_PARTICIPANT_PRESENT},
       {"left", PLASMID_PARTICIPANT_LEFT},
       {"evicted", PLASMID_PARTICIPANT_EVICTED},
+      {"alive", PLASMID_MEMBER_ALIVE},
+      {"suspect", PLASMID_MEMBER_SUSPECT},
+      {"failed", PLASMID_MEMBER_FAILED},
+      {"stopped", PLASMID_MEMBER_STOPPED},
   };
   for (size_t i = 0; i < COUNT(words); i++)
     if (strcmp(word, words[i].word) == 0) return words[i].number;

@@ -2,6 +2,7 @@
 //! replay. `transcripts/RECORDINGS.md` describes the format.
 
 mod ends;
+mod gossipers;
 mod hosts;
 mod readers;
 mod refusal;
@@ -9,7 +10,7 @@ mod value;
 
 use std::collections::BTreeMap;
 
-use plasmid::{Host, Messages};
+use plasmid::{Gossiper, Host, Messages};
 
 use crate::disk::SimDisk;
 use ends::End;
@@ -42,7 +43,7 @@ pub type Outcome = Result<Value, Failure>;
 /// A recording in progress, with the hosts and streams that it has created.
 #[derive(Default)]
 pub struct Recorder {
-    /// The open hosts, stream ends and readers, by object number.
+    /// The open hosts, stream ends, gossipers and readers, by object number.
     objects: BTreeMap<usize, Object>,
     /// The number of the most recently created object.
     last: usize,
@@ -55,6 +56,7 @@ enum Object {
     /// A host, and the path of its file.
     Host(Host, Option<String>),
     End(Box<End>),
+    Gossiper(Box<Gossiper>),
     Reader(Messages),
 }
 
@@ -159,6 +161,11 @@ impl Recorder {
                 let end = End::new(host, verb, options)?;
                 Ok(self.add(Object::End(end.into())))
             }
+            (Some(Object::Host(host, _)), "gossiper") => {
+                let gossiper = gossipers::new(host, arguments, options)?;
+                Ok(self.add(Object::Gossiper(gossiper.into())))
+            }
+            (Some(Object::Gossiper(gossiper)), _) => gossipers::call(gossiper, verb, arguments),
             (Some(Object::Host(host, _)), "messages") => {
                 let [Value::Bytes(prefix)] = arguments else {
                     return Err(unknown(verb, arguments));

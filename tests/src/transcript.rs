@@ -5,6 +5,7 @@
 
 mod edit;
 mod gossip;
+mod gossipers;
 mod hosts;
 mod show;
 
@@ -77,11 +78,15 @@ struct Interpreter {
     recorder: Recorder,
     /// The recorder's object number for each host name.
     hosts: BTreeMap<String, usize>,
-    /// The recorder's object number for each named end of a stream, and for each reader.
+    /// The recorder's object number for each named end of a stream, gossiper and reader.
     ends: BTreeMap<String, usize>,
     buffers: BTreeMap<String, Vec<u8>>,
     /// The number of `host` commands so far, which is the nonce of the last one.
     nonce: u64,
+    /// The address of each gossiper, by its object number.
+    addresses: BTreeMap<usize, Value>,
+    /// The time that the `run` commands have taken so far.
+    elapsed_ms: u64,
 }
 
 impl Interpreter {
@@ -135,6 +140,7 @@ impl Interpreter {
                 Ok(line(if same { "yes" } else { "no" }))
             }
             ["exchange", a, b, ref budget @ ..] => self.exchange(a, b, size_or_default(budget)?),
+            ["run", ms, ref gossipers @ ..] => self.run_gossipers(number(ms)?, gossipers),
             ["pull", a, b] => self.pull(a, b),
             ["pump", s, x, ref options @ ..] => self.pump_named(s, x, options),
             ["hex" | "join" | "cut" | "flip" | "fix_checksum", ..] => self.edit(words),
@@ -164,6 +170,7 @@ impl Interpreter {
             ("initiate" | "transmit" | "snapshot", Value::Bytes(bytes)) => Output::Bytes(bytes),
             ("tick" | "close" | "gossip" | "receive", Value::None) => Output::Lines(Vec::new()),
             ("broadcast" | "send" | "total_clear", Value::None) => Output::Lines(Vec::new()),
+            ("add_seed" | "mark", Value::None) => Output::Lines(Vec::new()),
             (_, value) => Output::Lines(show::lines(&value)),
         })
     }

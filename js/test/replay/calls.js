@@ -3,7 +3,7 @@
 
 const { writeFileSync } = require('node:fs')
 const { join } = require('node:path')
-const { DurableState, Host, LocalState } = require('../../lib/index.js')
+const { DurableState, Gossiper, Host, LocalState } = require('../../lib/index.js')
 
 /** The maximum size of a stream's output chunk. A longer message spans several chunks. */
 const MAX_CHUNK_BYTES = 65_536
@@ -84,6 +84,10 @@ const calls = {
     new StreamAdapter(host.createStream({ end: oneRound, highWaterMark: 0, ...options })),
   exchange: (host, { oneRound = true } = {}) =>
     new StreamAdapter(host.exchange({ end: oneRound, highWaterMark: 0 })),
+  gossiper(host, address, ...seeds) {
+    const options = Buffer.isBuffer(seeds.at(-1)) ? {} : seeds.pop()
+    return new Gossiper(host, { address, seeds, ...options })
+  },
   shared_entries: (host) => host.shared.updates().map(row),
   shared_len: (host) => host.shared.size,
   messages: (host, prefix) => new ReaderAdapter(host.messages(prefix)),

@@ -28,7 +28,8 @@ function formatError(error) {
   // This error has no property `limit`.
   if (/LIMIT/.test(error.code) && /^total overflow/.test(error.message)) return '! limit total'
   const code = error.code.replace('ERR_PLASMID_', '').replace('DAMAGED', 'MALFORMED')
-  const detail = error.limit?.replace(/[A-Z]/g, '_$&') ?? error.needed ?? ''
+  const limit = error.limit?.replace(/^(interval|failureTimeout)$/, '$&Ms')
+  const detail = limit?.replace(/[A-Z]/g, '_$&') ?? error.needed ?? ''
   return `! ${code} ${detail}`.trim().toLowerCase()
 }
 

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use plasmid::core::{Host as Core, Secret, Status};
 use plasmid::{
-    Batch, Change, DurableState, Error, FileError, Filter, Host, Options, Participant, Update,
+    Batch, Change, DurableState, Error, FileError, Filter, Host, MemberState, Options, Participant,
+    Update,
 };
 
 use super::value::Value::{Bytes, Flag, List, None as Nothing, Number, Signed, Word};
@@ -112,6 +113,12 @@ pub(super) fn call(
         }
         ("leave", [], []) => host.leave()?.into(),
         ("evict", [Bytes(id)], []) => host.evict(id)?.into(),
+        ("mark", [Bytes(id), Word(name)], []) => {
+            use MemberState::{Alive, Failed, Stopped, Suspect};
+            let state = [Alive, Suspect, Failed, Stopped].into_iter().find(|it| it.name() == name);
+            host.mark(id, state.ok_or_else(|| unknown(verb, arguments))?).map(|()| Nothing)?
+        }
+        ("member_state", [Bytes(id)], []) => host.member_state(id)?.map(MemberState::name).into(),
         ("renew", [], []) => host.renew()?.into(),
         ("tick", [Number(now)], []) => {
             host.tick_at(Duration::from_millis(*now))?;

@@ -37,6 +37,7 @@ impl Interpreter {
     pub(super) fn end_command(&mut self, name: &str, words: &[&str]) -> Outcome {
         let end = lookup(&self.ends, name)?;
         match *words {
+            _ if self.addresses.contains_key(&end) => self.gossiper_command(end, words),
             ["receive", bytes] => {
                 let bytes = self.buffer(bytes)?.into();
                 self.call(end, "receive", &[bytes], &[])

@@ -85,6 +85,8 @@ impl Interpreter {
                 let arguments = [bytes(prefix)?, bytes(name)?, Value::Signed(amount)];
                 self.call(host, "total_add", &arguments, &options)
             }
+            ["gossiper", ref addresses @ ..] => self.new_gossiper(host, addresses, &options),
+            ["mark", p, state] => self.call(host, "mark", &[bytes(p)?, state.into()], &options),
             ["batch", ref writes @ ..] => self.call(host, "batch", &batch(writes)?, &options),
             ["get_from", p, key] => {
                 self.call(host, "get", &[bytes(key)?], &[("participant", bytes(p)?)])
