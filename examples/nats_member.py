@@ -36,7 +36,8 @@ async def run(host: plasmid.Host) -> None:
         with suppress(TimeoutError):
             async with asyncio.timeout(gossiper.timeout_ms() / 1000):
                 message = await inbox.get()
-            gossiper.receive(message.data, message.reply)
+            if message.reply:  # otherwise the broker says that nobody has an address
+                gossiper.receive(message.data, message.reply)
 
     inbox = asyncio.Queue[Msg](100)
     broker = await nats.connect(BROKER, max_reconnect_attempts=-1, reconnected_cb=announce)
