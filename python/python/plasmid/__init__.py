@@ -17,8 +17,7 @@ Processes with the same cluster name find each other. `Node` explains how to con
 - `new_secret` generates a cluster's secret. `plasmid.errors` has `Error` and all other exceptions.
 - `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`. It uses
   `DurableState`, `LocalState`, `Batch`, `Answer`, `Stream` and `Exchange`.
-- `Gossiper` runs a whole cluster of hosts over any transport of datagrams.
-- `plasmid.aio` runs rounds over asyncio streams.
+- `Gossiper` runs a whole cluster over datagrams. `plasmid.aio` runs rounds over asyncio streams.
 """
 
 # There is no `__all__`, so that help() shows only `Node` in full.
