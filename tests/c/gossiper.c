@@ -67,7 +67,7 @@ static void *write_and_transmit(void *host) {
   for (uint64_t i = 0; i < 200; i++) {
     OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
     OK(plasmid_gossiper_transmit(gossiper, data, sizeof data, &data_len, address, sizeof address,
-                                 &address_len, now + i % 2 * 100));
+                                 &address_len, now + i % 3 * 100));
   }
   return NULL;
 }
