@@ -217,8 +217,12 @@ impl Gossiper {
     /// confirmed the host's whole state, or when no live member and no seed is left to tell.
     pub fn has_left(&self, host: &Host) -> bool {
         let own = host.view().own();
-        let is_last =
-            self.members.is_alone(host) && !self.calls.is_searching() && self.seeds.are_tried();
+        // The card of a seed can arrive long after its first answer.
+        let has_ended = |short| host.view().at(short).is_some_and(|copy| !copy.is_running());
+        let is_last = self.members.is_alone(host)
+            && !self.calls.is_searching()
+            && self.seeds.are_tried()
+            && self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms)).all(has_ended);
         own.status != Status::Present
             && !self.pushes.has_news(&host.data)
             && self.outlet.wait_ms().is_none()
@@ -264,7 +268,7 @@ impl Gossiper {
         let (peer, section) = (message.sender.short, Extensions::call(&message));
         let call = self.calls.on_answer(&message, sender, self.now);
         if let Some(call) = &call {
-            self.seeds.on_answer(&call.address, peer);
+            self.seeds.on_answer(&call.address, peer, self.now);
             self.members.on_answer(host, peer, self.now);
         }
         let follow_up = call.as_ref().filter(|call| call.needs_follow_up(&message));
@@ -280,7 +284,7 @@ impl Gossiper {
             self.calls
                 .on_own_call(section)
                 .into_iter()
-                .for_each(|it| self.seeds.on_answer(&it, peer));
+                .for_each(|it| self.seeds.on_answer(&it, peer, self.now));
             return Ok(());
         }
 

@@ -11,8 +11,8 @@ const MAX_SEEDS: u64 = 1024;
 #[derive(Debug)]
 pub(super) struct Seeds {
     own: Vec<u8>,
-    /// Each address, and the host that has last answered there.
-    all: Vec<(Vec<u8>, Option<ShortId>)>,
+    /// Each address, with the host and the time of its last answer.
+    all: Vec<(Vec<u8>, Option<(ShortId, u64)>)>,
     /// The number of seeds that have had their first call.
     tried: usize,
     /// The seed that was last tried again.
@@ -37,9 +37,9 @@ impl Seeds {
         self.all.iter().any(|(seed, _)| seed == address)
     }
 
-    pub(super) fn on_answer(&mut self, address: &[u8], peer: ShortId) {
+    pub(super) fn on_answer(&mut self, address: &[u8], peer: ShortId, now: u64) {
         if let Some((_, host)) = self.all.iter_mut().find(|(seed, _)| seed == address) {
-            *host = Some(peer);
+            *host = Some((peer, now));
         }
     }
 
@@ -53,10 +53,15 @@ impl Seeds {
         self.tried == self.all.len()
     }
 
+    /// The hosts that have answered at a seed since a time.
+    pub(super) fn heard_since(&self, since: u64) -> impl Iterator<Item = ShortId> {
+        self.all.iter().filter_map(move |(_, last)| last.filter(|it| it.1 >= since)).map(|it| it.0)
+    }
+
     /// Returns the next seed that is not known to be a live member. Rounds reach the others anyway.
     pub(super) fn next_lost(&mut self, is_live: impl Fn(ShortId) -> bool) -> Option<Vec<u8>> {
         let mut turns = (1..=self.all.len()).map(|step| (self.turn + step) % self.all.len());
-        self.turn = turns.find(|turn| !self.all[*turn].1.is_some_and(&is_live))?;
+        self.turn = turns.find(|turn| !self.all[*turn].1.is_some_and(|(host, _)| is_live(host)))?;
         Some(self.all[self.turn].0.clone())
     }
 }

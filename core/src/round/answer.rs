@@ -56,7 +56,7 @@ pub(crate) struct Report {
     pub(crate) pinning: Vec<Pin>,
 }
 
-/// Builds the answer to `message`. It carries the `extensions`, if there is one.
+/// Builds the answer to `message`. An answer carries the `extensions`.
 pub(crate) fn answer(
     view: &View,
     message: &Message<'_>,
@@ -98,7 +98,7 @@ pub(crate) fn answer(
         datagram_budget: (!terms.is_stream()).then_some(terms.full_budget),
         ..Report::default()
     };
-    let has_news = has_request || !missing.is_empty() || extensions.wanted_len() > 0;
+    let has_news = has_request || !missing.is_empty() || extensions.are_worth_a_message();
     if !needs_answer(message, has_news, terms) {
         return Reply { message: None, again, report };
     }

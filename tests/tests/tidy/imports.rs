@@ -164,12 +164,16 @@ fn imports_form_no_cycles() {
 }
 
 /// Each row has some folders of the core, and the folders and files that they must not import.
-const LAYERS: [(&str, &str); 5] = [
-    ("wire", "state maps shared round stream feed persist messages totals visitors data host"),
-    ("state maps shared", "round stream persist messages totals visitors data host"),
-    ("round", "stream feed persist messages totals visitors data host"),
-    ("feed messages", "round stream persist totals host"),
-    ("feed totals", "round stream persist messages host"),
+const LAYERS: [(&str, &str); 6] = [
+    (
+        "wire",
+        "state maps shared round stream feed persist messages totals visitors data host gossiper",
+    ),
+    ("state maps shared", "round stream persist messages totals visitors data host gossiper"),
+    ("round", "stream feed persist messages totals visitors data host gossiper"),
+    ("feed messages", "round stream persist totals host gossiper"),
+    ("feed totals", "round stream persist messages host gossiper"),
+    ("host data", "gossiper"),
 ];
 
 #[test]
