@@ -45,7 +45,7 @@ fn write_and_wait(net: &mut Network<Program>, count: usize, quorum: Quorum) -> O
     }
     let waiting = host.begin_wait_seen_by(None, quorum).expect("a valid quorum");
     net.pump(0);
-    let is_over = || waiting.wait(Some(Duration::ZERO), false).expect("no refusal");
+    let is_over = || waiting.wait_or_signal(Some(Duration::ZERO)).expect("no refusal");
     net.until(2 * VERDICT_MS, |it| {
         it.0.host().read(|it| it.id() != b"h0").expect("open") || is_over()
     })?;
