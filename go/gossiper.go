@@ -161,7 +161,7 @@ func (g *Gossiper) Timeout() time.Duration {
 }
 
 // HasLeft reports whether the program can stop after [Host.Leave]. That is so when a member that
-// stays has confirmed the host's whole state, or when no live member and no seed is left to tell.
+// stays has confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
 func (g *Gossiper) HasLeft() (bool, error) {
 	var hasLeft C.uint32_t
 	err := g.call(func(gossiper *C.plasmid_gossiper) status {

@@ -2407,8 +2407,8 @@ PLASMID_API plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *goss
 
 /**
  * Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
- * stop when a member that stays has confirmed the host's whole state, or when no live member and
- * no seed is left to tell.
+ * stop when a member that stays has confirmed the host's whole state, or when nobody is left to
+ * tell. Set a deadline.
  */
 PLASMID_API
 plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,

@@ -43,7 +43,7 @@ use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::{CallSection, Segment};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Sender, Writer};
-use crate::wire::short::{ShortId, short_id};
+use crate::wire::short::{ShortId, keyed_hash, short_id};
 
 /// The longest time between two ticks of the host.
 const TICK_MS: u64 = 1000;
@@ -54,8 +54,8 @@ const LOST_EVERY: u64 = 5;
 /// The number of members that a host which has left tells at a time.
 const FAREWELLS: usize = 3;
 
-/// The ticket of the confirmation that a host which has left waits for.
-const FAREWELL: u64 = u64::MAX;
+/// The tickets from this one on belong to a host that has left.
+const FAREWELL: u64 = 1 << 63;
 
 /// A member has confirmed that it holds all that this host had when it asked with `ticket`.
 #[derive(Clone, Debug)]
@@ -116,13 +116,14 @@ pub struct Gossiper {
     asking: (u64, u64),
     /// The confirmation in the last datagram.
     pub(crate) confirmation: Option<Confirmation>,
-    /// The generation in which a member has confirmed this host's `Leave`.
+    /// The ticket with which a member has last confirmed this host's `Leave`.
     farewell: Option<u64>,
 }
 
 impl Gossiper {
     /// Starts to gossip for a host, which must have no other gossiper. The gossiper writes the
     /// host's [card](Host::set_card), and [marks](Host::mark) the members that have a gossiper.
+    /// A host that has left joins again.
     ///
     /// # Errors
     ///
@@ -132,6 +133,10 @@ impl Gossiper {
         let pace = config.pace(host.view())?;
         let mut seeds = Seeds::new(&config.address);
         config.seeds.iter().try_for_each(|seed| seeds.add(seed))?;
+        if host.view().own().status == Status::Left {
+            host.renew()?;
+        }
+        host.set_searching(!seeds.are_tried());
         if host.config().evict_after.is_none() {
             Arc::make_mut(&mut host.data.state.view.config).evict_after = config.eviction(&pace);
         }
@@ -214,19 +219,30 @@ impl Gossiper {
     }
 
     /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
-    /// confirmed the host's whole state, or when no live member and no seed is left to tell.
+    /// confirmed the host's whole state, or when nobody is left to tell.
+    ///
+    /// Give the wait a deadline. A host that has written shared keys or totals also waits for its
+    /// failed members and its silent seeds, because it may be the one that is cut off.
     pub fn has_left(&self, host: &Host) -> bool {
-        let own = host.view().own();
-        // The card of a seed can arrive long after its first answer.
-        let has_ended = |short| host.view().at(short).is_some_and(|copy| !copy.is_running());
+        let may_be_cut_off = self.members.has_failed_ones() || !self.seeds.have_answered();
         let is_last = self.members.is_alone(host)
-            && !self.calls.is_searching()
-            && self.seeds.are_tried()
-            && self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms)).all(has_ended);
-        own.status != Status::Present
+            && !self.is_searching(host)
+            && !(may_be_cut_off && host.unexpired_write_count() > 0);
+        host.view().own().status != Status::Present
             && !self.pushes.has_news(&host.data)
             && self.outlet.wait_ms().is_none()
-            && (self.farewell == Some(own.generation) || is_last)
+            && (self.farewell == Some(farewell_ticket(host)) || is_last)
+    }
+
+    /// Whether the seeds may still bring members.
+    fn is_searching(&self, host: &Host) -> bool {
+        // The card of a seed can arrive long after its first answer.
+        let has_ended = |short| host.view().at(short).is_some_and(|copy| !copy.is_running());
+        let is_known = |short| short == host.view().own_short() || has_ended(short);
+        let mut heard = self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms));
+        self.calls.is_searching()
+            || !self.seeds.are_tried()
+            || self.members.live_count() == 0 && !heard.all(is_known)
     }
 
     /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
@@ -240,14 +256,17 @@ impl Gossiper {
         }
     }
 
-    /// Advances the time. A step of the clock or a pause of the process counts as one interval at
-    /// most, so the silence of members in that time is no evidence.
+    /// Advances the time. A step of the clock or a pause of the process counts as a short time,
+    /// so the silence of members in that time is no evidence.
     fn tick(&mut self, host: &mut Host, now: Duration) {
         let (wall_ms, before) = (millis(now), self.wall_ms);
-        if self.wall_ms.replace(wall_ms) != Some(wall_ms) {
+        // The times of several threads can arrive out of order.
+        if before.is_none_or(|before| !(wall_ms..wall_ms.saturating_add(TICK_MS)).contains(&before))
+        {
+            self.wall_ms = Some(wall_ms);
             let step = before
                 .map_or(0, |before| wall_ms.saturating_sub(before))
-                .min(self.pace.interval_ms);
+                .min(self.pace.interval_ms.max(self.pace.timeout_ms / 10));
             self.now += step;
             self.outlet.on_time(step);
             host.tick(now);
@@ -274,7 +293,9 @@ impl Gossiper {
         let follow_up = call.as_ref().filter(|call| call.needs_follow_up(&message));
         let token = self.rng.u64(..);
         terms.call = follow_up.map(|_| CallSection::Ask { token, window: 1 });
-        self.fit_answer(&mut terms, &message, sender);
+        if call.is_none() {
+            self.fit_answer(&mut terms, &message, sender);
+        }
 
         let applied = host.apply(&message);
         let answer = host.view().answer(&message, applied, &terms);
@@ -300,20 +321,14 @@ impl Gossiper {
         let is_push = message.kind == Kind::Ack && message.heard.is_none();
         let is_behind =
             answer.again || is_push && (message.more.is_some() || applied.tally.has_skipped);
-        let pong = || match section? {
-            CallSection::Ask { token, .. } => {
-                let has_all = message.kind == Kind::Ack
-                    && message.delta.is_some()
-                    && !applied.tally.has_skipped;
-                Some(signal(
-                    &mut host.data,
-                    &terms,
-                    CallSection::Answer { token, lacks: has_all.then_some(0) },
-                ))
-            }
-            CallSection::Answer { .. } => None,
-        };
-        let reply = answer.message.or_else(pong);
+        let has_all = message.kind == Kind::Ack
+            && message.delta.is_some()
+            && !applied.tally.has_skipped
+            && host.view().own().is_running();
+        let reply = answer.message.or_else(|| {
+            let pong = self.on_signal(host, section?, has_all)?;
+            self.outlet.has_room_for_pong().then(|| signal(&mut host.data, &terms, pong))
+        });
         if is_behind && !self.calls.is_pulling() {
             self.pull(peer, sender, call.map(|call| call.address), reply.is_some());
         }
@@ -327,6 +342,34 @@ impl Gossiper {
             (reply, _) => reply.into_iter().for_each(|reply| self.outlet.add(sender, reply)),
         }
         Ok(())
+    }
+
+    /// Handles the section of a message that needs no answer of a round. Returns its own answer.
+    fn on_signal(
+        &mut self,
+        host: &mut Host,
+        section: CallSection,
+        has_all: bool,
+    ) -> Option<CallSection> {
+        match section {
+            CallSection::Ask { token, .. } => {
+                Some(CallSection::Answer { token, lacks: has_all.then_some(0) })
+            }
+            CallSection::Answer { .. } => None,
+            CallSection::Probe { token, member } => {
+                // The answer to the next probe has the result of this ping.
+                self.call(self.members.undoubted(member)?, Purpose::Ping);
+                Some(CallSection::Witness {
+                    token,
+                    age_ms: self.members.silence_ms(member, self.now)?,
+                })
+            }
+            CallSection::Witness { token, age_ms } => {
+                let member = self.calls.on_witness(token, age_ms, self.now)?;
+                self.members.on_sign_of_life(host, member, self.now);
+                None
+            }
+        }
     }
 
     /// Sets the size and the section `call` of the answer to a message.
@@ -369,11 +412,11 @@ impl Gossiper {
     }
 
     fn on_confirmed(&mut self, host: &Host, peer: &Sender<'_>, ticket: u64) {
-        if ticket != FAREWELL {
+        if ticket < FAREWELL {
             self.confirmation =
                 Some(Confirmation { id: peer.id.into(), generation: peer.generation, ticket });
         } else if host.view().at(peer.short).is_some_and(Replica::is_running) {
-            self.farewell = Some(host.generation());
+            self.farewell = Some(ticket);
         }
     }
 }
@@ -397,9 +440,11 @@ impl Gossiper {
         if is_round_due {
             self.start_rounds(host.view());
         }
-        if host.view().own().status == Status::Left && self.farewell != Some(host.generation()) {
-            self.ask(FAREWELL, FAREWELLS, |_| true);
+        if host.view().own().status == Status::Left && self.farewell != Some(farewell_ticket(host))
+        {
+            self.ask(farewell_ticket(host), FAREWELLS, |_| true);
         }
+        host.set_searching(host.is_searching() && self.is_searching(host));
         self.push(&mut host.data);
         self.send_calls(host);
 
@@ -426,7 +471,10 @@ impl Gossiper {
         if turn.is_multiple_of(LOST_EVERY) || self.members.live_count() == 0 {
             let is_live = |short| short == view.own_short() || self.members.is_live(short);
             let seed = self.seeds.next_lost(is_live).map(|seed| Callee::stranger(seed, &self.pace));
-            for callee in seed.into_iter().chain(self.members.any_failed(&mut self.rng)) {
+            let failed = self.members.any_failed(&mut self.rng).or_else(|| {
+                Some(Callee::stranger(self.members.any_lost(&mut self.rng)?, &self.pace))
+            });
+            for callee in seed.into_iter().chain(failed) {
                 self.call(callee, Purpose::Once);
             }
         }
@@ -457,12 +505,23 @@ impl Gossiper {
             } else {
                 signal(&mut host.data, &terms, attempt.section)
             };
-            self.outlet.add(&attempt.address, datagram);
+            self.outlet.add_call(&attempt.address, datagram);
+            if let Some((probe, seed)) = attempt.probe {
+                let is_undoubted = |short| self.members.undoubted(short).is_some();
+                for witness in self.members.pick(&mut Rng::with_seed(seed), 1, is_undoubted) {
+                    self.outlet.add_call(&witness.address, signal(&mut host.data, &terms, probe));
+                }
+            }
             // Members often fail together, and the rounds alone would take long to reach them all.
             let others = attempt.overdue.map(|short| self.members.on_overdue(short, self.now));
             others.into_iter().flatten().for_each(|callee| self.call(callee, Purpose::Ping));
         }
     }
+}
+
+/// Stands for all that a host has written. It can still write shared keys after it has left.
+fn farewell_ticket(host: &Host) -> u64 {
+    FAREWELL | keyed_hash(host.generation(), host.shared_write_count(), b"")
 }
 
 /// Builds a ping or its answer: an Ack that has only the section `call`.

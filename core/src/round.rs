@@ -69,6 +69,7 @@ const MAX_SYN_DELTA_LEN: usize = 4096;
 #[derive(Debug)]
 pub(crate) struct Plan {
     request: Request,
+    sweeps: bool,
     /// The version of this host's own map that the peer is known to have. The Syn includes the
     /// later updates, so that a change arrives with the first message.
     held: Option<u64>,
@@ -110,11 +111,11 @@ impl Reconciler {
 
     /// Chooses between a digest and a sketch, and whether the Syn has the host's own new updates.
     pub(crate) fn begin(&mut self, state: &mut State, own: &mut OwnMap, terms: &Terms) -> Plan {
-        let mut request =
-            self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
-        if !terms.is_stream() {
-            request = self.sweep.request(state, terms.budget, request);
-        }
+        let usual = self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
+        let (request, sweeps) = match terms.stream {
+            None => self.sweep.request(state, terms.full_budget, usual),
+            Some(_) => (usual, false),
+        };
         if request.needs_full_sketch(state) {
             state.view.track_full_sketch();
         }
@@ -125,7 +126,7 @@ impl Reconciler {
         if held.is_some() {
             own.sent.add(state.own().max_version, state.own().log.checksum());
         }
-        Plan { request, held, seed: state.rng.u64(..) }
+        Plan { request, sweeps, held, seed: state.rng.u64(..) }
     }
 }
 
@@ -140,12 +141,13 @@ pub(crate) fn syn(
         kind: Kind::Syn,
         peer: None,
         missing: plan.held.and_then(|held| own_updates(view, held)).into_iter().collect(),
-        is_outdated: false,
+        has_more: false,
         shared_first: true,
         until: None,
         progress: terms.stream.map(|_| Default::default()),
         request: plan.request.clone(),
     };
+    extensions.sweeps = plan.sweeps;
     write::write(view, draft, extensions, plan.seed, terms).bytes
 }
 
@@ -246,7 +248,12 @@ impl Reconciler {
         self.sizing.note_differences(report.differences);
         if report.datagram_budget.is_some() {
             self.sweep = report.sweep;
-            own.state.view.pins.renew(&report.pinning, own.state.view.config.limits.fragment_bytes);
+            let (View { pins, config, .. }, (used, is_all)) =
+                (&mut own.state.view, &report.pinning);
+            if *is_all {
+                pins.release(report.peer);
+            }
+            pins.renew(used, config.limits.fragment_bytes);
         }
         self.room_needed = report.room_needed;
     }

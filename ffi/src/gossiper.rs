@@ -19,10 +19,6 @@ pub const PLASMID_MAX_ADDRESS_BYTES: usize = 255;
 
 const _: () = assert!(PLASMID_MAX_ADDRESS_BYTES == plasmid::MAX_ADDRESS_BYTES);
 
-/// Threads read the clock before they get the lock, so their times can arrive out of order. A time
-/// that is behind by less than this is no step of the clock.
-const MAX_LATENESS: Duration = Duration::from_secs(1);
-
 /// Finds the peers of a host, keeps it up to date, and notices which members have failed. It has no
 /// thread and no socket. An address is any bytes that your program can send to.
 ///
@@ -53,18 +49,6 @@ pub(crate) struct GossiperState {
     gossiper: Gossiper,
     /// The addresses and datagrams that the program has not taken yet.
     pending: VecDeque<(Vec<u8>, Vec<u8>)>,
-    now: Duration,
-}
-
-impl GossiperState {
-    /// Returns the time for a call with the argument `now_ms`.
-    fn advance(&mut self, now_ms: u64) -> Outcome<Duration> {
-        let now = checked_time(self.gossiper.host(), now_ms)?;
-        if self.now.checked_sub(now).is_none_or(|behind| behind >= MAX_LATENESS) {
-            self.now = now;
-        }
-        Ok(self.now)
-    }
 }
 
 /// The options of `plasmid_gossiper_new`. A field that is 0 selects its default.
@@ -132,7 +116,7 @@ pub unsafe extern "C" fn plasmid_gossiper_new(
     };
     host.create(gossiper, |host| {
         let gossiper = Gossiper::new(host, options.unwrap_or_default().config(address.bytes()?))?;
-        let state = GossiperState { gossiper, pending: VecDeque::new(), now: Duration::ZERO };
+        let state = GossiperState { gossiper, pending: VecDeque::new() };
         Ok(LockedGossiper { host: host.clone(), state: Mutex::new(state) })
     })
 }
@@ -187,7 +171,8 @@ pub unsafe extern "C" fn plasmid_gossiper_receive(
         )
     };
     gossiper.call(|mut state| {
-        let (data, sender, now) = (data.bytes()?, sender.bytes()?, state.advance(now_ms)?);
+        let (data, sender, now) =
+            (data.bytes()?, sender.bytes()?, checked_time(state.gossiper.host(), now_ms)?);
         Ok(state.gossiper.receive_at(data, sender, now)?)
     })
 }
@@ -225,7 +210,7 @@ pub unsafe extern "C" fn plasmid_gossiper_transmit(
     gossiper.call(|mut state| {
         let (out, address) = (out.check()?, address.check_as("address", "address_len")?);
         state.gossiper.host().check_open()?;
-        let now = state.advance(now_ms)?;
+        let now = checked_time(state.gossiper.host(), now_ms)?;
         if state.pending.is_empty() {
             state.pending = state.gossiper.transmit_at(now)?.into();
         }
@@ -258,8 +243,8 @@ pub unsafe extern "C" fn plasmid_gossiper_timeout(
 }
 
 /// Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
-/// stop when a member that stays has confirmed the host's whole state, or when no live member and
-/// no seed is left to tell.
+/// stop when a member that stays has confirmed the host's whole state, or when nobody is left to
+/// tell. Set a deadline.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_gossiper_has_left(
     gossiper: *const plasmid_gossiper,

@@ -104,7 +104,7 @@ class Gossiper {
 
   /**
    * Whether the program can stop after `host.leave()`. That is so when a member that stays has
-   * confirmed the host's whole state, or when no live member and no seed is left to tell.
+   * confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
    * @returns {boolean}
    */
   get hasLeft() {

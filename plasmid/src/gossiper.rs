@@ -49,7 +49,8 @@ pub struct Gossiper {
 type Datagram = (Vec<u8>, Vec<u8>);
 
 impl Gossiper {
-    /// Starts to gossip for a host, which must have no other gossiper.
+    /// Starts to gossip for a host, which must have no other gossiper. A host that has never
+    /// ticked gets the time of the system. So with a clock of your own, tick it first.
     ///
     /// # Errors
     ///
@@ -60,6 +61,10 @@ impl Gossiper {
         if host.read(plasmid_core::Host::has_node)? {
             let text = "a node gossips for its host: give the gossiper a host of its own";
             return Err(InvalidOption(text.into()).into());
+        }
+        // A shared write without a time would lose against every older one.
+        if sys::has_clock() && host.read(|host| host.view().now().is_none())? {
+            host.tick_at(now()?)?;
         }
         let core = host.change(|host| plasmid_core::Gossiper::new(host, config))??;
         Ok(Gossiper { host: host.clone(), core, saved_at: Duration::ZERO })
@@ -151,11 +156,11 @@ impl Gossiper {
     fn drain(&mut self, now: Duration, datagrams: &mut Vec<Datagram>) -> Result<bool, Error> {
         let Gossiper { host, core, .. } = self;
         let (has_marked, has_written) = host.lock().write(|host| {
-            let (marks, made) = (host.learned_count(), persist::made(host));
+            let (marks, made) = ((host.learned_count(), host.is_searching()), persist::made(host));
             datagrams.extend(std::iter::from_fn(|| core.transmit(host, now)));
-            (host.learned_count() != marks, persist::made(host) != made)
+            ((host.learned_count(), host.is_searching()) != marks, persist::made(host) != made)
         })?;
-        // A wait for all members ends when the last one that is missing has failed.
+        // A wait for all members can end with the search, or with the failure of a member.
         if has_marked {
             host.wake_waiters();
         }
@@ -188,7 +193,7 @@ impl Gossiper {
     }
 
     /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
-    /// confirmed the host's whole state, or when no live member and no seed is left to tell.
+    /// confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
     ///
     /// # Errors
     ///

@@ -165,7 +165,7 @@ impl Gossiper {
     }
 
     /// Whether the program can stop after `Host.leave`. That is so when a member that stays has
-    /// confirmed the host's whole state, or when no live member and no seed is left to tell.
+    /// confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
     #[getter]
     fn has_left(&self, py: Python<'_>) -> PyResult<bool> {
         self.detached(py, |gossiper| gossiper.has_left())

@@ -1,6 +1,7 @@
 //! Gossipers on a simulated network, in virtual time.
 
 mod failures;
+mod leaving;
 mod membership;
 mod strangers;
 mod traffic;
@@ -50,6 +51,15 @@ fn cluster_with(
 fn set(net: &mut Cluster, at: usize, key: &str, value: &[u8]) {
     net.processes[at].host.set(key.as_bytes(), value).expect("a write");
     net.pump(at);
+}
+
+fn share(net: &mut Cluster, at: usize, key: &str, value: &[u8]) {
+    net.processes[at].host.set_shared(key.as_bytes(), value, None).expect("a write");
+    net.pump(at);
+}
+
+fn has_shared(key: &str) -> impl Fn(&Member) -> bool {
+    move |member| member.host.view().get_shared(key.as_bytes()).is_some()
 }
 
 fn has_failed(id: usize) -> impl Fn(&Member) -> bool {

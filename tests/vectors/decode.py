@@ -934,7 +934,11 @@ def decode_rates(reader, _message):
 
 def decode_call(reader, _message):
     role, token = reader.byte(), hex64(reader.u64())
-    require(role in (0, 1), "a call neither asks nor answers")
+    require(role < 4, "a call has an unknown form")
+    if role == 3:
+        return {"token": token, "age": reader.varint()}
+    if role == 2:
+        return {"token": token, "member": hex64(reader.u64())}
     if role == 0:
         return {"token": token, "window": min(max(reader.varint(), 1), 16)}
     counts = valid_lines(reader, lambda it: it.varint(), 1)

@@ -23,6 +23,9 @@ const MIN_ATTEMPTS: u32 = 8;
 /// A member is *overdue* at this attempt.
 const OVERDUE: u32 = 6;
 
+/// A check asks this many other members in turn.
+const WITNESSES: u32 = 3;
+
 /// Strangers and waits cannot start further calls while this many are open.
 const MAX_OPTIONAL_CALLS: usize = 64;
 
@@ -129,6 +132,8 @@ pub(super) struct Attempt {
     pub(super) is_round: bool,
     /// The member, if it has just become overdue.
     pub(super) overdue: Option<ShortId>,
+    /// In a check, the question for another member, and a seed that picks this witness.
+    pub(super) probe: Option<(CallSection, u64)>,
 }
 
 #[derive(Debug)]
@@ -137,7 +142,7 @@ pub(super) struct Calls {
     open: Vec<Call>,
     /// The mean round-trip time and its mean deviation, in eighths of a millisecond.
     trip: Option<(u64, u64)>,
-    /// The number of datagrams for the answer to a pull. It grows by one, and halves at a loss.
+    /// The datagrams for the answer to a pull. They grow by one, and halve at a loss.
     window: u8,
     /// The addresses from which answers have come, newest first.
     answered: VecDeque<Vec<u8>>,
@@ -220,7 +225,7 @@ impl Calls {
             Purpose::Once => call.deadline.max(now + 1),
             _ if call.attempts < call.purpose.rounds() => {
                 now + (retry_ms << (call.attempts - 1).min(16))
-                    .min(ping_ms.max(retry_ms))
+                    .min(ping_ms.max(4 * retry_ms))
                     .min(call.patience.max(1))
             }
             _ if now < call.deadline => call.deadline.min(now + ping_ms),
@@ -232,6 +237,14 @@ impl Calls {
             address: call.address.clone(),
             section: CallSection::Ask { token, window: if is_pull { self.window } else { 1 } },
             is_round,
+            probe: call.member.filter(|_| call.purpose == Purpose::Check && !is_round).map(
+                |member| {
+                    (
+                        CallSection::Probe { token, member },
+                        call.token ^ u64::from(call.attempts % WITNESSES),
+                    )
+                },
+            ),
             overdue: call
                 .member
                 .filter(|_| call.attempts == OVERDUE && call.purpose != Purpose::Check),
@@ -291,6 +304,13 @@ impl Calls {
             self.window = MAX_WINDOW.min(self.window + 1);
         }
         Some(call)
+    }
+
+    /// Returns the member of a check, if it has answered a witness since the check began.
+    pub(super) fn on_witness(&self, token: u64, age_ms: u64, now: u64) -> Option<ShortId> {
+        let is_it =
+            |call: &&Call| call.purpose == Purpose::Check && call.age_of(token, now).is_some();
+        self.open.iter().find(is_it).filter(|call| age_ms < token.wrapping_sub(call.token))?.member
     }
 
     /// Ends a call to a stranger that has reached this very host. Returns its address.

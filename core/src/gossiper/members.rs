@@ -1,9 +1,9 @@
 //! The members that have a gossiper: their addresses, and who is alive. Suspicion works as in SWIM.
 //!
-//! 1. A host that calls a member in vain for half of its failure timeout puts a *doubt* on its
-//! card. 2. The member refutes that with any newer version of its map. 3. Each host that sees the
-//! doubt *checks* the member itself, for the other half. 4. The member has failed if there is
-//! neither an answer nor a newer version. Either revives it.
+//! 1. A host that calls a member in vain for half of its failure timeout publishes a *doubt*.
+//! 2. The member refutes that with any newer version of its map.
+//! 3. Each host that sees the doubt *checks* the member for the other half, also through witnesses.
+//! 4. The member has failed if there is neither an answer nor a newer version. Either revives it.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::ToString;
@@ -26,6 +26,8 @@ use crate::wire::short::{ShortId, keyed_hash};
 /// The number of further members that a host pings when one is overdue.
 const SPREAD: usize = 8;
 
+const MAX_LOST: usize = 16;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Health {
     Alive,
@@ -43,6 +45,8 @@ struct Member {
     known_since: u64,
     /// The time of its last answer or new version.
     heard_at: Option<u64>,
+    /// The time of its last answer to this host.
+    answered_at: Option<u64>,
     /// Whether a call has been overdue since its last answer.
     is_unreachable: bool,
     /// The time before which it gets no ping because another member is overdue.
@@ -52,7 +56,16 @@ struct Member {
 impl Member {
     const fn new(card: Card, tag: Tag, known_since: u64) -> Self {
         let (health, heard_at) = (Health::Alive, None);
-        Member { card, tag, health, known_since, heard_at, is_unreachable: false, spared_until: 0 }
+        Member {
+            card,
+            tag,
+            health,
+            known_since,
+            heard_at,
+            answered_at: None,
+            is_unreachable: false,
+            spared_until: 0,
+        }
     }
 
     fn callee(&self, short: ShortId) -> Callee {
@@ -69,6 +82,8 @@ pub(super) struct Members {
     all: BTreeMap<ShortId, Member>,
     /// The members that have not failed, in ascending order.
     live: Vec<ShortId>,
+    /// The addresses of the last members that have failed. A partition can outlast their eviction.
+    lost: Vec<Vec<u8>>,
     /// The doubts on all cards.
     doubts: BTreeSet<Tag>,
     own: Card,
@@ -83,9 +98,9 @@ pub(super) struct Members {
 impl Members {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: Pace) -> Self {
         let own = Card { address, timeout_ms: pace.timeout_ms, doubts: Vec::new() };
-        let (all, live, doubts) = Default::default();
+        let (all, live, lost, doubts) = Default::default();
         let mut members =
-            Members { all, live, doubts, own, published: None, seen: None, next_look: 0 };
+            Members { all, live, lost, doubts, own, published: None, seen: None, next_look: 0 };
         members.publish(host);
         // These members come from a file, and may have ended long ago.
         let view = host.view();
@@ -114,13 +129,7 @@ impl Members {
             return Vec::new();
         }
         let mut calls = Vec::new();
-        for short in self.read_cards(host.view(), now) {
-            // A version may be old, and have only arrived late.
-            calls.extend(self.callee(short).map(|callee| (callee, Purpose::Ping)));
-            if self.all[&short].heard_at.is_some() {
-                mark(host, short, MemberState::Alive);
-            }
-        }
+        let unproven = self.read_cards(host.view(), now);
         self.own.doubts.retain(|tag| self.all.values().any(|member| member.tag == *tag));
         let cards = self.all.values().map(|member| &member.card).chain([&self.own]);
         self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
@@ -134,6 +143,13 @@ impl Members {
                     mark(host, *short, MemberState::Suspect);
                 }
                 calls.push((member.callee(*short), Purpose::Check));
+            }
+        }
+        for (short, member) in unproven.into_iter().map(|short| (short, &self.all[&short])) {
+            // A version may be old, and have only arrived late.
+            calls.push((member.callee(short), Purpose::Ping));
+            if member.heard_at.is_some() && member.health == Health::Alive {
+                mark(host, short, MemberState::Alive);
             }
         }
         self.list_live();
@@ -195,7 +211,19 @@ impl Members {
 
     pub(super) fn on_answer(&mut self, host: &mut Host, short: ShortId, now: u64) {
         let Some(member) = self.all.get_mut(&short) else { return };
-        (member.heard_at, member.is_unreachable) = (Some(now), false);
+        (member.answered_at, member.is_unreachable) = (Some(now), false);
+        self.lost.retain(|address| *address != member.card.address);
+        self.on_sign_of_life(host, short, now);
+    }
+
+    /// The time since a member's last answer to this host.
+    pub(super) fn silence_ms(&self, short: ShortId, now: u64) -> Option<u64> {
+        Some(now - self.all.get(&short)?.answered_at?)
+    }
+
+    pub(super) fn on_sign_of_life(&mut self, host: &mut Host, short: ShortId, now: u64) {
+        let Some(member) = self.all.get_mut(&short) else { return };
+        member.heard_at = Some(now);
         if member.health != Health::Alive
             && mem::replace(&mut member.health, Health::Cleared) == Health::Failed
         {
@@ -243,6 +271,8 @@ impl Members {
             Health::Doubted if is_check => {
                 member.health = Health::Failed;
                 mark(host, short, MemberState::Failed);
+                self.lost.truncate(MAX_LOST - 1);
+                self.lost.insert(0, callee.address);
                 self.list_live();
             }
             // The first doubter may have left. New hosts need a doubt, and so does a return.
@@ -276,6 +306,12 @@ impl Members {
 impl Members {
     pub(super) fn callee(&self, short: ShortId) -> Option<Callee> {
         Some(self.all.get(&short)?.callee(short))
+    }
+
+    /// Returns a member that this host is not calling in vain anyway.
+    pub(super) fn undoubted(&self, short: ShortId) -> Option<Callee> {
+        let is_undoubted = |it: &&Member| matches!(it.health, Health::Alive | Health::Cleared);
+        Some(self.all.get(&short).filter(is_undoubted)?.callee(short))
     }
 
     pub(super) fn is_live(&self, short: ShortId) -> bool {
@@ -320,6 +356,14 @@ impl Members {
         picked
             .extend(unreachable.filter(|_| picked.is_empty()).and_then(|short| self.callee(short)));
         picked
+    }
+
+    pub(super) fn has_failed_ones(&self) -> bool {
+        self.live.len() < self.all.len()
+    }
+
+    pub(super) fn any_lost(&self, rng: &mut Rng) -> Option<Vec<u8>> {
+        (!self.lost.is_empty()).then(|| self.lost[random::below(rng, self.lost.len())].clone())
     }
 
     pub(super) fn any_failed(&self, rng: &mut Rng) -> Option<Callee> {

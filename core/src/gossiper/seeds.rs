@@ -53,6 +53,10 @@ impl Seeds {
         self.tried == self.all.len()
     }
 
+    pub(super) fn have_answered(&self) -> bool {
+        self.all.iter().all(|(_, last)| last.is_some())
+    }
+
     /// The hosts that have answered at a seed since a time.
     pub(super) fn heard_since(&self, since: u64) -> impl Iterator<Item = ShortId> {
         self.all.iter().filter_map(move |(_, last)| last.filter(|it| it.1 >= since)).map(|it| it.0)

@@ -217,7 +217,13 @@ pub(super) fn extend_answer<'a>(
         out.rates = applied.rates.filter(|_| Extensions::rates(message).is_some());
     }
     if let Some(CallSection::Answer { lacks, .. }) = &mut out.call {
-        *lacks = found.wants.len().try_into().ok().filter(|_| found.is_complete());
+        // What a host holds that is about to end is not safe.
+        *lacks = found
+            .wants
+            .len()
+            .try_into()
+            .ok()
+            .filter(|_| found.is_complete() && view.own().is_running());
     }
     answer.has_all_shared = is_syn && found.lacks_no_shared_key();
     if terms.is_read_only() {

@@ -10,7 +10,7 @@ use crate::round::describe::Request;
 use crate::round::grant::Grant;
 use crate::round::pinning;
 use crate::round::resume::{Position, Progress};
-use crate::round::sweep::Sweep;
+use crate::round::sweep::{Found, Sweep};
 use crate::round::terms::Terms;
 use crate::round::write::{Draft, EncodedMessage, write};
 use crate::state::pins::Pin;
@@ -53,7 +53,8 @@ pub(crate) struct Report {
     /// Whether some updates did not fit into the answer.
     pub(crate) has_omitted: bool,
     pub(crate) sweep: Sweep,
-    pub(crate) pinning: Vec<Pin>,
+    /// The pins that the answer has used, and whether the peer needs no others.
+    pub(crate) pinning: (Vec<Pin>, bool),
 }
 
 /// Builds the answer to `message`. An answer carries the `extensions`.
@@ -79,21 +80,17 @@ pub(crate) fn answer(
     });
     let request = asked.map_or(request, |asked| Request::Rest(asked.short));
     let (has_request, mut sweep) = (!request.is_empty(), tally.sweep);
-    let is_sweeping = !terms.is_stream()
-        && sweep.follow(
-            view,
-            message,
-            summary.coverage,
-            (tally.is_news, has_request),
-            terms.full_budget,
-        );
+    let Tally { is_news, has_skipped, .. } = *tally;
+    let (coverage, budget) = (summary.coverage, terms.full_budget);
+    let found = Found { coverage, is_news, has_skipped, has_request, budget };
+    let is_sweeping = !terms.is_stream() && sweep.follow(view, message, found);
     let again = is_sweeping || tally.is_news && message.more.is_some();
     extensions.swept = summary.swept;
     let report = Report {
         peer: message.sender.short,
         own: summary.own,
         sweep,
-        pinning,
+        pinning: (pinning, message.kind == Kind::Syn && matches!(coverage, Coverage::Complete)),
         differences: differences(message, summary),
         datagram_budget: (!terms.is_stream()).then_some(terms.full_budget),
         ..Report::default()
@@ -108,11 +105,16 @@ pub(crate) fn answer(
     let until = until.filter(|_| terms.is_stream() && !terms.is_pull());
     let in_sync = if until.is_none() { view.held_count().saturating_sub(missing.len()) } else { 0 };
     let progress = terms.stream.map(|stream| Progress::after(message, stream.progress, in_sync));
+    let has_undecoded = message.kind == Kind::Syn
+        && terms.is_sufficient(&summary)
+        && !terms.is_stream()
+        && !missing.is_empty()
+        && matches!(coverage, Coverage::PartialSketch { .. });
     let draft = Draft {
         kind: if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack },
         peer: Some((message.sender.short, message.sender.generation)),
         missing,
-        is_outdated,
+        has_more: is_outdated || has_undecoded,
         shared_first: grant.shared_first,
         until,
         progress,

@@ -129,7 +129,7 @@ impl<'a> Comparison<'a> {
             found: Comparison::default(),
         };
         if let Some(digest) = message.digest {
-            comparer.digest(digest, sample, sample.is_sweep(message.kind, &digest));
+            comparer.digest(digest, sample, sample.is_sweep(message, &digest));
         } else if let Some(sketch) = message.sketch {
             let catch_ups = message.catch_up.into_iter().flatten().map(|line| line.short);
             let unfinished = catch_ups.chain(sample.unfinished(view));

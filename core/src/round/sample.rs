@@ -5,7 +5,8 @@ use fastrand::Rng;
 
 use crate::state::view::View;
 use crate::wire::digest::{Digest, Range};
-use crate::wire::message::Kind;
+use crate::wire::extensions::Extensions;
+use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
 /// The assumed minimum size of a participant delta, in bytes. Used to estimate how many
@@ -28,8 +29,8 @@ impl Sample {
     }
 
     /// Whether a message is a round of a [sweep](super::sweep), or can start one.
-    pub(super) fn is_sweep(&self, kind: Kind, digest: &Digest<'_>) -> bool {
-        !self.is_stream && kind == Kind::Syn && !digest.range.is_complete()
+    pub(super) fn is_sweep(&self, message: &Message<'_>, digest: &Digest<'_>) -> bool {
+        !self.is_stream && Extensions::sweeps(message) && !digest.range.is_complete()
     }
 
     /// Whether a comparison on a stream has found enough for one answer, after this many copies and

@@ -1,8 +1,10 @@
 //! Continues rounds in datagrams while two hosts differ in more than a sketch can show.
 //!
 //! The initiator then *sweeps* its state with partial digests. Each answer says where the next one
-//! starts. Now and then, the initiator tries the largest sketch, and the first that works ends the
+//! starts. Now and then, the initiator tries a sketch, and the first that works ends the
 //! sweep. All this only saves time: rounds from random places find the same differences.
+
+use core::mem;
 
 use fastrand::Rng;
 
@@ -14,9 +16,13 @@ use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::{STEP, ShortId};
 use crate::wire::sketch::{CELL_LEN, ROW_LENGTHS, ROWS};
+use crate::wire::swept::Swept;
 
-/// One in this many rounds of a sweep tries a sketch.
+/// A sweep tries a sketch after this many digests.
 const SKETCH_EVERY: u32 = 8;
+
+/// The rounds without news that a sweep may take beyond one [`lap`].
+const SPARE_ROUNDS: usize = 8;
 
 /// The bytes of a Syn beside its request and the id of its sender.
 const SYN_OVERHEAD: usize = 180;
@@ -27,105 +33,141 @@ const LINE_LEN: usize = 32;
 /// A state whose [`lap`] is longer never fits into one digest.
 const MIN_LAP: usize = 4;
 
+/// The smallest sketch of a sweep.
+const MIN_CELLS: usize = 48;
+
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Sweep {
     phase: Phase,
     /// The start of the next digest.
     next: ShortId,
-    rounds: u32,
-    /// The recent rounds of sweeps that have brought nothing, and the peer of the last one. Hosts
-    /// that refuse updates differ for good, and must not sweep all the time.
-    wasted: (u32, ShortId),
+    /// The size of the last sketch.
+    cells: usize,
+    /// The peer of the last round, and whether the next one waits for its Ack.
+    peer: (ShortId, bool),
+    /// The recent further rounds that have brought nothing. Hosts can differ for good, and must not
+    /// sweep all the time.
+    wasted: usize,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
     #[default]
     Idle,
-    /// The last Syn was a periodic digest. That it was partial is no reason to sweep.
-    Sampling,
-    Sweeping,
-    /// The sweep goes on when the Ack of the current round arrives.
-    Waiting,
+    /// The next Syn has a sketch of twice the size, or the largest one.
+    Sketch,
+    /// The next Syn has a digest, and so many have followed the last sketch.
+    Digest(u32),
 }
 
 impl Sweep {
-    /// Returns the request for a Syn in a datagram. `usual` is the one without a sweep.
-    pub(super) fn request(&mut self, view: &View, budget: usize, usual: Request) -> Request {
-        let fits = |row: &usize| ROWS * row * CELL_LEN <= space(view, budget);
-        let largest = ROW_LENGTHS.into_iter().rfind(fits).map_or(1, |row| ROWS * row);
-        if matches!(self.phase, Phase::Idle | Phase::Sampling) {
-            let is_digest = matches!(usual, Request::Digest(_));
-            self.phase = if is_digest { Phase::Sampling } else { Phase::Idle };
-            return match usual {
-                // A partial digest would take the sketch's place, and start a needless sweep.
-                Request::Sketch { cells, digest_factor } if lap(view, budget) > MIN_LAP => {
-                    Request::Sketch { cells: cells.min(largest), digest_factor }
-                }
-                _ => usual,
-            };
-        }
-        (self.phase, self.rounds) = (Phase::Sweeping, self.rounds % SKETCH_EVERY + 1);
-        if self.rounds > 1 || view.config.digests == Digests::Plain {
-            return Request::Sweep(self.next);
-        }
-        Request::Sketch { cells: largest, digest_factor: 1 }
-    }
-
-    /// Follows a received datagram. Returns whether the sweep needs another round now.
-    /// `has_request` is whether this host's answer asks for updates.
-    pub(super) fn follow(
+    /// Returns the request for a Syn in a datagram, and whether it asks for the section `swept`.
+    /// `usual` is the request without a sweep.
+    pub(super) fn request(
         &mut self,
         view: &View,
-        message: &Message<'_>,
-        coverage: Coverage,
-        (is_news, has_request): (bool, bool),
         budget: usize,
-    ) -> bool {
+        usual: Request,
+    ) -> (Request, bool) {
+        let (largest, lap) = (largest_sketch(view, budget), lap(view, budget));
+        self.peer.1 = false;
+        self.cells = match (self.phase, &usual) {
+            (Phase::Digest(_), _) => return (Request::Sweep(self.next), true),
+            (Phase::Sketch, _) => (2 * self.cells).max(MIN_CELLS).min(largest),
+            // A partial digest would take the place of a larger sketch, and show less.
+            (Phase::Idle, Request::Sketch { cells, .. }) if lap > MIN_LAP && largest > 0 => {
+                largest.min(*cells)
+            }
+            (Phase::Idle, Request::Sketch { cells, .. }) => *cells,
+            (Phase::Idle, _) => return (usual, false),
+        };
+        // A sketch that does not fit beside the lines of unfinished copies becomes a digest.
+        let may_be_partial = lap > 0 && (self.cells > largest || !view.unfinished.is_empty());
+        (Request::Sketch { cells: self.cells, digest_factor: 1 }, may_be_partial)
+    }
+
+    /// Follows a received datagram. Returns whether the host needs another round now.
+    pub(super) fn follow(&mut self, view: &View, message: &Message<'_>, found: Found) -> bool {
         let peer = message.sender.short;
         if message.kind != Kind::SynAck {
-            let is_awaited =
-                message.kind == Kind::Ack && self.phase == Phase::Waiting && self.wasted.1 == peer;
-            self.phase = if is_awaited { Phase::Sweeping } else { self.phase };
-            return is_awaited;
+            let is_of_round = message.kind == Kind::Ack && self.peer.0 == peer;
+            self.wasted = self.wasted.saturating_sub(2 * usize::from(is_of_round && found.is_news));
+            return is_of_round && mem::take(&mut self.peer.1) && !found.has_skipped;
         }
-        let is_running = matches!(self.phase, Phase::Sweeping | Phase::Waiting);
-        match (Extensions::swept(message), coverage) {
-            (Some(swept), _) if self.phase == Phase::Idle => {
-                (self.next, self.rounds) = (swept.next, 1)
+        let (largest, swept) = (largest_sketch(view, found.budget), Extensions::swept(message));
+        self.phase = match (self.phase, swept, found.coverage) {
+            (Phase::Idle, Some(_), _) if found.is_news || !view.unfinished.is_empty() => {
+                Phase::Digest(0)
             }
-            (Some(swept), _) if is_running && swept.first == self.next => self.next = swept.next,
-            // This answer is a duplicate, or belongs to another round.
-            (Some(_), _) => return false,
-            (None, Coverage::PartialSketch { .. } | Coverage::PartialDigest) => {
-                self.rounds = if is_running { self.rounds } else { 0 };
+            (Phase::Sketch, Some(_), _) if !view.unfinished.is_empty() => Phase::Digest(0),
+            (Phase::Digest(count), Some(swept), _) if swept.first == self.next => {
+                let count = (count + 1) % SKETCH_EVERY;
+                if count == 0 && largest > 0 { Phase::Sketch } else { Phase::Digest(count) }
             }
-            (None, Coverage::Nothing | Coverage::Complete) => {
-                // A peer of an earlier release does not say where to go on.
-                if is_running {
-                    self.next = Rng::with_seed(self.next).u64(..) & !(STEP - 1);
-                }
-                let has_agreed = self.wasted.1 == peer && self.rounds == 1;
-                self.wasted.0 = if has_agreed { 0 } else { self.wasted.0.saturating_sub(1) };
-                self.phase = Phase::Idle;
+            // This answer has found nothing, is a duplicate, or belongs to another round.
+            (_, Some(_), _) => return false,
+            (_, None, Coverage::Nothing | Coverage::Complete) => {
+                self.end(peer);
                 return false;
             }
+            _ if self.cells >= largest => Phase::Digest(0),
+            // The usual sketches grow by themselves.
+            (Phase::Idle, None, Coverage::PartialSketch { .. }) => Phase::Idle,
+            _ => Phase::Sketch,
+        };
+        if let Some(Swept { first, next }) = swept {
+            // The sweep stays at a value in fragments, but only for a while.
+            let stays = found.is_news && matches!(self.phase, Phase::Digest(1..)) && first < next;
+            let partial = stays.then(|| view.unfinished.range(first..next).next()).flatten();
+            self.next = partial.copied().unwrap_or(next);
         }
-        if !is_news && self.wasted.0 as usize > lap(view, budget) + SKETCH_EVERY as usize {
+        let is_futile = !found.is_news && self.wasted > lap(view, found.budget) + SPARE_ROUNDS;
+        if is_futile || found.has_skipped {
             // Each further round then causes at most one more.
-            (self.phase, self.wasted.0) = (Phase::Idle, self.wasted.0 - 1);
+            (self.phase, self.wasted) = (Phase::Idle, self.wasted - usize::from(is_futile));
+            self.peer = (peer, false);
             return false;
         }
-        self.wasted = (self.wasted.0 + u32::from(!is_news), peer);
-        self.phase = if has_request { Phase::Waiting } else { Phase::Sweeping };
-        self.phase == Phase::Sweeping
+        let is_bulk = found.is_news && message.more.is_some();
+        self.wasted = if is_bulk { 0 } else { self.wasted + usize::from(!found.is_news) };
+        self.peer = (peer, found.has_request && !is_bulk);
+        !self.peer.1
+    }
+
+    /// Ends the sweep, after an answer that shows no further differences.
+    fn end(&mut self, peer: ShortId) {
+        match mem::take(&mut self.phase) {
+            // A peer of an earlier release does not say where to go on.
+            Phase::Digest(_) => self.next = Rng::with_seed(self.next).u64(..) & !(STEP - 1),
+            Phase::Sketch if self.peer.0 == peer => self.wasted = 0,
+            Phase::Sketch | Phase::Idle => self.wasted = self.wasted.saturating_sub(1),
+        }
     }
 
     /// Leaves the next round to the peer, which lacks updates too.
-    pub(super) fn yield_turn(&mut self) {
-        if self.phase == Phase::Waiting {
-            self.phase = Phase::Sweeping;
-        }
+    pub(super) const fn yield_turn(&mut self) {
+        self.peer.1 = false;
+    }
+}
+
+/// What a host has made of a datagram.
+#[derive(Clone, Copy)]
+pub(super) struct Found {
+    pub(super) coverage: Coverage,
+    pub(super) is_news: bool,
+    pub(super) has_skipped: bool,
+    /// Whether the host's answer asks for updates.
+    pub(super) has_request: bool,
+    /// The budget of its messages, without the seal.
+    pub(super) budget: usize,
+}
+
+/// The cells of the largest sketch that fits into a Syn. It is 0 if the host uses no sketches.
+fn largest_sketch(view: &View, budget: usize) -> usize {
+    let fits = |row: &usize| ROWS * row * CELL_LEN <= space(view, budget);
+    match view.config.digests {
+        Digests::Plain => 0,
+        _ => ROW_LENGTHS.into_iter().rfind(fits).map_or(1, |row| ROWS * row),
     }
 }
 

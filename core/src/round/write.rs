@@ -32,8 +32,8 @@ pub(super) struct Draft<'a> {
     pub(super) peer: Option<(ShortId, u64)>,
     /// The updates that the peer lacks.
     pub(super) missing: Vec<Missing<'a>>,
-    /// Whether this host has newer updates than some of these.
-    pub(super) is_outdated: bool,
+    /// Whether the peer may lack further updates than these.
+    pub(super) has_more: bool,
     /// Whether shared keys take priority if not all updates fit.
     pub(super) shared_first: bool,
     /// If set, `missing` is complete only for short ids below this one.
@@ -105,8 +105,8 @@ pub(super) fn write(
     if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(omitted.rank) {
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));
     }
-    let more = more(&omitted, until, is_stream)
-        .or(draft.is_outdated.then_some(More { left: 1, from: None }));
+    let more =
+        more(&omitted, until, is_stream).or(draft.has_more.then_some(More { left: 1, from: None }));
     more.into_iter().for_each(|more| out.more(more));
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {

@@ -13,7 +13,7 @@ use crate::wire::short::ShortId;
 const MAX_PINS: usize = 16;
 
 /// A pin that no round has used for this long is dropped. A round a minute must keep it.
-const KEPT_MS: u64 = 600_000;
+const KEPT_MS: u64 = 180_000;
 
 #[derive(Debug)]
 enum Frozen {
@@ -77,6 +77,10 @@ impl Pins {
                 self.0.push(new.clone());
             }
         }
+    }
+
+    pub(crate) fn release(&mut self, peer: ShortId) {
+        self.0.retain(|pin| pin.peer != peer);
     }
 
     pub(crate) fn expire(&mut self, elapsed_ms: u64) {

@@ -4,12 +4,15 @@
 //! ```text
 //! call    := <0 (Byte)> <token (U64)> <window (Varint)>
 //!          | <1 (Byte)> <token (U64)> <lacks (Varint)>?
+//!          | <2 (Byte)> <token (U64)> <member (ShortId)>
+//!          | <3 (Byte)> <token (U64)> <age (Varint)>
 //! Segment := <3 (Byte)> <token (U64)> <index (Byte)> <count (Byte)> <a part of the message>
 //! ```
 
 use alloc::vec::Vec;
 
 use crate::wire::reader::Reader;
+use crate::wire::short::ShortId;
 use crate::wire::varint;
 
 /// The first byte of a segment. No message starts with it.
@@ -24,32 +27,42 @@ pub(crate) enum CallSection {
     Ask { token: u64, window: u8 },
     /// `lacks` is the number of maps and keys in which the sender is behind, if it knows that.
     Answer { token: u64, lacks: Option<u16> },
+    /// Asks the receiver to ping a member that the sender cannot reach.
+    Probe { token: u64, member: ShortId },
+    /// That member has answered the sender so many milliseconds ago.
+    Witness { token: u64, age_ms: u64 },
 }
 
 impl CallSection {
-    /// The maximum size of the section, in bytes.
+    /// The maximum size of the section in a round, in bytes.
     pub(super) const LEN: usize = 14;
 
     pub(super) fn read(mut body: Reader<'_>) -> Option<Self> {
-        let (role, token, number) = (body.byte().ok()?, body.u64().ok()?, body.varint().ok());
-        match role {
+        let (role, token) = (body.byte().ok()?, body.u64().ok()?);
+        Some(match role {
             0 => {
-                Some(CallSection::Ask { token, window: number?.clamp(1, MAX_WINDOW.into()) as u8 })
+                let window = body.varint().ok()?.clamp(1, MAX_WINDOW.into()) as u8;
+                CallSection::Ask { token, window }
             }
             1 => {
-                Some(CallSection::Answer { token, lacks: number.and_then(|it| it.try_into().ok()) })
+                let lacks = body.varint().ok().and_then(|it| it.try_into().ok());
+                CallSection::Answer { token, lacks }
             }
-            _ => None,
-        }
+            2 => CallSection::Probe { token, member: body.u64().ok()? },
+            3 => CallSection::Witness { token, age_ms: body.varint().ok()? },
+            _ => return None,
+        })
     }
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
-        let (role, token, number) = match *self {
-            CallSection::Ask { token, window } => (0, token, Some(window.into())),
-            CallSection::Answer { token, lacks } => (1, token, lacks.map(u64::from)),
+        let (role, token, number, member) = match *self {
+            CallSection::Ask { token, window } => (0, token, Some(window.into()), None),
+            CallSection::Answer { token, lacks } => (1, token, lacks.map(u64::from), None),
+            CallSection::Probe { token, member } => (2, token, None, Some(member)),
+            CallSection::Witness { token, age_ms } => (3, token, Some(age_ms), None),
         };
         out.push(role);
-        out.extend(token.to_be_bytes());
+        out.extend([token].into_iter().chain(member).flat_map(u64::to_be_bytes));
         number.into_iter().for_each(|number| varint::put(out, number));
     }
 }

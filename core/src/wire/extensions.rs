@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::wire::call::CallSection;
 use crate::wire::doubts;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
-use crate::wire::message::{CRC_LEN, Message, Writer, tag};
+use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
 use crate::wire::notice::{Invitation, Notice};
 use crate::wire::push::{Features, Push};
 use crate::wire::rates::Rates;
@@ -49,6 +49,8 @@ pub(crate) struct Extensions<'a> {
     pub(crate) rates: Option<Rates>,
     pub(crate) keeps_lasting: bool,
     pub(crate) unheard: Vec<ShortId>,
+    /// In a Syn, the section `swept` is empty, and asks for one in the answer.
+    pub(crate) sweeps: bool,
     pub(crate) swept: Option<Swept>,
     pub(crate) call: Option<CallSection>,
 }
@@ -122,6 +124,10 @@ impl Extensions<'_> {
         body(message, tag::UNHEARD).map(unheard::read)
     }
 
+    pub(crate) fn sweeps(message: &Message<'_>) -> bool {
+        message.kind == Kind::Syn && body(message, tag::SWEPT).is_some()
+    }
+
     pub(crate) fn swept(message: &Message<'_>) -> Option<Swept> {
         Swept::read(body(message, tag::SWEPT)?)
     }
@@ -159,6 +165,7 @@ impl Extensions<'_> {
             + self.rates.map_or(0, |_| Rates::LEN)
             + usize::from(self.keeps_lasting) * FLAG_LEN
             + unheard::len(&self.unheard)
+            + usize::from(self.sweeps) * FLAG_LEN
             + self.swept.map_or(0, |_| Swept::LEN)
             + self.call.map_or(0, |_| CallSection::LEN)
     }
@@ -198,6 +205,9 @@ impl Extensions<'_> {
             out.flag(tag::LASTING);
         }
         put(out, tag::UNHEARD, Some(&*self.unheard).filter(|it| !it.is_empty()), unheard::put);
+        if self.sweeps {
+            out.flag(tag::SWEPT);
+        }
         put(out, tag::SWEPT, self.swept.as_ref(), Swept::put);
         put(out, tag::CALL, self.call.as_ref(), CallSection::put);
     }

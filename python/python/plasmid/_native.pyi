@@ -1451,7 +1451,7 @@ class Gossiper(Generic[T]):
     @property
     def has_left(self) -> bool:
         """Whether the program can stop after `Host.leave`. That is so when a member that stays has
-        confirmed the host's whole state, or when no live member and no seed is left to tell.
+        confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
         """
 
 @final

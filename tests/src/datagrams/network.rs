@@ -37,11 +37,15 @@ pub struct Network<P> {
     pub delay_ms: (u64, u64),
     /// The probability that a datagram from one address to another is lost.
     pub loss: Box<dyn Fn(usize, usize) -> f64>,
+    /// The speed of the link of each process, whose queue has no limit. 0 is no limit.
+    pub bytes_per_second: u64,
     /// The bytes that each process has sent.
     pub sent: Vec<u64>,
     /// If set, this collects all datagrams.
     pub log: Option<Vec<Datagram>>,
     rng: Rng,
+    /// The time at which the queue of each link is empty.
+    busy_until: BTreeMap<usize, u64>,
     /// The datagrams under way, by their time of arrival and a serial number.
     flying: BTreeMap<(u64, u64), Datagram>,
     serial: u64,
@@ -60,6 +64,8 @@ impl<P: Process> Network<P> {
             loss: Box::new(|_, _| 0.0),
             sent: Vec::new(),
             log: None,
+            bytes_per_second: 0,
+            busy_until: BTreeMap::new(),
             rng: Rng::with_seed(seed),
             flying: BTreeMap::new(),
             serial: 0,
@@ -104,7 +110,10 @@ impl<P: Process> Network<P> {
         self.log.iter_mut().for_each(|log| log.push(datagram.clone()));
         if self.rng.f64() >= (self.loss)(datagram.from, datagram.to) {
             self.serial += 1;
-            let at = self.now_ms + self.rng.u64(self.delay_ms.0..=self.delay_ms.1);
+            let busy_ms = (datagram.bytes.len() as u64 * 1000).checked_div(self.bytes_per_second);
+            let sent_at = self.busy_until.entry(datagram.from).or_default();
+            *sent_at = self.now_ms.max(*sent_at) + busy_ms.unwrap_or(0);
+            let at = *sent_at + self.rng.u64(self.delay_ms.0..=self.delay_ms.1);
             self.flying.insert((at, self.serial), datagram);
         }
     }

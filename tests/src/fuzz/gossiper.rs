@@ -85,7 +85,9 @@ fn forge(pick: &mut Choices, net: &Network<Member>) -> Vec<Vec<u8>> {
     let hosts = Vec::from_iter(net.processes.iter().map(|it| &it.host));
     let kind = [Kind::Syn, Kind::SynAck, Kind::Ack][pick.usize(..3)];
     let mut message = Grammar::new(pick, hosts[0], &hosts).in_round(kind);
-    message.add(tag::CALL, [&[pick.u8(..2)], &token[..], &[pick.u8(..20)]].concat());
+    let (role, member) = (pick.u8(..4), hosts[0].view().short_id(&name(1)).to_be_bytes());
+    let rest = if role == 2 { member.to_vec() } else { vec![pick.u8(..20)] };
+    message.add(tag::CALL, [&[role], &token[..], &rest].concat());
     let bytes = message.bytes();
     if pick.bool() {
         return vec![bytes];

@@ -150,7 +150,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::RATES, kind != Kind::Ack, 2, Self::rates),
             (tag::LASTING, !is_push, 2, |_| Vec::new()),
             (tag::UNHEARD, !is_push, 8, Self::unheard),
-            (tag::SWEPT, kind == Kind::SynAck, 4, Self::swept),
+            (tag::SWEPT, kind != Kind::Ack, 4, Self::swept),
             (tag::CALL, !is_push, 16, Self::call),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
@@ -612,7 +612,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
     }
 
     fn call(&mut self) -> Vec<u8> {
-        let (role, token) = (self.pick.u8(..2), self.pick.u64(..4).to_be_bytes());
+        let (role, token) = (self.pick.u8(..4), self.pick.u64(..4).to_be_bytes());
         [&[role], &token[..], &varint(self.number(1, MAX_VARINT))].concat()
     }
 

@@ -148,3 +148,46 @@ fn only_a_failed_member_is_evicted() {
     assert!(time_ms > 3_500_000);
     assert_eq!(status(&net.processes[0], 2), Status::Present);
 }
+
+#[test]
+fn witnesses_keep_a_member_alive_whose_card_waits_behind_a_large_value() {
+    let mut net = cluster(1, 3);
+    net.loss = Box::new(|from, to| if from + to == 3 { 1.0 } else { 0.1 });
+    stay_alive(&mut net, 0, 30_000);
+    set(&mut net, 1, "large", &vec![1; 1_000_000]);
+    stay_alive(&mut net, 0, 60_000);
+}
+
+#[test]
+fn the_last_write_of_a_dead_member_does_not_revive_it() {
+    let mut net = cluster(1, 3);
+    net.loss = Box::new(|from, to| f64::from(from == 2 || to == 2));
+    set(&mut net, 1, "last", b"1");
+    net.run(100);
+    net.stop(1);
+    net.run(30_000);
+    net.loss = Box::new(|_, _| 0.0);
+    net.watch(20_000, |_, it| assert!(has_failed(1)(it)));
+    assert!(net.processes[2].get(1, "last").is_some());
+}
+
+#[test]
+fn a_partition_heals_after_evictions_although_the_seed_has_gone() {
+    let mut net = cluster_with(1, 5, &Config::default(), |options| {
+        options.evict_after = Some(Duration::from_secs(60));
+    });
+    net.stop(0);
+    net.loss = Box::new(|from, to| f64::from(from == 4 || to == 4));
+    net.run(300_000);
+    net.loss = Box::new(|_, _| 0.0);
+    net.until(300_000, |it| it.host.others_alive() == 3).expect("one cluster");
+}
+
+#[test]
+fn a_limit_of_bytes_keeps_the_queue_of_a_slow_link_from_failing_members() {
+    let mut net = cluster_with(1, 5, &Config::default(), |it| it.bytes_per_second = 2_800);
+    net.bytes_per_second = 3_000;
+    set(&mut net, 1, "large", &vec![1; 100_000]);
+    stay_alive(&mut net, 0, 400_000);
+    net.until(0, |it| it.get(1, "large").is_some()).expect("the value");
+}

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid_core::{Config, LocalState, Secret};
-use plasmid_tests::datagrams::name;
+use plasmid_tests::datagrams::{Member, name, options};
 
 use super::{cluster, cluster_with, has_failed, seeds, set, stay_alive};
 
@@ -84,4 +84,27 @@ fn a_radio_with_one_round_a_minute_works() {
         net.stop(1);
         net.until(900_000, has_failed(1)).expect("a verdict within 15 intervals");
     });
+}
+
+#[test]
+fn the_write_of_a_member_with_a_low_limit_spreads_among_fast_ones() {
+    let (mut net, mut slow) = (cluster(1, 6), options(6));
+    slow.bytes_per_second = 100;
+    net.add(Member::new(6, net.now_ms, Config::default(), slow));
+    net.run(310_000);
+    set(&mut net, 6, "key", b"1");
+    net.until(60_000, |it| it.get(6, "key").is_some()).expect("the write");
+}
+
+#[test]
+fn finished_transfers_free_their_pins() {
+    let mut net = cluster(1, 2);
+    for key in (0..19).map(|number| format!("k{number}")) {
+        for round in 0..40 {
+            super::share(&mut net, 0, &key, &vec![round; 100_000]);
+            net.run(50);
+        }
+        assert!(super::has_shared(&key)(&net.processes[1]), "{key}");
+        net.run(3_000);
+    }
 }

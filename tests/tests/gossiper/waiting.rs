@@ -28,7 +28,9 @@ fn cluster(seed: u64) -> Network<Program> {
     let mut net = Network::new(seed);
     for at in 0..4 {
         let process = plasmid_tests::datagrams::process(at, net.now_ms);
-        let host = plasmid_core::Host::new(&name(at), process, Config::default()).expect("a host");
+        let mut host =
+            plasmid_core::Host::new(&name(at), process, Config::default()).expect("a host");
+        host.tick(Duration::from_millis(net.now_ms));
         net.add(Program(Gossiper::new(&Host::from(host), options(at)).expect("valid options")));
     }
     net.run(5_000);
@@ -76,4 +78,13 @@ fn a_dead_member_confirms_nothing_and_holds_a_wait_for_all_up_until_it_fails() {
     assert_eq!(write_and_wait(net, 1, Quorum::default().all_peers()), Some(2));
     assert!((10_000..VERDICT_MS).contains(&(net.now_ms - start_ms)));
     assert_eq!(write_and_wait(net, 1, Quorum::default().peers(3)), None);
+}
+
+#[test]
+fn a_new_gossiper_has_a_time_for_its_writes_and_does_not_know_all_members() {
+    let host = Host::new("script", Config::default()).expect("a host");
+    let _gossiper = Gossiper::new(&host, options(1)).expect("valid options");
+    assert!(host.read(|it| it.view().now().is_some()).expect("it is open"));
+    let all = Quorum::default().all_peers();
+    host.wait_seen_by(None, all, Duration::ZERO).expect_err("the seed has not been tried");
 }

@@ -55,23 +55,22 @@ fn search(steps: &[Steps], storages: &[Storage], check: fn(&mut World) -> &mut W
 }
 
 #[test]
-fn copies_match_their_owners_through_restarts_and_evictions() {
-    let ends: Steps = &[
-        (2, steps::set_expiring),
-        (1, steps::wipe),
-        (1, steps::snapshot),
-        (1, steps::restore),
-        (1, steps::evict),
-    ];
+fn copies_match_their_owners_through_restarts() {
+    let ends: Steps =
+        &[(2, steps::set_expiring), (1, steps::wipe), (1, steps::snapshot), (1, steps::restore)];
     search(&[WRITES, ends], &[Storage::Memory], |world| world.check(Copies::default()));
 }
 
 #[test]
-fn gossipers_with_files_survive_crashes_twins_and_wrong_marks() {
+fn gossipers_with_files_survive_crashes_twins_and_false_deaths() {
     let ends: Steps = &[(1, steps::crash), (1, steps::cut_power), (1, steps::close)];
     let files = [Storage::Durable, Storage::Relaxed];
     search(&[WRITES, ends], &files, |world| world.check(UniqueVersions::default()));
-    search(&[WRITES, &[(1, steps::meet_twin), (2, steps::mark)]], &files, |world| world);
+    search(
+        &[WRITES, &[(1, steps::meet_twin), (2, steps::mark), (1, steps::evict)]],
+        &files,
+        |world| world,
+    );
 }
 
 #[test]

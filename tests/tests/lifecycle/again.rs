@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Limits, LocalState, Ordering};
 use plasmid_tests::datagrams::{name, process};
 
@@ -22,7 +23,10 @@ fn rounds(hosts: [&mut Host; 2], most: usize) -> usize {
         while let Some(bytes) = message {
             at = 1 - at;
             let answer = hosts[at].receive(&bytes, 1200).expect("a valid message");
-            assert!(!answer.again || next.replace(at).is_none(), "one round causes two");
+            // News with `more` must set `again`, and a round can bring that twice to one host.
+            let has_more = Message::decode(&bytes).is_ok_and(|it| it.more.is_some());
+            let earlier = if answer.again { next.replace(at) } else { None };
+            assert!(earlier.is_none_or(|it| it == at && has_more), "a sweep causes two rounds");
             message = answer.message;
         }
         count += 1;
@@ -106,4 +110,16 @@ fn a_host_that_learns_nothing_says_why() {
 
     rounds([&mut host(2, Config { pad_datagrams: false, ..Config::default() }), &mut server], 1);
     assert!(server.take_lost_writes().expect("a warning").contains("pad_datagrams"));
+}
+
+#[test]
+fn again_stays_set_for_many_large_values() {
+    for (count, len) in [(50, 20_000), (200, 3_000), (200, 700)] {
+        let [mut a, mut b] = [0, 1].map(|at| host(at, Config::default()));
+        write(&mut a, 9_000..9_500, b"1");
+        rounds([&mut b, &mut a], 9_999);
+        write(&mut a, 0..count, &vec![1; len]);
+        let taken = rounds([&mut b, &mut a], 9_999);
+        assert_eq!(b.view().shared_len(), 500 + count, "{len} bytes, after {taken} rounds");
+    }
 }

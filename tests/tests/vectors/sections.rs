@@ -180,13 +180,23 @@ fn calls() -> Vec<Case> {
         crafted(1).section(tag::DIGEST, &digest(&[])).section(tag::CALL, &body).finish()
     };
     let answer = |body: Vec<u8>| crafted(2).section(tag::CALL, &body).finish();
+    let ack = |body: Vec<u8>| crafted(3).section(tag::CALL, &body).finish();
+    let probe = json!({ "token": u64_hex(7), "member": u64_hex(32) });
+    let witness = json!({ "token": u64_hex(7), "age": 9 });
     let asks = |window: u8| json!({ "token": u64_hex(7), "window": window });
     let answers = |lacks: Option<u8>| json!({ "token": u64_hex(7), "lacks": lacks });
     vec![
         ("call", "The answer may have four datagrams.", syn(body(0, &[4])), asks(4)),
         ("call_wide", "A window is at most 16.", syn(body(0, &[17])), asks(16)),
         ("call_partial", "The window is missing.", syn(body(0, &[])), Value::Null),
-        ("call_unknown_role", "The first byte is 2.", syn(body(2, &[1])), Value::Null),
+        ("call_unknown_role", "The first byte is 4.", syn(body(4, &[1])), Value::Null),
+        (
+            "call_probe",
+            "The sender cannot reach a member.",
+            ack(body(2, &32u64.to_be_bytes())),
+            probe,
+        ),
+        ("call_witness", "It has answered 9 ms ago.", ack(body(3, &[9])), witness),
         ("call_answer", "The sender lacks nothing.", answer(body(1, &[0])), answers(Some(0))),
         ("call_answer_bare", "It may lack anything.", answer(body(1, &[])), answers(None)),
     ]

@@ -1,9 +1,11 @@
 //! The contents of datagrams.
 
+use std::collections::BTreeMap;
+
 use plasmid_core::wire::{Kind, Message};
 use plasmid_core::{Answer, Host, Status, View};
 
-use crate::craft::EVICTED;
+use crate::craft::{EVICTED, tag};
 use crate::world::host::position;
 use crate::world::{Checker, Event, Packet, World};
 
@@ -13,17 +15,31 @@ use crate::world::{Checker, Event, Packet, World};
 pub struct Messages {
     /// The result of [`positions`] before the current datagram was received.
     before: Vec<Option<(u64, u64)>>,
+    /// For each host, whether an Ack can still end a round that has not found all differences.
+    awaits_ack: BTreeMap<usize, bool>,
 }
 
 impl Checker for Messages {
     fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
         world.machines[at].host.read(|host| match event {
-            Event::Sent(packet, _) => check_contents(host.view(), packet),
+            Event::Sent(packet, _) => {
+                if packet.message().kind == Kind::Syn {
+                    self.awaits_ack.remove(&at);
+                }
+                check_contents(host.view(), packet);
+            }
             Event::Receiving(packet, _) => self.before = positions(host, &packet.message()),
             Event::Received(packet, budget, Ok(answer)) => {
                 let message = packet.message();
                 let has_news = positions(host, &message) != self.before;
-                check_answer(host, &message, budget, answer, has_news);
+                check_answer(
+                    host,
+                    &message,
+                    budget,
+                    answer,
+                    has_news,
+                    self.awaits_ack.entry(at).or_default(),
+                );
             }
             _ => {}
         });
@@ -73,6 +89,7 @@ fn check_answer(
     budget: usize,
     answer: &Answer,
     has_news: bool,
+    awaits_ack: &mut bool,
 ) {
     let budget = budget.min(host.config().limits.message_bytes as usize);
     let (is_own, needed) = (message.sender.id == host.id(), host.room_needed());
@@ -87,6 +104,16 @@ fn check_answer(
     let is_truncated = |message: &Message<'_>| message.delta.is_some() && message.more.is_some();
     let may_repeat = is_truncated(message) && !reply.as_ref().is_some_and(is_truncated);
     let must_repeat = may_repeat && has_news && !is_own;
-    assert!(may_repeat || !answer.again, "`again` is set without a reason");
+    // The peer could not compare the two states in full, so differences may remain.
+    let is_undecided = message.kind == Kind::SynAck
+        && (message.sketch.is_some()
+            || message.digest.is_some()
+            || message.skipped.iter().any(|section| section.0 == tag::SWEPT));
+    let was_undecided = *awaits_ack && message.kind == Kind::Ack;
+    *awaits_ack |= is_undecided;
+    assert!(
+        may_repeat || is_undecided || was_undecided || !answer.again,
+        "`again` is set without a reason"
+    );
     assert!(answer.again || !must_repeat, "updates remain, but `again` is not set");
 }
