@@ -136,7 +136,7 @@ impl Gossiper {
         if host.view().own().status == Status::Left {
             host.renew()?;
         }
-        host.set_searching(!seeds.are_tried());
+        host.is_joining = !seeds.are_tried();
         if host.config().evict_after.is_none() {
             Arc::make_mut(&mut host.data.state.view.config).evict_after = config.eviction(&pace);
         }
@@ -444,7 +444,7 @@ impl Gossiper {
         {
             self.ask(farewell_ticket(host), FAREWELLS, |_| true);
         }
-        host.set_searching(host.is_searching() && self.is_searching(host));
+        host.is_joining = host.is_joining && self.is_searching(host);
         self.push(&mut host.data);
         self.send_calls(host);
 

@@ -57,6 +57,8 @@ pub struct Host {
     pub(crate) totals: Totals,
     unheard: Unheard,
     pub(crate) ignored: Ignored,
+    /// Whether the seeds of the host's gossiper may still bring its first members.
+    pub(crate) is_joining: bool,
     refused: RefusedMessages,
     /// The value of [`Host::learned_count`].
     learned: u64,
@@ -89,6 +91,7 @@ impl Host {
             totals: Totals::new(&state),
             unheard: Unheard::default(),
             ignored: Ignored::default(),
+            is_joining: false,
             refused: RefusedMessages::default(),
             learned: 0,
             reported_keys: None,

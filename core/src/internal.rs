@@ -71,7 +71,7 @@ impl Host {
     }
 
     pub const fn is_searching(&self) -> bool {
-        self.messages.is_searching()
+        self.messages.is_searching() || self.is_joining
     }
 
     /// Writes the marker of this process's last message, and the packs of its shares. Both must

@@ -24,6 +24,17 @@ SIZES = re.compile(
     re.MULTILINE,
 )
 
+# The wrong results in released transcripts, each with the right one.
+CORRECTED = {
+    # The host waited eight rounds for the rest of a value that its sender had replaced.
+    "fragments.txt": [("r get_from w v\n> none\n", "r get_from w v\n> b\\*700\n")],
+    # `again` was not set, although the host lacked updates.
+    "sketches_too_small.txt": [
+        (f"> {sizes}\n", f"> {sizes} again\n")
+        for sizes in ("173 668 0", "508 1948 173 91", "173 448 183 284")
+    ],
+}
+
 
 @each_release
 def test_names_and_signatures_remain(release):
@@ -119,6 +130,8 @@ def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_fact
     assert paths
     for path in paths:
         script = path.read_text()
+        for wrong, right in CORRECTED.get(path.name, []):
+            script = script.replace(wrong, right)
         printed = play(script, tmp_path_factory.mktemp("transcript"), durable=False)
         assert without_sizes(printed) == without_sizes(script), path.name
 

@@ -48,12 +48,16 @@ pub(crate) struct Sweep {
     /// The recent further rounds that have brought nothing. Hosts can differ for good, and must not
     /// sweep all the time.
     wasted: usize,
+    /// Whether the last round has shown that the host lacks further updates.
+    is_behind: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
     #[default]
     Idle,
+    /// The last Syn had the periodic digest, which cannot show that the host has caught up.
+    Sample,
     /// The next Syn has a sketch of twice the size, or the largest one.
     Sketch,
     /// The next Syn has a digest, and so many have followed the last sketch.
@@ -71,6 +75,7 @@ impl Sweep {
     ) -> (Request, bool) {
         let (largest, lap) = (largest_sketch(view, budget), lap(view, budget));
         self.peer.1 = false;
+        self.phase = if self.phase == Phase::Sample { Phase::Idle } else { self.phase };
         self.cells = match (self.phase, &usual) {
             (Phase::Digest(_), _) => return (Request::Sweep(self.next), true),
             (Phase::Sketch, _) => (2 * self.cells).max(MIN_CELLS).min(largest),
@@ -79,7 +84,10 @@ impl Sweep {
                 largest.min(*cells)
             }
             (Phase::Idle, Request::Sketch { cells, .. }) => *cells,
-            (Phase::Idle, _) => return (usual, false),
+            (Phase::Idle | Phase::Sample, _) => {
+                self.phase = if self.is_behind && lap > 0 { Phase::Sample } else { Phase::Idle };
+                return (usual, false);
+            }
         };
         // A sketch that does not fit beside the lines of unfinished copies becomes a digest.
         let may_be_partial = lap > 0 && (self.cells > largest || !view.unfinished.is_empty());
@@ -88,7 +96,8 @@ impl Sweep {
 
     /// Follows a received datagram. Returns whether the host needs another round now.
     pub(super) fn follow(&mut self, view: &View, message: &Message<'_>, found: Found) -> bool {
-        let peer = message.sender.short;
+        let (peer, is_bulk) = (message.sender.short, found.is_news && message.more.is_some());
+        self.is_behind = is_bulk || self.is_behind && message.kind != Kind::SynAck;
         if message.kind != Kind::SynAck {
             let is_of_round = message.kind == Kind::Ack && self.peer.0 == peer;
             self.wasted = self.wasted.saturating_sub(2 * usize::from(is_of_round && found.is_news));
@@ -96,6 +105,7 @@ impl Sweep {
         }
         let (largest, swept) = (largest_sketch(view, found.budget), Extensions::swept(message));
         self.phase = match (self.phase, swept, found.coverage) {
+            (Phase::Sample, ..) => Phase::Idle,
             (Phase::Idle, Some(_), _) if found.is_news || !view.unfinished.is_empty() => {
                 Phase::Digest(0)
             }
@@ -110,7 +120,7 @@ impl Sweep {
                 self.end(peer);
                 return false;
             }
-            _ if self.cells >= largest => Phase::Digest(0),
+            _ if self.cells >= largest && lap(view, found.budget) > 0 => Phase::Digest(0),
             // The usual sketches grow by themselves.
             (Phase::Idle, None, Coverage::PartialSketch { .. }) => Phase::Idle,
             _ => Phase::Sketch,
@@ -128,7 +138,7 @@ impl Sweep {
             self.peer = (peer, false);
             return false;
         }
-        let is_bulk = found.is_news && message.more.is_some();
+        self.is_behind = true;
         self.wasted = if is_bulk { 0 } else { self.wasted + usize::from(!found.is_news) };
         self.peer = (peer, found.has_request && !is_bulk);
         !self.peer.1
@@ -140,7 +150,7 @@ impl Sweep {
             // A peer of an earlier release does not say where to go on.
             Phase::Digest(_) => self.next = Rng::with_seed(self.next).u64(..) & !(STEP - 1),
             Phase::Sketch if self.peer.0 == peer => self.wasted = 0,
-            Phase::Sketch | Phase::Idle => self.wasted = self.wasted.saturating_sub(1),
+            _ => self.wasted = self.wasted.saturating_sub(1),
         }
     }
 

@@ -56,14 +56,14 @@ fn search(steps: &[Steps], storages: &[Storage], check: fn(&mut World) -> &mut W
 
 #[test]
 fn copies_match_their_owners_through_restarts() {
-    let ends: Steps =
-        &[(2, steps::set_expiring), (1, steps::wipe), (1, steps::snapshot), (1, steps::restore)];
+    let ends: Steps = &[(1, steps::wipe), (1, steps::snapshot), (1, steps::restore)];
     search(&[WRITES, ends], &[Storage::Memory], |world| world.check(Copies::default()));
 }
 
 #[test]
 fn gossipers_with_files_survive_crashes_twins_and_false_deaths() {
-    let ends: Steps = &[(1, steps::crash), (1, steps::cut_power), (1, steps::close)];
+    let ends: Steps =
+        &[(2, steps::set_expiring), (1, steps::crash), (1, steps::cut_power), (1, steps::close)];
     let files = [Storage::Durable, Storage::Relaxed];
     search(&[WRITES, ends], &files, |world| world.check(UniqueVersions::default()));
     search(
