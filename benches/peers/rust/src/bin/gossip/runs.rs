@@ -1,0 +1,142 @@
+//! The measurements. A time is infinite if its limit has passed.
+
+use fastrand::Rng;
+use rustix::time::{ClockId, clock_gettime};
+
+use crate::library::{Case, Library, Store};
+use crate::simulated::datagrams::Network;
+
+const WRITES: usize = 7;
+const IDLE_S: u64 = 30;
+
+/// The figures of one run. Bytes and processor times are those of one host.
+pub(crate) struct Run {
+    pub(crate) join_s: f64,
+    pub(crate) join_bytes: f64,
+    pub(crate) join_processor_s: f64,
+    /// For each second.
+    pub(crate) idle_bytes: f64,
+    /// For each second.
+    pub(crate) idle_processor_s: f64,
+    pub(crate) false_failures: usize,
+    pub(crate) writes_s: Vec<f64>,
+    pub(crate) write_bytes: f64,
+    pub(crate) death_s: f64,
+}
+
+/// What a cluster has used so far: virtual time, and the bytes and processor time of one host.
+struct Usage {
+    seconds: f64,
+    bytes: f64,
+    processor_s: f64,
+}
+
+impl Usage {
+    fn of<L>(network: &Network<L>, hosts: usize) -> Usage {
+        let time = clock_gettime(ClockId::ThreadCPUTime);
+        Usage {
+            seconds: seconds(Some(network.now_ms)),
+            bytes: network.sent.iter().sum::<u64>() as f64 / hosts as f64,
+            processor_s: (time.tv_sec as f64 + time.tv_nsec as f64 / 1e9) / hosts as f64,
+        }
+    }
+}
+
+/// Runs `work`, and returns its result and what it has used.
+fn metered<L, T>(
+    network: &mut Network<L>,
+    case: Case,
+    work: impl FnOnce(&mut Network<L>) -> T,
+) -> (T, Usage) {
+    let before = Usage::of(network, case.hosts);
+    let result = work(network);
+    let mut used = Usage::of(network, case.hosts);
+    used.seconds -= before.seconds;
+    used.bytes -= before.bytes;
+    used.processor_s -= before.processor_s;
+    (result, used)
+}
+
+fn seconds(ms: Option<u64>) -> f64 {
+    ms.map_or(f64::INFINITY, |ms| ms as f64 / 1000.0)
+}
+
+fn network<L: Library>(case: Case, seed: u64) -> Network<L> {
+    let mut network = Network::new(seed);
+    network.delay_ms = (case.delay_ms, case.delay_ms);
+    network.loss = Box::new(move |_, _| f64::from(case.loss_percent) / 100.0);
+    network
+}
+
+/// Starts the hosts within a second, so that their timers are not in step.
+fn join<L: Library>(network: &mut Network<L>, case: Case) -> f64 {
+    for at in 0..case.hosts {
+        network.run(1000 / case.hosts as u64);
+        network.add(L::start(at, case, network.now_ms));
+    }
+    seconds(network.until(120_000, |host| host.knows(case.hosts)))
+}
+
+pub(crate) fn cluster<L: Library>(case: Case, seed: u64) -> Run {
+    let (network, mut rng) = (&mut network::<L>(case, seed), Rng::with_seed(seed));
+    let (join_s, joining) = metered(network, case, |network| join(network, case));
+    network.run(30_000);
+
+    let mut live = Vec::from_iter(network.processes.iter().map(L::live_count));
+    let mut false_failures = 0;
+    let ((), idle) = metered(network, case, |network| {
+        network.watch(IDLE_S * 1000, |at, host| {
+            let count = host.live_count();
+            false_failures += live[at].saturating_sub(count);
+            live[at] = count;
+        });
+    });
+    let idle_bytes = idle.bytes / idle.seconds;
+
+    let (writes_s, writing) = metered(network, case, |network| {
+        Vec::from_iter(rng.choose_multiple(0..case.hosts, WRITES).into_iter().map(|writer| {
+            network.processes[writer].write_news();
+            network.pump(writer);
+            let ms = network.until(20_000, |host| host.has_news(writer));
+            network.run(rng.u64(2000..3000));
+            seconds(ms)
+        }))
+    });
+
+    let victim = rng.usize(1..case.hosts);
+    network.stop(victim);
+    Run {
+        join_s,
+        join_bytes: joining.bytes,
+        join_processor_s: joining.processor_s,
+        idle_bytes,
+        idle_processor_s: idle.processor_s / idle.seconds,
+        false_failures,
+        writes_s,
+        write_bytes: (writing.bytes - idle_bytes * writing.seconds) / WRITES as f64,
+        death_s: seconds(network.until(60_000, |host| host.shows_failed(victim))),
+    }
+}
+
+pub(crate) fn megabyte<L: Store>(case: Case, seed: u64) -> f64 {
+    let len = L::MAX_VALUE_BYTES.min(1_000_000);
+    transfer::<L>(case, seed, 1_000_000 / len, len, false)
+}
+
+pub(crate) fn many_keys<L: Store>(case: Case, seed: u64, is_shared: bool) -> f64 {
+    transfer::<L>(case, seed, 10_000, 2, is_shared)
+}
+
+/// Returns the time until a single peer has `count` new values of `len` bytes.
+fn transfer<L: Store>(case: Case, seed: u64, count: usize, len: usize, is_shared: bool) -> f64 {
+    let (network, mut rng) = (&mut network::<L>(case, seed), Rng::with_seed(seed));
+    join(network, Case { hosts: 2, ..case });
+    network.run(rng.u64(5000..6000));
+    let keys = Vec::from_iter((0..count).map(|number| format!("flag/{number}")));
+    for key in &keys {
+        let value = String::from_iter((0..len).map(|_| rng.alphanumeric()));
+        network.processes[0].set(key, &value, is_shared);
+    }
+    network.pump(0);
+    seconds(network.until(900_000, |host| keys.iter().rev().all(|key| host.has(key, is_shared))))
+}

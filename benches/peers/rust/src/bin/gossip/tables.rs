@@ -1,0 +1,84 @@
+//! Repeats the runs with several seeds, and prints their rows.
+
+use crate::library::{Case, Library, Store};
+use crate::runs::{self, Run};
+
+pub(crate) const CLUSTER: &[&str] = &[
+    "Write, s",
+    "Slowest, s",
+    "Its bytes",
+    "Idle bytes/s",
+    "Death, s",
+    "False failures",
+    "Join, s",
+    "Its KB",
+    "Its processor ms",
+    "Idle processor µs/s",
+];
+
+pub(crate) const TRANSFER: &[&str] = &["1 MB, s", "10,000 own keys, s", "10,000 shared keys, s"];
+
+const CASE: &[&str] = &["Hosts", "Loss, %", "Budget", "Delay, ms", " Library"];
+const TRANSFER_SEEDS: u64 = 5;
+
+pub(crate) fn head(columns: &[&str]) {
+    let all = [CASE, columns].concat();
+    let rule = Vec::from_iter(all.iter().map(|name| "-".repeat(name.chars().count())));
+    println!("\n| {} |\n| {} |", all.join(" | "), rule.join(" | "));
+}
+
+fn row<L: Library>(case: Case, columns: &[&str], figures: &[String]) {
+    let Case { hosts, loss_percent, budget, delay_ms } = case;
+    let budget = L::FIXED_BUDGET.unwrap_or(budget);
+    let start = [
+        hosts.to_string(),
+        loss_percent.to_string(),
+        budget.to_string(),
+        delay_ms.to_string(),
+        L::NAME.into(),
+    ];
+    for (name, cell) in CASE.iter().chain(columns).zip(start.iter().chain(figures)) {
+        print!("| {cell:>0$} ", name.chars().count());
+    }
+    println!("|");
+}
+
+fn shown(value: f64, decimals: usize) -> String {
+    if value.is_finite() { format!("{value:.decimals$}") } else { "late".into() }
+}
+
+fn median(values: impl Iterator<Item = f64>, decimals: usize) -> String {
+    shown(crate::clock::median(values), decimals)
+}
+
+pub(crate) fn cluster<L: Library>(case: Case) {
+    if let Some(reason) = L::refuses(case) {
+        return row::<L>(case, CLUSTER, &[format!("SKIPPED: {reason}")]);
+    }
+    let seeds = if case.hosts > 64 { 1 } else { 3 };
+    let runs = Vec::from_iter((1..=seeds).map(|seed| runs::cluster::<L>(case, seed)));
+    let of = |figure: fn(&Run) -> f64, decimals| median(runs.iter().map(figure), decimals);
+    let writes = || runs.iter().flat_map(|run| &run.writes_s).copied();
+    let figures = [
+        median(writes(), 2),
+        shown(writes().fold(0.0, f64::max), 2),
+        of(|run| run.write_bytes, 0),
+        of(|run| run.idle_bytes, 0),
+        of(|run| run.death_s, 1),
+        runs.iter().map(|run| run.false_failures).sum::<usize>().to_string(),
+        of(|run| run.join_s, 2),
+        of(|run| run.join_bytes / 1e3, 0),
+        of(|run| run.join_processor_s * 1e3, 2),
+        of(|run| run.idle_processor_s * 1e6, 0),
+    ];
+    row::<L>(case, CLUSTER, &figures);
+}
+
+pub(crate) fn transfer<L: Store>(case: Case) {
+    let keys = |is_shared| {
+        median((1..=TRANSFER_SEEDS).map(|seed| runs::many_keys::<L>(case, seed, is_shared)), 1)
+    };
+    let megabyte = median((1..=TRANSFER_SEEDS).map(|seed| runs::megabyte::<L>(case, seed)), 1);
+    let shared = if L::HAS_SHARED_KEYS { keys(true) } else { "has none".into() };
+    row::<L>(case, TRANSFER, &[megabyte, keys(false), shared]);
+}
