@@ -135,7 +135,7 @@ test-wasm: $(if $(WASM),wasm js-types examples-js recordings) ## The browser mod
 ifneq ($(WASM),)
 	cd js && $(node-test) test/package.test.js test/wasm/package.test.js
 	$(call test-on-wasm,recordings original wasm/module,BUNDLE=1)
-	$(call test-on-wasm,host changes follow)
+	$(call test-on-wasm,host changes follow gossiper)
 else
 	@echo 'SKIPPED: the tests of the browser module. To run them, $(wasm-fix)'
 endif
@@ -367,7 +367,7 @@ soak-simulation: engine-program ## Simulates more seeds, and faults in 1,000 nod
 # `make fuzz` runs each target for 15 minutes. `make fuzz-message` runs only that target.
 # `make fuzz-corpus` saves the inputs found in tests/corpus, where `make test` replays them.
 FUZZ_SECONDS ?= 900
-fuzz_targets := message stream file calls ring values
+fuzz_targets := message stream file calls ring values gossiper
 cargo_fuzz := $(or $(shell command -v cargo-fuzz),$(CURDIR)/target/tools/bin/cargo-fuzz)
 
 .PHONY: fuzz fuzz-corpus
