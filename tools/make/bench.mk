@@ -1,7 +1,7 @@
 # Builds and runs the benchmarks. benches/README.md describes them.
 
 benchmarks := delivery workers messages totals keys places confirm node command chitchat \
-	original bindings wasm follow go page paper churn
+	original gossip bindings wasm follow go page paper churn
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program = $(CARGO) run -q --release -p plasmid-benches --
 bench-prefix := $(CURDIR)/target/bench/prefix
@@ -29,6 +29,10 @@ bench/original: $(if $(NODE),target/bench/node/installed)
 bench/bindings: bench/extension target/bench/ours_c $(if $(NODE),js target/bench/addon.node)
 $(addprefix bench/,delivery confirm node chitchat original bindings paper):
 	$(bench-program) $(@F)
+
+# PARTS="loss plasmid" runs only these parts and libraries.
+bench/gossip: bench/peers
+	target/release/gossip $(PARTS)
 
 bench/keys: bench/library
 	$(CXX) -std=c++17 -O2 -Wall -Wextra -Werror -pthread -o target/bench/keys \

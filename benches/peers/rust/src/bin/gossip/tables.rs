@@ -5,7 +5,7 @@ use crate::runs::{self, Run};
 
 pub(crate) const CLUSTER: &[&str] = &[
     "Write, s",
-    "Slowest, s",
+    "Late writes",
     "Its bytes",
     "Idle bytes/s",
     "Death, s",
@@ -60,14 +60,14 @@ pub(crate) fn cluster<L: Library>(case: Case) {
     let of = |figure: fn(&Run) -> f64, decimals| median(runs.iter().map(figure), decimals);
     let writes = || runs.iter().flat_map(|run| &run.writes_s).copied();
     let figures = [
-        median(writes(), 2),
-        shown(writes().fold(0.0, f64::max), 2),
+        median(writes(), 3),
+        format!("{} of {}", writes().filter(|it| it.is_infinite()).count(), writes().count()),
         of(|run| run.write_bytes, 0),
         of(|run| run.idle_bytes, 0),
         of(|run| run.death_s, 1),
         runs.iter().map(|run| run.false_failures).sum::<usize>().to_string(),
         of(|run| run.join_s, 2),
-        of(|run| run.join_bytes / 1e3, 0),
+        of(|run| run.join_bytes / 1e3, 1),
         of(|run| run.join_processor_s * 1e3, 2),
         of(|run| run.idle_processor_s * 1e6, 0),
     ];
