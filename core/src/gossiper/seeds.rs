@@ -8,11 +8,14 @@ use crate::wire::short::ShortId;
 
 const MAX_SEEDS: u64 = 1024;
 
+/// The host that has answered, and the time.
+type Answer = (ShortId, u64);
+
 #[derive(Debug)]
 pub(super) struct Seeds {
     own: Vec<u8>,
-    /// Each address, with the host and the time of its last answer.
-    all: Vec<(Vec<u8>, Option<(ShortId, u64)>)>,
+    /// Each address, and its last answer.
+    all: Vec<(Vec<u8>, Option<Answer>)>,
     /// The number of seeds that have had their first call.
     tried: usize,
     /// The seed that was last tried again.

@@ -86,7 +86,7 @@ impl Sweep {
             (Phase::Idle, Request::Sketch { cells, .. }) => *cells,
             (Phase::Idle | Phase::Sample, _) => {
                 self.phase = if self.is_behind && lap > 0 { Phase::Sample } else { Phase::Idle };
-                return (usual, false);
+                return (usual, self.phase == Phase::Sample);
             }
         };
         // A sketch that does not fit beside the lines of unfinished copies becomes a digest.
@@ -105,7 +105,7 @@ impl Sweep {
         }
         let (largest, swept) = (largest_sketch(view, found.budget), Extensions::swept(message));
         self.phase = match (self.phase, swept, found.coverage) {
-            (Phase::Sample, ..) => Phase::Idle,
+            (Phase::Sample, Some(_), _) => Phase::Idle,
             (Phase::Idle, Some(_), _) if found.is_news || !view.unfinished.is_empty() => {
                 Phase::Digest(0)
             }
