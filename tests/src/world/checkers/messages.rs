@@ -17,6 +17,8 @@ pub struct Messages {
     before: Vec<Option<(u64, u64)>>,
     /// For each host, whether an Ack can still end a round that has not found all differences.
     awaits_ack: BTreeMap<usize, bool>,
+    /// For each host and peer, the host's states since the peer first had a part of an update.
+    pinnable: BTreeMap<(usize, usize), Vec<View>>,
 }
 
 impl Checker for Messages {
@@ -26,11 +28,19 @@ impl Checker for Messages {
                 if packet.message().kind == Kind::Syn {
                     self.awaits_ack.remove(&at);
                 }
-                check_contents(host.view(), packet);
+                check_contents(
+                    host.view(),
+                    self.pinnable.entry((at, packet.to)).or_default(),
+                    packet,
+                );
             }
             Event::Receiving(packet, _) => self.before = positions(host, &packet.message()),
             Event::Received(packet, budget, Ok(answer)) => {
                 let message = packet.message();
+                let pinnable = self.pinnable.entry((at, packet.from)).or_default();
+                if message.fragments.is_some() || !pinnable.is_empty() {
+                    pinnable.push(host.view().clone());
+                }
                 let has_news = positions(host, &message) != self.before;
                 check_answer(
                     host,
@@ -53,7 +63,8 @@ fn positions(host: &Host, message: &Message<'_>) -> Vec<Option<(u64, u64)>> {
 }
 
 /// Checks that each delta contains all updates that the sender holds in the delta's version range.
-fn check_contents(sender: &View, packet: &Packet) {
+/// With `more`, a delta can instead match one of the `pinnable` states.
+fn check_contents(sender: &View, pinnable: &[View], packet: &Packet) {
     let message = packet.message();
     assert_eq!(message.encode(), packet.bytes, "decoding and encoding changes a message");
     assert!(message.sender.id == sender.id() && message.sender.generation <= sender.generation());
@@ -61,25 +72,38 @@ fn check_contents(sender: &View, packet: &Packet) {
     let is_renewed = message.sender.generation < sender.generation();
     let deltas = message.delta.iter().flat_map(|delta| delta.participants());
     for delta in deltas.filter(|delta| !is_renewed || delta.id != sender.id()) {
-        let copy = sender.participant(delta.id).expect("a host sends only copies that it has");
-        if delta.to == EVICTED || delta.generation != copy.generation() {
-            // With a clock, readers still see the former copy for a while.
-            assert!(copy.status() == Status::Evicted || sender.now().is_some());
-            continue;
-        }
-        assert!(delta.to <= delta.from.max(copy.max_version()));
-        assert!(delta.to == 0 || delta.horizon >= copy.max_version());
-        let held = copy.updates().filter(|op| (delta.from + 1..=delta.to).contains(&op.version));
-        let held: Vec<_> = held.map(|op| (op.version, op.key, op.value)).collect();
-        let mut sent = delta
-            .entries
-            .flat_map(|entry| entry.ops().map(move |op| (entry.version, op.key, op.value)));
-        if copy.gc_version() == 0 {
-            assert!(sent.eq(held), "the delta of {copy:?} has a gap");
-        } else {
-            // After a missed compaction, a host withholds entries that may have been deleted.
-            assert!(sent.all(|update| held.contains(&update)));
-        }
+        let matches = |sender: &View| {
+            let copy = sender.participant(delta.id).ok_or("it has no such copy")?;
+            if delta.to == EVICTED || delta.generation != copy.generation() {
+                // With a clock, readers still see the former copy for a while.
+                let is_evicted = copy.status() == Status::Evicted || sender.now().is_some();
+                return is_evicted.then_some(()).ok_or("another generation");
+            }
+            let version = copy.max_version();
+            if delta.to > delta.from.max(version) || delta.to > 0 && delta.horizon < version {
+                return Err("another version");
+            }
+            let held =
+                copy.updates().filter(|op| (delta.from + 1..=delta.to).contains(&op.version));
+            let held: Vec<_> = held.map(|op| (op.version, op.key, op.value)).collect();
+            let mut sent = delta
+                .entries
+                .flat_map(|entry| entry.ops().map(move |op| (entry.version, op.key, op.value)));
+            let is_whole = match copy.gc_version() {
+                0 => sent.eq(held),
+                // After a missed compaction, a host withholds entries that may have been deleted.
+                _ => sent.all(|update| held.contains(&update)),
+            };
+            is_whole.then_some(()).ok_or("a gap")
+        };
+        let is_pin = |former: &View| {
+            let generation = former.participant(delta.id).map(|copy| copy.generation());
+            message.more.is_some()
+                && generation == Some(delta.generation)
+                && matches(former).is_ok()
+        };
+        let result = matches(sender);
+        assert!(result.is_ok() || pinnable.iter().any(is_pin), "{result:?} in {delta:?}");
     }
 }
 
