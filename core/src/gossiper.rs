@@ -505,11 +505,11 @@ impl Gossiper {
             } else {
                 signal(&mut host.data, &terms, attempt.section)
             };
-            self.outlet.add_call(&attempt.address, datagram);
+            self.outlet.add(&attempt.address, datagram);
             if let Some((probe, seed)) = attempt.probe {
                 let is_undoubted = |short| self.members.undoubted(short).is_some();
                 for witness in self.members.pick(&mut Rng::with_seed(seed), 1, is_undoubted) {
-                    self.outlet.add_call(&witness.address, signal(&mut host.data, &terms, probe));
+                    self.outlet.add(&witness.address, signal(&mut host.data, &terms, probe));
                 }
             }
             // Members often fail together, and the rounds alone would take long to reach them all.

@@ -16,8 +16,6 @@ pub(super) struct Outlet {
     /// Each address with its datagram.
     queue: VecDeque<(Vec<u8>, Vec<u8>)>,
     queued_bytes: usize,
-    /// The number of queued datagrams up to the last one of a call.
-    before_call: usize,
     budget: usize,
     /// 0 is no limit.
     bytes_per_second: u64,
@@ -34,15 +32,7 @@ impl Outlet {
             0 => most,
             thousandths => (thousandths / 2000).min(most as u64) as usize,
         };
-        Outlet {
-            queue: VecDeque::new(),
-            queued_bytes: 0,
-            before_call: 0,
-            budget,
-            bytes_per_second,
-            burst,
-            debt: 0,
-        }
+        Outlet { queue: VecDeque::new(), queued_bytes: 0, budget, bytes_per_second, burst, debt: 0 }
     }
 
     pub(super) const fn on_time(&mut self, step_ms: u64) {
@@ -63,14 +53,7 @@ impl Outlet {
     }
 
     pub(super) fn has_room_for_call(&self) -> bool {
-        (self.has_room_for_answer() || self.before_call == 0)
-            && self.queue.len() < MAX_DATAGRAMS / 2
-    }
-
-    /// Adds a datagram of one of the host's own calls. Answers cannot crowd all of these out.
-    pub(super) fn add_call(&mut self, address: &[u8], datagram: Vec<u8>) {
-        self.add(address, datagram);
-        self.before_call = self.queue.len();
+        self.has_room_for_answer() && self.queue.len() < MAX_DATAGRAMS / 2
     }
 
     pub(super) const fn has_room_for_pong(&self) -> bool {
@@ -93,7 +76,6 @@ impl Outlet {
     pub(super) fn take(&mut self) -> Option<(Vec<u8>, Vec<u8>)> {
         let (address, datagram) = (self.wait_ms()? == 0).then(|| self.queue.pop_front())??;
         self.queued_bytes -= datagram.len();
-        self.before_call = self.before_call.saturating_sub(1);
         if self.bytes_per_second > 0 {
             self.debt += datagram.len() as u64 * 1000;
         }
