@@ -176,7 +176,7 @@ def test_local_state_has_value_semantics() -> None:
 def test_hosts_without_a_seed_choose_at_random() -> None:
     def ranges() -> list[bytes]:
         """Return Syns that are too small for the whole digest, so each covers a random range."""
-        host = plasmid.Host("a", nonce=1, generation=1)
+        host = plasmid.Host("a", nonce=1, generation=1, digests="plain")
         for owner in owners:
             host.receive(owner.receive(host.initiate()))
         return [host.initiate(512) for _ in range(8)]

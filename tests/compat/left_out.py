@@ -22,6 +22,7 @@ PYTHON = {
     ),
     "test_recordings.py": BYTES,
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
+    "test_host.py::test_hosts_without_a_seed_choose_at_random": BYTES + " (these have a sketch)",
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
     "test_vectors.py::test_streams_transmit_these_bytes": BYTES,
     "test_durable.py::test_a_wrong_file_is_refused_and_not_changed[<lambda>-DamagedError-is dam": (

@@ -32,7 +32,7 @@ const MAX_OPTIONAL_CALLS: usize = 64;
 /// The number of addresses that are remembered as having answered.
 const MAX_ANSWERED: usize = 256;
 
-/// Whom to call.
+/// The receiver of a call.
 #[derive(Clone, Debug)]
 pub(super) struct Callee {
     pub(super) address: Vec<u8>,
@@ -42,7 +42,7 @@ pub(super) struct Callee {
 }
 
 impl Callee {
-    /// Whoever is at an address.
+    /// An unknown host at an address.
     pub(super) const fn stranger(address: Vec<u8>, pace: &Pace) -> Self {
         Callee { address, member: None, timeout_ms: pace.timeout_ms }
     }

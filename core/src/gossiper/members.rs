@@ -302,7 +302,7 @@ impl Members {
     }
 }
 
-// Whom to call.
+// The choice of members to call.
 impl Members {
     pub(super) fn callee(&self, short: ShortId) -> Option<Callee> {
         Some(self.all.get(&short)?.callee(short))

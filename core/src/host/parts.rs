@@ -12,6 +12,7 @@ use crate::round::flow::Flow;
 use crate::round::grant::Grant;
 use crate::round::terms::{Pushes, Terms};
 use crate::round::{Plan, Standing};
+use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::vouch;
 use crate::state::outcome::Outcome;
 use crate::state::view::View;
@@ -136,7 +137,10 @@ impl Host {
 fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Reason> {
     let must_answer = message.kind == Kind::Syn && answer.report.datagram_budget > Some(0);
     // A node reports a wrong clock among its problems.
-    if view.clock.is_some() && !view.is_node() && view.is_too_far_ahead(message.sender.generation) {
+    let clock =
+        view.clock.filter(|_| !view.is_node() && view.is_too_far_ahead(message.sender.generation));
+    let has_map = || message.updates().any(|updates| !updates.is_shared && updates.to > 0);
+    if clock.is_some_and(|clock| clock.wall_ms < FIRST_REAL_MS || has_map()) {
         Some(Reason::Clock)
     } else {
         (must_answer && answer.message.is_none()).then_some(Reason::Unpadded)

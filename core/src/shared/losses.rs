@@ -10,7 +10,7 @@ use crate::shared::refusal::Refusals;
 const REPEAT_MS: u64 = 60_000;
 
 /// A time in the year 1970 comes from no real clock.
-const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
+pub(crate) const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
 
 /// The occurrences of one kind of problem.
 #[derive(Debug, Default)]

@@ -1,4 +1,4 @@
-//! Who fails, and who does not.
+//! Dead members fail in time, and live ones do not fail.
 
 use std::time::Duration;
 
