@@ -185,6 +185,8 @@ impl SharedMap {
             Some(Ok(Some(partial))) => {
                 let whole =
                     partial.whole().and_then(|bytes| fragments::entry(fragment.version, bytes));
+                // The decoder saw only fragments. Peers refuse a message with an invalid write.
+                let whole = whole.filter(|entry| SharedValue::of(entry).is_some());
                 whole.map_or(Outcome::Skipped, |entry| {
                     self.apply_write(state, key, short, &entry, peer)
                 })
