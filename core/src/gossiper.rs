@@ -6,10 +6,12 @@
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`calls`] | when to repeat a call, and how many datagrams its answer may have |
 //! | [`pushes`] | when to pass news on without a round |
+//! | [`audits`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
 //!
 //! This file passes their results on. All times are milliseconds in which the gossiper has run.
 
+pub(crate) mod audits;
 mod calls;
 mod card;
 pub(crate) mod config;
@@ -27,6 +29,7 @@ use fastrand::Rng;
 use crate::config::millis;
 use crate::data::Data;
 use crate::error::Error;
+use crate::gossiper::audits::{Audits, Confirmation};
 use crate::gossiper::calls::{Callee, Calls, Purpose};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::members::Members;
@@ -42,7 +45,7 @@ use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::{CallSection, Segment};
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message, Sender, Writer};
+use crate::wire::message::{Kind, Message, Writer};
 use crate::wire::short::{ShortId, keyed_hash, short_id};
 
 /// The longest time between two ticks of the host.
@@ -56,18 +59,6 @@ const FAREWELLS: usize = 3;
 
 /// The tickets from this one on belong to a host that has left.
 const FAREWELL: u64 = 1 << 63;
-
-/// A member has confirmed that it holds all that this host had when it asked with `ticket`.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Confirmation {
-    /// The id of the member.
-    pub id: Vec<u8>,
-    /// Its generation.
-    pub generation: u64,
-    /// The number that the host has passed to `Gossiper::confirm`.
-    pub ticket: u64,
-}
 
 /// Finds the peers of a host, keeps it up to date, and notices which members have failed. The
 /// program only carries the datagrams. An address is any bytes that the program can send to.
@@ -104,6 +95,7 @@ pub struct Gossiper {
     members: Members,
     seeds: Seeds,
     calls: Calls,
+    audits: Audits,
     pushes: Pushes,
     outlet: Outlet,
     /// The program's time at the last call.
@@ -150,6 +142,7 @@ impl Gossiper {
             members: Members::new(host, config.address, pace),
             seeds,
             calls: Calls::new(pace),
+            audits: Audits::default(),
             outlet: Outlet::new(config.bytes_per_second, pace),
             wall_ms: None,
             now: 0,
@@ -238,7 +231,13 @@ impl Gossiper {
     fn is_searching(&self, host: &Host) -> bool {
         // The card of a seed can arrive long after its first answer.
         let has_ended = |short| host.view().at(short).is_some_and(|copy| !copy.is_running());
-        let is_known = |short| short == host.view().own_short() || has_ended(short);
+        // A host without a gossiper has no card, and confirms only this host's own map.
+        let has_all = |short| {
+            host.data.own.acks.of(host.view(), short) == Some(host.view().own().max_version)
+                && !host.view().own().is_running()
+                && host.unexpired_write_count() == 0
+        };
+        let is_known = |it| it == host.view().own_short() || has_ended(it) || has_all(it);
         let mut heard = self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms));
         self.calls.is_searching()
             || !self.seeds.are_tried()
@@ -251,7 +250,8 @@ impl Gossiper {
         if ticket != self.asking.0 || self.now >= self.asking.1 {
             self.asking = (ticket, self.now + self.pace.retry_ms());
             for callee in self.members.pick(&mut self.rng, count, is_open) {
-                self.call(callee, Purpose::Confirm(ticket));
+                callee.member.into_iter().for_each(|member| self.audits.begin(member, ticket));
+                self.call(callee, Purpose::Audit);
             }
         }
     }
@@ -289,11 +289,7 @@ impl Gossiper {
         if let Some(call) = &call {
             self.seeds.on_answer(&call.address, peer, self.now);
             self.members.on_answer(host, peer, self.now);
-        }
-        let follow_up = call.as_ref().filter(|call| call.needs_follow_up(&message));
-        let token = self.rng.u64(..);
-        terms.call = follow_up.map(|_| CallSection::Ask { token, window: 1 });
-        if call.is_none() {
+        } else {
             self.fit_answer(&mut terms, &message, sender);
         }
 
@@ -309,24 +305,22 @@ impl Gossiper {
             return Ok(());
         }
 
-        if let Some(call) =
-            follow_up.filter(|_| answer.message.is_some() && !answer.report.has_omitted)
-        {
-            self.calls.expect(call, token, self.now);
-        }
-        if let Some(ticket) = call.as_ref().and_then(|call| call.confirms(section)) {
-            self.on_confirmed(host, &message.sender, ticket);
+        self.members.on_unheard(host, Extensions::unheard(&message).unwrap_or_default());
+        match &call {
+            Some(call) if call.purpose == Purpose::Audit => self.audit(host.view(), &message),
+            Some(call) if section.is_some() => {
+                self.members.meet(host.view(), peer, &call.address, self.now);
+            }
+            _ => {}
         }
         // A push tells that it lacks updates with `more`, or shows that earlier ones are lost.
         let is_push = message.kind == Kind::Ack && message.heard.is_none();
         let is_behind =
             answer.again || is_push && (message.more.is_some() || applied.tally.has_skipped);
-        let has_all = message.kind == Kind::Ack
-            && message.delta.is_some()
-            && !applied.tally.has_skipped
-            && host.view().own().is_running();
+        let can_confirm = message.kind == Kind::Ack && host.view().own().is_running();
+        let lacks = can_confirm.then_some(applied.tally.has_skipped.into());
         let reply = answer.message.or_else(|| {
-            let pong = self.on_signal(host, section?, has_all)?;
+            let pong = self.on_signal(host, section?, lacks)?;
             self.outlet.has_room_for_pong().then(|| signal(&mut host.data, &terms, pong))
         });
         if is_behind && !self.calls.is_pulling() {
@@ -349,12 +343,10 @@ impl Gossiper {
         &mut self,
         host: &mut Host,
         section: CallSection,
-        has_all: bool,
+        lacks: Option<u16>,
     ) -> Option<CallSection> {
         match section {
-            CallSection::Ask { token, .. } => {
-                Some(CallSection::Answer { token, lacks: has_all.then_some(0) })
-            }
+            CallSection::Ask { token, .. } => Some(CallSection::Answer { token, lacks }),
             CallSection::Answer { .. } => None,
             CallSection::Probe { token, member } => {
                 // The answer to the next probe has the result of this ping.
@@ -403,7 +395,9 @@ impl Gossiper {
     fn pull(&mut self, peer: ShortId, sender: &[u8], called: Option<Vec<u8>>, has_replied: bool) {
         let stranger = |address| Callee::stranger(address, &self.pace);
         let called = called.filter(|it| self.calls.has_answered(sender) || self.seeds.has(it));
-        if let Some(callee) = called.map(stranger).or_else(|| self.members.callee(peer)) {
+        let member = self.members.callee(peer);
+        let called = called.filter(|called| member.as_ref().is_none_or(|it| it.address != *called));
+        if let Some(callee) = called.map(stranger).or(member) {
             self.call(callee, Purpose::Pull);
         } else if !has_replied {
             // An unknown address gets one datagram for each of its own.
@@ -411,12 +405,18 @@ impl Gossiper {
         }
     }
 
-    fn on_confirmed(&mut self, host: &Host, peer: &Sender<'_>, ticket: u64) {
-        if ticket < FAREWELL {
-            self.confirmation =
-                Some(Confirmation { id: peer.id.into(), generation: peer.generation, ticket });
-        } else if host.view().at(peer.short).is_some_and(Replica::is_running) {
-            self.farewell = Some(ticket);
+    /// Handles the answer to a question of an audit.
+    fn audit(&mut self, view: &View, answer: &Message<'_>) {
+        let peer = answer.sender.short;
+        match self.audits.on_answer(view, answer) {
+            Some(it) if it.ticket < FAREWELL => self.confirmation = Some(it),
+            Some(it) if it.refuses.is_none() && view.at(peer).is_some_and(Replica::is_running) => {
+                self.farewell = Some(it.ticket);
+            }
+            _ => {}
+        }
+        if let Some(callee) = self.members.callee(peer).filter(|_| self.audits.has(peer)) {
+            self.call(callee, Purpose::Audit);
         }
     }
 }
@@ -430,6 +430,7 @@ impl Gossiper {
         for (short, since, is_check) in silent {
             doubted.extend(self.members.on_silence(host, short, since, is_check));
         }
+        self.audits.retain(|member| self.calls.is_auditing(member));
         self.calls.retain_checks(|short, since| self.members.is_doubted_since(short, since));
         doubted.into_iter().for_each(|(callee, purpose)| self.call(callee, purpose));
         self.members.publish(host);
@@ -464,7 +465,7 @@ impl Gossiper {
         let mut callees = Vec::from_iter(self.members.in_turn(view.own_short(), turn));
         // Where few links work, the member in turn is seldom behind one of them.
         if self.calls.has_overdue() {
-            callees.extend(self.members.pick(&mut self.rng, 1, |_| true));
+            callees.extend(self.members.pick(&mut self.rng, 2, |_| true));
         }
         callees.into_iter().for_each(|callee| self.call(callee, Purpose::Round));
 
@@ -499,7 +500,12 @@ impl Gossiper {
             && let Ok(mut terms) = host.view().syn_terms(self.pace.budget)
         {
             terms.call = Some(attempt.section);
-            let datagram = if attempt.is_round {
+            let question = |member| self.audits.question(member, host.view(), terms.budget);
+            let datagram = if let Some(out) = attempt.audited.and_then(question) {
+                let own = host.data.state.own();
+                host.data.own.sent.add(own.max_version, own.log.checksum());
+                finish(out, &mut host.data, &terms, attempt.section, terms.padded_len(true))
+            } else if attempt.is_round {
                 let opening = host.begin(&terms);
                 host.view().syn(&opening, &terms)
             } else {
@@ -526,7 +532,17 @@ fn farewell_ticket(host: &Host) -> u64 {
 
 /// Builds a ping or its answer: an Ack that has only the section `call`.
 fn signal(data: &mut Data, terms: &Terms, call: CallSection) -> Vec<u8> {
-    let mut out = Writer::new(Kind::Ack, data.state.cluster, data.state.sender(), MIN_BUDGET);
-    Extensions { call: Some(call), ..Extensions::default() }.put(&mut out);
+    let out = Writer::new(Kind::Ack, data.state.cluster, data.state.sender(), MIN_BUDGET);
+    finish(out, data, terms, call, 0)
+}
+
+fn finish(
+    mut out: Writer,
+    data: &mut Data,
+    terms: &Terms,
+    call: CallSection,
+    padded_len: usize,
+) -> Vec<u8> {
+    Extensions { call: Some(call), padded_len, ..Extensions::default() }.put(&mut out);
     terms.pack(out.finish(), false, data.state.rng.u64(..))
 }

@@ -28,7 +28,7 @@ use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
-pub use crate::gossiper::Confirmation;
+pub use crate::gossiper::audits::Confirmation;
 pub use crate::shared::write::SharedWrite;
 pub use crate::stream::control::Control;
 pub use crate::stream::fanout::Fanout;

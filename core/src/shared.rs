@@ -164,11 +164,26 @@ impl SharedMap {
         fragment: &Fragment<'_>,
         peer: ShortId,
     ) -> Outcome {
-        let writer = SharedValue::writer_in(fragment.bytes).filter(|_| fragment.offset == 0);
+        let start = fragment.set().and_then(|(_, start)| SharedValue::read(start));
         let Ok(held) = state.replaced_by(short, key) else { return Outcome::Skipped };
+        let freed = held.map_or(0, |held| held.cost(held.write().as_ref()).memory) as u64;
         let held = held.map(|held| held.gossiped_version());
-        if refuses(state, fragment.version, writer) {
+        if refuses(state, fragment.version, start.map(|start| start.writer)) {
             return Outcome::Skipped;
+        }
+        // Each round would fetch all of a value again that is refused only at its end.
+        if let Some(value) = start.and_then(|it| it.value).filter(|_| held < Some(fragment.version))
+        {
+            let (len, limits) = (value.len() as u64 + fragment.rest_len(), &state.config.limits);
+            let free = limits.state_bytes.saturating_sub(state.usage.cost.memory as u64);
+            if len > limits.value_bytes {
+                return Outcome::Exceeds(Limit::ValueBytes);
+            } else if len > free + freed {
+                return match self.keys.free_expired(state, 0) {
+                    true => self.apply_fragment(state, key, short, fragment, peer),
+                    false => Outcome::Exceeds(Limit::StateBytes),
+                };
+            }
         }
         if held.is_none() {
             if !state.usage.can_start_partial() {

@@ -8,7 +8,7 @@ use plasmid_core::{GossiperConfig, persist};
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
 use crate::sys;
-use crate::wait::receipts::Position;
+use crate::wait::receipts::{Position, Refused};
 
 /// The time between two saves of a host with a file.
 const SAVE_EVERY: Duration = Duration::from_secs(1);
@@ -112,8 +112,12 @@ impl Gossiper {
         host.lock().write(|inner| core.receive(inner, datagram, sender.as_ref(), now).ok())?;
         if let Some(peer) = core.take_confirmation() {
             let holds = Position { ticket: peer.ticket, ..Position::default() };
-            let peer = (&*peer.id, peer.generation);
-            host.read(|inner| host.receipts().note_holds(inner, peer, holds, Vec::new()))?;
+            host.read(|inner| {
+                let writer = inner.view().short_id(inner.id());
+                let refuses =
+                    Vec::from_iter(peer.refuses.map(|subject| Refused { writer, subject }));
+                host.receipts().note_holds(inner, (&peer.id, peer.generation), holds, refuses);
+            })?;
         }
         host.wake_waiters();
         host.report_lost_writes();

@@ -28,6 +28,8 @@ SIZES = re.compile(
 CORRECTED = {
     # The host waited eight rounds for the rest of a value that its sender had replaced.
     "fragments.txt": [("r get_from w v\n> none\n", "r get_from w v\n> b\\*700\n")],
+    # The host spent all its rounds on a value that it had refused already.
+    "fragments_limit.txt": [("> p1 0\n> t 0\n", "> p1 0\n> p2 0\n> t 0\n")],
     # `again` was not set, although the host lacked updates.
     "sketches_too_small.txt": [
         (f"> {sizes}\n", f"> {sizes} again\n")

@@ -1,11 +1,12 @@
-//! The calls that wait for an answer. A call is repeated with a new Syn, and later with pings.
+//! The calls that wait for an answer. A gossiper that does not answer a Syn gets pings. Only the
+//! answer to one of those shows that the Syn or its answer is lost, and does not wait in a queue.
 //!
 //! Each attempt has a token: the call's random number plus the time since its start. So an answer
 //! proves that its sender is alive now, and gives the round-trip time. A replay proves nothing.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
-use core::mem::{self, discriminant};
+use core::mem;
 
 use crate::gossiper::config::Pace;
 use crate::wire::call::{CallSection, MAX_WINDOW, Segment};
@@ -56,8 +57,8 @@ pub(super) enum Purpose {
     Seed,
     /// A round with a peer that has more updates. Its answer can have several datagrams.
     Pull,
-    /// A round whose answer should confirm the state of this ticket.
-    Confirm(u64),
+    /// A question of an [audit](super::audits).
+    Audit,
     /// A round that is not repeated.
     Once,
     /// Only a sign of life.
@@ -71,9 +72,8 @@ impl Purpose {
     const fn rounds(self) -> u32 {
         match self {
             Purpose::Ping => 0,
-            Purpose::Once | Purpose::Check => 1,
-            Purpose::Round | Purpose::Confirm(_) => 3,
-            Purpose::Pull | Purpose::Seed => u32::MAX,
+            Purpose::Once | Purpose::Check | Purpose::Round => 1,
+            Purpose::Audit | Purpose::Pull | Purpose::Seed => u32::MAX,
         }
     }
 }
@@ -82,7 +82,7 @@ impl Purpose {
 pub(super) struct Call {
     pub(super) address: Vec<u8>,
     member: Option<ShortId>,
-    purpose: Purpose,
+    pub(super) purpose: Purpose,
     token: u64,
     started: u64,
     /// Half of the callee's failure timeout.
@@ -91,36 +91,15 @@ pub(super) struct Call {
     /// The time of the next attempt.
     due: u64,
     attempts: u32,
-    /// The token of the last attempt, and the segments of its answer so far.
+    /// The token of the last Syn, and the segments of its answer so far.
     segments: (u64, BTreeMap<u8, Vec<u8>>),
+    has_last_segment: bool,
 }
 
 impl Call {
     /// Returns the time since the attempt with this token, if it belongs to this call.
     fn age_of(&self, token: u64, now: u64) -> Option<u64> {
         (now - self.started).checked_sub(token.wrapping_sub(self.token))
-    }
-
-    /// Returns the ticket, if the answer with this section confirms it.
-    pub(super) const fn confirms(&self, section: Option<CallSection>) -> Option<u64> {
-        match (self.purpose, section) {
-            (Purpose::Confirm(ticket), Some(CallSection::Answer { lacks: Some(0), .. })) => {
-                Some(ticket)
-            }
-            _ => None,
-        }
-    }
-
-    /// Whether the answer asks for all that its sender lacks, so that the Ack can be confirmed.
-    pub(super) fn needs_follow_up(&self, answer: &Message<'_>) -> bool {
-        match (self.purpose, Extensions::call(answer), answer.want) {
-            (
-                Purpose::Confirm(_),
-                Some(CallSection::Answer { lacks: Some(lacks), .. }),
-                Some(want),
-            ) => want.lines().count() == usize::from(lacks),
-            _ => false,
-        }
     }
 }
 
@@ -130,6 +109,8 @@ pub(super) struct Attempt {
     pub(super) section: CallSection,
     /// Whether it is a Syn, and not a ping.
     pub(super) is_round: bool,
+    /// The member, in an audit.
+    pub(super) audited: Option<ShortId>,
     /// The member, if it has just become overdue.
     pub(super) overdue: Option<ShortId>,
     /// In a check, the question for another member, and a seed that picks this witness.
@@ -140,6 +121,8 @@ pub(super) struct Attempt {
 pub(super) struct Calls {
     pace: Pace,
     open: Vec<Call>,
+    /// The calls whose time is over. Behind a long queue, only they get answers.
+    over: Vec<Call>,
     /// The mean round-trip time and its mean deviation, in eighths of a millisecond.
     trip: Option<(u64, u64)>,
     /// The datagrams for the answer to a pull. They grow by one, and halve at a loss.
@@ -150,7 +133,14 @@ pub(super) struct Calls {
 
 impl Calls {
     pub(super) const fn new(pace: Pace) -> Self {
-        Calls { pace, open: Vec::new(), trip: None, window: 2, answered: VecDeque::new() }
+        Calls {
+            pace,
+            open: Vec::new(),
+            over: Vec::new(),
+            trip: None,
+            window: 2,
+            answered: VecDeque::new(),
+        }
     }
 
     /// Starts a call, unless the same one is open.
@@ -161,12 +151,16 @@ impl Calls {
         token: u64,
         now: u64,
     ) {
-        let is_optional = matches!(purpose, Purpose::Once | Purpose::Pull | Purpose::Confirm(_));
-        let alike =
-            || self.open.iter().filter(|it| discriminant(&it.purpose) == discriminant(&purpose));
+        let is_optional = matches!(purpose, Purpose::Once | Purpose::Pull | Purpose::Audit);
+        let alike = || self.open.iter().filter(|it| it.purpose == purpose);
+        // An audit has one question at a time, even if its member moves.
         let is_same =
-            |it: &Call| (it.purpose, it.member, &it.address) == (purpose, member, &address);
-        if is_optional && alike().count() >= MAX_OPTIONAL_CALLS
+            |it: &Call| it.member == member && (it.address == address || purpose == Purpose::Audit);
+        // A further call would only add to the queue in which the answer may be.
+        let is_late = |it: &Call| it.member == member && it.address == address && it.attempts > 2;
+        let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping);
+        if can_wait && self.open.iter().any(is_late)
+            || is_optional && alike().count() >= MAX_OPTIONAL_CALLS
             || purpose != Purpose::Once && alike().any(is_same)
         {
             return;
@@ -190,13 +184,8 @@ impl Calls {
             due,
             attempts: 0,
             segments: Default::default(),
+            has_last_segment: false,
         });
-    }
-
-    /// Continues an answered call with an Ack that has this token.
-    pub(super) fn expect(&mut self, call: &Call, token: u64, now: u64) {
-        let (due, deadline) = (now + self.retry_ms(), now + call.patience);
-        self.open.push(Call { token, started: now, due, deadline, attempts: 1, ..call.clone() });
     }
 
     /// The time after which an attempt is probably lost.
@@ -214,16 +203,21 @@ impl Calls {
         let call =
             self.open.iter_mut().filter(|call| call.due <= now).min_by_key(|call| call.due)?;
         let is_pull = call.purpose == Purpose::Pull;
-        if is_pull && call.attempts > 0 {
+        call.attempts += 1;
+        let may_be_queued = is_pull
+            && call.attempts > 2
+            && !call.has_last_segment
+            && self.answered.contains(&call.address);
+        let is_round = call.attempts <= call.purpose.rounds() && !may_be_queued;
+        if is_pull && is_round && call.attempts > 1 {
             self.window = self.window.div_ceil(2);
         }
-        call.attempts += 1;
-        let is_round = call.attempts <= call.purpose.rounds();
-        // A Syn can fetch much, so its repeats back off. Pings keep a steady pace.
-        let ping_ms = (call.patience / ATTEMPTS).max(1);
+        // A Syn can fetch much, so its repeats back off. Pings keep a steady pace, which a long
+        // queue slows down.
+        let ping_ms = (call.patience / ATTEMPTS).max(self.trip.map_or(1, |(mean, _)| 1 + mean / 8));
         call.due = match call.purpose {
             Purpose::Once => call.deadline.max(now + 1),
-            _ if call.attempts < call.purpose.rounds() => {
+            _ if is_round || may_be_queued => {
                 now + (retry_ms << (call.attempts - 1).min(16))
                     .min(ping_ms.max(4 * retry_ms))
                     .min(call.patience.max(1))
@@ -232,11 +226,14 @@ impl Calls {
             _ => now + ping_ms,
         };
         let token = call.token.wrapping_add(now - call.started);
-        call.segments = (token, BTreeMap::new());
+        if is_round {
+            (call.segments, call.has_last_segment) = ((token, BTreeMap::new()), false);
+        }
         Some(Attempt {
             address: call.address.clone(),
             section: CallSection::Ask { token, window: if is_pull { self.window } else { 1 } },
             is_round,
+            audited: call.member.filter(|_| call.purpose == Purpose::Audit),
             probe: call.member.filter(|_| call.purpose == Purpose::Check && !is_round).map(
                 |member| {
                     (
@@ -262,14 +259,16 @@ impl Calls {
         let is_it = |call: &&mut Call| {
             call.purpose == Purpose::Pull && call.attempts > 0 && call.segments.0 == segment.token
         };
-        let Call { segments: (_, parts), due, .. } = self.open.iter_mut().find(is_it)?;
+        let Call { segments: (_, parts), due, has_last_segment, .. } =
+            self.open.iter_mut().find(is_it)?;
         let len = parts.values().map(Vec::len).sum::<usize>() + segment.bytes.len();
         if len as u64 > max_len || parts.contains_key(&segment.index) {
             return None;
         }
         parts.insert(segment.index, segment.bytes.into());
         // After the last segment, only reordered ones can come.
-        *due = now + if parts.contains_key(&(segment.count - 1)) { retry_ms / 4 } else { retry_ms };
+        *has_last_segment |= segment.index + 1 == segment.count;
+        *due = now + if *has_last_segment { retry_ms / 4 } else { retry_ms };
         let is_whole = parts.len() == usize::from(segment.count);
         is_whole.then(|| Vec::from_iter(mem::take(parts).into_values()).concat())
     }
@@ -287,12 +286,13 @@ impl Calls {
             None if message.kind == Kind::SynAck => None,
             _ => return None,
         };
-        let at = self.open.iter().position(|call| {
+        let is_it = |call: &Call| {
             // Another host can have the address of a member that has gone.
             call.member.is_none_or(|member| member == message.sender.short)
                 && token.map_or_else(|| call.address == sender, |it| call.age_of(it, now).is_some())
-        })?;
-        let call = self.open.swap_remove(at);
+        };
+        let take = |calls: &mut Vec<Call>| Some(calls.swap_remove(calls.iter().position(is_it)?));
+        let call = take(&mut self.open).or_else(|| token.and_then(|_| take(&mut self.over)))?;
         if let Some(trip) = token.and_then(|token| call.age_of(token, now)).map(|ms| 8 * ms) {
             let (mean, deviation) = self.trip.unwrap_or((trip, trip / 4));
             self.trip = Some(((7 * mean + trip) / 8, (3 * deviation + mean.abs_diff(trip)) / 4));
@@ -300,8 +300,23 @@ impl Calls {
             self.answered.truncate(MAX_ANSWERED - 1);
             self.answered.push_front(sender.into());
         }
+        let is_lost = message.kind == Kind::Ack && token != Some(call.segments.0);
         if call.purpose == Purpose::Pull {
-            self.window = MAX_WINDOW.min(self.window + 1);
+            // A long queue would delay the answers that show the sender to be alive.
+            let is_slow = token.and_then(|token| call.age_of(token, now)) > Some(call.patience / 4);
+            let (half, more) = (self.window.div_ceil(2), MAX_WINDOW.min(self.window + 1));
+            self.window = if is_lost || is_slow { half } else { more };
+        }
+        if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
+            // The tokens go on, so no earlier answer fits the new call.
+            let token = call.token.wrapping_add(now - call.started + 1);
+            let (address, timeout_ms) = (call.address.clone(), 2 * call.patience);
+            self.start(
+                Callee { address, member: call.member, timeout_ms },
+                call.purpose,
+                token,
+                now,
+            );
         }
         Some(call)
     }
@@ -328,9 +343,14 @@ impl Calls {
             let needed = if call.purpose == Purpose::Once { 1 } else { MIN_ATTEMPTS };
             call.due.max(call.deadline) <= now && call.attempts >= needed
         };
-        let over = self.open.extract_if(.., is_over);
-        over.filter_map(|call| Some((call.member?, call.started, call.purpose == Purpose::Check)))
-            .collect()
+        self.over.retain(|call| now < call.deadline + 2 * call.patience);
+        let mut silent = Vec::new();
+        for call in self.open.extract_if(.., is_over) {
+            let Some(member) = call.member else { continue };
+            silent.push((member, call.started, call.purpose == Purpose::Check));
+            self.over.push(Call { purpose: Purpose::Ping, segments: Default::default(), ..call });
+        }
+        silent
     }
 
     /// Ends the checks that `is_needed` refuses. It gets the member and the start of the check.
@@ -339,6 +359,10 @@ impl Calls {
             call.purpose != Purpose::Check
                 || call.member.is_some_and(|it| is_needed(it, call.started))
         });
+    }
+
+    pub(super) fn is_auditing(&self, member: ShortId) -> bool {
+        self.open.iter().any(|call| (call.purpose, call.member) == (Purpose::Audit, Some(member)))
     }
 
     pub(super) fn has_answered(&self, address: &[u8]) -> bool {

@@ -133,6 +133,12 @@ impl Members {
         self.own.doubts.retain(|tag| self.all.values().any(|member| member.tag == *tag));
         let cards = self.all.values().map(|member| &member.card).chain([&self.own]);
         self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
+        // Only witnesses can check a member whose card has not arrived.
+        for (short, copy) in host.view().others().filter(|(_, copy)| is_arriving(copy)) {
+            if self.doubts.contains(&tag_of(copy)) && !self.all.contains_key(&short) {
+                self.meet(host.view(), short, &[], now);
+            }
+        }
         for (short, member) in &mut self.all {
             if member.health == Health::Alive && self.doubts.contains(&member.tag) {
                 member.health = Health::Doubted;
@@ -169,9 +175,10 @@ impl Members {
             if old.as_ref().is_some_and(|old| old.tag == tag) {
                 return Some((short, old?));
             }
-            // The card of a new generation can come after other updates.
+            // The card can come after other updates.
             let former = || {
-                old.as_ref().filter(|_| copy.max_version < copy.horizon).map(|it| it.card.clone())
+                let card = old.as_ref().map(|it| &it.card);
+                card.filter(|it| is_arriving(copy) && !it.address.is_empty()).cloned()
             };
             let card = card_of(view, copy).or_else(former)?;
             unproven.extend((copy.extras.member_state != MemberState::Alive).then_some(short));
@@ -189,6 +196,26 @@ impl Members {
         });
         self.all = members.collect();
         unproven
+    }
+
+    /// Adds a member whose map is still arriving, and which has answered at `address`. It could die
+    /// before its card arrives.
+    pub(super) fn meet(&mut self, view: &View, short: ShortId, address: &[u8], now: u64) {
+        let is_new = |copy: &&Replica| is_arriving(copy) && card_of(view, copy).is_none();
+        if let Some(copy) = view.at(short).filter(is_new) {
+            let card = Card { address: address.into(), doubts: Vec::new(), ..self.own };
+            self.all.insert(short, Member::new(card, tag_of(copy), now));
+            self.list_live();
+        }
+    }
+
+    /// Marks the new members that their source does not show as alive. They must answer first.
+    pub(super) fn on_unheard(&self, host: &mut Host, shorts: Vec<ShortId>) {
+        for short in shorts.into_iter().filter(|short| !self.all.contains_key(short)) {
+            if host.view().at(short).is_some_and(|copy| card_of(host.view(), copy).is_some()) {
+                mark(host, short, MemberState::Suspect);
+            }
+        }
     }
 
     fn list_live(&mut self) {
@@ -371,6 +398,10 @@ impl Members {
         let mut failed = self.all.iter().filter(|(_, member)| member.health == Health::Failed);
         failed.nth(random::below(rng, count)).map(|(short, member)| member.callee(*short))
     }
+}
+
+const fn is_arriving(copy: &Replica) -> bool {
+    copy.max_version < copy.horizon
 }
 
 fn card_of(view: &View, copy: &Replica) -> Option<Card> {

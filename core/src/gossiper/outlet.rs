@@ -60,8 +60,12 @@ impl Outlet {
         self.queued_bytes <= 2 * self.burst
     }
 
+    /// Queues a datagram, unless its address is unknown, and thus empty.
     pub(super) fn add(&mut self, address: &[u8], datagram: Vec<u8>) {
-        if self.queue.len() < MAX_DATAGRAMS && self.queued_bytes <= 2 * (self.burst + self.budget) {
+        if !address.is_empty()
+            && self.queue.len() < MAX_DATAGRAMS
+            && self.queued_bytes <= 2 * (self.burst + self.budget)
+        {
             self.queued_bytes += datagram.len();
             self.queue.push_back((address.into(), datagram));
         }

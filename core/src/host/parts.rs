@@ -200,7 +200,7 @@ pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -
 pub(super) fn extend_answer<'a>(
     view: &'a View,
     message: &Message<'_>,
-    found: &Comparison<'_>,
+    found: &mut Comparison<'_>,
     applied: &Applied,
     terms: &Terms,
     answer: &mut Answer,
@@ -220,14 +220,13 @@ pub(super) fn extend_answer<'a>(
     } else if is_syn {
         out.rates = applied.rates.filter(|_| Extensions::rates(message).is_some());
     }
+    if Extensions::call(message).is_some() {
+        out.unheard = Unheard::in_datagram(view, &mut found.missing, terms.budget);
+    }
     if let Some(CallSection::Answer { lacks, .. }) = &mut out.call {
+        let count = found.wants.len().try_into().ok().filter(|_| found.is_complete());
         // What a host holds that is about to end is not safe.
-        *lacks = found
-            .wants
-            .len()
-            .try_into()
-            .ok()
-            .filter(|_| found.is_complete() && view.own().is_running());
+        *lacks = view.own().is_running().then(|| count.unwrap_or(u16::MAX));
     }
     answer.has_all_shared = is_syn && found.lacks_no_shared_key();
     if terms.is_read_only() {

@@ -141,9 +141,9 @@ impl View {
             // Either this host received its own message, or another process uses its id.
             answer.is_for_twin = message.sender.nonce != self.nonce;
         } else {
-            let found = round::compare(view, message, (terms, &grant), tally.seed);
+            let mut found = round::compare(view, message, (terms, &grant), tally.seed);
             let extensions =
-                &mut parts::extend_answer(view, message, &found, &applied, terms, &mut answer);
+                &mut parts::extend_answer(view, message, &mut found, &applied, terms, &mut answer);
             let reply = round::answer(view, message, found, tally, (terms, &grant), extensions);
             (answer.message, answer.again, answer.report) =
                 (reply.message, reply.again, reply.report);

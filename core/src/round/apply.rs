@@ -14,10 +14,12 @@ use crate::maps::catch_up;
 use crate::maps::copies::Copies;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::log::memory::Size;
+use crate::maps::log::subject::Subject;
 use crate::maps::status::Status;
 use crate::round::sweep::Sweep;
 use crate::shared::SharedMap;
 use crate::state::events::Event;
+use crate::state::fragments::PartialUpdate;
 use crate::state::held::Held;
 use crate::state::outcome::Outcome;
 use crate::state::usage::OtherUsage;
@@ -83,8 +85,8 @@ pub(super) fn apply(
     outcome
 }
 
-/// `(((generation, version), checked_to), bytes received of a partial update)`
-type Progress = (((u64, u64), u64), usize);
+/// `(((generation, version), checked_to), the progress of a partial update)`
+type Progress = (((u64, u64), u64), Option<(u64, usize, u8)>);
 
 fn progress(state: &State, short: ShortId) -> Option<Progress> {
     let (reached, catch_up, partial) = match state.held(short)? {
@@ -92,7 +94,7 @@ fn progress(state: &State, short: ShortId) -> Option<Progress> {
         key => (key.reached(), None, state.partial(short)),
     };
     let checked_to = catch_up.map_or(0, |catch_up| catch_up.checked_to);
-    Some(((reached, checked_to), partial.map_or(0, |partial| partial.len())))
+    Some(((reached, checked_to), partial.map(PartialUpdate::progress)))
 }
 
 /// The maximum number of partially received updates that one message can displace. An honest
@@ -171,6 +173,7 @@ fn try_apply(
         let mut target = Target {
             copy,
             before: max_version,
+            is_new,
             peer,
             settings,
             others,
@@ -284,6 +287,7 @@ struct Target<'a> {
     copy: &'a mut Replica,
     /// The version of the copy before this delta.
     before: u64,
+    is_new: bool,
     peer: ShortId,
     settings: Settings<'a>,
     others: &'a OtherUsage,
@@ -406,12 +410,31 @@ impl Target<'_> {
         check(copy)
     }
 
+    /// Refuses a value by its first fragment if it surely cannot fit. Otherwise each round would
+    /// fetch all of it again.
+    fn check_early(&self, fragment: &Fragment<'_>) -> Result<(), Error> {
+        // The first download lets the program see a participant of which nothing fits.
+        let Some((key, start)) = fragment.set().filter(|_| !self.is_new) else { return Ok(()) };
+        let (Settings { config, hasher }, log) = (self.settings, &self.copy.log);
+        let len = start.len() as u64 + fragment.rest_len();
+        Limit::ValueBytes.check(len, 0, config.limits.value_bytes)?;
+        // Replaced values and suspects can make room.
+        let replaced = log.dead() + log.freed_by(Subject::Key(key), hasher).len;
+        let kept = if self.copy.is_plain() { log.len().saturating_sub(replaced) } else { 0 };
+        let room = log.memory() as u64 + self.others.free_bytes(self.copy, config);
+        Limit::ParticipantBytes.check(kept as u64 + len, 0, config.limits.participant_bytes)?;
+        Limit::StateBytes.check(kept as u64 + len, 0, room)
+    }
+
     /// Adds a fragment of the next update, and appends the update once it is complete.
     fn apply_fragment(&mut self, fragment: &Fragment<'_>) -> Outcome {
         if fragment.version <= self.copy.max_version {
             return Outcome::Complete;
         }
         let (config, others) = (self.settings.config, self.others);
+        if let Err(error) = self.check_early(fragment) {
+            return error.into();
+        }
         let added = self
             .copy
             .extras

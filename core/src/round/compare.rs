@@ -79,6 +79,19 @@ pub(crate) struct Missing<'a> {
 }
 
 impl<'a> Missing<'a> {
+    /// Returns the updates that one line of a want asks for, if the host can send any.
+    pub(crate) fn wanted(view: &'a View, WantLine { short, from }: WantLine) -> Option<Self> {
+        match view.held(short)? {
+            Held::Map(copy) => Missing::after(short, copy, from),
+            Held::Key(key) => (key.gossiped_version() > 0).then(|| Missing::key(short, key, None)),
+        }
+    }
+
+    fn key(short: ShortId, key: SharedKey<'a>, partial: Option<(u64, u64)>) -> Self {
+        let (copy, payload) = (Held::Key(key), Payload::Updates(0));
+        Missing { short, copy, payload, updates: copy.sendable_after(0), partial }
+    }
+
     /// Returns what a peer lacks if it has `copy` up to version `held`, in the same generation.
     pub(crate) fn after(short: ShortId, copy: &'a Replica, held: u64) -> Option<Self> {
         let theirs = PeerCopy { reached: Some((copy.generation, held)), ..PeerCopy::default() };
@@ -206,16 +219,10 @@ impl<'a> Comparer<'a, '_> {
     /// Compares one shared key. The key is sent if the local write wins, and requested if the
     /// peer's write wins.
     fn shared(&mut self, short: ShortId, key: SharedKey<'a>, theirs: &PeerCopy) {
-        let (copy, order) = (Held::Key(key), key.compare(theirs.reached, self.is_sketch));
+        let order = key.compare(theirs.reached, self.is_sketch);
         self.found.summary.differences += usize::from(order != Ordering::Equal);
         match order {
-            Ordering::Greater => self.found.missing.push(Missing {
-                short,
-                copy,
-                payload: Payload::Updates(0),
-                updates: copy.sendable_after(0),
-                partial: theirs.partial,
-            }),
+            Ordering::Greater => self.found.missing.push(Missing::key(short, key, theirs.partial)),
             Ordering::Less => {
                 let line = WantLine { short, from: 0 };
                 self.found.wants.push(Wanted { line, is_held: true, is_map: false });

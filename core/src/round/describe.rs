@@ -29,7 +29,7 @@ const SMALL_DIGEST_LEN: usize = 64;
 const SHORT_LINE_LEN: usize = 8;
 
 /// The maximum size of a digest line, in bytes.
-const MAX_LINE_LEN: usize = 27;
+pub(crate) const MAX_LINE_LEN: usize = 27;
 
 /// The maximum total size of the headers (tag and length) of a request's three sections.
 const HEADS_LEN: usize = 3 * 5;

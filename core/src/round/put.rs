@@ -178,7 +178,7 @@ impl<'a> Missing<'a> {
 
     /// Appends a fragment of the next update, in at most `space` bytes. The fragment starts after
     /// the bytes that the peer already has.
-    pub(super) fn put_next_fragment(&self, out: &mut Vec<u8>, space: usize) {
+    pub(crate) fn put_next_fragment(&self, out: &mut Vec<u8>, space: usize) {
         let Some(entry) = self.updates.first() else {
             return;
         };

@@ -56,6 +56,11 @@ impl PartialUpdate {
         self.bytes.len()
     }
 
+    /// Rises with each step towards this update or a newer one, so another round is worth it.
+    pub(crate) fn progress(&self) -> (u64, usize, u8) {
+        (self.version, self.len(), self.unrelated.min(MAX_UNRELATED_FRAGMENTS))
+    }
+
     /// The number of bytes that count towards `fragment_bytes`.
     pub(crate) fn memory(&self) -> usize {
         PARTIAL_UPDATE_COST + self.bytes.len()

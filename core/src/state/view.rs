@@ -202,10 +202,15 @@ impl View {
         self.time_source.is_some()
     }
 
-    /// Whether a node knows this participant only from a file, its own or that of a peer.
+    /// Whether a node knows this participant only from a file, its own or that of a peer. For a
+    /// gossiper, a failed member counts too.
     pub(crate) fn is_unheard(&self, held: &Held<'_>) -> bool {
-        matches!(held, Held::Map(copy) if copy.extras.member_state == MemberState::Suspect)
-            && self.is_node()
+        let Held::Map(copy) = held else { return false };
+        match copy.extras.member_state {
+            MemberState::Alive => false,
+            state if self.is_node() => state == MemberState::Suspect,
+            _ => copy.log.card(&self.hasher).is_some(),
+        }
     }
 
     pub(crate) fn settings(&self) -> Settings<'_> {

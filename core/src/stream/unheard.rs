@@ -1,5 +1,5 @@
-//! The members that nodes know only from a file. A node that learns of one from a peer must not
-//! take it for alive.
+//! The members that nodes know only from a file, and those that gossipers do not show as alive. A
+//! host that learns of one from a peer must not take it for alive.
 
 use alloc::vec::Vec;
 
@@ -11,6 +11,9 @@ use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 use crate::wire::unheard::MAX_UNHEARD;
 
+/// A datagram lists one member for this many of its bytes.
+const BUDGET_PER_MEMBER: usize = 100;
+
 /// The section `unheard` of the message that is being applied.
 #[derive(Debug, Default)]
 pub(crate) struct Unheard(Vec<ShortId>);
@@ -20,6 +23,23 @@ impl Unheard {
     pub(crate) fn among(view: &View, missing: &[Missing<'_>]) -> Vec<ShortId> {
         let unheard = missing.iter().filter(|missing| view.is_unheard(&missing.copy));
         unheard.map(|missing| missing.short).take(MAX_UNHEARD).collect()
+    }
+
+    /// Returns the section for an answer to a gossiper: the members that are new to it, and not
+    /// alive here. Those that do not fit into the section wait for a later round.
+    pub(crate) fn in_datagram(
+        view: &View,
+        missing: &mut Vec<Missing<'_>>,
+        budget: usize,
+    ) -> Vec<ShortId> {
+        let (mut unheard, max) = (Vec::new(), budget / BUDGET_PER_MEMBER);
+        missing.retain(|missing| {
+            let is_unheard = missing.numbers() > 1 && view.is_unheard(&missing.copy);
+            unheard.extend(is_unheard.then_some(missing.short));
+            !is_unheard || unheard.len() <= max
+        });
+        unheard.truncate(max);
+        unheard
     }
 
     pub(crate) fn read(&mut self, view: &View, message: &Message<'_>) {

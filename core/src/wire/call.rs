@@ -25,7 +25,8 @@ pub(crate) const MAX_WINDOW: u8 = 16;
 pub(crate) enum CallSection {
     /// Asks for an answer in up to `window` datagrams.
     Ask { token: u64, window: u8 },
-    /// `lacks` is the number of maps and keys in which the sender is behind, if it knows that.
+    /// `lacks` is the number of maps and keys in which the sender is behind, or the highest number
+    /// if it cannot tell. A host that has left gives none.
     Answer { token: u64, lacks: Option<u16> },
     /// Asks the receiver to ping a member that the sender cannot reach.
     Probe { token: u64, member: ShortId },

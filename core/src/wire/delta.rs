@@ -66,6 +66,16 @@ pub struct Fragment<'a> {
 }
 
 impl<'a> Fragment<'a> {
+    /// Returns the key and the start of the value, if this is the first fragment of a `Set`.
+    pub(crate) fn set(&self) -> Option<(&'a [u8], &'a [u8])> {
+        super::entry::start_of_set(self.bytes).filter(|_| self.offset == 0)
+    }
+
+    /// The number of bytes of the entry that follow this fragment.
+    pub(crate) const fn rest_len(&self) -> u64 {
+        self.total - self.offset - self.bytes.len() as u64
+    }
+
     fn read(reader: &mut Reader<'a>) -> Result<Self, Error> {
         let (version, total, offset) = (reader.version()?, reader.varint()?, reader.varint()?);
         let bytes = reader.slice()?;

@@ -82,19 +82,9 @@ impl<'a> SharedValue<'a> {
         SharedValue { end_ms: STUB | tie << END_BITS | self.end_ms, value: None, ..*self }
     }
 
-    /// Extracts the writer's id from a prefix of an encoded entry. Returns `None` if the prefix is
-    /// too short or malformed.
-    pub(crate) fn writer_in(start: &'a [u8]) -> Option<&'a [u8]> {
-        let mut reader = Reader::new(start);
-        let _version = reader.varint().ok()?;
-        let (_kind, _len, _key) =
-            (reader.byte().ok()?, reader.varint().ok()?, reader.slice().ok()?);
-        let (_has_value, _end) = (reader.byte().ok()?, reader.varint().ok()?);
-        reader.id().ok()
-    }
-
+    /// Decodes the value of an entry, or its start.
     #[inline(always)]
-    fn read(bytes: &'a [u8]) -> Option<Self> {
+    pub(crate) fn read(bytes: &'a [u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
         let has_value = reader.byte().ok()?;
         let (end_ms, writer) = (reader.varint().ok()?, reader.id().ok()?);

@@ -184,10 +184,49 @@ fn a_partition_heals_after_evictions_although_the_seed_has_gone() {
 }
 
 #[test]
-fn a_limit_of_bytes_keeps_the_queue_of_a_slow_link_from_failing_members() {
-    let mut net = cluster_with(1, 5, &Config::default(), |it| it.bytes_per_second = 2_800);
-    net.bytes_per_second = 3_000;
-    set(&mut net, 1, "large", &vec![1; 100_000]);
-    stay_alive(&mut net, 0, 400_000);
-    net.until(0, |it| it.get(1, "large").is_some()).expect("the value");
+fn the_queue_of_a_slow_link_fails_no_member() {
+    seeds(4, |seed| {
+        let limit = if seed == 0 { 2_800 } else { 0 };
+        let mut net = cluster_with(seed, 5, &Config::default(), |it| it.bytes_per_second = limit);
+        net.bytes_per_second = 3_000;
+        set(&mut net, 1, "large", &vec![1; 100_000]);
+        stay_alive(&mut net, 0, 400_000);
+        net.until(0, |it| it.get(1, "large").is_some()).expect("the value");
+    });
+}
+
+#[test]
+fn a_member_fails_that_dies_before_its_card_has_arrived() {
+    seeds(3, |seed| {
+        let mut net = cluster(seed, 5);
+        let mut host = Host::new(&name(5), process(5, net.now_ms), Config::default()).expect("new");
+        (0..5_000).for_each(|key| host.set(&name(key), &[1; 100]).map(drop).expect("a write"));
+        net.add(Member::of(host, options(5)));
+        net.run(200);
+        net.stop(5);
+        net.until(VERDICT_MS + 5_000, has_failed(5)).expect("a verdict");
+        net.pump(5);
+        net.until(VERDICT_MS, is_alive(5)).expect("a return");
+    });
+}
+
+#[test]
+fn a_newcomer_never_shows_a_failed_member_as_alive() {
+    seeds(3, |seed| {
+        let mut net = cluster(seed, 30);
+        (10..30).for_each(|at| net.stop(at));
+        net.run(60_000);
+        net.add(Member::new(30, net.now_ms, Config::default(), options(30)));
+        net.watch(VERDICT_MS + 5_000, |_, it| assert!(!(10..30).any(|id| is_alive(id)(it))));
+        assert!((10..30).all(|id| has_failed(id)(&net.processes[30])));
+    });
+}
+
+#[test]
+fn a_chain_stays_alive_under_loss() {
+    seeds(4, |seed| {
+        let mut net = cluster(seed, 8);
+        net.loss = Box::new(|from, to| if from.abs_diff(to) == 1 { 0.3 } else { 1.0 });
+        stay_alive(&mut net, 0, 120_000);
+    });
 }

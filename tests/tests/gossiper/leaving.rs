@@ -1,9 +1,9 @@
 //! `has_left` does not hide a write that nobody has.
 
-use plasmid_core::{Config, Status};
-use plasmid_tests::datagrams::{Member, options};
+use plasmid_core::{Config, Digests, Host, Status};
+use plasmid_tests::datagrams::{Member, name, options, process};
 
-use super::{Cluster, cluster, has_shared, share};
+use super::{Cluster, cluster, cluster_with, has_shared, seeds, share};
 
 fn leave(net: &mut Cluster, at: usize) {
     net.processes[at].host.leave().expect("a present host");
@@ -77,4 +77,79 @@ fn a_new_gossiper_brings_a_host_back_that_has_left() {
     let is_back =
         |it: &Member| it.host.participant(b"h1").is_some_and(|it| it.status() == Status::Present);
     net.until(5_000, is_back).expect("a return");
+}
+
+fn fill(net: &mut Cluster, at: usize, keys: std::ops::Range<usize>) {
+    let value = net.now_ms.to_be_bytes();
+    for key in keys {
+        net.processes[at].host.set_shared(&name(key), &value, None).expect("a write");
+    }
+    net.pump(at);
+}
+
+#[test]
+fn a_member_leaves_a_cluster_that_never_agrees() {
+    seeds(2, |seed| {
+        let net = &mut cluster(seed, 4);
+        net.loss = Box::new(|_, _| 0.05);
+        for step in 0..400 {
+            fill(net, 0, step % 20 * 100..step % 20 * 100 + 100);
+            if step == 40 {
+                share(net, 3, "flag", &[1; 3_000]);
+                leave(net, 3);
+            }
+            run(net, 50);
+            if net.running().count() == 3 {
+                return assert!(net.processes[..3].iter().any(has_shared("flag")));
+            }
+        }
+        panic!("the member still waits");
+    });
+}
+
+#[test]
+fn a_member_leaves_whose_digest_fits_into_no_datagram() {
+    seeds(4, |seed| {
+        let digests = Digests::Plain;
+        let config = Config { digests, pad_datagrams: seed % 2 == 1, ..Config::default() };
+        let net = &mut cluster_with(seed, 2, &config, |_| {});
+        net.loss = Box::new(|_, _| 0.2);
+        fill(net, 1, 0..1_000);
+        leave(net, 1);
+        run(net, 30_000);
+        assert!(net.running().eq([0]));
+        assert!((0..1_000).all(|key| has_shared(&format!("h{key}"))(&net.processes[0])));
+    });
+}
+
+#[test]
+fn a_refusal_holds_up_only_the_writer() {
+    for (len, writer) in [(200, 1), (200, 2), (20_000, 1), (20_000, 2)] {
+        let mut config = Config::default();
+        config.limits.value_bytes = 100;
+        let net = &mut cluster_with(1, 1, &config, |_| {});
+        (1..3).for_each(|at| net.add(Member::new(at, net.now_ms, Config::default(), options(at))));
+        net.run(5_000);
+        share(net, writer, "large", &vec![1; len]);
+        net.run(5_000);
+        net.stop(2);
+        leave(net, 1);
+        run(net, 3_000);
+        assert_eq!(net.running().count(), if writer == 1 { 2 } else { 1 });
+    }
+}
+
+#[test]
+fn a_seed_without_a_gossiper_confirms_the_own_map() {
+    let mut plain = Member::new(0, 1, Config::default(), options(0));
+    plain.host = Host::new(b"h0", process(0, 1), Config::default()).expect("a host");
+    plain.gossiper = None;
+    let net = &mut Cluster::new(1);
+    net.add(plain);
+    net.add(Member::new(1, net.now_ms, Config::default(), options(1)));
+    net.run(3_000);
+    leave(net, 1);
+    run(net, 3_000);
+    assert!(net.running().eq([0]));
+    assert_eq!(net.processes[0].host.participant(b"h1").map(|it| it.status()), Some(Status::Left));
 }

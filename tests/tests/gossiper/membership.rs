@@ -124,6 +124,7 @@ fn a_member_confirms_a_state_only_if_it_holds_it() {
             for (_, datagram) in b.transmit(now_ms) {
                 a.receive(&datagram, 1, now_ms);
                 let confirmation = a.gossiper.as_mut().and_then(|it| it.take_confirmation());
+                let confirmation = confirmation.filter(|it| it.refuses.is_none());
                 assert!(confirmation.is_none() || b.host.view().get_shared(b"flag").is_some());
                 tickets.extend(confirmation.map(|it| it.ticket));
             }

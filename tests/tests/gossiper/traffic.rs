@@ -108,3 +108,29 @@ fn finished_transfers_free_their_pins() {
         net.run(3_000);
     }
 }
+
+#[test]
+fn a_value_that_cannot_fit_is_not_fetched() {
+    for kind in 0..4 {
+        let mut config = Config::default();
+        let limits = &mut config.limits;
+        *(if kind < 2 { &mut limits.value_bytes } else { &mut limits.state_bytes }) = 100_000;
+        let mut net = cluster_with(1, 1, &config, |_| {});
+        net.add(Member::new(1, net.now_ms, Config::default(), options(1)));
+        net.run(3_000);
+        [set, super::share][kind % 2](&mut net, 1, "large", &vec![1; 500_000]);
+        let sent = net.run(30_000);
+        assert!(sent < 100_000, "{sent} bytes of kind {kind}");
+    }
+}
+
+#[test]
+fn the_rest_of_a_lost_value_does_not_delay_a_newer_one() {
+    let mut net = cluster(1, 3);
+    super::share(&mut net, 2, "large", &vec![1; 1_000_000]);
+    net.run(100);
+    net.stop(2);
+    net.run(20_000);
+    super::share(&mut net, 0, "large", &[2; 10_000]);
+    net.until(900, super::has_shared("large")).expect("the value");
+}

@@ -25,11 +25,14 @@ impl Process for Program {
 }
 
 fn cluster(seed: u64) -> Network<Program> {
+    cluster_with(seed, |_| Config::default())
+}
+
+fn cluster_with(seed: u64, config: impl Fn(usize) -> Config) -> Network<Program> {
     let mut net = Network::new(seed);
     for at in 0..4 {
         let process = plasmid_tests::datagrams::process(at, net.now_ms);
-        let mut host =
-            plasmid_core::Host::new(&name(at), process, Config::default()).expect("a host");
+        let mut host = plasmid_core::Host::new(&name(at), process, config(at)).expect("a host");
         host.tick(Duration::from_millis(net.now_ms));
         net.add(Program(Gossiper::new(&Host::from(host), options(at)).expect("valid options")));
     }
@@ -87,4 +90,27 @@ fn a_new_gossiper_has_a_time_for_its_writes_and_does_not_know_all_members() {
     assert!(host.read(|it| it.view().now().is_some()).expect("it is open"));
     let all = Quorum::default().all_peers();
     host.wait_seen_by(None, all, Duration::ZERO).expect_err("the seed has not been tried");
+}
+
+#[test]
+fn a_wait_fails_if_a_member_refuses_a_write() {
+    for (len, is_shared) in [(200, false), (200, true), (20_000, false), (20_000, true)] {
+        let net = &mut cluster_with(1, |at| {
+            let mut config = Config::default();
+            config.limits.value_bytes = if at == 3 { 100 } else { 100_000 };
+            config
+        });
+        let (host, value) = (net.processes[0].0.host().clone(), vec![1; len]);
+        let write = |it: &mut plasmid_core::Host| match is_shared {
+            true => it.set_shared(b"large", &value, None),
+            false => it.set(b"large", &value),
+        };
+        host.change(write).expect("open").expect("a write");
+        let all = Quorum::default().all_peers();
+        let waiting = host.begin_wait_seen_by(None, all).expect("a valid quorum");
+        net.pump(0);
+        net.run(2_000);
+        let error = waiting.wait_or_signal(Some(Duration::ZERO)).expect_err("a refusal");
+        assert!(error.to_string().contains("h3"), "{error}");
+    }
 }
