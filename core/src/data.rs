@@ -3,7 +3,7 @@
 use alloc::boxed::Box;
 use core::time::Duration;
 
-use crate::error::Error;
+use crate::error::{Error, Limit};
 use crate::maps::change::OwnChange;
 use crate::maps::copies::Copies;
 use crate::maps::copy::Replica;
@@ -66,7 +66,13 @@ impl Data {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
-        self.shared.set(&mut self.state, &mut self.sinks, key, value, ttl)
+        loop {
+            match self.shared.set(&mut self.state, &mut self.sinks, key, value, ttl) {
+                Err(Error::Limit { limit: Limit::StateBytes, .. })
+                    if self.copies.shed(&mut self.state) => {}
+                result => return result,
+            }
+        }
     }
 }
 

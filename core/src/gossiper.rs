@@ -54,6 +54,9 @@ const TICK_MS: u64 = 1000;
 /// A seed or a failed member is tried in one of this many rounds.
 const LOST_EVERY: u64 = 5;
 
+/// By default, a host keeps its messages for at least this many intervals.
+const KEPT_ROUNDS: u64 = 20;
+
 /// The number of members that a host which has left tells at a time.
 const FAREWELLS: usize = 3;
 
@@ -128,7 +131,8 @@ impl Gossiper {
         if host.view().own().status == Status::Left {
             host.renew()?;
         }
-        host.is_joining = !seeds.are_tried();
+        host.is_searching = !seeds.are_tried();
+        host.messages.keep_by_default(KEPT_ROUNDS * pace.interval_ms);
         if host.config().evict_after.is_none() {
             Arc::make_mut(&mut host.data.state.view.config).evict_after = config.eviction(&pace);
         }
@@ -214,13 +218,14 @@ impl Gossiper {
     /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
     /// confirmed the host's whole state, or when nobody is left to tell.
     ///
-    /// Give the wait a deadline. A host that has written shared keys or totals also waits for its
-    /// failed members and its silent seeds, because it may be the one that is cut off.
+    /// Give the wait a deadline. A host that has written shared keys, totals or messages also
+    /// waits for its failed members and its silent seeds, because it may be the one that is cut off.
     pub fn has_left(&self, host: &Host) -> bool {
         let may_be_cut_off = self.members.has_failed_ones() || !self.seeds.have_answered();
         let is_last = self.members.is_alone(host)
             && !self.is_searching(host)
-            && !(may_be_cut_off && host.unexpired_write_count() > 0);
+            && !(may_be_cut_off
+                && (host.unexpired_write_count() > 0 || host.has_unacked_messages()));
         host.view().own().status != Status::Present
             && !self.pushes.has_news(&host.data)
             && self.outlet.wait_ms().is_none()
@@ -445,7 +450,7 @@ impl Gossiper {
         {
             self.ask(farewell_ticket(host), FAREWELLS, |_| true);
         }
-        host.is_joining = host.is_joining && self.is_searching(host);
+        host.is_searching = host.is_searching && self.is_searching(host);
         self.push(&mut host.data);
         self.send_calls(host);
 
@@ -501,10 +506,16 @@ impl Gossiper {
         {
             terms.call = Some(attempt.section);
             let question = |member| self.audits.question(member, host.view(), terms.budget);
-            let datagram = if let Some(out) = attempt.audited.and_then(question) {
+            let datagram = if let Some((out, ages)) = attempt.audited.and_then(question) {
                 let own = host.data.state.own();
                 host.data.own.sent.add(own.max_version, own.log.checksum());
-                finish(out, &mut host.data, &terms, attempt.section, terms.padded_len(true))
+                let (call, padded_len) = (terms.call, terms.padded_len(true));
+                finish(
+                    out,
+                    &mut host.data,
+                    &terms,
+                    Extensions { padded_len, call, ages, ..Extensions::default() },
+                )
             } else if attempt.is_round {
                 let opening = host.begin(&terms);
                 host.view().syn(&opening, &terms)
@@ -533,16 +544,10 @@ fn farewell_ticket(host: &Host) -> u64 {
 /// Builds a ping or its answer: an Ack that has only the section `call`.
 fn signal(data: &mut Data, terms: &Terms, call: CallSection) -> Vec<u8> {
     let out = Writer::new(Kind::Ack, data.state.cluster, data.state.sender(), MIN_BUDGET);
-    finish(out, data, terms, call, 0)
+    finish(out, data, terms, Extensions { call: Some(call), ..Extensions::default() })
 }
 
-fn finish(
-    mut out: Writer,
-    data: &mut Data,
-    terms: &Terms,
-    call: CallSection,
-    padded_len: usize,
-) -> Vec<u8> {
-    Extensions { call: Some(call), padded_len, ..Extensions::default() }.put(&mut out);
+fn finish(mut out: Writer, data: &mut Data, terms: &Terms, sections: Extensions<'_>) -> Vec<u8> {
+    sections.put(&mut out);
     terms.pack(out.finish(), false, data.state.rng.u64(..))
 }

@@ -28,9 +28,10 @@ use crate::maps::member_state::MemberState;
 use crate::maps::participant::Participant;
 use crate::maps::silence::Silence;
 use crate::maps::status::Status;
-use crate::messages::Messages;
 use crate::messages::delivery::Message;
+use crate::messages::envelope::Stage;
 use crate::messages::queues::ReaderId;
+use crate::messages::{Messages, Told};
 use crate::round::Reconciler;
 use crate::round::flow::Flow;
 use crate::seal::Secret;
@@ -57,8 +58,8 @@ pub struct Host {
     pub(crate) totals: Totals,
     unheard: Unheard,
     pub(crate) ignored: Ignored,
-    /// Whether the seeds of the host's gossiper may still bring its first members.
-    pub(crate) is_joining: bool,
+    /// Whether the host's node or gossiper still looks for its first members.
+    pub(crate) is_searching: bool,
     refused: RefusedMessages,
     /// The value of [`Host::learned_count`].
     learned: u64,
@@ -87,11 +88,11 @@ impl Host {
             silence: Silence::default(),
             reconciler: Reconciler::new(id),
             feed: Feed::new(&state),
-            messages: Messages::default(),
+            messages: Messages::new(&state),
             totals: Totals::new(&state),
             unheard: Unheard::default(),
             ignored: Ignored::default(),
-            is_joining: false,
+            is_searching: false,
             refused: RefusedMessages::default(),
             learned: 0,
             reported_keys: None,
@@ -104,13 +105,13 @@ impl Host {
     #[inline]
     pub(crate) fn pass_on(&mut self) {
         while !self.data.state.events.is_empty() {
-            self.pass_on_waiting();
+            self.pass_on_waiting(None);
         }
     }
 
-    fn pass_on_waiting(&mut self) {
+    fn pass_on_waiting(&mut self, told: Option<Told>) {
         for event in self.data.state.events.take() {
-            self.messages.on_event(&self.data.state, &event);
+            self.messages.on_event(&mut self.data, &event, told, self.is_searching);
             self.totals.on_event(&mut self.data, &event);
         }
     }
@@ -297,8 +298,8 @@ impl Host {
 
     /// Writes what must outlast this process: the marker of its last message, and its shares.
     pub(crate) fn hand_over(&mut self) {
-        // Without the marker, the readers report a gap. Without the packs, the peers write them.
-        let _ = self.messages.mark_last(&mut self.data);
+        // Without the packs, the peers write them.
+        self.messages.mark(&mut self.data, Stage::Running);
         self.totals.pack_own(&mut self.data);
         self.pass_on();
     }
@@ -485,7 +486,7 @@ impl Host {
     /// Starts a reader of the messages whose topics have a prefix. The host queues up to 32 MiB for
     /// it, until [`unsubscribe`](Host::unsubscribe).
     pub fn subscribe(&mut self, prefix: &[u8]) -> ReaderId {
-        self.messages.subscribe(&mut self.data, prefix)
+        self.messages.subscribe(&self.data.state, prefix)
     }
 
     /// Ends a reader, and frees its queue.
@@ -497,6 +498,15 @@ impl Host {
     /// order. While [`change_count`](Host::change_count) stays the same, there are no new ones.
     pub fn take_messages(&mut self, reader: ReaderId, limit: usize) -> Vec<Message> {
         self.messages.take(reader, limit)
+    }
+
+    /// Sets for how long this host keeps its messages for peers that lack them. The default is 20
+    /// seconds. A time below a second or above a week counts as that bound.
+    ///
+    /// Give all hosts the same time, before they send. One that hears no peer for that long reports
+    /// a gap.
+    pub fn keep_messages_for(&mut self, time: Duration) {
+        self.messages.keep_for(millis(time));
     }
 }
 
@@ -698,7 +708,7 @@ impl Host {
         self.data.writer().start_deadlines(before, clock);
         self.data.writer().delete_expired(now_ms);
         self.pass_on();
-        self.messages.tick(&mut self.data);
+        self.messages.tick(&mut self.data, clock.wall_ms, step);
         self.totals.tick(&mut self.data);
         self.data.writer().compact_old_tombstones(now_ms);
         self.silence.tick(&mut self.data.writer(), before, now_ms);

@@ -15,6 +15,7 @@ use crate::gossiper::Gossiper;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
+use crate::messages::envelope::Stage;
 use crate::round::flow::Flow;
 use crate::round::terms::Terms;
 use crate::seal::Secret;
@@ -65,13 +66,38 @@ impl Host {
         self.messages.has_own()
     }
 
+    /// The version of the last message of this process, or 0.
+    pub const fn last_message(&self) -> u64 {
+        self.messages.posted()
+    }
+
+    /// Whether no peer has acknowledged that version.
+    pub fn has_unacked_messages(&self) -> bool {
+        self.data.own.acks.highest(self.view(), None) < self.last_message()
+    }
+
+    /// Tells the readers which message is the last before the host leaves.
+    pub fn end_messages(&mut self) {
+        self.messages.mark(&mut self.data, Stage::Closing);
+    }
+
+    /// Records that all live members have confirmed that. The next node can then take this id.
+    pub fn note_messages_delivered(&mut self) {
+        self.messages.note_delivered();
+    }
+
+    /// Tells the readers that messages of a member may be missing.
+    pub fn report_gap(&mut self, member: &[u8]) {
+        self.messages.report_gap(member);
+    }
+
     /// Sets whether the host's node has yet to become ready.
     pub const fn set_searching(&mut self, is_searching: bool) {
-        self.messages.set_searching(is_searching);
+        self.is_searching = is_searching;
     }
 
     pub const fn is_searching(&self) -> bool {
-        self.messages.is_searching() || self.is_joining
+        self.is_searching
     }
 
     /// Writes the marker of this process's last message, and the packs of its shares. Both must

@@ -1,71 +1,94 @@
 //! Sends and reads messages. A message is an update of the host's own map, under a reserved key.
+//! The log gives it order, repair and forwarding. Four rules do the rest:
 //!
-//! The log gives it order, repair and forwarding. A host that joins the log late, or falls too far
-//! behind, finds a jump in the numbers. The *marker* shows it such a jump at the end.
+//! 1. A message has a number within its *origin*, which is a process. See [`positions`].
+//! 2. A host passes on how old its messages are. A reader gets none from before its [`start`].
+//! 3. A host may omit old messages, but then names the last of them. See [`section`].
+//! 4. Where messages could be lost without a trace, readers get a gap: when a process breaks off,
+//!    and when the host is back in [`contact`] with some members.
 
+mod contact;
 pub(crate) mod delivery;
-mod envelope;
+pub(crate) mod envelope;
 mod inbox;
+mod positions;
+mod poster;
 pub(crate) mod queues;
+pub(crate) mod section;
 mod slots;
+mod start;
 
-use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::data::Data;
-use crate::error::{Error, Limit};
+use crate::error::Error;
+use crate::maps::copy::Replica;
+use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
+use crate::messages::contact::Contact;
 use crate::messages::delivery::Delivery;
-use crate::messages::envelope::{Content, Envelope, Stamp};
+use crate::messages::envelope::{Content, Envelope, KEPT_MS, KEPT_RANGE_MS, Stage};
 use crate::messages::inbox::Inbox;
+use crate::messages::poster::Poster;
 use crate::messages::queues::ReaderId;
-use crate::messages::slots::{KEPT_MS, Slots};
+use crate::messages::section::Facts;
+use crate::messages::start::{Arrival, Start};
+use crate::shared::losses::FIRST_REAL_MS;
+use crate::state::State;
+use crate::state::clock::Step;
 use crate::state::events::Event;
+use crate::state::senders::{LEAP_MS, Moment};
 use crate::state::view::View;
-use crate::wire::entry::Op;
-use crate::wire::reserved::{self, MARKER};
+use crate::visitors;
+use crate::wire::ages::{Ages, Omitted, Reading};
+use crate::wire::delta::ParticipantDelta;
+use crate::wire::extensions::Extensions;
+use crate::wire::message::{Message, Sender};
+use crate::wire::reserved;
+use crate::wire::short::ShortId;
 
-/// A host keeps this many bytes of its messages, or a quarter of `participant_bytes`.
-const MAX_BYTES: u64 = 16 << 20;
+/// The number of messages of peers that several threads can apply at a time.
+const MAX_OPEN: usize = 64;
 
-/// The age at which a host deletes an own message, unless it has reused the slot.
-const DELETED_MS: u64 = KEPT_MS + 10_000;
-
-/// The age at which a host drops the messages of a sender that has gone.
-const DROPPED_MS: u64 = DELETED_MS + 10_000;
+/// What a peer has said about the messages in the updates of one participant.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Told {
+    arrival: Arrival,
+    omitted: Option<Omitted>,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Messages {
     inbox: Inbox,
-    /// `None` unless the host has sent messages.
-    slots: Option<Box<Slots>>,
-    /// Whether the host has looked for messages in the state with which it has started.
-    has_adopted: bool,
+    poster: Poster,
+    /// `None` unless the program or its gossiper has set the time.
+    kept_ms: Option<u64>,
+    /// The sections of the messages that are being applied, each with a number for its message.
+    open: VecDeque<(u64, Ages)>,
+    /// For each sender, the uptime since which the host waits for messages that a peer has omitted.
+    waiting: BTreeMap<ShortId, u64>,
+    contact: Contact,
 }
 
+// The calls of the program.
 impl Messages {
-    /// Whether this part needs the events of a key.
-    #[inline]
-    pub(crate) fn watches(key: &[u8]) -> bool {
-        reserved::is_reserved(key)
+    pub(crate) fn new(view: &View) -> Self {
+        Messages { poster: Poster::new(view), ..Messages::default() }
     }
 
-    pub(crate) fn on_event(&mut self, view: &View, event: &Event) {
-        match event {
-            Event::Advanced { short, copy, from } => {
-                self.inbox.on_updates(view, *short, copy, *from)
-            }
-            Event::BrokenOff { short, id } => self.inbox.on_broken_off(*short, id),
-            Event::Removed(short) => self.inbox.forget(*short),
-            Event::SharedSet { .. } | Event::Stranger { .. } => {}
-        }
+    fn kept_ms(&self) -> u64 {
+        self.kept_ms.unwrap_or(KEPT_MS)
     }
 
-    /// Deletes this host's messages after a rename. Readers would get them again, from the new id.
-    pub(crate) fn on_renamed(&mut self, data: &mut Data) {
-        if !self.is_searching() {
-            self.delete_until(data, u64::MAX);
-        }
+    pub(crate) fn keep_for(&mut self, ms: u64) {
+        self.kept_ms = Some(ms.clamp(KEPT_RANGE_MS.0, KEPT_RANGE_MS.1));
+    }
+
+    /// Raises the default time.
+    pub(crate) fn keep_by_default(&mut self, ms: u64) {
+        self.keep_for(self.kept_ms.unwrap_or(ms.max(KEPT_MS)));
     }
 
     pub(crate) fn broadcast(
@@ -89,10 +112,14 @@ impl Messages {
         self.post(data, Content { member, topic, value })
     }
 
-    pub(crate) fn subscribe(&mut self, data: &mut Data, prefix: &[u8]) -> ReaderId {
-        self.adopt(data);
-        let now_us = now_us(data);
-        self.inbox.queues.open(prefix, now_us)
+    fn post(&mut self, data: &mut Data, content: Content<'_>) -> Result<(), Error> {
+        let (origin, stamp) = self.poster.post(data, content, self.kept_ms())?;
+        self.inbox.on_sent(&data.state, content, origin, stamp);
+        Ok(())
+    }
+
+    pub(crate) fn subscribe(&mut self, view: &View, prefix: &[u8]) -> ReaderId {
+        self.inbox.queues.open(prefix, Start::now(view))
     }
 
     pub(crate) fn unsubscribe(&mut self, reader: ReaderId) {
@@ -102,125 +129,236 @@ impl Messages {
     pub(crate) fn take(&mut self, reader: ReaderId, limit: usize) -> Vec<Delivery> {
         self.inbox.queues.take(reader, limit)
     }
+}
 
+// The life of the host.
+impl Messages {
     pub(crate) fn has_own(&self) -> bool {
-        self.slots.as_ref().is_some_and(|slots| !slots.is_empty())
+        self.poster.has_messages()
     }
 
-    pub(crate) const fn set_searching(&mut self, is_searching: bool) {
-        self.inbox.is_searching = is_searching;
+    /// The version of the last message of this process, or 0.
+    pub(crate) const fn posted(&self) -> u64 {
+        self.poster.posted()
     }
 
-    pub(crate) const fn is_searching(&self) -> bool {
-        self.inbox.is_searching
+    /// Writes the marker, if the host has ever sent a message. If that fails, readers report a gap.
+    pub(crate) fn mark(&mut self, data: &mut Data, stage: Stage) {
+        let _ = self.poster.mark(data, stage);
     }
 
-    fn post(&mut self, data: &mut Data, content: Content<'_>) -> Result<(), Error> {
-        data.writer().check_writable()?;
-        let (limits, topic_len) = (&data.state.config.limits, content.topic.len() as u64);
-        let max_bytes = MAX_BYTES.min(limits.participant_bytes / 4) as usize;
-        let max_len = limits.value_bytes.saturating_sub(Content::OVERHEAD as u64 + topic_len);
-        Limit::KeyBytes.check(topic_len.max(MARKER.len() as u64), 0, limits.key_bytes)?;
-        Limit::ValueBytes.check(content.value.len() as u64, 0, max_len)?;
-        self.adopt(data);
-
-        let (generation, now_ms) = (data.own().generation, data.state.elapsed_ms);
-        let last = self.slots.get_or_insert_default().last;
-        let stamp = Stamp { generation, number: last.next_in(generation), sent_us: now_us(data) };
-        if stamp.number == 1 && !has_marker(data) {
-            write_marker(data, Stamp { number: 0, ..stamp })?;
-        }
-        let mut value = Vec::with_capacity(Content::OVERHEAD + content.value.len());
-        stamp.put(&mut value);
-        content.put(&mut value);
-        let slots = self.slots.get_or_insert_default();
-        let (slot, dropped) = slots.choose(value.len(), max_bytes, now_ms);
-        data.writer().write_all(&[Op { key: &envelope::slot_key(slot), value: Some(&value) }])?;
-        let slots = self.slots.get_or_insert_default();
-        slots.fill(slot, value.len(), now_ms);
-        slots.last = stamp;
-        self.delete_oldest(data, dropped.saturating_sub(1));
-        self.inbox.on_sent(&data.state, content);
-        Ok(())
+    pub(crate) fn note_delivered(&mut self) {
+        self.poster.note_delivered();
     }
 
-    /// Writes the marker, if the host has ever sent a message.
-    pub(crate) fn mark_last(&mut self, data: &mut Data) -> Result<(), Error> {
-        self.adopt(data);
-        let last = self.slots.as_ref().map(|slots| slots.last).filter(|_| has_marker(data));
-        last.map_or(Ok(()), |last| write_marker(data, last))
+    pub(crate) fn on_renamed(&mut self, data: &mut Data) {
+        self.poster.on_renamed(data, self.kept_ms());
     }
 
-    /// Deletes this host's old messages, and drops those of the senders that have gone.
-    pub(crate) fn tick(&mut self, data: &mut Data) {
-        self.adopt(data);
-        let now_ms = data.state.elapsed_ms;
-        if let Some(until_ms) = now_ms.checked_sub(DROPPED_MS) {
-            for short in self.inbox.take_stale(&data.state, until_ms) {
-                data.copies.retain(&mut data.state, short, |entry| !reserved::has_data(entry));
+    /// Continues after the messages of a file. Only the wall clock can tell their ages.
+    pub(crate) fn adopt(&mut self, data: &mut Data) {
+        let view = &mut data.state.view;
+        // What this process has sent or received has a better clock.
+        let is_stored = |it| {
+            if it == view.own_short() { self.posted() == 0 } else { !self.contact.has_begun() }
+        };
+        let stored =
+            view.copies().filter(|(it, copy)| is_stored(*it) && copy.has_marker(&view.hasher));
+        for (short, copy) in Vec::from_iter(stored.map(|(short, copy)| (short, copy.clone()))) {
+            if let Some(mut arrival) = guess_arrival(view, &copy, 0, true) {
+                // A stamp from the future shows that one of the two clocks is wrong.
+                if (1..arrival.clock.now_us.saturating_sub(1_000_000))
+                    .contains(&arrival.now.wall_us)
+                {
+                    arrival.clock.now_us += 1000 * self.kept_ms();
+                }
+                self.inbox.on_updates(view, (short, &copy, 0), arrival, None);
             }
         }
-        now_ms.checked_sub(DELETED_MS).into_iter().for_each(|it| self.delete_until(data, it));
+        self.inbox.take_own(view);
+        self.poster.adopt(data);
     }
 
-    /// Deletes the messages that this host has sent by a time.
-    fn delete_until(&mut self, data: &mut Data, until_ms: u64) {
-        let Some((count @ 1.., is_all)) = self.slots.as_ref().map(|it| it.sent_by(until_ms)) else {
+    /// Follows the clock. Deletes this host's old messages, and drops those of silent senders.
+    pub(crate) fn tick(&mut self, data: &mut Data, wall_ms: u64, step: Step) {
+        let (before, wall_us) = (data.state.senders.ticked, 1000 * wall_ms);
+        if step == Step::First {
+            data.state.view.senders.ticked = Moment { wall_us, ..before };
+            self.adopt(data);
+            return self.expire(data, 0);
+        }
+        // The times of several threads can arrive slightly out of order.
+        if wall_us + 1_000_000 < before.wall_us {
+            self.inbox.queues.on_clock_set_back();
+        }
+        let now = before.at(wall_us);
+        self.poster.before_step(data, (now.uptime_us - before.uptime_us) / 1000);
+        data.state.view.senders.ticked = now;
+        // A gossiper ticks for each datagram.
+        if let seconds @ 1.. = now.uptime_us / 1_000_000 - before.uptime_us / 1_000_000 {
+            self.expire(data, 1000 * seconds);
+        }
+    }
+
+    fn expire(&mut self, data: &mut Data, step_ms: u64) {
+        let (kept_ms, now_us) = (self.kept_ms(), data.state.senders.ticked.uptime_us);
+        for short in self.inbox.take_stale(&mut data.state.view) {
+            data.copies.drop_slots(&mut data.state, short, u64::MAX);
+        }
+        self.contact.on_tick(&data.state, step_ms, kept_ms);
+        self.waiting.retain(|_, since_us| now_us < *since_us + 2000 * kept_ms);
+        // A host that was paused has told nobody in that time.
+        Arc::make_mut(&mut data.state.view.senders.gone).retain_mut(|gone| {
+            gone.left_ms = gone.left_ms.saturating_sub(step_ms.min(LEAP_MS.max(kept_ms / 8)));
+            gone.left_ms > 0
+        });
+        if let Some(until_ms) = data.state.elapsed_ms.checked_sub(kept_ms + kept_ms / 2) {
+            self.poster.delete_until(data, until_ms);
+        }
+    }
+}
+
+// What peers send.
+impl Messages {
+    /// Whether this part needs the events of a key.
+    #[inline]
+    pub(crate) fn watches(key: &[u8]) -> bool {
+        reserved::is_reserved(key)
+    }
+
+    /// Returns the facts for a Syn.
+    pub(crate) fn facts(&self, state: &State) -> Facts {
+        let is_new = state.senders.ticked.uptime_us < 2000 * self.kept_ms() && !state.is_untimed();
+        Facts { uptime_ms: is_new.then(|| state.moment().uptime_us / 1000), ..Facts::default() }
+    }
+
+    /// Handles a peer's message before its updates. Returns the facts for the answer.
+    pub(crate) fn on_message(&mut self, data: &Data, message: &Message<'_>, number: u64) -> Facts {
+        let (view, acks, peer) = (&data.state, &data.own.acks, message.sender.short);
+        let mut facts = Facts { peer_uptime_ms: self.open(message, number), ..self.facts(view) };
+        if acks.has_met(&message.sender) {
+            facts.acquaintance_ms = acks.acquaintance_ms(view, peer);
+        }
+        // A new host can be the only way to the other members.
+        if facts.peer_uptime_ms.is_some() && self.has_own() {
+            let has_others = view.others().any(|(short, copy)| short != peer && copy.is_running());
+            facts.spread = if has_others { acks.highest(view, Some(peer)) } else { u64::MAX };
+        }
+        facts
+    }
+
+    /// Keeps the section of a message until [`close`](Messages::close). Returns the peer's uptime.
+    #[inline]
+    pub(crate) fn open(&mut self, message: &Message<'_>, number: u64) -> Option<u64> {
+        let mut ages = Extensions::ages(message)?;
+        let uptime_ms = ages.uptime_ms;
+        if !ages.lines.is_empty() {
+            // Of two lines for one participant, the one that omits messages comes first.
+            ages.lines.sort_unstable_by_key(|line| (line.short, line.omitted.is_none()));
+            self.open.truncate(MAX_OPEN - 1);
+            self.open.push_front((number, ages));
+        }
+        uptime_ms
+    }
+
+    /// Returns the line of an open message that belongs to these updates.
+    #[inline]
+    pub(crate) fn told(
+        &self,
+        view: &View,
+        updates: &ParticipantDelta<'_>,
+        number: u64,
+    ) -> Option<Told> {
+        let (_, Ages { acquaintance_ms, lines, .. }) =
+            self.open.iter().find(|it| it.0 == number)?;
+        let short = updates.short(view.cluster);
+        let line = lines
+            .get(lines.partition_point(|it| it.short < short))
+            .filter(|it| it.short == short)?;
+        let arrival =
+            Arrival { now: view.moment(), clock: line.clock, acquaintance_ms: *acquaintance_ms };
+        Some(Told { arrival, omitted: line.omitted })
+    }
+
+    /// Whether the host should rather get these updates from another peer, because they omit
+    /// messages that it needs. It waits for a quarter of the time for which senders keep them.
+    pub(crate) fn waits(&mut self, short: ShortId, Told { arrival, omitted }: Told) -> bool {
+        let (now_us, kept_us) = (arrival.now.uptime_us, 1000 * self.kept_ms());
+        let is_needed = |it: Omitted| arrival.clock.age_us(it.stamp) <= kept_us.min(now_us);
+        omitted.is_some_and(|it| is_needed(it) && self.inbox.lacks(it))
+            && now_us < *self.waiting.entry(short).or_insert(now_us) + kept_us / 4
+    }
+
+    /// Follows an event. `told` belongs to the updates that have caused it.
+    pub(crate) fn on_event(
+        &mut self,
+        data: &mut Data,
+        event: &Event,
+        told: Option<Told>,
+        is_searching: bool,
+    ) {
+        let view = &mut data.state.view;
+        match event {
+            Event::Advanced { short, copy, from } => {
+                let arrival = told.map(|told| told.arrival).or_else(|| {
+                    guess_arrival(view, copy, *from, is_searching || self.contact.is_joining(view))
+                });
+                if let Some(arrival) = arrival {
+                    let omitted = told.and_then(|told| told.omitted);
+                    self.inbox.on_updates(view, (*short, copy, *from), arrival, omitted);
+                }
+                self.inbox.check_leave(view, copy, *from);
+                let max = data.state.config.limits.state_bytes;
+                while data.state.usage.cost.memory as u64 > max && data.copies.shed(&mut data.state)
+                {
+                }
+            }
+            Event::BrokenOff { short, id, was } => {
+                // A new node learns of many members that have failed long ago.
+                let is_unheard = is_searching || *was == MemberState::Suspect;
+                self.inbox.on_broken_off(view, *short, id, is_unheard && view.is_node());
+            }
+            Event::Returned => self.inbox.report(b""),
+            Event::Removed { short, id } => self.inbox.on_removed(view, *short, id),
+            Event::SharedSet { .. } | Event::Stranger { .. } => {}
+        }
+    }
+
+    /// Gives every reader a gap.
+    pub(crate) fn report_gap(&mut self, sender: &[u8]) {
+        self.inbox.report(sender);
+    }
+
+    /// Handles a peer's message after its updates, with the senders that it names as gone.
+    #[inline]
+    pub(crate) fn close(&mut self, view: &mut View, peer: &Sender<'_>, number: u64) {
+        let is_member = !visitors::has_prefix(peer.id) && peer.short != view.own_short();
+        if is_member && self.contact.on_message(view, peer.short, self.kept_ms()) {
+            self.inbox.report(b"");
+        }
+        let at = self.open.iter().position(|it| it.0 == number);
+        let Some((_, Ages { acquaintance_ms, lines, .. })) = at.and_then(|at| self.open.remove(at))
+        else {
             return;
         };
-        if data.writer().check_writable().is_ok() && (!is_all || self.mark_last(data).is_ok()) {
-            self.delete_oldest(data, count);
-            self.slots.iter_mut().filter(|_| is_all).for_each(|slots| slots.clear());
-        }
-    }
-
-    fn delete_oldest(&mut self, data: &mut Data, count: usize) {
-        for _ in 0..count {
-            let slot = self.slots.as_mut().and_then(|slots| slots.drop_oldest());
-            slot.into_iter().for_each(|slot| delete_slot(data, &envelope::slot_key(slot)));
-        }
-    }
-
-    /// Continues after the messages of a file or a snapshot, and deletes the own ones.
-    fn adopt(&mut self, data: &mut Data) {
-        if core::mem::replace(&mut self.has_adopted, true) {
-            return;
-        }
-        self.inbox.adopt(&data.state);
-        if !has_marker(data) {
-            return;
-        }
-        let all = || data.own().log.after(0).filter_map(|entry| Envelope::of(&entry));
-        let last = all().map(|it| it.stamp).max().unwrap_or_default();
-        let keys =
-            Vec::from_iter(all().filter(|it| it.content.is_some()).map(|it| it.key.to_vec()));
-        self.slots.get_or_insert_default().last = last;
-        if !keys.is_empty() && write_marker(data, last).is_ok() {
-            keys.iter().for_each(|key| delete_slot(data, key));
+        for line in lines.iter().filter(|line| !line.gone.is_empty()) {
+            let arrival = Arrival { now: view.moment(), clock: line.clock, acquaintance_ms };
+            if let Some(last) = line.omitted {
+                self.inbox.on_gone(view, &line.gone, last, arrival, self.kept_ms());
+            }
         }
     }
 }
 
-fn has_marker(data: &Data) -> bool {
-    data.own().has_marker(&data.state.hasher)
-}
-
-fn now_us(data: &Data) -> u64 {
-    u64::try_from(data.state.shared_time().as_micros()).unwrap_or(u64::MAX)
-}
-
-/// Writes the marker without a compaction, so that a `Leave` can follow at once.
-fn write_marker(data: &mut Data, stamp: Stamp) -> Result<(), Error> {
-    data.writer().check_writable()?;
-    let mut value = Vec::new();
-    stamp.put(&mut value);
-    let ops = [Op { key: &MARKER, value: Some(&value) }];
-    data.writer().write_alone(&ops).map(drop)
-}
-
-fn delete_slot(data: &mut Data, key: &[u8]) {
-    // This fails only if the host has run out of versions.
-    let _ = data.writer().write_all(&[Op { key, value: None }]);
+/// Estimates the clock of a sender whose messages come from a file or an earlier release, which
+/// tell no ages. The newest one counts as just sent, unless they `may_be_old`.
+fn guess_arrival(view: &View, copy: &Replica, before: u64, may_be_old: bool) -> Option<Arrival> {
+    let values = copy.log.after(before).filter(|it| reserved::set_by(it).is_some());
+    let newest_us = values.map(|it| Envelope::of(&it).map_or(0, |it| it.stamp.sent_us)).max()?;
+    let (now, is_real) = (view.moment(), newest_us / 1000 > FIRST_REAL_MS);
+    let now_us = if may_be_old && is_real { newest_us.max(now.wall_us) } else { newest_us };
+    let clock = Reading { now_us, lag_ms: if view.is_node() { 0 } else { 1000 }, steady_ms: 0 };
+    Some(Arrival { now, clock, acquaintance_ms: 0 })
 }
 
 #[cfg(test)]
@@ -231,11 +369,13 @@ mod tests {
     fn events_alone_give_a_reader_its_messages_and_gaps() {
         let (a, b) = (&mut Data::of(b"a"), &mut Data::of(b"b"));
         let (mut sender, mut receiver) = (Messages::default(), Messages::default());
-        let reader = receiver.subscribe(b, b"");
+        let reader = receiver.subscribe(&b.state, b"");
         sender.broadcast(a, b"topic", b"one").expect("a small message");
         let (short, id) = (a.state.own_short(), a.own().id.clone());
-        for event in [a.advanced(0), a.advanced(0), Event::BrokenOff { short, id }] {
-            receiver.on_event(&b.state, &event);
+        for event in
+            [a.advanced(0), a.advanced(0), Event::BrokenOff { short, id, was: MemberState::Alive }]
+        {
+            receiver.on_event(b, &event, None, false);
         }
         let taken = receiver.take(reader, 10);
         let taken = Vec::from_iter(taken.iter().map(|it| (it.kind().name(), it.value())));

@@ -159,9 +159,8 @@ fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
     let copy = view.own();
     // If `held` is below `gc_version`, the peer would also need a keep list.
     let is_simple = (copy.gc_version..copy.max_version).contains(&held);
-    let updates = is_simple.then(|| copy.sendable_after(held))?;
     let (short, payload) = (view.own_short(), Payload::Updates(held));
-    let missing = Missing { short, copy: Held::Map(copy), payload, updates, partial: None };
+    let missing = is_simple.then(|| Missing::new(view, short, Held::Map(copy), payload, None))?;
     (missing.len() <= MAX_SYN_DELTA_LEN).then_some(missing)
 }
 

@@ -7,6 +7,7 @@ pub(crate) mod fragments;
 pub(crate) mod held;
 pub(crate) mod outcome;
 pub(crate) mod pins;
+pub(crate) mod senders;
 pub(crate) mod sink;
 pub(crate) mod usage;
 pub(crate) mod view;
@@ -25,6 +26,7 @@ use crate::shared::view::SharedView;
 use crate::state::clock::{Clock, Step};
 use crate::state::events::Events;
 use crate::state::pins::Pins;
+use crate::state::senders::Senders;
 use crate::state::usage::Usage;
 use crate::state::view::View;
 use crate::wire::short::{ShortId, cluster_hash, short_id};
@@ -71,6 +73,7 @@ impl State {
                 peer_scope: None,
                 forgotten: 0,
                 pins: Pins::default(),
+                senders: Senders::default(),
             },
             usage: Usage::default(),
             rng,

@@ -67,7 +67,10 @@ impl Totals {
                 self.index.read_pack(*short, *version, value);
             }
             Event::Stranger { short, generation } => self.pack_for(data, *short, *generation),
-            Event::SharedSet { .. } | Event::BrokenOff { .. } | Event::Removed(_) => {}
+            Event::SharedSet { .. }
+            | Event::BrokenOff { .. }
+            | Event::Returned
+            | Event::Removed { .. } => {}
         }
     }
 

@@ -21,6 +21,7 @@
 //! # }
 //! ```
 
+pub(crate) mod ages;
 pub(crate) mod bounds;
 pub(crate) mod call;
 pub(crate) mod checksum;

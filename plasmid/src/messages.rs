@@ -41,10 +41,22 @@ impl Host {
         Ok(self.change(|host| host.send(member.as_ref(), topic.as_ref(), value.as_ref()))??)
     }
 
+    /// Sets for how long this host keeps its messages for peers that lack them. The default is 20
+    /// seconds. A time below a second or above a week counts as that bound. Give all hosts the same
+    /// time, before they send.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
+    pub fn keep_messages_for(&self, time: Duration) -> Result<(), Error> {
+        self.check_open()?;
+        self.lock().write(|host| host.keep_messages_for(time))
+    }
+
     /// Returns a reader of the messages that are sent from now on, and whose topics have a prefix.
     ///
     /// It gets each message once, in the order of its sender. Where some may be missing, it gets a
-    /// [gap](crate::MessageKind::Gap) that names the sender.
+    /// [gap](crate::MessageKind::Gap) that names the sender, if that is known.
     ///
     /// ```
     /// # use plasmid::{Config, Host, MessageKind};

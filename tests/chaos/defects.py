@@ -4,7 +4,6 @@ from plan import Plan
 
 # The checkers of promises that nodes do not keep yet. A run prints what they find, and passes.
 EXPECTED_FAILURES = {
-    "replayed": "a node that is ready before it finds its cluster delivers old messages",
     "unstored": "a data directory and an export lack the adds of processes that have not closed",
 }
 
@@ -16,8 +15,6 @@ ALWAYS_FAILING = {
 
 def known_defect(plan: Plan, fault: str) -> str | None:
     """Why the fixed runs and the seeds avoid a fault in a plan. `faults=` still runs it."""
-    if fault == "scripts" and plan.ids == "default":
-        return "a message arrives twice if its sender has to change its id"
     if fault == "restore_live_copy" and plan.old:
         return "a slow copy misses the files that the last release renames"
     return ALWAYS_FAILING.get(fault)

@@ -14,6 +14,7 @@ use crate::round::describe::MAX_LINE_LEN;
 use crate::round::put::Fit;
 use crate::state::held::Held;
 use crate::state::view::View;
+use crate::wire::ages::Ages;
 use crate::wire::call::CallSection;
 use crate::wire::digest::{DigestLine, LineCodec, Range};
 use crate::wire::extensions::Extensions;
@@ -24,7 +25,7 @@ use crate::wire::want::WantLine;
 /// After this many lines, an audit tries another round. The two hosts may agree by then.
 const LINES_PER_ROUND: usize = 128;
 
-/// The space in a question for the head of its digest or delta, and for the section `call`.
+/// The space in a question for the head of its digest or delta, and for the sections after it.
 const RESERVED_LEN: usize = 48;
 
 /// A member has confirmed that it holds all that this host had when it asked with `ticket`.
@@ -86,12 +87,17 @@ impl Audits {
     }
 
     /// Writes the next question for a member. Returns `None` if that is an ordinary round.
-    pub(super) fn question(&mut self, member: ShortId, view: &View, len: usize) -> Option<Writer> {
+    pub(super) fn question(
+        &mut self,
+        member: ShortId,
+        view: &View,
+        len: usize,
+    ) -> Option<(Writer, Option<Ages>)> {
         let audit = self.0.get_mut(&member).filter(|audit| !audit.open.is_empty())?;
         let writer = |kind| Writer::new(kind, view.cluster, view.sender(), len);
         Some(match audit.stuck.last() {
             Some(wanted) => audit.offer(*wanted, view, writer(Kind::Ack)),
-            None => audit.page(writer(Kind::Syn)),
+            None => (audit.page(writer(Kind::Syn)), None),
         })
     }
 
@@ -124,8 +130,9 @@ impl Audit {
         out
     }
 
-    fn offer(&mut self, wanted: WantLine, view: &View, mut out: Writer) -> Writer {
-        let is_whole = Missing::wanted(view, wanted).is_none_or(|missing| {
+    fn offer(&mut self, wanted: WantLine, view: &View, mut out: Writer) -> (Writer, Option<Ages>) {
+        let missing = Missing::wanted(view, wanted);
+        let is_whole = missing.as_ref().is_none_or(|missing| {
             out.delta(out.remaining() - RESERVED_LEN, 1, |out, bytes| {
                 let fit = missing.put(out, &mut Quota { bytes, entries: usize::MAX });
                 if fit == Fit::Nothing {
@@ -138,7 +145,7 @@ impl Audit {
         if !matches!(self.question, Question::Offer { is_whole: false, .. }) {
             self.question = Question::Offer { short: wanted.short, is_whole };
         }
-        out
+        (out, Ages::of(missing.iter().filter_map(Missing::put_age).cloned().collect()))
     }
 
     /// Returns the map or key that the member has refused, if it has.

@@ -10,6 +10,8 @@ use crate::data::Data;
 use crate::gossiper::config::Pace;
 use crate::maps::log::scan::Quota;
 use crate::stream::pusher::{Mark, put_outbox, put_own};
+use crate::wire::ages::{AgeLine, Ages};
+use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
 use crate::wire::short::ShortId;
 
@@ -17,8 +19,8 @@ use crate::wire::short::ShortId;
 /// members.
 const BUDGETS_PER_INTERVAL: u64 = 2;
 
-/// The space in a push for its section `more`, and for the head of its delta.
-const RESERVED_LEN: usize = More::LEN + 6;
+/// The space in a push for its section `more`, and for the heads of its delta and its ages.
+const RESERVED_LEN: usize = More::LEN + 6 + Ages::BARE_LEN;
 
 pub(super) struct News {
     pub(super) message: Vec<u8>,
@@ -66,13 +68,17 @@ impl Pushes {
 
         let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
         let (start, last) = (out.len(), out.len() + out.remaining() - RESERVED_LEN);
-        let free =
-            |out: &Vec<u8>| Quota { bytes: last.saturating_sub(out.len()), entries: usize::MAX };
+        let free = |out: &Vec<u8>, ages: &[AgeLine]| {
+            let used = out.len() + ages.iter().map(AgeLine::len).sum::<usize>();
+            Quota { bytes: last.saturating_sub(used), entries: usize::MAX }
+        };
+        let mut ages = Vec::new();
         from.own = from.own.max((end.own.0, 0));
         // Whatever does not fit leaves `from` behind the end.
         out.delta(usize::MAX, 1, |out, _| {
-            let _ = put_own(out, view, &mut from.own, None, free(out));
-            let _ = put_outbox(out, view, outbox, &mut from.outbox, free(out), |_| true);
+            let _ = put_own(out, &mut ages, view, &mut from.own, None, free(out, &[]));
+            let free = free(out, &ages);
+            let _ = put_outbox(out, &mut ages, view, outbox, &mut from.outbox, free, |_| true);
         });
         if from != end {
             out.more(More { left: 1, from: None });
@@ -80,6 +86,7 @@ impl Pushes {
         if out.len() == start || from != end && is_behind {
             return None;
         }
+        Extensions { ages: Ages::of(ages), ..Extensions::default() }.put(&mut out);
         data.own.sent.add(view.own().max_version, view.own().log.checksum());
         let len = if from == end { out.len() } else { pace.budget } as u64;
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);

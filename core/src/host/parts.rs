@@ -6,14 +6,16 @@ use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::maps::member_state::MemberState;
+use crate::messages::Told;
 use crate::round::apply::Tally;
 use crate::round::compare::Comparison;
 use crate::round::flow::Flow;
-use crate::round::grant::Grant;
+use crate::round::grant::{Backlog, Grant};
 use crate::round::terms::{Pushes, Terms};
 use crate::round::{Plan, Standing};
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::vouch;
+use crate::state::events::Event;
 use crate::state::outcome::Outcome;
 use crate::state::view::View;
 use crate::stream::control::ReceivedPush;
@@ -37,7 +39,9 @@ pub(super) struct Before {
     is_unheard: bool,
     /// Set if the host passes the updates on.
     relayed: Option<(Source, ShortId)>,
-    /// In that case, the generation and the version that the host had.
+    /// Set if they have messages.
+    told: Option<(Told, ShortId)>,
+    /// In these cases, the generation and the version that the host had.
     reached: Option<(u64, u64)>,
 }
 
@@ -50,7 +54,7 @@ impl Host {
             flow.on_syn(terms.full_budget as u64, copies.present(state) as u64);
             flow.rates()
         });
-        Opening { plan, objections, rates }
+        Opening { plan, objections, rates, facts: self.messages.facts(state) }
     }
 
     /// Gives the parts the optional sections that they need before the updates.
@@ -61,7 +65,7 @@ impl Host {
     }
 
     /// Adds to the tally of a message what a view does not know.
-    pub(super) fn applied(&self, tally: Tally, message: &Message<'_>) -> Applied {
+    pub(super) fn applied(&mut self, tally: Tally, message: &Message<'_>) -> Applied {
         let Data { state, shared, sinks, .. } = &self.data;
         let source = || Source { host: tally.peer, is_push: Extensions::has_push(message) };
         Applied {
@@ -70,23 +74,31 @@ impl Host {
             permanent_keys: shared.remembered().permanent,
             oldest_recent: shared.remembered().oldest_recent(),
             rates: sinks.flow.as_deref().map(Flow::rates),
+            facts: self.messages.on_message(&self.data, message, tally.seed),
         }
     }
 
+    /// Returns `None` if the host should not apply the updates now.
     #[inline]
     pub(super) fn before_updates(
-        &self,
+        &mut self,
         updates: &ParticipantDelta<'_>,
         applied: &Applied,
-    ) -> Before {
-        let view = self.view();
-        let relayed = applied.source.map(|source| (source, updates.short(view.cluster)));
-        Before {
+    ) -> Option<Before> {
+        let (view, peer) = (&self.data.state, applied.tally.peer);
+        let told = self.messages.told(view, updates, applied.tally.seed);
+        let short =
+            (told.is_some() || applied.source.is_some()).then(|| updates.short(view.cluster));
+        if short.zip(told).is_some_and(|(it, told)| it != peer && self.messages.waits(it, told)) {
+            return None;
+        }
+        Some(Before {
             changes: self.change_count(),
             is_unheard: self.unheard.is_new(view, updates),
-            relayed,
-            reached: relayed.and_then(|(_, short)| Some(view.held(short)?.reached())),
-        }
+            relayed: applied.source.zip(short),
+            told: told.zip(short),
+            reached: short.and_then(|short| Some(view.held(short)?.reached())),
+        })
     }
 
     #[inline]
@@ -106,7 +118,17 @@ impl Host {
         if outcome == Outcome::Disconnected {
             self.totals.on_disconnected(state, updates);
         }
-        self.learned += self.change_count() - before.changes;
+        self.learned += state.journal.changes() - before.changes;
+        if let Some((told, short)) = before.told {
+            // Updates that omit all their messages have no watched key.
+            let copy =
+                state.view.others.get(short).filter(|it| Some(it.reached()) > before.reached);
+            if let Some(copy) = copy.filter(|_| !state.events.has_advanced()).cloned() {
+                let from = before.reached.filter(|it| it.0 == copy.generation).map_or(0, |it| it.1);
+                state.events.add(Event::Advanced { short, copy, from });
+            }
+            self.pass_on_waiting(Some(told));
+        }
         self.pass_on();
     }
 
@@ -128,6 +150,7 @@ impl Host {
         }
         shared.learn(state, message, answer.has_all_shared);
         self.unheard.clear();
+        self.messages.close(&mut state.view, &message.sender, answer.seed);
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
         self.reported_keys = self.reported_keys.max(reported_keys);
         standing
@@ -168,6 +191,10 @@ pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms
         oldest_expiring: if keeps_all { (0, 0) } else { applied.oldest_recent },
         // Writes that the peer refuses would otherwise fill every message.
         shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id()),
+        backlog: applied
+            .facts
+            .backlog()
+            .map(|(age_us, own_version)| Backlog { age_us, own_version }),
     }
 }
 
@@ -192,6 +219,7 @@ pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -
     if !visitors::has_prefix(view.id()) {
         out.ledger = vouch::for_syn(view, !terms.is_pull(), opening.plan.seed);
     }
+    out.ages = opening.facts.section(view, None, false, opening.plan.seed);
     out.objections.clone_from(&opening.objections);
     out
 }
@@ -228,6 +256,9 @@ pub(super) fn extend_answer<'a>(
         // What a host holds that is about to end is not safe.
         *lacks = view.own().is_running().then(|| count.unwrap_or(u16::MAX));
     }
+    let has_lines = found.missing.iter().any(|missing| missing.age.is_some());
+    out.ages =
+        applied.facts.section(view, Some(message.sender.short), has_lines, applied.tally.seed);
     answer.has_all_shared = is_syn && found.lacks_no_shared_key();
     if terms.is_read_only() {
         return out;

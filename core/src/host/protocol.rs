@@ -112,7 +112,10 @@ impl Host {
     /// Applies the updates of one participant. This is the second part of [`apply`](Host::apply).
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
-        let before = self.before_updates(updates, applied);
+        let Some(before) = self.before_updates(updates, applied) else {
+            applied.tally.has_skipped = true;
+            return;
+        };
         let outcome = self.reconciler.apply(self.data.maps(), updates, &mut applied.tally);
         self.after_updates(updates, before, outcome);
     }
@@ -132,6 +135,7 @@ impl View {
         let view = narrowed.as_deref().unwrap_or(self);
         let mut answer = Answer {
             is_news: tally.is_news,
+            seed: tally.seed,
             is_for_follower: terms.is_read_only(),
             ..Answer::default()
         };

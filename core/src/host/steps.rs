@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use crate::messages::section::Facts;
 use crate::round::Plan;
 use crate::round::answer::Report;
 use crate::round::apply::Tally;
@@ -20,6 +21,7 @@ pub struct Opening {
     pub(super) plan: Plan,
     pub(super) objections: Vec<Objection>,
     pub(super) rates: Option<Rates>,
+    pub(super) facts: Facts,
 }
 
 /// The result of applying a message.
@@ -34,6 +36,7 @@ pub struct Applied {
     pub(crate) oldest_recent: (u64, ShortId),
     /// The rates of the host before this message, if it has flow control.
     pub(crate) rates: Option<Rates>,
+    pub(crate) facts: Facts,
 }
 
 /// The answer to a message.
@@ -46,6 +49,8 @@ pub struct Answer {
     /// the peer has more. This is set at only one of the two hosts, even if both lack updates.
     pub again: bool,
     pub(crate) report: Report,
+    /// The seed of the received message, which tells it from those that other threads handle.
+    pub(crate) seed: u64,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
     /// Whether the received message arrived on a read-only exchange.

@@ -17,6 +17,8 @@ struct Peer {
     /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
     /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
+    /// The uptime of this host at the first message of that process.
+    met_us: u64,
 }
 
 #[derive(Debug, Default)]
@@ -37,22 +39,22 @@ impl Acks {
         let acked = message.acked.map(|acked| (acked.generation, acked.version));
         let holds = shown.max(acked).filter(|holds| *holds <= issued);
         let Sender { short, generation, nonce, .. } = message.sender;
-        self.note(short, (generation, nonce), holds, view.config.limits.participants);
+        self.note(short, (generation, nonce), holds, view);
     }
 
     /// Records that a peer has sent a message. `holds` is the generation and version of the host's
-    /// own map that the peer holds, if the peer reported it. At most `max` peers are remembered.
+    /// own map that the peer holds, if the peer reported it.
     fn note(
         &mut self,
         peer: ShortId,
         (generation, nonce): (u64, u64),
         holds: Option<(u64, u64)>,
-        max: u64,
+        view: &View,
     ) {
         let known = match self.peers.get_mut(&peer) {
             Some(known) => known,
             None => {
-                if self.peers.len() as u64 >= max {
+                if self.peers.len() as u64 >= view.config.limits.participants {
                     self.forget_one(peer);
                 }
                 self.peers.entry(peer).or_default()
@@ -60,7 +62,7 @@ impl Acks {
         };
         let is_new_process = known.generation == generation && known.nonce != nonce;
         if known.generation < generation || is_new_process {
-            *known = Peer { generation, nonce, holds: (0, 0) };
+            *known = Peer { generation, nonce, holds: (0, 0), met_us: view.moment().uptime_us };
         }
         // Ignore delayed messages: those from an earlier generation of the peer, and lower
         // acknowledgements.
@@ -75,6 +77,18 @@ impl Acks {
     pub(crate) fn has_met(&self, peer: &Sender<'_>) -> bool {
         let known = self.peers.get(&peer.short);
         known.is_some_and(|it| (it.generation, it.nonce) == (peer.generation, peer.nonce))
+    }
+
+    /// The time since the first message of the process that has this short id.
+    pub(crate) fn acquaintance_ms(&self, view: &View, peer: ShortId) -> u64 {
+        let now_us = view.senders.ticked.uptime_us;
+        self.peers.get(&peer).map_or(0, |peer| now_us.saturating_sub(peer.met_us) / 1000)
+    }
+
+    /// The highest version that any peer but one has acknowledged, even one that has left.
+    pub(crate) fn highest(&self, view: &View, but: Option<ShortId>) -> u64 {
+        let peers = self.peers.keys().filter(|peer| Some(**peer) != but);
+        peers.filter_map(|peer| self.of(view, *peer)).max().unwrap_or(0)
     }
 
     /// Drops an arbitrary peer to make space for `new`. A real peer is added again with its next

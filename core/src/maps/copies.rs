@@ -12,12 +12,14 @@ use crate::maps::former::{SILENCE_MS, continues, forget_former, seems_alive};
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
 use crate::state::State;
-use crate::state::events::Event;
+use crate::state::events::{Event, Events};
 use crate::state::fragments::PartialUpdate;
 use crate::state::usage::OtherUsage;
 use crate::state::view::View;
+use crate::wire::ages::Omitted;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
+use crate::wire::reserved::{changes_slot, stamp_of};
 use crate::wire::short::ShortId;
 
 /// The indexes and the counts of the copies in a [`View`].
@@ -73,10 +75,10 @@ impl Copies {
         }
         let others = state.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
         let (numbers_before, status, generation) = (copy.numbers(), copy.status, copy.generation);
-        let (was_unfinished, was_running) = (copy.is_unfinished(), copy.is_running());
+        let (was_unfinished, was) = (copy.is_unfinished(), copy.extras.member_state);
         let result = change(copy, settings, &others);
-        if was_running && copy.has_broken_off(generation) {
-            state.events.add(Event::BrokenOff { short, id: copy.id.clone() });
+        if (copy.status, copy.generation, copy.extras.member_state) != (status, generation, was) {
+            tell_of_change(&mut state.events, short, copy, (status, generation, was));
         }
 
         state.usage.cost += copy.cost();
@@ -119,7 +121,7 @@ impl Copies {
             return;
         };
         forget_former(state, short);
-        state.events.add(Event::Removed(short));
+        state.events.add(Event::Removed { short, id: copy.id.clone() });
         state.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
         state.add_partial(short, None, false);
         if let Some(full_sketch) = &mut state.view.full_sketch {
@@ -156,6 +158,40 @@ impl Copies {
         self.change_quietly(state, short, |copy, settings, _| {
             copy.log.retain(settings.hasher, keeps)
         });
+    }
+
+    /// Drops the slots of a copy up to a version.
+    pub(crate) fn drop_slots(&mut self, state: &mut State, short: ShortId, up_to: u64) {
+        let slots =
+            || state.at(short).into_iter().flat_map(|it| it.log.after(0)).filter(changes_slot);
+        let dropped =
+            slots().take_while(|it| it.version <= up_to).map(|it| (it.version, stamp_of(&it)));
+        let last = dropped.reduce(|older, newer| if newer.1.is_some() { newer } else { older });
+        let has_slots = slots().any(|it| it.version > up_to);
+        if last.is_some() {
+            self.retain(state, short, |it| it.version > up_to || !changes_slot(it));
+        }
+        let sender = state.view.senders.entry(short);
+        sender.has_slots = has_slots;
+        if let Some((version, Some(stamp))) = last
+            && sender.omitted.is_none_or(|omitted| omitted.version < version)
+        {
+            sender.omitted = Some(Omitted { origin: sender.origin, stamp, version });
+        }
+    }
+
+    /// Makes room for keys: drops about the older half of each copy's slots. Returns `false` if
+    /// there are none.
+    #[cold]
+    pub(crate) fn shed(&mut self, state: &mut State) -> bool {
+        let senders = state.senders.others.iter().filter(|(_, sender)| sender.has_slots);
+        let senders = Vec::from_iter(senders.map(|(short, _)| *short));
+        for &short in &senders {
+            let entries = state.at(short).into_iter().flat_map(|copy| copy.log.after(0));
+            let versions = Vec::from_iter(entries.filter(changes_slot).map(|it| it.version));
+            self.drop_slots(state, short, versions.get(versions.len() / 2).map_or(0, |it| *it));
+        }
+        !senders.is_empty()
     }
 
     /// Sets the member state of another participant that is present.
@@ -373,5 +409,25 @@ impl Copies {
                 copy.forget_deletes(former.max_version);
             });
         }
+    }
+}
+
+/// Adds the events for a copy that had this status, generation and member state.
+#[cold]
+fn tell_of_change(
+    events: &mut Events,
+    short: ShortId,
+    copy: &Replica,
+    (status, generation, was): (Status, u64, MemberState),
+) {
+    let is_gone = copy.generation != generation || copy.status == Status::Evicted;
+    let could_run = status == Status::Present && was != MemberState::Stopped;
+    if could_run && (is_gone || copy.extras.member_state == MemberState::Failed) {
+        events.add(Event::BrokenOff { short, id: copy.id.clone(), was });
+    } else if was == MemberState::Failed {
+        events.add(Event::Returned);
+    }
+    if is_gone {
+        events.add(Event::Removed { short, id: copy.id.clone() });
     }
 }

@@ -166,20 +166,9 @@ impl Replica {
             && matches!(self.extras.member_state, MemberState::Alive | MemberState::Suspect)
     }
 
-    /// Whether the process that ran in `generation` has failed, or was evicted or replaced.
-    pub(crate) fn has_broken_off(&self, generation: u64) -> bool {
-        self.generation != generation
-            || self.status == Status::Evicted
-            || self.extras.member_state == MemberState::Failed
-    }
-
     /// Whether the participant has ever used a reserved key.
     pub(crate) fn has_marker(&self, hasher: &KeyHasher) -> bool {
         self.log.get(&MARKER, hasher).is_some()
-    }
-
-    pub(crate) fn has_reserved_data(&self) -> bool {
-        self.log.after(0).any(|entry| reserved::has_data(&entry))
     }
 
     /// Records that the owner compacted up to `up_to`. The copy is compacted later, once it has

@@ -20,6 +20,7 @@ use crate::maps::status::Status;
 use crate::state::sink::Sink;
 use crate::state::view::View;
 use crate::wire::bounds::{EVICTED, MAX_GENERATION, MAX_ID_BYTES};
+use crate::wire::extensions::Extensions;
 use crate::wire::lines::Acked;
 use crate::wire::message::Message;
 use crate::wire::short::short_id;
@@ -389,8 +390,10 @@ fn has_bad_copy(writer: &OwnWriter<'_, impl Sink>, message: &Message<'_>) -> boo
     let waits_for_compaction =
         catch_up.is_some_and(|line| line.catch_up.compacted_to > own.gc_version);
     let waits = copy.horizon > own.max_version || waits_for_compaction;
+    // A peer that sends no ages counts the slots in the checksum.
+    let is_comparable = writer.state.senders.own.is_none() || Extensions::has_ages(message);
     // Hosts keep different parts of the reserved keys of a participant that has left.
-    own.status == Status::Present && (waits || has_wrong_checksum(writer, copy))
+    own.status == Status::Present && (waits || is_comparable && has_wrong_checksum(writer, copy))
 }
 
 /// Returns whether the checksum of a peer's copy differs from that of this host's map at the

@@ -48,7 +48,7 @@ impl Message {
         self.kind
     }
 
-    /// The id of the member that has sent it.
+    /// The id of the member that has sent it. It is empty in a gap that can concern any sender.
     pub fn sender(&self) -> &[u8] {
         &self.bytes[..self.topic_at]
     }

@@ -1,18 +1,25 @@
 //! The keys and values in which a host's map carries its [messages](crate::Message).
 //!
 //! ```text
-//! Stamp    := <generation (Varint)> <number (Varint)> <microseconds since 1970 (Varint)>
 //! Envelope := <Stamp> <member (Bytes)> <topic (Bytes)> <value>
+//! Marker   := <Stamp> <stage (Byte)>?
+//! Header   := <origin (16 hexadecimal digits)> " " <milliseconds (decimal digits)>
 //! ```
 //!
-//! The [`MARKER`] has only the stamp of the last message, for a host that has missed that message.
+//! The [`MARKER`] has the stamp of the last message, for a host that has missed that message.
 
+use alloc::format;
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::maps::copy::Replica;
+use crate::maps::log::index::KeyHasher;
+use crate::wire::ages::Stamp;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
-use crate::wire::reserved::{self, Key, MARKER, PREFIX};
+use crate::wire::reserved::{self, HEADER, Key, MARKER, PREFIX};
+use crate::wire::short::ShortId;
 use crate::wire::varint;
 
 /// The key of a *slot*, which holds one message at a time.
@@ -24,23 +31,54 @@ pub(super) fn slot_key(slot: u32) -> Key {
     key
 }
 
-/// The place of a message among all with one sender's id. Each generation counts from 1.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Stamp {
-    pub(super) generation: u64,
-    pub(super) number: u64,
-    pub(super) sent_us: u64,
+/// The inverse of [`slot_key`].
+pub(super) fn slot_of(key: &[u8]) -> Option<u32> {
+    u32::from_str_radix(core::str::from_utf8(key.strip_prefix(&PREFIX)?).ok()?, 32).ok()
 }
 
-impl Stamp {
-    pub(super) fn put(self, out: &mut Vec<u8>) {
-        [self.generation, self.number, self.sent_us].iter().for_each(|it| varint::put(out, *it));
+/// The time for which a sender keeps its messages, unless it says otherwise.
+pub(super) const KEPT_MS: u64 = 20_000;
+
+/// The bounds of that time.
+pub(super) const KEPT_RANGE_MS: (u64, u64) = (1_000, 7 * 86_400_000);
+
+/// What holds for all messages of a map.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Header {
+    /// Stands for the process that has begun them. It stays the same under a new id or generation.
+    pub(super) origin: u64,
+    pub(super) kept_ms: u64,
+}
+
+impl Header {
+    /// Returns the header of a map. An earlier release writes none, so its id is the origin.
+    pub(super) fn of(copy: &Replica, short: ShortId, hasher: &KeyHasher) -> Self {
+        let written = copy.log.get(&HEADER, hasher).and_then(|it| Header::read(it.value?));
+        written.unwrap_or(Header { origin: short, kept_ms: KEPT_MS })
     }
 
-    /// The number of the message that follows this one in `generation`.
-    pub(super) const fn next_in(self, generation: u64) -> u64 {
-        if self.generation == generation { self.number.saturating_add(1) } else { 1 }
+    fn read(value: &[u8]) -> Option<Self> {
+        let mut words = core::str::from_utf8(value).ok()?.split(' ');
+        let origin = u64::from_str_radix(words.next()?, 16).ok()?;
+        let kept_ms = words.next()?.parse::<u64>().ok()?.clamp(KEPT_RANGE_MS.0, KEPT_RANGE_MS.1);
+        Some(Header { origin, kept_ms })
     }
+
+    /// An earlier release takes this text for a malformed envelope, and ignores it.
+    pub(super) fn text(self) -> String {
+        format!("{:016x} {}", self.origin, self.kept_ms)
+    }
+}
+
+/// How far a sender has come on its way out.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Stage {
+    #[default]
+    Running,
+    /// It is about to leave, so a successor means no loss.
+    Closing,
+    /// All its live members have confirmed its messages.
+    Delivered,
 }
 
 /// A message without its sender.
@@ -56,6 +94,10 @@ impl Content<'_> {
     /// An upper bound for the bytes of an envelope beside its topic and value.
     pub(super) const OVERHEAD: usize = 192;
 
+    pub(super) fn is_for(self, id: &[u8]) -> bool {
+        self.member.is_empty() || self.member == id
+    }
+
     pub(super) fn put(self, out: &mut Vec<u8>) {
         varint::put_bytes(out, self.member);
         varint::put_bytes(out, self.topic);
@@ -66,26 +108,31 @@ impl Content<'_> {
 /// The value of a reserved key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Envelope<'a> {
-    pub(super) key: &'a [u8],
     pub(super) stamp: Stamp,
     /// `None` in the marker.
     pub(super) content: Option<Content<'a>>,
+    pub(super) stage: Stage,
 }
 
 impl<'a> Envelope<'a> {
     /// Reads the envelope of an entry. Returns `None` if it has none, or a malformed one.
     pub(super) fn of(entry: &Entry<'a>) -> Option<Self> {
-        let (key, value) = reserved::set_by(entry)?;
+        let (key, value) = reserved::set_by(entry).filter(|(key, _)| **key != HEADER)?;
         Envelope::read(key, value).ok()
     }
 
-    pub(super) fn read(key: &'a [u8], value: &'a [u8]) -> Result<Self, Error> {
+    fn read(key: &[u8], value: &'a [u8]) -> Result<Self, Error> {
         let mut it = Reader::new(value);
-        let stamp = Stamp { generation: it.varint()?, number: it.varint()?, sent_us: it.varint()? };
-        let content = match *key == MARKER {
-            true => None,
-            false => Some(Content { member: it.slice()?, topic: it.slice()?, value: it.rest() }),
-        };
-        Ok(Envelope { key, stamp, content })
+        let stamp = Stamp::read(&mut it)?;
+        if *key == MARKER {
+            let stage = match it.rest() {
+                [1, ..] => Stage::Closing,
+                [2, ..] => Stage::Delivered,
+                _ => Stage::Running,
+            };
+            return Ok(Envelope { stamp, content: None, stage });
+        }
+        let content = Content { member: it.slice()?, topic: it.slice()?, value: it.rest() };
+        Ok(Envelope { stamp, content: Some(content), stage: Stage::Running })
     }
 }

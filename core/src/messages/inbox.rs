@@ -1,101 +1,219 @@
 //! Turns the envelopes in the copies of other participants into messages and gaps for the readers.
 //!
-//! A log brings its entries in order, and omits those that were replaced. So each message arrives
-//! once, and a missing number is a gap.
+//! A log brings its entries in order. So a number that is not above its origin's position is a
+//! repeat, and a missing number is a gap.
 
 use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::maps::copy::Replica;
 use crate::maps::status::Status;
-use crate::messages::envelope::{Content, Envelope, Stamp};
+use crate::messages::envelope::{Content, Envelope, Header, KEPT_MS, Stage};
+use crate::messages::positions::Positions;
 use crate::messages::queues::Queues;
+use crate::messages::start::{Arrival, Start, Verdict};
+use crate::state::senders::{Gone, Sender, SenderClock};
 use crate::state::view::View;
-use crate::wire::reserved::{self, MARKER};
+use crate::wire::ages::{Omitted, Stamp};
+use crate::wire::reserved::MARKER;
 use crate::wire::short::ShortId;
+
+/// The maximum number of senders that are remembered as gone.
+const MAX_GONE: usize = 1024;
+
+/// A sender whose messages have lately arrived.
+#[derive(Clone, Copy, Debug)]
+struct Recent {
+    kept_ms: u64,
+    stage: Stage,
+    /// The uptime at which the copy loses its slots. Its owner may never delete them.
+    until_us: u64,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Inbox {
     pub(super) queues: Queues,
-    /// Whether the host's node is not ready yet. What it receives can then be older than a reader.
-    pub(super) is_searching: bool,
-    /// The last stamp of each sender.
-    stamps: BTreeMap<ShortId, Stamp>,
-    /// The senders whose copies may hold messages, each with the time of the last arrival.
-    arrivals: BTreeMap<ShortId, u64>,
+    positions: Positions,
+    recent: BTreeMap<ShortId, Recent>,
+    /// The uptime at the last failure of a member. No sender has asked that one for a confirmation.
+    failed_us: Option<u64>,
 }
 
 impl Inbox {
-    /// Delivers the messages of a copy after the version `before`.
-    pub(super) fn on_updates(&mut self, view: &View, short: ShortId, copy: &Replica, before: u64) {
-        let (own, hasher) = (view.id(), &view.hasher);
-        let mut values = copy.log.after(before).filter_map(|it| reserved::set_by(&it)).peekable();
-        if values.peek().is_some() {
-            self.arrivals.insert(short, view.elapsed_ms);
-            let envelopes = values.filter_map(|(key, value)| Envelope::read(key, value).ok());
-            let last = self.stamps.entry(short).or_default();
-            for Envelope { stamp, content, .. } in envelopes {
-                let expected = last.next_in(stamp.generation);
-                if (stamp.generation, stamp.number) < (last.generation, expected) {
-                    continue;
-                }
-                *last = stamp;
-                let sent_us = if self.is_searching { stamp.sent_us } else { u64::MAX };
-                if stamp.number.saturating_add(content.is_none().into()) > expected {
-                    self.queues.add_gap(&copy.id, sent_us);
-                }
-                if let Some(content) = content.filter(|it| it.member.is_empty() || it.member == own)
-                {
-                    self.queues.add(&copy.id, content, sent_us);
-                }
+    /// Delivers the messages of a copy after the version `before`. They follow the `omitted` ones.
+    pub(super) fn on_updates(
+        &mut self,
+        view: &mut View,
+        (short, copy, before): (ShortId, &Replica, u64),
+        arrival: Arrival,
+        omitted: Option<Omitted>,
+    ) {
+        let Header { origin, kept_ms } = Header::of(copy, short, &view.hasher);
+        let origin = omitted.map_or(origin, |omitted| omitted.origin);
+        let (own, queues, position) = (view.id(), &mut self.queues, self.positions.of(origin));
+        let skipped = omitted.map(|Omitted { version, stamp, .. }| {
+            (version, Envelope { stamp, content: None, stage: Stage::Running })
+        });
+        let held = copy.log.after(before).filter_map(|it| Some((it.version, Envelope::of(&it)?)));
+        let (mut stamped, mut stage) = (0, Stage::Running);
+        for (version, envelope) in skipped.into_iter().chain(held) {
+            let Envelope { stamp, content, .. } = envelope;
+            (stamped, stage) = (stamped.max(version), envelope.stage);
+            if !position.is_before(stamp) || stamp.generation > copy.generation {
+                continue;
             }
+            let judge = |start: &Start| start.judge(stamp, &arrival);
+            if content.is_none() || position.has_gap_to(stamp, origin == short) {
+                queues.add_gap(&copy.id, judge);
+            }
+            if let Some(content) = content.filter(|it| it.is_for(own)) {
+                queues.add(&copy.id, content, judge);
+            }
+            position.last = stamp;
         }
-        // A sender's marker comes right before its `Leave`. An earlier release passes on only that.
-        let marker = (copy.status == Status::Left).then(|| copy.log.get(&MARKER, hasher)).flatten();
-        if marker.is_some_and(|it| (it.version + 1).max(before + 2) < copy.max_version) {
-            self.queues.add_gap(&copy.id, u64::MAX);
+
+        let now_us = arrival.now.uptime_us;
+        let left_us = (2000 * kept_ms).saturating_sub(arrival.clock.age_us(position.last));
+        let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
+        self.recent.insert(short, Recent { kept_ms, stage, until_us: now_us + left_us });
+        let sender = view.senders.entry(short);
+        (sender.origin, sender.clock) = (origin, SenderClock::new(arrival.clock, arrival.now));
+        (sender.stamped, sender.has_slots) = (sender.stamped.max(stamped), true);
+        sender.is_delivered = stage == Stage::Delivered && is_cluster_whole;
+        sender.is_needed = left_us > 0 && !sender.is_delivered;
+        let all_omitted =
+            sender.omitted.into_iter().chain(omitted.filter(|it| before < it.version));
+        sender.omitted = all_omitted.max_by_key(|it| it.version).map(|it| Omitted { origin, ..it });
+        self.positions.keep_bounded(&view.senders);
+    }
+
+    /// Reports a `Leave` that has come without the marker before it. A file and an earlier release
+    /// pass on only the `Leave`.
+    pub(super) fn check_leave(&mut self, view: &View, copy: &Replica, before: u64) {
+        let marker = (copy.status == Status::Left).then(|| copy.log.get(&MARKER, &view.hasher));
+        if marker.flatten().is_some_and(|it| (it.version + 1).max(before + 2) < copy.max_version) {
+            self.report(&copy.id);
         }
     }
 
-    /// Reports that the last messages of a process are unknown. A node that searches learns of many
-    /// that have ended long ago, so only the senders count then.
-    #[cold]
-    pub(super) fn on_broken_off(&mut self, short: ShortId, id: &[u8]) {
-        let last_us = self.stamps.get(&short).map_or(0, |last| last.sent_us);
-        self.queues.add_gap(id, if self.is_searching { last_us } else { u64::MAX });
+    /// Whether the host has not seen the last of these messages.
+    pub(super) fn lacks(&mut self, omitted: Omitted) -> bool {
+        self.positions.of(omitted.origin).is_before(omitted.stamp)
+    }
+
+    /// Gives every reader a gap.
+    pub(super) fn report(&mut self, sender: &[u8]) {
+        self.queues.add_gap(sender, |_| Verdict::New);
+    }
+
+    /// Reports that the last messages of a process are unknown, unless it has said which they are.
+    /// If it `may_be_long_gone`, only its known messages show whether it has met a reader.
+    pub(super) fn on_broken_off(
+        &mut self,
+        view: &View,
+        short: ShortId,
+        id: &[u8],
+        may_be_long_gone: bool,
+    ) {
+        let now = view.moment();
+        if self.recent.get(&short).is_some_and(|it| it.stage > Stage::Running) {
+            return;
+        }
+        if view.at(short).is_some_and(|copy| copy.status == Status::Present && !copy.is_running()) {
+            self.failed_us = Some(now.uptime_us);
+        }
+        if !may_be_long_gone {
+            self.report(id);
+        } else if let Some(sender) = view.message_sender(short) {
+            let (last, clock) = (self.positions.of(sender.origin).last, sender.clock.read(now));
+            let arrival = Arrival { now, clock, acquaintance_ms: 0 };
+            self.queues.add_gap(id, |start| start.judge(last, &arrival));
+        }
+    }
+
+    /// Remembers the last message of a map that is gone, for the peers that have missed it.
+    pub(super) fn on_removed(&mut self, view: &mut View, short: ShortId, id: &[u8]) {
+        let Some(sender) = view.senders.others.get(&short).copied() else { return };
+        Arc::make_mut(&mut view.senders.others).remove(&short);
+        let (recent, position) = (self.recent.remove(&short), self.positions.of(sender.origin));
+        let kept_ms = recent.map_or(KEPT_MS, |recent| recent.kept_ms);
+        position.until_us = view.moment().uptime_us + 10_000 * kept_ms;
+        self.tell_peers(view, id, sender, kept_ms);
+    }
+
+    fn tell_peers(&mut self, view: &mut View, id: &[u8], sender: Sender, kept_ms: u64) {
+        let Sender { origin, clock, is_delivered, .. } = sender;
+        let last = Omitted { origin, stamp: self.positions.of(origin).last, version: 0 };
+        if last.stamp.number > 0 {
+            let is_needed = !is_delivered;
+            remember(view, Gone { id: id.into(), clock, last, is_needed, left_ms: 2 * kept_ms });
+        }
+    }
+
+    /// Handles a peer's word that a map with messages up to `last` is gone.
+    pub(super) fn on_gone(
+        &mut self,
+        view: &mut View,
+        id: &[u8],
+        last: Omitted,
+        arrival: Arrival,
+        kept_ms: u64,
+    ) {
+        let position = self.positions.of(last.origin);
+        position.until_us = position.until_us.max(arrival.now.uptime_us + 10_000 * kept_ms);
+        if position.is_before(last.stamp) {
+            position.last = last.stamp;
+            self.queues.add_gap(id, |start| start.judge(last.stamp, &arrival));
+            if arrival.clock.age_us(last.stamp) < arrival.now.uptime_us.max(2000 * kept_ms) {
+                let clock = SenderClock::new(arrival.clock, arrival.now);
+                let is_needed = arrival.clock.age_us(last.stamp) <= arrival.now.uptime_us;
+                remember(view, Gone { id: id.into(), clock, last, is_needed, left_ms: kept_ms });
+            }
+        }
+        self.positions.keep_bounded(&view.senders);
     }
 
     /// Delivers a message of this host to its own readers.
-    pub(super) fn on_sent(&mut self, view: &View, content: Content<'_>) {
-        if content.member.is_empty() || content.member == view.id() {
-            self.queues.add(view.id(), content, u64::MAX);
+    pub(super) fn on_sent(&mut self, view: &View, content: Content<'_>, origin: u64, stamp: Stamp) {
+        self.positions.of(origin).last = stamp;
+        if content.is_for(view.id()) {
+            self.queues.add(view.id(), content, |_| Verdict::New);
         }
     }
 
-    /// Takes note of the messages in the copies that come from a file.
-    pub(super) fn adopt(&mut self, view: &View) {
-        for (short, copy) in view.others().filter(|(_, copy)| copy.has_marker(&view.hasher)) {
-            let stamps = copy.log.after(0).filter_map(|it| Some(Envelope::of(&it)?.stamp));
-            let last = self.stamps.entry(short).or_default();
-            *last = stamps.fold(*last, Stamp::max);
-            self.arrivals.insert(short, view.elapsed_ms);
+    /// Returns the senders whose messages have all become old. Each is returned once.
+    pub(super) fn take_stale(&mut self, view: &mut View) -> Vec<ShortId> {
+        let now_us = view.senders.ticked.uptime_us;
+        self.positions.prune(&view.senders, now_us);
+        let stale = self.recent.iter().filter(|(_, recent)| recent.until_us <= now_us);
+        let stale = Vec::from_iter(stale.map(|(short, _)| *short));
+        for short in &stale {
+            let kept_ms = self.recent.remove(short).map_or(KEPT_MS, |recent| recent.kept_ms);
+            let sender = *view.senders.entry(*short);
+            view.senders.entry(*short).is_needed = false;
+            // A file and an earlier release pass on a departure without its messages.
+            let copy = view.at(*short).filter(|it| it.status == Status::Left && sender.is_needed);
+            if let Some(id) = copy.map(|copy| copy.id.clone()) {
+                self.tell_peers(view, &id, sender, kept_ms);
+            }
         }
-    }
-
-    /// Returns the senders that have gone, if their last message has arrived by `until_ms`. Each is
-    /// returned once.
-    pub(super) fn take_stale(&mut self, view: &View, until_ms: u64) -> Vec<ShortId> {
-        let mut stale = Vec::new();
-        self.arrivals.retain(|short, at| {
-            let is_stale = *at <= until_ms && !view.at(*short).is_some_and(Replica::is_running);
-            stale.extend(is_stale.then_some(*short));
-            !is_stale
-        });
         stale
     }
 
-    pub(super) fn forget(&mut self, short: ShortId) {
-        self.stamps.remove(&short);
-        self.arrivals.remove(&short);
+    /// Takes the record of the host's own map out of those of the other senders.
+    pub(super) fn take_own(&mut self, view: &mut View) {
+        let short = view.own_short();
+        if self.recent.remove(&short).is_some() {
+            view.senders.own = Arc::make_mut(&mut view.senders.others).remove(&short);
+        }
     }
+}
+
+fn remember(view: &mut View, gone: Gone) {
+    let all = Arc::make_mut(&mut view.senders.gone);
+    if all.len() == MAX_GONE {
+        all.remove(all.iter().position(|it| !it.is_needed).unwrap_or(0));
+    }
+    all.push_back(gone);
 }

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use crate::messages::delivery::{Delivery, MessageKind};
 use crate::messages::envelope::Content;
+use crate::messages::start::{Start, Verdict};
 
 /// Beyond this many bytes, a queue drops its oldest messages.
 const MAX_BYTES: usize = 32 << 20;
@@ -19,8 +20,7 @@ pub struct ReaderId(u64);
 #[derive(Debug, Default)]
 struct Queue {
     prefix: Vec<u8>,
-    /// The time at which the reader has begun, in microseconds since 1970.
-    since_us: u64,
+    start: Start,
     /// The senders of the dropped messages. Their gaps come first.
     lost: BTreeSet<Vec<u8>>,
     messages: VecDeque<Delivery>,
@@ -40,6 +40,14 @@ impl Queue {
         self.messages.push_back(message);
     }
 
+    /// Adds a gap, unless the reader has yet to take the same one.
+    fn push_gap(&mut self, sender: &[u8]) {
+        let is_same = |it: &Delivery| it.kind() == MessageKind::Gap && it.sender() == sender;
+        if !self.messages.back().is_some_and(is_same) {
+            self.push(gap(sender));
+        }
+    }
+
     fn pop(&mut self) -> Option<Delivery> {
         self.messages.pop_front().inspect(|message| self.bytes -= message.memory())
     }
@@ -57,9 +65,9 @@ pub(super) struct Queues {
 }
 
 impl Queues {
-    pub(super) fn open(&mut self, prefix: &[u8], since_us: u64) -> ReaderId {
+    pub(super) fn open(&mut self, prefix: &[u8], start: Start) -> ReaderId {
         self.opened += 1;
-        let queue = Queue { prefix: prefix.to_vec(), since_us, ..Queue::default() };
+        let queue = Queue { prefix: prefix.to_vec(), start, ..Queue::default() };
         self.all.insert(ReaderId(self.opened), queue);
         ReaderId(self.opened)
     }
@@ -68,21 +76,31 @@ impl Queues {
         self.all.remove(&reader);
     }
 
-    pub(super) fn add(&mut self, sender: &[u8], content: Content<'_>, sent_us: u64) {
+    pub(super) fn add(
+        &mut self,
+        sender: &[u8],
+        content: Content<'_>,
+        judge: impl Fn(&Start) -> Verdict,
+    ) {
         let (Content { topic, value, .. }, mut message) = (content, None);
-        for queue in self.begun_by(sent_us).filter(|queue| topic.starts_with(&queue.prefix)) {
+        for queue in self.all.values_mut().filter(|queue| topic.starts_with(&queue.prefix)) {
             let new = || Delivery::new(MessageKind::Message, sender, topic, value);
-            queue.push(message.get_or_insert_with(new).clone());
+            match judge(&queue.start) {
+                Verdict::New => queue.push(message.get_or_insert_with(new).clone()),
+                Verdict::Unknown => queue.push_gap(sender),
+                Verdict::Old => {}
+            }
         }
     }
 
-    /// Tells all readers, because nobody knows the topics of the missing messages.
-    pub(super) fn add_gap(&mut self, sender: &[u8], sent_us: u64) {
-        self.begun_by(sent_us).for_each(|queue| queue.push(gap(sender)));
+    /// Tells the readers of all topics, because nobody knows those of the missing messages.
+    pub(super) fn add_gap(&mut self, sender: &[u8], judge: impl Fn(&Start) -> Verdict) {
+        let queues = self.all.values_mut().filter(|queue| judge(&queue.start) != Verdict::Old);
+        queues.for_each(|queue| queue.push_gap(sender));
     }
 
-    fn begun_by(&mut self, time_us: u64) -> impl Iterator<Item = &mut Queue> {
-        self.all.values_mut().filter(move |queue| queue.since_us <= time_us)
+    pub(super) fn on_clock_set_back(&mut self) {
+        self.all.values_mut().for_each(|queue| queue.start.has_lost_time = true);
     }
 
     pub(super) fn take(&mut self, reader: ReaderId, limit: usize) -> Vec<Delivery> {

@@ -2,13 +2,8 @@
 //!
 //! A steady sender replaces its old messages, and so writes no tombstones.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
-
-use crate::messages::envelope::Stamp;
-
-/// A message stays for at least this long, unless the host needs its space.
-pub(super) const KEPT_MS: u64 = 20_000;
 
 /// Earlier releases count the slots as keys, and by default accept 131,072 of a participant.
 const MAX_MESSAGES: usize = 110_000;
@@ -22,8 +17,6 @@ struct Kept {
 
 #[derive(Debug, Default)]
 pub(super) struct Slots {
-    /// The stamp of the last message.
-    pub(super) last: Stamp,
     /// The oldest comes first.
     kept: VecDeque<Kept>,
     bytes: usize,
@@ -32,13 +25,29 @@ pub(super) struct Slots {
 }
 
 impl Slots {
+    /// Continues with stored messages. Each has a slot, a size and a time.
+    pub(super) fn of(stored: impl Iterator<Item = (u32, usize, u64)>) -> Self {
+        let stored = stored.filter(|(slot, ..)| (*slot as usize) < MAX_MESSAGES);
+        let kept =
+            VecDeque::from_iter(stored.map(|(slot, bytes, sent_ms)| Kept { slot, bytes, sent_ms }));
+        let used = BTreeSet::from_iter(kept.iter().map(|it| it.slot));
+        let free = (0..used.last().map_or(0, |last| *last)).filter(|it| !used.contains(it));
+        Slots { bytes: kept.iter().map(|it| it.bytes).sum(), kept, free: free.collect() }
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.kept.is_empty()
     }
 
     /// Returns the slot for a new message, and the number of oldest messages that must go so that
-    /// all fit into `max_bytes`. The slot is that of the first of those, if there is one.
-    pub(super) fn choose(&self, bytes: usize, max_bytes: usize, now_ms: u64) -> (u32, usize) {
+    /// all fit into `max_bytes`. The slot is that of the first of those, if there is one. A
+    /// message from the time `old_ms` or before can go anyway.
+    pub(super) fn choose(
+        &self,
+        bytes: usize,
+        max_bytes: usize,
+        old_ms: Option<u64>,
+    ) -> (u32, usize) {
         let mut needed = self.bytes + bytes;
         let is_needed = |it: &&Kept| {
             let is_over = needed > max_bytes;
@@ -47,7 +56,7 @@ impl Slots {
         };
         let dropped = self.kept.iter().take_while(is_needed).count();
         let is_full = dropped > 0 || self.kept.len() == MAX_MESSAGES;
-        match self.kept.front().filter(|it| is_full || it.sent_ms + KEPT_MS <= now_ms) {
+        match self.kept.front().filter(|it| is_full || Some(it.sent_ms) <= old_ms) {
             Some(oldest) => (oldest.slot, dropped.max(1)),
             None => (self.free.last().copied().unwrap_or(self.kept.len() as u32), 0),
         }
@@ -75,10 +84,5 @@ impl Slots {
     pub(super) fn sent_by(&self, time_ms: u64) -> (usize, bool) {
         let count = self.kept.partition_point(|it| it.sent_ms <= time_ms);
         (count, count == self.kept.len())
-    }
-
-    /// Frees all memory.
-    pub(super) fn clear(&mut self) {
-        *self = Slots { last: self.last, ..Slots::default() };
     }
 }

@@ -150,11 +150,12 @@ impl Host {
 
     /// Marks the restored clock as outdated, so that TTLs set from now on start at the next tick.
     /// Pass `untimed_above` if the previous process never ticked either: the TTLs of its values
-    /// above that version have not started yet. This also indexes the restored totals.
+    /// above that version have not started yet. This also indexes the restored totals and messages.
     pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
         let max_version = self.data.state.own().max_version;
         self.data.state.untimed_above =
             self.data.state.clock.map(|_| untimed_above.unwrap_or(max_version));
         self.totals.index_all(&self.data.state);
+        self.messages.adopt(&mut self.data);
     }
 }

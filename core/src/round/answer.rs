@@ -68,11 +68,11 @@ pub(crate) fn answer(
 ) -> Reply {
     let Comparison { mut missing, wants, summary } = found;
     let mut excerpts = Vec::new();
-    grant.cut(view, &mut missing, &mut excerpts, terms.budget);
     let (pinning, is_outdated) = match terms.stream {
         None => pinning::serve(view, message, &mut missing, terms.budget),
         Some(_) => (Vec::new(), false),
     };
+    grant.cut(view, &mut missing, &mut excerpts, terms.budget);
     let request = choose_request(message, wants, &summary, terms);
     let asked = terms.stream.and_then(|stream| {
         let rest = Position::after(stream.asked, view, message, summary.until, tally.is_news)?;

@@ -29,6 +29,7 @@ use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entries::Entries;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
+use crate::wire::reserved::{changes_slot, is_slot};
 use crate::wire::short::ShortId;
 
 /// The two kinds of maps, to which a round gives updates.
@@ -69,7 +70,7 @@ pub(super) fn apply(
     if updates.is_shared && updates.fragment.is_none() {
         // Spare a shared write the two lookups below. Among very many keys, each one is slow.
         let before = state.journal.changes();
-        let outcome = shared.apply(state, updates, short, tally.peer);
+        let outcome = apply_with_retries(state, copies, shared, updates, short, tally);
         tally.is_news |= state.journal.changes() != before;
         return outcome;
     }
@@ -101,7 +102,8 @@ fn progress(state: &State, short: ShortId) -> Option<Progress> {
 /// message contains only one fragment. The limit bounds the work that a hostile message causes.
 const MAX_DISCARDED_PARTIALS: usize = 8;
 
-/// Applies the updates. At the fragment or participant limit, tries to free capacity and retries.
+/// Applies the updates. At a limit, tries to free capacity and retries.
+#[inline(always)]
 fn apply_with_retries(
     state: &mut State,
     copies: &mut Copies,
@@ -140,6 +142,7 @@ fn apply_with_retries(
                     return Outcome::Exceeds(Limit::Participants);
                 }
             }
+            Outcome::Exceeds(Limit::StateBytes) if copies.shed(state) => {}
             outcome => return outcome,
         }
     }
@@ -188,6 +191,9 @@ fn try_apply(
         }
         outcome
     });
+    if found.has_slot {
+        state.view.senders.entry(short).has_slots = true;
+    }
     if found.has_card {
         copies.note_card();
     }
@@ -301,6 +307,7 @@ struct Found {
     /// The participants that they evict, and their generations.
     evicted: Vec<(Box<[u8]>, u64)>,
     has_card: bool,
+    has_slot: bool,
     /// Whether they have a watched key or a `Leave`.
     is_watched: bool,
 }
@@ -383,7 +390,8 @@ impl Target<'_> {
             }
             Body::Compact { up_to } => copy.schedule_compaction(up_to),
             Body::Card(_) => found.has_card = true,
-            Body::One(_) | Body::Batch(_) => {}
+            Body::One(op) => found.has_slot |= is_slot(op.key),
+            Body::Batch(_) => {}
         }
         found.is_watched |= entry.ops().any(|op| is_watched(op.key));
         copy.log.append(entry, settings.config.state.history, settings.hasher);
@@ -397,7 +405,9 @@ impl Target<'_> {
     fn make_space(&mut self, entry: &Entry<'_>) -> Result<(), Error> {
         let Target { copy, before, settings, others, .. } = self;
         let check = |copy: &Replica| {
-            copy.check_limits(entry, *settings, others.free_bytes(copy, settings.config), 0)
+            // A message must not hold up the keys behind it. The host sheds it once it is read.
+            let free = (!changes_slot(entry)).then(|| others.free_bytes(copy, settings.config));
+            copy.check_limits(entry, *settings, free.unwrap_or(u64::MAX), 0)
         };
         if check(copy).is_ok() {
             return Ok(());
@@ -423,7 +433,7 @@ impl Target<'_> {
         let kept = if self.copy.is_plain() { log.len().saturating_sub(replaced) } else { 0 };
         let room = log.memory() as u64 + self.others.free_bytes(self.copy, config);
         Limit::ParticipantBytes.check(kept as u64 + len, 0, config.limits.participant_bytes)?;
-        Limit::StateBytes.check(kept as u64 + len, 0, room)
+        Limit::StateBytes.check(kept as u64 + len, 0, if is_slot(key) { u64::MAX } else { room })
     }
 
     /// Adds a fragment of the next update, and appends the update once it is complete.

@@ -1,8 +1,10 @@
 //! Compares the local copies with the peer's digest, sketch or want, to find the updates that each
 //! of the two hosts lacks (paper, §3.2).
 
+use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
+use core::cell::Cell;
 use core::cmp::Ordering;
 use core::iter::Peekable;
 
@@ -15,6 +17,7 @@ use crate::sketch::difference;
 use crate::sketch::peel::{Difference, peel};
 use crate::state::held::Held;
 use crate::state::view::View;
+use crate::wire::ages::AgeLine;
 use crate::wire::bounds::{EVICTED, MAX_GENERATION};
 use crate::wire::digest::{Digest, DigestLine};
 use crate::wire::lines::{CatchUpLine, FragmentLine, Lines};
@@ -76,33 +79,42 @@ pub(crate) struct Missing<'a> {
     /// The version of an update that the peer has partially received, and the bytes received so
     /// far.
     pub(crate) partial: Option<(u64, u64)>,
+    /// The line that must go with the updates. It counts towards their size.
+    pub(crate) age: Option<Box<AgeLine>>,
+    /// Whether some of the updates are in the message.
+    pub(super) is_put: Cell<bool>,
 }
 
 impl<'a> Missing<'a> {
+    pub(crate) fn new(
+        view: &View,
+        short: ShortId,
+        copy: Held<'a>,
+        payload: Payload,
+        partial: Option<(u64, u64)>,
+    ) -> Self {
+        let from = match payload {
+            Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
+            Payload::HeaderOnly(_) => u64::MAX,
+        };
+        let age = (!copy.is_key()).then(|| view.age_line(short, from)).flatten().map(Box::new);
+        let (updates, is_put) = (copy.sendable_after(from), Cell::new(false));
+        Missing { short, copy, payload, updates, partial, age, is_put }
+    }
+
     /// Returns the updates that one line of a want asks for, if the host can send any.
     pub(crate) fn wanted(view: &'a View, WantLine { short, from }: WantLine) -> Option<Self> {
         match view.held(short)? {
-            Held::Map(copy) => Missing::after(short, copy, from),
-            Held::Key(key) => (key.gossiped_version() > 0).then(|| Missing::key(short, key, None)),
+            Held::Map(copy) => Missing::after(view, short, copy, from),
+            key => (key.numbers().1 > 0)
+                .then(|| Missing::new(view, short, key, Payload::Updates(0), None)),
         }
     }
 
-    fn key(short: ShortId, key: SharedKey<'a>, partial: Option<(u64, u64)>) -> Self {
-        let (copy, payload) = (Held::Key(key), Payload::Updates(0));
-        Missing { short, copy, payload, updates: copy.sendable_after(0), partial }
-    }
-
     /// Returns what a peer lacks if it has `copy` up to version `held`, in the same generation.
-    pub(crate) fn after(short: ShortId, copy: &'a Replica, held: u64) -> Option<Self> {
+    pub(crate) fn after(view: &View, short: ShortId, copy: &'a Replica, held: u64) -> Option<Self> {
         let theirs = PeerCopy { reached: Some((copy.generation, held)), ..PeerCopy::default() };
-        let payload = decide(copy, &theirs)?;
-        Some(Missing {
-            short,
-            copy: Held::Map(copy),
-            payload,
-            updates: copy.sendable_after(held),
-            partial: None,
-        })
+        Some(Missing::new(view, short, Held::Map(copy), decide(copy, &theirs)?, None))
     }
 }
 
@@ -222,7 +234,13 @@ impl<'a> Comparer<'a, '_> {
         let order = key.compare(theirs.reached, self.is_sketch);
         self.found.summary.differences += usize::from(order != Ordering::Equal);
         match order {
-            Ordering::Greater => self.found.missing.push(Missing::key(short, key, theirs.partial)),
+            Ordering::Greater => self.found.missing.push(Missing::new(
+                self.view,
+                short,
+                Held::Key(key),
+                Payload::Updates(0),
+                theirs.partial,
+            )),
             Ordering::Less => {
                 let line = WantLine { short, from: 0 };
                 self.found.wants.push(Wanted { line, is_held: true, is_map: false });
@@ -236,21 +254,10 @@ impl<'a> Comparer<'a, '_> {
         let Some(payload) = decide(copy, theirs) else {
             return;
         };
-        let from = match payload {
-            Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
-            Payload::HeaderOnly(_) => u64::MAX,
-        };
-        let updates = copy.sendable_after(from);
         // The peer's partial update cannot be continued if it belongs to an older generation.
         let is_older = theirs.reached.is_some_and(|theirs| theirs.0 < copy.generation);
         let partial = theirs.partial.filter(|_| !is_older);
-        self.found.missing.push(Missing {
-            short,
-            copy: Held::Map(copy),
-            payload,
-            updates,
-            partial,
-        });
+        self.found.missing.push(Missing::new(self.view, short, Held::Map(copy), payload, partial));
     }
 
     /// Compares every participant that the digest lists, and every local copy in a part of the

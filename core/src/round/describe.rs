@@ -16,6 +16,7 @@ use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, RequestKind, Writer};
+use crate::wire::reserved::HEADER;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
 use crate::wire::want;
@@ -79,15 +80,16 @@ pub(crate) fn describe(
     // peer's id. The peer needs to know whether that process is still alive.
     let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
     out.heard(|out, space| heard(view, twin, rng, out, space));
-    put_acked(out, copy.map(|(_, copy)| copy));
+    put_acked(out, view, peer.map(|peer| peer.0));
     if let Some(refusal) = view.shared.refusals().recent(view.id(), view.now_ms().unwrap_or(0)) {
         let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
         out.refused(Refused { writer, ahead_ms });
     }
 }
 
-/// Appends the section `acked` for this copy of the receiver's map.
-pub(crate) fn put_acked(out: &mut Writer, copy: Option<&Replica>) {
+/// Appends the section `acked` for the copy of the receiver's map.
+pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
+    let (copy, sender) = peer.map_or((None, None), |it| (view.at(it), view.message_sender(it)));
     // Send `acked` even for an empty copy that is catching up. Without it, the owner could not
     // detect that the copy is waiting for a forged compaction.
     let should_ack = |copy: &&Replica| copy.max_version > 0 || copy.catch_up().is_some();
@@ -97,11 +99,14 @@ pub(crate) fn put_acked(out: &mut Writer, copy: Option<&Replica>) {
         let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
         // A forged `Leave` would block this copy for the rest of the generation. The maximum
         // horizon makes an owner that has not left notice this and start a new generation.
-        // While the copy has data, a new node must take another id instead of replacing it.
-        let is_free = copy.status == Status::Left && !copy.has_reserved_data();
+        // While a member may need its messages, a new node must take another id.
+        let is_free = copy.status == Status::Left && !sender.is_some_and(|it| it.is_needed);
         let horizon = if is_free { MAX_VERSION } else { copy.horizon };
         let horizon = if has_space { horizon.max(version) } else { version };
-        let (generation, checksum) = (copy.generation, copy.checksum());
+        // An owner that writes no header counts its slots in the checksum.
+        let is_comparable = sender.is_none() || copy.log.get(&HEADER, &view.hasher).is_some();
+        let (generation, checksum) =
+            (copy.generation, if is_comparable { copy.checksum() } else { 0 });
         out.acked(Acked { generation, version, checksum, horizon });
     }
 }

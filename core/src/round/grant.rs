@@ -9,8 +9,10 @@ use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::state::held::Held;
 use crate::state::view::View;
+use crate::wire::ages::Omitted;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
+use crate::wire::reserved::{changes_slot, stamp_of};
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 
@@ -25,6 +27,16 @@ pub(crate) struct Grant {
     pub(crate) oldest_expiring: (u64, ShortId),
     /// Whether shared keys go first if not all updates fit.
     pub(crate) shared_first: bool,
+    pub(crate) backlog: Option<Backlog>,
+}
+
+/// The slots that a peer does not get.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Backlog {
+    /// They are older than this.
+    pub(crate) age_us: u64,
+    /// In the host's own map, they have at most this version.
+    pub(crate) own_version: u64,
 }
 
 impl Grant {
@@ -43,7 +55,8 @@ impl Grant {
         is_recent && (!self.only_own_writes || is_own())
     }
 
-    /// Cuts the updates of each map down to the scope. `excerpts` keeps the bytes.
+    /// Cuts the updates of each map down to the scope, or omits the backlog. `excerpts` keeps the
+    /// bytes.
     pub(super) fn cut<'a>(
         &self,
         view: &View,
@@ -51,8 +64,13 @@ impl Grant {
         excerpts: &'a mut Vec<Option<Vec<u8>>>,
         budget: usize,
     ) {
-        let Some(scope) = &self.scope else { return };
-        *excerpts = missing.iter().map(|missing| excerpt(missing, view, scope, budget)).collect();
+        if self.scope.is_none() && self.backlog.is_none() {
+            return;
+        }
+        excerpts.extend(missing.iter_mut().map(|missing| {
+            let scoped = self.scope.as_ref().and_then(|it| excerpt(missing, view, it, budget));
+            scoped.or_else(|| without_backlog(missing, view, self.backlog?, budget))
+        }));
         for (missing, excerpt) in missing.iter_mut().zip(excerpts) {
             excerpt.iter().for_each(|entries| missing.updates = Sendable::of(entries));
         }
@@ -86,6 +104,25 @@ fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> 
             Some(join(newest.into_iter().flatten(), budget))
         }
     }
+}
+
+/// Like [`excerpt`], for all but the backlog. The line of the updates then says what they omit.
+fn without_backlog(
+    missing: &mut Missing<'_>,
+    view: &View,
+    backlog: Backlog,
+    budget: usize,
+) -> Option<Vec<u8>> {
+    let line = missing.age.as_deref_mut()?;
+    let highest = if missing.short == view.own_short() { backlog.own_version } else { u64::MAX };
+    let age_us = backlog.age_us + 1000 * line.clock.lag_ms;
+    let stamps = missing.updates.clone().filter_map(|it| Some((it.version, stamp_of(&it)?)));
+    let old = stamps.take_while(|it| it.0 <= highest && line.clock.age_us(it.1) >= age_us);
+    let (version, stamp) = old.last()?;
+    let skipped = Omitted { origin: view.message_sender(missing.short)?.origin, stamp, version };
+    line.omitted = line.omitted.filter(|it| it.version > version).or(Some(skipped));
+    let is_needed = |entry: &Entry<'_>| entry.version > version || !changes_slot(entry);
+    Some(join(missing.updates.clone().filter(is_needed), budget))
 }
 
 fn join<'a>(mut entries: impl Iterator<Item = Entry<'a>>, budget: usize) -> Vec<u8> {

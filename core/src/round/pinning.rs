@@ -31,7 +31,7 @@ pub(super) fn serve<'a>(
         let pin = view.pins.get(peer, missing.short);
         let is_replaced = missing.partial.is_some() && !missing.has_partial();
         if let Some((pin, former)) =
-            pin.and_then(|pin| Some((pin, rest(pin.held(), missing, message)?)))
+            pin.and_then(|pin| Some((pin, rest(view, pin.held(), missing, message)?)))
         {
             is_outdated |= former.copy.reached() != missing.copy.reached();
             *missing = former;
@@ -47,7 +47,12 @@ pub(super) fn serve<'a>(
 }
 
 /// Returns what the sender of `message` lacks of a pinned state, if that can still help it.
-fn rest<'a>(pinned: Held<'a>, now: &Missing<'_>, message: &Message<'_>) -> Option<Missing<'a>> {
+fn rest<'a>(
+    view: &View,
+    pinned: Held<'a>,
+    now: &Missing<'_>,
+    message: &Message<'_>,
+) -> Option<Missing<'a>> {
     let (Payload::Updates(from) | Payload::WithKeepList { from, .. }) = now.payload else {
         return None;
     };
@@ -65,5 +70,5 @@ fn rest<'a>(pinned: Held<'a>, now: &Missing<'_>, message: &Message<'_>) -> Optio
             decide(copy, &PeerCopy { reached, catch_up, ..PeerCopy::default() })?
         }
     };
-    Some(Missing { short, copy: pinned, payload, updates: pinned.sendable_after(from), partial })
+    Some(Missing::new(view, short, pinned, payload, partial))
 }

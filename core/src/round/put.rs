@@ -6,6 +6,7 @@ use crate::maps::log::scan::Quota;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::state::held::Head;
+use crate::wire::ages::AgeLine;
 use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
@@ -46,7 +47,16 @@ impl<'a> Missing<'a> {
 
     /// An upper bound on the size of the participant delta without updates.
     fn head_len(&self) -> usize {
-        HEAD_LEN + self.copy.head().id.len()
+        HEAD_LEN + self.copy.head().id.len() + self.age_len()
+    }
+
+    fn age_len(&self) -> usize {
+        self.age.as_deref().map_or(0, AgeLine::len)
+    }
+
+    /// Returns the line that the message needs for the updates that were put into it.
+    pub(crate) fn put_age(&self) -> Option<&AgeLine> {
+        self.age.as_deref().filter(|_| self.is_put.get())
     }
 
     /// A tighter upper bound than [`head_len`](Missing::head_len). Breadth order uses it, because
@@ -59,7 +69,7 @@ impl<'a> Missing<'a> {
         let to = max_version.max(from);
         let numbers = [generation, from, to, gc_version, to.max(horizon), to.max(horizon)];
         // 7 = 2 bytes for the id's length + 4 for the entries' length + 1 for the flags.
-        numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7
+        numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7 + self.age_len()
     }
 
     /// An upper bound on the size of the participant delta with all updates, but no keep list.
@@ -97,8 +107,10 @@ impl<'a> Missing<'a> {
         let (fit, entries) = written.unwrap_or((Fit::Nothing, 0));
         if fit == Fit::Nothing {
             out.truncate(start);
+            return fit;
         }
-        space.bytes -= out.len() - start;
+        self.is_put.set(true);
+        space.bytes -= out.len() - start + self.age_len();
         space.entries -= entries;
         fit
     }
@@ -139,7 +151,7 @@ impl<'a> Missing<'a> {
         // written if any updates are omitted.
         let header_end = out.len();
         trailer(all).put(out);
-        let used = out.len() - start + varint::len(horizon);
+        let used = out.len() - start + varint::len(horizon) + self.age_len();
         out.truncate(header_end);
         let bytes = space.bytes.checked_sub(used).and_then(varint::max_body_len)?;
         let prefix = self.updates.prefix(Quota { bytes, ..space });
@@ -190,8 +202,9 @@ impl<'a> Missing<'a> {
         out.truncate(start);
         // `head` was measured with a one-byte fragment. The real length prefix can be up to three
         // bytes longer.
-        let len = space.saturating_sub(head + 3).min(entry.bytes.len() - offset);
+        let len = space.saturating_sub(head + 3 + self.age_len()).min(entry.bytes.len() - offset);
         if len > 0 {
+            self.is_put.set(true);
             self.put_fragment(out, &entry, offset, len);
         }
     }

@@ -74,7 +74,7 @@ const MAX_STREAM_UPDATES: usize = 4096;
 /// `progress` is `None` for a datagram.
 pub(crate) fn select(
     out: &mut Writer,
-    mut missing: Vec<Missing<'_>>,
+    missing: &mut [Missing<'_>],
     order: Order,
     rng: &mut Rng,
     share: DeltaBudget,
@@ -90,11 +90,11 @@ pub(crate) fn select(
                 bytes,
                 entries: MAX_STREAM_UPDATES * share.max_delta.div_ceil(MAX_STREAM_MESSAGE),
             };
-            stream(out, &mut missing, order, free, progress)
+            stream(out, missing, order, free, progress)
         }
         None => {
-            sort(&mut missing, order, rng);
-            datagram(out, &missing, order, rng, DeltaBudget { bytes, ..share })
+            sort(missing, order, rng);
+            datagram(out, missing, order, rng, DeltaBudget { bytes, ..share })
         }
     })
 }
@@ -137,8 +137,9 @@ fn datagram(
         Ordering::Depth => missing.iter().map(|missing| missing.put(out, &mut free)).collect(),
         Ordering::Breadth => breadth(out, missing, order, rng, free),
     };
-    if let Some(missing) = fragmented {
-        missing.put_next_fragment(out, space - (out.len() - start));
+    if let Some(fragmented) = fragmented {
+        let ages: usize = missing.iter().filter_map(Missing::put_age).map(|it| it.len()).sum();
+        fragmented.put_next_fragment(out, space - (out.len() - start) - ages);
     }
 
     let mut omitted = Omitted::default();

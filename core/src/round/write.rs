@@ -64,12 +64,15 @@ pub(super) fn write(
     seed: u64,
     terms: &Terms,
 ) -> EncodedMessage {
-    let Draft { kind, peer, missing, shared_first, until, progress, request, .. } = draft;
+    let Draft { kind, peer, mut missing, shared_first, until, progress, request, .. } = draft;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
     if kind == Kind::Syn && terms.is_pull() {
         out.pull();
+    }
+    if missing.iter().any(|missing| missing.age.is_some()) {
+        extensions.ages.get_or_insert_default();
     }
     let space = out.remaining() - More::LEN - extensions.required_len();
     let reserved =
@@ -100,7 +103,10 @@ pub(super) fn write(
         shared_first,
         start: extensions.swept.map(|it| it.first),
     };
-    let omitted = select(&mut out, missing, order, rng, delta_budget, progress);
+    let omitted = select(&mut out, &mut missing, order, rng, delta_budget, progress);
+    if let Some(ages) = &mut extensions.ages {
+        ages.lines.splice(..0, missing.iter().filter_map(Missing::put_age).cloned());
+    }
     let has_updates = out.len() > start;
     if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(omitted.rank) {
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));

@@ -7,6 +7,7 @@ use core::mem;
 
 use crate::maps::copy::Replica;
 use crate::maps::id::Id;
+use crate::maps::member_state::MemberState;
 use crate::wire::short::ShortId;
 
 #[derive(Debug)]
@@ -15,11 +16,13 @@ pub(crate) enum Event {
     /// `Leave`. `copy` is the copy of that moment, which the host may have removed since.
     Advanced { short: ShortId, copy: Arc<Replica>, from: u64 },
     /// The process of a participant has failed, or was evicted or replaced.
-    BrokenOff { short: ShortId, id: Id },
+    BrokenOff { short: ShortId, id: Id, was: MemberState },
+    /// A participant that had failed runs after all.
+    Returned,
     /// A message has come from a process that the host has not met.
     Stranger { short: ShortId, generation: u64 },
-    /// The host has removed a copy.
-    Removed(ShortId),
+    /// The updates of a copy are gone, because it was removed, evicted or replaced.
+    Removed { short: ShortId, id: Id },
     /// A watched shared key has a new value.
     SharedSet { short: ShortId, version: u64, key: Box<[u8]>, value: Box<[u8]> },
 }
@@ -51,6 +54,10 @@ impl Events {
 
     pub(crate) const fn is_empty(&self) -> bool {
         self.waiting.is_empty()
+    }
+
+    pub(crate) fn has_advanced(&self) -> bool {
+        self.waiting.iter().any(|event| matches!(event, Event::Advanced { .. }))
     }
 
     pub(crate) fn take(&mut self) -> Vec<Event> {

@@ -24,6 +24,8 @@ use crate::state::clock::{Clock, TimeSource};
 use crate::state::fragments::PartialUpdate;
 use crate::state::held::Held;
 use crate::state::pins::Pins;
+use crate::state::senders::{self, Moment, Senders};
+use crate::wire::ages::{AgeLine, MAX_US};
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
 use crate::wire::scope::Scope;
@@ -87,6 +89,7 @@ pub struct View {
     pub(crate) full_sketch: Option<Arc<FullSketch>>,
     pub(crate) forgotten: u64,
     pub(crate) pins: Pins,
+    pub(crate) senders: Senders,
     /// The keys that this host, a visitor, asks for. Its copies then lack entries.
     pub(crate) own_scope: Option<Scope>,
     /// In a [narrowed](View::narrowed) view, the keys that the peer has asked for.
@@ -189,6 +192,27 @@ impl View {
             Some(source) => Some(Clock::advance(self.clock, source.wall_ms())),
             None => self.clock,
         }
+    }
+
+    /// The moment now. Without a time source, that of the last tick.
+    pub(crate) fn moment(&self) -> Moment {
+        let (ticked, source) = (self.senders.ticked, self.time_source.as_ref());
+        source.map_or(ticked, |it| ticked.at(it.wall().as_micros().min(MAX_US.into()) as u64))
+    }
+
+    /// Returns the record of a participant that has sent messages.
+    #[inline]
+    pub(crate) fn message_sender(&self, short: ShortId) -> Option<&senders::Sender> {
+        let Senders { own, others, .. } = &self.senders;
+        if short == self.own_short { own.as_ref() } else { others.get(&short) }
+    }
+
+    /// Returns the line that must go with a participant's updates after the version `from`.
+    #[inline]
+    pub(crate) fn age_line(&self, short: ShortId, from: u64) -> Option<AgeLine> {
+        let sender = self.message_sender(short).filter(|sender| from < sender.stamped)?;
+        let omitted = sender.omitted.filter(|omitted| from < omitted.version);
+        Some(AgeLine { short, clock: sender.clock.read(self.moment()), omitted, gone: Vec::new() })
     }
 
     /// Whether the copies have all entries. Others must reach no peer, and their checksums would

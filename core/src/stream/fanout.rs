@@ -99,9 +99,11 @@ impl Fanout {
         };
         let source = host.data.sinks.outbox.relays(Self::PEER).then_some(source);
         let mut applied = Applied { tally, source, ..Applied::default() };
+        host.messages.open(push, tally.seed);
         if let Some(delta) = push.delta {
             delta.participants().for_each(|updates| host.apply_updates(&updates, &mut applied));
         }
+        host.messages.close(&mut host.data.state.view, &push.sender, tally.seed);
         !applied.tally.has_skipped
     }
 }

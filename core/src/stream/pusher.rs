@@ -20,6 +20,7 @@ use crate::state::held::Held;
 use crate::state::view::View;
 use crate::stream::control::{Control, Controls, ReceivedPush};
 use crate::stream::outbox::{Item, Outbox, Source};
+use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::bounds::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
 use crate::wire::delta::{Trailer, put_header};
 use crate::wire::entry::{Body, Entry};
@@ -344,12 +345,13 @@ impl Pusher {
             return Some(terms.pack(out.finish(), false, data.state.rng.u64(..)));
         }
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
+        let mut lines = Vec::new();
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
             let result = out.delta(usize::MAX, 200, |out, _| {
                 if wants(Source::own(view.own_short())) {
-                    put_own(out, view, &mut sent.own, self.own_from, self.quota)?;
+                    put_own(out, &mut lines, view, &mut sent.own, self.own_from, self.quota)?;
                 }
-                put_outbox(out, view, outbox, &mut sent.outbox, self.quota, wants)
+                put_outbox(out, &mut lines, view, outbox, &mut sent.outbox, self.quota, wants)
             });
             if result.is_err() {
                 (self.sent, self.needs_round) = (None, true);
@@ -379,7 +381,7 @@ impl Pusher {
             return None;
         }
         if receipt.is_some() {
-            put_acked(&mut out, stream.peer.and_then(|peer| view.at(peer)));
+            put_acked(&mut out, view, stream.peer);
         }
         let extensions = Extensions {
             push: Some(&push),
@@ -388,6 +390,12 @@ impl Pusher {
             ledger: question.as_ref().and_then(|_| data.shared.own_span(&data.state)),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
+            ages: Ages::of(lines).map(|ages| Ages {
+                acquaintance_ms: stream
+                    .peer
+                    .map_or(0, |it| data.own.acks.acquaintance_ms(view, it)),
+                ..ages
+            }),
             ..Extensions::default()
         };
         extensions.put(&mut out);
@@ -402,6 +410,7 @@ impl Pusher {
 /// Appends the updates of the host's own map after `sent`, and advances `sent`.
 pub(crate) fn put_own(
     out: &mut Vec<u8>,
+    ages: &mut Vec<AgeLine>,
     view: &View,
     sent: &mut (u64, u64),
     from: Option<u64>,
@@ -411,13 +420,15 @@ pub(crate) fn put_own(
     if sent.0 != own.generation {
         return Err(NeedsRound);
     }
-    let Some(mut missing) = Missing::after(view.own_short(), own, sent.1) else {
+    let Some(mut missing) = Missing::after(view, view.own_short(), own, sent.1) else {
         return Ok(());
     };
     if let (Payload::Updates(held), Some(from)) = (&mut missing.payload, from) {
         *held = from;
     }
-    *sent = match missing.put(out, &mut free) {
+    let fit = missing.put(out, &mut free);
+    ages.extend(missing.put_age().cloned());
+    *sent = match fit {
         Fit::All => own.reached(),
         // After a missed compaction, only the peer can tell how much of the keep list it needs.
         Fit::Part { to } if sent.1 >= own.gc_version => (own.generation, to),
@@ -429,6 +440,7 @@ pub(crate) fn put_own(
 /// Appends the current state of the items from `position` on, and advances `position`.
 pub(crate) fn put_outbox(
     out: &mut Vec<u8>,
+    ages: &mut Vec<AgeLine>,
     view: &View,
     outbox: &Outbox,
     position: &mut u64,
@@ -452,8 +464,11 @@ pub(crate) fn put_outbox(
             Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,
             Some(Held::Map(copy)) => {
                 written.insert(short, version);
-                Missing::after(short, copy, version)
-                    .is_none_or(|missing| missing.put(out, &mut free) == Fit::All)
+                Missing::after(view, short, copy, version).is_none_or(|missing| {
+                    let fits = missing.put(out, &mut free) == Fit::All;
+                    ages.extend(missing.put_age().filter(|_| fits).cloned());
+                    fits
+                })
             }
         };
         if !fits {

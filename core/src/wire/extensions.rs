@@ -6,6 +6,7 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::call::CallSection;
 use crate::wire::doubts;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
@@ -53,6 +54,8 @@ pub(crate) struct Extensions<'a> {
     pub(crate) sweeps: bool,
     pub(crate) swept: Option<Swept>,
     pub(crate) call: Option<CallSection>,
+    /// Its lines for the delta come first. The delta has left room for them.
+    pub(crate) ages: Option<Ages>,
 }
 
 // Reading.
@@ -136,9 +139,17 @@ impl Extensions<'_> {
         CallSection::read(body(message, tag::CALL)?)
     }
 
+    pub(crate) fn has_ages(message: &Message<'_>) -> bool {
+        body(message, tag::AGES).is_some()
+    }
+
+    pub(crate) fn ages(message: &Message<'_>) -> Option<Ages> {
+        Ages::read(body(message, tag::AGES)?).ok()
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
-        message.skipped.retain(|section| section.0 != tag::OBJECTIONS);
+        message.skipped.retain(|section| ![tag::OBJECTIONS, tag::AGES].contains(&section.0));
     }
 }
 
@@ -168,6 +179,10 @@ impl Extensions<'_> {
             + usize::from(self.sweeps) * FLAG_LEN
             + self.swept.map_or(0, |_| Swept::LEN)
             + self.call.map_or(0, |_| CallSection::LEN)
+            + self.ages.as_ref().map_or(0, |ages| {
+                let of_delta = ages.lines.iter().filter(|line| line.gone.is_empty());
+                ages.head_len() + of_delta.map(AgeLine::len).sum::<usize>()
+            })
     }
 }
 
@@ -210,6 +225,9 @@ impl Extensions<'_> {
         }
         put(out, tag::SWEPT, self.swept.as_ref(), Swept::put);
         put(out, tag::CALL, self.call.as_ref(), CallSection::put);
+        if let Some(ages) = &self.ages {
+            out.section(tag::AGES, usize::MAX, 1, |out, space| ages.put(out, space));
+        }
     }
 }
 

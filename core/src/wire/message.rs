@@ -50,6 +50,7 @@ pub(super) mod tag {
     pub(crate) const UNHEARD: u64 = 50;
     pub(crate) const SWEPT: u64 = 52;
     pub(crate) const CALL: u64 = 54;
+    pub(crate) const AGES: u64 = 56;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

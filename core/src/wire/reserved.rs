@@ -3,7 +3,9 @@
 //! Readers do not see them, they have no history, and they do not count as keys. In a map that has
 //! the [`MARKER`], their values also outlast a `Leave`.
 
+use crate::wire::ages::Stamp;
 use crate::wire::entry::{Body, Entry, Op};
+use crate::wire::reader::Reader;
 
 /// A reserved key. It is text, because earlier releases show it to their programs.
 pub(crate) type Key = [u8; 12];
@@ -12,6 +14,9 @@ pub(crate) const PREFIX: [u8; 8] = *b"\0plasmid";
 
 /// The key that a map has from its first use of any reserved key.
 pub(crate) const MARKER: Key = *b"\0plasmidlast";
+
+/// The key that comes before those with data, and says how to read them.
+pub(crate) const HEADER: Key = *b"\0plasmidfrom";
 
 #[inline(always)]
 pub(crate) fn is_reserved(key: &[u8]) -> bool {
@@ -26,7 +31,19 @@ pub(crate) fn set_by<'a>(entry: &Entry<'a>) -> Option<(&'a [u8], &'a [u8])> {
     }
 }
 
-/// Whether an entry sets a reserved key other than the marker.
-pub(crate) fn has_data(entry: &Entry<'_>) -> bool {
-    set_by(entry).is_some_and(|(key, _)| *key != MARKER)
+/// Whether this is a reserved key that carries one message at a time. A copy may lack such keys.
+#[inline(always)]
+pub(crate) fn is_slot(key: &[u8]) -> bool {
+    is_reserved(key) && *key != MARKER && *key != HEADER
+}
+
+/// Whether an entry sets or deletes one slot.
+pub(crate) fn changes_slot(entry: &Entry<'_>) -> bool {
+    matches!(entry.body, Body::One(op) if is_slot(op.key))
+}
+
+/// Returns the stamp of the message that an entry puts into a slot.
+pub(crate) fn stamp_of(entry: &Entry<'_>) -> Option<Stamp> {
+    let (_, value) = set_by(entry).filter(|(key, _)| is_slot(key))?;
+    Stamp::read(&mut Reader::new(value)).ok()
 }

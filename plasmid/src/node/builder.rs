@@ -214,6 +214,7 @@ impl NodeBuilder {
         let values =
             settings.apply(Values { host, id, seeds, listen, advertise, ..Values::default() });
         let (mut config, state) = (values.config(), values.state().or(state));
+        let keep_messages = values.keep_messages()?;
         let Values { id, seeds, listen, advertise, data_dir, failure_timeout, .. } = values;
         check_failure_timeout(failure_timeout)?;
         let mut place = own_place(values.zone, values.is_gateway)?;
@@ -222,7 +223,7 @@ impl NodeBuilder {
             let is_allowed = !values.avoids_shared_memory && !config.accept_unsealed;
             place.shares_memory = memory::IS_AVAILABLE && is_allowed;
             let options = NodeOptions { id, seeds, listen, advertise, state, config };
-            return Ok((options, LaterOptions { data_dir, failure_timeout, place }));
+            return Ok((options, LaterOptions { data_dir, failure_timeout, keep_messages, place }));
         }
         // An eviction is a change of the host's own map.
         config.evict_after = None;
@@ -243,7 +244,8 @@ impl NodeBuilder {
     /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
         let (purpose, scope) = (self.purpose, self.scope.clone());
-        let (options, LaterOptions { data_dir, failure_timeout, mut place }) = self.resolve()?;
+        let (options, LaterOptions { data_dir, failure_timeout, keep_messages, mut place }) =
+            self.resolve()?;
         let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
         if config.cluster.is_empty() {
             // Otherwise unrelated programs that omit the name would join one cluster.
@@ -275,6 +277,7 @@ impl NodeBuilder {
             (None, Some(state)) => Host::open_any(default_id, config, state)?,
         };
         host.follow_clock(Arc::new(wall_clock))?;
+        keep_messages.map_or(Ok(()), |time| host.keep_messages_for(time))?;
         scope.map_or(Ok(()), |scope| host.change(|host| host.set_scope(scope)))?;
         let mut data_problems = Vec::new();
         if let Some(path) = &data_dir {

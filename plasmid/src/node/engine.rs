@@ -580,6 +580,10 @@ impl Engine {
         self.on_writes()?;
         self.receipts.poll(&self.layout, context!(self))?;
         self.dispatch()?;
+        if self.closing.has_begun() {
+            // A script can end before its first tick.
+            self.problems.check_messages(context!(self));
+        }
         self.report();
         let (search, discovery, receipts) = (&self.search, &self.discovery, &self.receipts);
         let view = outlook::View { search, discovery, receipts, status: self.problems.reported() };

@@ -75,6 +75,7 @@ pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
 pub(super) struct LaterOptions {
     pub(super) data_dir: Option<PathBuf>,
     pub(super) failure_timeout: Option<Duration>,
+    pub(super) keep_messages: Option<Duration>,
     pub(super) place: Place,
 }
 

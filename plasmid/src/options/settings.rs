@@ -122,12 +122,13 @@ impl Settings {
     /// [`Error::Option`] if an option of nodes is set. Otherwise the same as [`Host::open`].
     pub fn create_host(&self, id: impl AsRef<[u8]>) -> Result<Host, Error> {
         let values = self.host_values()?;
-        let process = values.host.process()?;
+        let (process, kept) = (values.host.process()?, values.keep_messages()?);
         let host = match values.state() {
             Some(state) => Host::open(id, values.config(), state.with_process(process))?,
             None => plasmid_core::Host::new(id.as_ref(), process, values.config())?.into(),
         };
         host.set_writes_per_minute(values.writes_per_minute)?;
+        kept.map_or(Ok(()), |time| host.keep_messages_for(time))?;
         Ok(host)
     }
 
@@ -146,6 +147,7 @@ impl Settings {
         let mut host =
             plasmid_core::Host::restore(snapshot, values.host.process()?, values.config())?;
         host.set_writes_per_minute(values.writes_per_minute);
+        values.keep_messages()?.into_iter().for_each(|time| host.keep_messages_for(time));
         Ok(host.into())
     }
 }

@@ -151,6 +151,14 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
                which advises a pace that the datagrams can carry.",
     },
     OptionInfo {
+        name: "keep_messages_ms",
+        scope: Both,
+        defaults: ("20s", "20s"),
+        setter: Number(|v, ms| v.keep_messages_ms = Some(ms).filter(|ms| *ms != 20_000)),
+        text: "How long a sender keeps its messages for the members that lack them. Give all \
+               members the same time.",
+    },
+    OptionInfo {
         name: "failure_timeout_ms",
         scope: Node,
         defaults: ("", "10s"),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use plasmid_core::{Config, Process, Secret};
 
 use crate::error::Error;
+use crate::error::InvalidOption;
 use crate::process::new_process;
 use crate::store::durable_state::DurableState;
 use crate::sys;
@@ -62,6 +63,7 @@ pub(crate) struct Values {
     pub(crate) file_secrets: Vec<Secret>,
     pub(crate) path: Option<PathBuf>,
     pub(crate) writes_per_minute: u64,
+    pub(crate) keep_messages_ms: Option<u64>,
     pub(crate) data_dir: Option<PathBuf>,
     pub(crate) id: Option<Vec<u8>>,
     pub(crate) seeds: Vec<String>,
@@ -80,6 +82,16 @@ impl Values {
         let mut config = self.host.config.clone();
         config.secrets.extend_from_slice(&self.file_secrets);
         config
+    }
+
+    /// The time for which the host keeps its messages, if that is set.
+    pub(crate) fn keep_messages(&self) -> Result<Option<Duration>, InvalidOption> {
+        match self.keep_messages_ms {
+            Some(ms) if !(1_000..=604_800_000).contains(&ms) => Err(InvalidOption(format!(
+                "keep_messages_ms is {ms}, but must be from 1000 (1 s) to 604800000 (a week)"
+            ))),
+            ms => Ok(ms.map(Duration::from_millis)),
+        }
     }
 
     /// The state file, if there is a path. A platform without files has refused the option.

@@ -46,8 +46,8 @@ def unheard(history: History) -> Violations:
             if (said.process, said.number) in got:
                 previous[said.process] = got[said.process, said.number]
             elif ends and said.at < ends[-1]:
-                since = previous.get(said.process, 0)
+                since = max(previous.get(said.process, 0), said.at - READ_WITHIN)
                 is_known = any(one.at < said.at and writer in one.dumps for one in points)
-                gaps = (one for one in heard if not one.writer and one.sender == said.id)
+                gaps = (one for one in heard if not one.writer and one.sender in (said.id, ""))
                 if is_known and not any(gap.at >= since for gap in gaps):
                     yield start, f"has neither message {said.number} of {writer} nor a gap"

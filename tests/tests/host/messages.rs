@@ -169,3 +169,120 @@ fn a_new_generation_or_id_repeats_no_message() {
     sync(&mut a, &mut b);
     assert_eq!(read(&mut b, reader), ["gap c", "four"]);
 }
+
+/// Returns a host that starts at a second of [`wait`], with a wrong clock, and its reader.
+fn newcomer(id: &str, second: u64, skew: i64) -> (Host, ReaderId) {
+    let mut host = Host::new(id.as_bytes(), process(2 + second), Config::default()).expect("an id");
+    host.tick(Duration::from_secs((1_000 + second).saturating_add_signed(skew)));
+    let reader = host.subscribe(b"");
+    (host, reader)
+}
+
+#[test]
+fn a_newcomer_gets_only_new_messages_whatever_its_clock_shows() {
+    for (skew, expected) in [(0, &["new"][..]), (500, &["gap a", "new"]), (-500, &["gap a", "new"])]
+    {
+        let (mut a, mut b, _) = pair();
+        post(&mut a, &["old"]);
+        wait(&mut a, 0..2);
+        sync(&mut a, &mut b);
+        let (mut c, reader) = newcomer("c", 2, skew);
+        post(&mut a, &["new"]);
+        sync(&mut c, &mut b);
+        sync(&mut c, &mut a);
+        assert_eq!(read(&mut c, reader), expected, "{skew}");
+    }
+}
+
+#[test]
+fn a_clock_that_is_corrected_after_a_message_hides_no_loss() {
+    let ((mut a, _), (mut b, reader)) = (newcomer("a", 0, -15), newcomer("b", 0, 0));
+    post(&mut a, &["new"]);
+    [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..1));
+    sync(&mut a, &mut b);
+    assert_eq!(read(&mut b, reader), ["gap a"]);
+}
+
+#[test]
+fn a_reader_that_never_ticks_gets_late_messages() {
+    let (mut a, mut b, reader) = pair();
+    wait(&mut a, 0..100);
+    post(&mut a, &["late"]);
+    wait(&mut a, 100..110);
+    sync(&mut a, &mut b);
+    assert_eq!(read(&mut b, reader), ["late"]);
+}
+
+#[test]
+fn a_host_waits_briefly_for_the_messages_that_a_newcomer_has_skipped() {
+    for (seconds, expected) in [(4, "old"), (5, "gap a")] {
+        let (mut a, mut b, reader) = pair();
+        post(&mut a, &["old"]);
+        sync(&mut a, &mut host("c"));
+        [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..5));
+        let (mut new, _) = newcomer("new", 5, 0);
+        sync(&mut new, &mut a);
+        sync(&mut b, &mut new);
+        [&mut b, &mut new].into_iter().for_each(|host| wait(host, 5..5 + seconds));
+        sync(&mut b, &mut new);
+        sync(&mut b, &mut a);
+        assert_eq!(read(&mut b, reader), [expected]);
+        assert_eq!(a.generation(), 1, "a copy without messages is not corrupt");
+    }
+}
+
+#[test]
+fn a_newcomer_carries_the_messages_that_nobody_else_has() {
+    let (mut a, mut b, reader) = pair();
+    post(&mut a, &["old"]);
+    [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..5));
+    let (mut hub, its_reader) = newcomer("hub", 5, 0);
+    sync(&mut a, &mut hub);
+    sync(&mut b, &mut hub);
+    assert_eq!(read(&mut b, reader), ["old"]);
+    assert_eq!(read(&mut hub, its_reader), [""; 0]);
+}
+
+#[test]
+fn a_long_silence_is_a_gap_unless_the_host_was_alone() {
+    for (seconds, has_left, gaps) in
+        [(0..20, false, 0), (0..21, false, 1), (0..60, true, 0), (59..60, true, 1)]
+    {
+        let (mut a, mut b, reader) = pair();
+        if has_left {
+            a.leave().expect("a member");
+            sync(&mut a, &mut b);
+        }
+        wait(&mut b, 0..1);
+        wait(&mut b, seconds);
+        sync(&mut host("c"), &mut b);
+        assert_eq!(read(&mut b, reader), vec!["gap "; gaps]);
+    }
+}
+
+#[test]
+fn a_sender_and_its_carriers_keep_messages_for_the_time_that_it_has_set() {
+    let (mut a, mut b, reader) = pair();
+    let mut carrier = host("c");
+    [&mut a, &mut b].into_iter().for_each(|host| host.keep_messages_for(Duration::from_secs(600)));
+    post(&mut a, &["slow"]);
+    wait(&mut a, 0..300);
+    sync(&mut a, &mut carrier);
+    wait(&mut carrier, 0..290);
+    wait(&mut b, 0..590);
+    sync(&mut carrier, &mut b);
+    assert_eq!(read(&mut b, reader), ["slow"]);
+}
+
+#[test]
+fn a_message_arrives_once_at_a_host_that_remembers_no_departure() {
+    let (mut a, mut stale, mut config) = (host("a"), host("c"), Config::default());
+    config.limits.departed = 0;
+    let mut b = Host::new(b"b", process(1), config).expect("an id");
+    let reader = b.subscribe(b"");
+    post(&mut a, &["once"]);
+    [&mut b, &mut stale].into_iter().for_each(|host| sync(&mut a, host));
+    a.leave().expect("a member");
+    [&mut a, &mut stale].into_iter().for_each(|host| sync(host, &mut b));
+    assert_eq!(read(&mut b, reader), ["once"]);
+}

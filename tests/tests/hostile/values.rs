@@ -1,8 +1,7 @@
-//! Forged envelopes. A test whose name starts with `defect_` is an expected failure.
+//! Forged envelopes.
 
 use plasmid_core::Host;
 use plasmid_tests::craft::{batch, tag, updates};
-use plasmid_tests::seeds::expect_failure;
 use plasmid_tests::values::{envelope, sets, slot, stamp};
 
 use crate::hostile::pair::{BUDGET, from, host, meet};
@@ -30,17 +29,15 @@ fn a_forged_number_does_not_silence_a_sender() {
 }
 
 #[test]
-fn defect_a_forged_generation_in_a_stamp_silences_a_sender() {
-    expect_failure("the reader gets only []", || messages_arrive_after(&stamp(1 << 62, 1, 0)));
+fn a_forged_generation_does_not_silence_a_sender() {
+    messages_arrive_after(&stamp(1 << 62, 1, 0));
 }
 
 #[test]
-fn defect_a_reserved_key_in_a_batch_counts_as_a_key() {
+fn a_reserved_key_in_a_batch_is_no_key() {
     let mut host = host(b"a", 1);
     let entry = batch(1, &[(&slot(0), Some(b"")), (b"key", Some(b""))]);
     inject(&mut host, &updates(b"p", 1, 0, 1, &entry));
     let copy = host.participant(b"p").expect("a copy");
-    expect_failure("a wrong length", || {
-        assert_eq!(copy.len(), copy.entries().len(), "a wrong length")
-    });
+    assert_eq!((copy.len(), copy.entries().len()), (1, 1));
 }

@@ -1,24 +1,17 @@
-//! Messages in each life, and their known defects.
+//! Messages in each life.
 
 use plasmid_core::MemberState;
-use plasmid_tests::seeds::expect_failure;
 use plasmid_tests::world::checkers::DeliveryRule::{
     Freed, Fresh, LossesAreGaps, NoBacklog, NoGaps, Once,
 };
 use plasmid_tests::world::checkers::{Deliveries, DeliveryRule};
 use plasmid_tests::world::{Call, Storage, World, lives, messages, steps};
 
+use super::cluster;
 use super::search::{
     EVICTIONS, FALSE_DEATHS, RENAMES, RESTARTS, SHORT_FAULTS, Search, Steps, TIME, UNSEEN_RESTARTS,
     WRONG_CLOCKS,
 };
-use super::{Defect, cluster};
-
-const REPLAY: Defect<DeliveryRule> = Defect { rule: Fresh, complaint: "from before its reader" };
-const BACKLOG: Defect<DeliveryRule> = Defect { rule: NoBacklog, complaint: "downloads a backlog" };
-const SILENT_LOSS: Defect<DeliveryRule> =
-    Defect { rule: LossesAreGaps, complaint: "without a gap" };
-const ECHO: Defect<DeliveryRule> = Defect { rule: Once, complaint: "0 gets message 0 twice" };
 
 const MESSAGES: Search<DeliveryRule, Deliveries> = Search {
     calls: &[
@@ -40,15 +33,13 @@ const MESSAGES: Search<DeliveryRule, Deliveries> = Search {
     },
 };
 
-const RENAMES_WITHOUT_READERS: Steps = &[
-    (1, steps::renew),
-    (1, |world, at| {
-        lives::meet_all(world, at);
-        messages::close_readers(world, at);
-        lives::rename(world, at);
-        lives::meet_all(world, at);
-        messages::listen(world, at);
+/// All hosts tick each second, and no datagram takes that long. So each knows all ages.
+const STEADY_TIME: Steps = &[
+    (8, |world, _| {
+        world.packets.clear();
+        (0..world.rng.u8(..6)).for_each(|_| world.advance(1_000));
     }),
+    (2, lives::settle),
 ];
 
 fn pass_ten_seconds(world: &mut World) {
@@ -71,38 +62,37 @@ fn with_long_faults() {
 fn with_gossipers() {
     let search = Search { gossiper_budget: Some(1200), ..MESSAGES };
     search.holds_in(&[TIME, WRONG_CLOCKS], &[]);
-    search.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS], &[REPLAY, BACKLOG, SILENT_LOSS]);
+    search.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS], &[]);
 }
 
 #[test]
 fn with_restarts() {
-    MESSAGES.holds_in(&[TIME, RESTARTS], &[REPLAY, BACKLOG]);
+    MESSAGES.holds_in(&[TIME, RESTARTS], &[]);
 }
 
 #[test]
 fn with_unseen_restarts() {
-    let defects = [REPLAY, BACKLOG, SILENT_LOSS];
-    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS], &defects);
+    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS], &[]);
 }
 
 #[test]
 fn with_evictions() {
-    MESSAGES.holds_in(&[TIME, EVICTIONS], &[REPLAY, BACKLOG]);
+    MESSAGES.holds_in(&[TIME, EVICTIONS], &[]);
 }
 
 #[test]
 fn with_renames() {
-    MESSAGES.holds_in(&[TIME, RENAMES], &[ECHO, REPLAY]);
+    MESSAGES.holds_in(&[TIME, RENAMES], &[]);
 }
 
 #[test]
-fn with_renames_of_hosts_without_readers() {
-    MESSAGES.holds_in(&[TIME, RENAMES_WITHOUT_READERS], &[]);
+fn with_restarts_in_steady_time() {
+    MESSAGES.holds_in(&[STEADY_TIME, UNSEEN_RESTARTS, RENAMES], &[]);
 }
 
 #[test]
 fn with_false_deaths() {
-    MESSAGES.holds_in(&[TIME, FALSE_DEATHS], &[SILENT_LOSS]);
+    MESSAGES.holds_in(&[TIME, FALSE_DEATHS], &[]);
 }
 
 #[test]
@@ -112,8 +102,7 @@ fn with_wrong_clocks() {
 
 #[test]
 fn with_restarts_false_deaths_and_wrong_clocks() {
-    let defects = [REPLAY, BACKLOG, SILENT_LOSS];
-    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS, WRONG_CLOCKS], &defects);
+    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS, WRONG_CLOCKS], &[]);
 }
 
 /// Returns the hosts `a` and `b`, after `b` has read a message of `a`.
@@ -125,89 +114,91 @@ fn pair(rule: DeliveryRule) -> World {
 }
 
 #[test]
-fn defect_a_restarted_reader_gets_old_messages() {
+fn a_restarted_reader_gets_no_old_message() {
     let world = &mut pair(Fresh);
     world.advance(10_000);
     lives::wipe(world, 1);
-    REPLAY.shows_in(|| lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_a_newcomer_downloads_the_backlog() {
+fn a_newcomer_downloads_no_backlog() {
     let world = &mut pair(NoBacklog);
     world.advance(10_000);
     lives::join(world, 0);
-    BACKLOG.shows_in(|| lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_the_messages_of_a_silent_sender_stay() {
+fn the_messages_of_a_silent_sender_go() {
     let world = &mut pair(Freed);
     for _ in 0..12 {
         world.now_ms += 10_000;
         world.tick(1);
     }
     lives::join(world, 1);
-    expect_failure("an idle cluster holds a message", || lives::meet(world, 2, 1));
+    lives::meet(world, 2, 1);
 }
 
 #[test]
-fn defect_a_rename_before_readiness_repeats_messages() {
+fn a_rename_before_readiness_repeats_no_message() {
     let world = &mut pair(Once);
     messages::close_readers(world, 0);
     world[0].set_searching(true);
     lives::rename(world, 0);
-    expect_failure("1 gets message 0 twice", || lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_a_renamed_host_gets_its_own_messages_again() {
+fn a_renamed_host_gets_its_own_messages_once() {
     let world = &mut pair(Once);
     lives::rename(world, 0);
     lives::meet(world, 0, 1);
-    ECHO.shows_in(|| messages::read_all(world, 0));
+    messages::read_all(world, 0);
 }
 
 #[test]
-fn defect_a_loss_after_the_only_gap_is_silent() {
+fn a_loss_after_a_gap_is_another_gap() {
     let world = &mut pair(LossesAreGaps);
     world.call(1, Call::Mark(b"a".into(), MemberState::Failed));
     messages::read_all(world, 1);
     messages::broadcast(world, 0);
     lives::wipe(world, 0);
     lives::meet(world, 0, 1);
-    SILENT_LOSS.shows_in(|| lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_a_reused_id_hides_a_loss_from_a_paused_reader() {
+fn a_reused_id_hides_no_loss_from_a_paused_reader() {
     let world = &mut pair(LossesAreGaps);
     lives::replace(world, 0);
     messages::broadcast(world, 0);
     steps::leave(world, 0);
-    world.now_ms += 45_000;
+    lives::join(world, 0);
+    lives::meet(world, 0, 2);
+    (0..45).for_each(|_| world.advance(1_000));
     lives::wipe(world, 0);
-    SILENT_LOSS.shows_in(|| lives::settle(world, 0));
+    lives::meet(world, 0, 2);
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_a_restart_with_a_file_drops_messages() {
+fn a_restart_with_a_file_keeps_the_messages() {
     let checker = Deliveries::new(&[LossesAreGaps, NoGaps]);
     let world = &mut cluster(checker, 2, |spec| spec.storage = Storage::Durable);
     world.machines[0].spec.generation_step = None;
     messages::broadcast(world, 0);
     steps::close(world, 0);
-    expect_failure("a needless gap", || lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_messages_take_the_room_of_keys() {
-    let checker = Deliveries::new(&[Once]);
+fn messages_make_room_for_keys() {
+    let checker = Deliveries::new(&[Once, LossesAreGaps, NoGaps]);
     let world = &mut cluster(checker, 3, |spec| spec.config.limits.state_bytes = 100_000);
     world.workload.value_lens = vec![(1, 1000..=1000)];
     (0..120).for_each(|number| messages::broadcast(world, number % 2));
     lives::meet_all(world, 2);
-    expect_failure("StateBytes", || {
-        world[2].set_shared(b"flag", &[0; 2000], None).expect("messages give way");
-    });
+    world[2].set_shared(b"flag", &[0; 60_000], None).expect("messages give way");
+    lives::settle(world, 0);
 }

@@ -24,7 +24,7 @@ fn from_hosts() -> Vec<Value> {
         vector(name, meaning, "host", &whole_state(&mut host))
     };
     vec![
-        sent("broadcast", "The marker with the number 0 precedes the first message.", |_| ()),
+        sent("broadcast", "The header and the marker precede the first message.", |_| ()),
         sent("send", "The second message is only for a.", |host| {
             host.send(b"a", b"chat/2", b"private").expect("a member");
         }),
@@ -42,7 +42,7 @@ fn from_hosts() -> Vec<Value> {
         sent("deleted_slot", "After 30 seconds, only the marker shows the message.", |host| {
             host.tick(Duration::from_millis(NOW_MS + 30_000));
         }),
-        sent("new_generation", "The numbers count from 1 in each generation.", |host| {
+        sent("new_generation", "The numbers go on in a new generation.", |host| {
             host.renew().expect("a generation");
             host.broadcast(b"chat/1", b"again").expect("a small value");
         }),

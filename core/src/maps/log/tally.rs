@@ -4,7 +4,7 @@ use crate::maps::log::batches::{Batches, Superseded};
 use crate::maps::log::checksum::Checksum;
 use crate::maps::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
-use crate::wire::reserved::is_reserved;
+use crate::wire::reserved::{is_reserved, is_slot};
 
 /// The running counts of a log.
 #[derive(Clone, Debug, Default)]
@@ -41,9 +41,10 @@ impl Tally {
             }
             Body::Evict { .. } => 0,
         };
-        if !matches!(entry.body, Body::One(op) if is_reserved(op.key)) {
-            self.keys += values;
-        }
+        self.keys += match entry.body {
+            Body::One(op) => u32::from(values > 0 && !is_reserved(op.key)),
+            _ => entry.ops().filter(|op| op.value.is_some() && !is_reserved(op.key)).count() as u32,
+        };
         if values == 0 {
             self.dead += entry.bytes.len() as u32;
         } else if let Some(checksum) = &mut self.checksum {
@@ -58,7 +59,7 @@ impl Tally {
         // A message is no key, and has no history.
         let history = history && !is_reserved(key);
         self.keys -= u32::from(!is_reserved(key));
-        if let Some(checksum) = &mut self.checksum {
+        if let Some(checksum) = self.checksum.as_mut().filter(|_| !is_slot(key)) {
             checksum.remove_entry(set);
         }
         self.dead += if history { set.len() as u32 } else { 0 };
@@ -96,7 +97,7 @@ impl Tally {
             }
             _ => Superseded::default(),
         };
-        self.keys -= u32::from(superseded.had_value);
+        self.keys -= u32::from(superseded.had_value && !is_reserved(key));
         self.dead += if superseded.was_last_value { len } else { 0 };
         if superseded.is_needed || history && !is_reserved(key) {
             return true;

@@ -5,6 +5,8 @@ pub(super) mod identity;
 pub(super) mod position;
 pub(super) mod roster;
 
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use plasmid_core::MemberState;
@@ -30,6 +32,8 @@ pub(super) struct Membership {
     /// The host's count of changes of members at the last scan.
     scanned: u64,
     scan_at: Duration,
+    /// The failed members on whose machines no member is up.
+    cut_off: BTreeSet<Vec<u8>>,
 }
 
 impl Membership {
@@ -47,8 +51,15 @@ impl Membership {
         })?;
         host.receipts().machine = place.machine();
         let (roster, empty) = (Roster::default(), card.as_ref().map(|_| Card::default()));
-        let mut this =
-            Membership { host, roster, place, card: empty, scanned: 0, scan_at: Duration::ZERO };
+        let mut this = Membership {
+            host,
+            roster,
+            place,
+            card: empty,
+            scanned: 0,
+            scan_at: Duration::ZERO,
+            cut_off: BTreeSet::new(),
+        };
         card.map_or(Ok(false), |card| this.update_card(card))?;
         Ok(this)
     }
@@ -99,7 +110,23 @@ impl Membership {
             self.scanned = host.member_change_count();
             self.roster.scan(host, &self.place, now);
         })?;
-        Ok(true)
+        self.follow_machines().map(|()| true)
+    }
+
+    /// Reports a gap for each failed member whose machine is back. Behind a partition, it can have
+    /// sent messages after its failure.
+    fn follow_machines(&mut self) -> Result<(), Error> {
+        let Membership { roster, host, cut_off, .. } = self;
+        let before = std::mem::take(cut_off);
+        let up = LazyCell::new(|| BTreeSet::from_iter(roster.up().map(|it| it.card.place.machine)));
+        for member in roster.members().iter().filter(|it| it.state == MemberState::Failed) {
+            if !member.is_sibling && !up.contains(&member.card.place.machine) {
+                cut_off.insert(member.id.clone());
+            } else if before.contains(&member.id) {
+                host.lock().write(|host| host.report_gap(&member.id))?;
+            }
+        }
+        Ok(())
     }
 
     /// Shows the members at these indices in their new states.

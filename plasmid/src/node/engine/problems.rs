@@ -19,11 +19,17 @@ pub(super) struct Problems {
     /// The status that the program has, and the notes that it has yet to get.
     reported: Status,
     notes: Vec<Note>,
+    has_warned_of_messages: bool,
 }
 
 impl Problems {
     pub(super) fn new(status: Status) -> Self {
-        Problems { current: status.clone(), reported: status, notes: Vec::new() }
+        Problems {
+            current: status.clone(),
+            reported: status,
+            notes: Vec::new(),
+            has_warned_of_messages: false,
+        }
     }
 
     pub(super) const fn reported(&self) -> &Status {
@@ -87,9 +93,26 @@ impl Problems {
         Ok(note.map(|note| self.complain(note, now)).is_some())
     }
 
+    /// Warns once if this node has sent a message beside a member that takes it for a key.
+    pub(super) fn check_messages(&mut self, cx: &Context) {
+        if !self.has_warned_of_messages
+            && cx.host.read(plasmid_core::Host::has_messages) == Ok(true)
+            && let Some(member) = cx.roster.up().find(|member| member.predates_messages())
+        {
+            self.has_warned_of_messages = true;
+            self.log(format!(
+                "the member '{}' runs plasmid 0.1.1 or earlier. Its program sees this node's \
+                 messages as keys with binary values, and can fail on them. Upgrade all members \
+                 before any sends messages",
+                member.id.escape_ascii()
+            ));
+        }
+    }
+
     pub(super) fn on_tick(&mut self, liveness: &Liveness, ring: Option<String>, cx: &Context) {
         self.current.problems.expire(cx.now);
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
+        self.check_messages(cx);
         let stalled = liveness.stalled(cx);
         let stalled = (!stalled.is_empty()).then(|| refusals::explain_stalled(&stalled));
         let zones = refusals::explain_zones(&cx.roster.zones_of_machine());

@@ -48,12 +48,8 @@ fn a_state_file_keeps_a_value_away_whose_delete_is_forgotten() {
 }
 
 #[test]
-fn messages_hold_except_for_the_known_defects() {
-    holds_in_every_life::<Broadcasts>(&[
-        (Life::OnlySeedRestarts, "older than its reader"),
-        (Life::LateMachineTakesOver, "older than its reader"),
-        (Life::EndsBehindPartition, "lost without a gap"),
-    ]);
+fn messages_hold_in_every_life() {
+    holds_in_every_life::<Broadcasts>(&[]);
 }
 
 #[test]

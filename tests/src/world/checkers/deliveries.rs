@@ -7,7 +7,10 @@ use plasmid_core::{Host, Message, MessageKind, ReaderId};
 
 use crate::world::host::own;
 use crate::world::messages::{LABEL_LEN, LABEL_START};
-use crate::world::{Call, Checker, Event, World};
+use crate::world::{Call, Checker, Event, Packet, Source, World};
+
+/// A message counts as in flight for this long: for a tick of its sender, and the error of a clock.
+const IN_FLIGHT_MS: u64 = 4_000;
 
 /// A rule for messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,11 +19,13 @@ pub enum DeliveryRule {
     Once,
     /// A reader gets no message from before its start, unless that was on its way to the process.
     Fresh,
-    /// Each loss is followed by a gap that names the sender, before its next message.
+    /// Each loss is followed by a gap that names the sender or nobody, before its next message.
+    /// That needs a trace: a running process has had the message, or the reader has seen its
+    /// sender, which has not left.
     LossesAreGaps,
     /// There is no gap. This applies while faults are short, and no process breaks off.
     NoGaps,
-    /// A process downloads no message from before its start.
+    /// A process downloads no message that had spread before its start.
     NoBacklog,
     /// A cluster that has been idle for a minute holds no messages.
     Freed,
@@ -38,13 +43,28 @@ pub struct Deliveries {
     readers: BTreeMap<(usize, ReaderId), Reader>,
     /// The time at which the hosts have first settled after the last message.
     idle_since_ms: Option<u64>,
+    /// The number of messages at the time when the hosts have last settled.
+    spread: usize,
+    /// The time at which each datagram was sent, and the process that has sent it.
+    datagrams: BTreeMap<Vec<u8>, (u64, usize)>,
+    /// The process whose datagram the next one answers.
+    asking: Option<usize>,
+    /// The error of the clock of each machine.
+    skews: BTreeMap<usize, i64>,
 }
 
+#[derive(Default)]
 struct Process {
     /// Its ids so far.
     ids: Vec<Vec<u8>>,
-    /// The first message that was sent after its start.
-    first_post: usize,
+    started_ms: u64,
+    has_left: bool,
+    /// The number of messages that had spread by then.
+    backlog: usize,
+    /// The true time of its last tick.
+    ticked_ms: u64,
+    /// The highest version that it has had of each id and generation.
+    seen: BTreeMap<(Vec<u8>, u64), u64>,
 }
 
 struct Post {
@@ -55,6 +75,10 @@ struct Post {
     member: Option<Vec<u8>>,
     topic: &'static str,
     value: Vec<u8>,
+    sent_ms: u64,
+    /// The longest time since then that a host could not measure: a datagram was under way, or a
+    /// host has not ticked, or its clock has jumped.
+    unseen_ms: u64,
 }
 
 #[derive(Default)]
@@ -68,6 +92,11 @@ struct Reader {
 }
 
 impl Post {
+    fn is_before(&self, time_ms: u64, world: &World) -> bool {
+        // Each host on its way can miss some time.
+        self.sent_ms + IN_FLIGHT_MS + self.unseen_ms * world.machines.len() as u64 <= time_ms
+    }
+
     fn is_for(&self, id: &[u8], reader: &Reader) -> bool {
         self.member.as_ref().is_none_or(|member| member == id)
             && self.topic.as_bytes().starts_with(&reader.prefix)
@@ -81,11 +110,18 @@ impl Post {
 
 impl Checker for Deliveries {
     fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
+        self.follow(world, at, event);
         match event {
             Event::Started(..) => {
-                let ids = vec![world.machines[at].spec.id.clone()];
+                let (ids, started_ms) = (vec![world.machines[at].spec.id.clone()], world.now_ms);
                 self.running.insert(at, self.processes.len());
-                self.processes.push(Process { ids, first_post: self.posts.len() });
+                self.processes.push(Process {
+                    ids,
+                    started_ms,
+                    ticked_ms: started_ms,
+                    backlog: self.spread,
+                    ..Process::default()
+                });
                 self.readers.retain(|(host, _), _| *host != at);
             }
             Event::Called(Call::Rename(id), Ok(_)) => {
@@ -99,12 +135,23 @@ impl Checker for Deliveries {
                 let (view, process) = (world.view(at), self.running[&at]);
                 let position = (view.generation(), own(&view).max_version());
                 let (sender, member, value) = (view.id().into(), member.clone(), value.clone());
-                self.on_post(world, Post { process, sender, position, member, topic, value });
+                self.on_post(
+                    world,
+                    Post {
+                        process,
+                        sender,
+                        position,
+                        member,
+                        topic,
+                        value,
+                        sent_ms: world.now_ms,
+                        unseen_ms: 0,
+                    },
+                );
             }
             Event::ReaderOpened(id, prefix) => {
                 let is_old = |post: &usize| {
-                    *post < self.process(at).first_post
-                        || world.machines[at].host.read(|host| self.posts[*post].has_reached(host))
+                    world.machines[at].host.read(|host| self.posts[*post].has_reached(host))
                 };
                 let old = (0..self.posts.len()).filter(is_old).collect();
                 let reader = Reader { prefix: prefix.into(), old, ..Reader::default() };
@@ -118,17 +165,23 @@ impl Checker for Deliveries {
                     self.on_gap(&mut reader, message);
                 } else {
                     world.count("messages");
-                    self.on_message(at, &mut reader, message);
+                    self.on_message(world, at, &mut reader, message);
                 }
                 self.readers.insert((at, id), reader);
             }
             Event::Sent(packet, _) => {
-                self.check_backlog(packet.to, &packet.bytes);
+                self.check_backlog(world, packet);
                 self.check_freed(world, || packet.bytes.clone());
             }
             Event::Settled => {
                 let readers = self.readers.iter().filter(|(key, _)| key.0 == at);
-                self.check_no_loss(at, readers.flat_map(|(_, reader)| &reader.owed).next());
+                self.check_no_loss(
+                    at,
+                    readers
+                        .flat_map(|(_, reader)| &reader.owed)
+                        .find(|post| self.has_trace(at, &self.posts[**post])),
+                );
+                self.spread = self.posts.len();
                 self.idle_since_ms.get_or_insert(world.now_ms);
                 self.check_freed(world, || world.machines[at].host.read(Host::snapshot));
             }
@@ -147,6 +200,55 @@ impl Deliveries {
         &self.processes[self.running[&at]]
     }
 
+    /// Keeps track of what each process has seen, and of the time that it could not see.
+    fn follow(&mut self, world: &World, at: usize, event: Event<'_>) {
+        let Some(&number) = self.running.get(&at) else { return };
+        let (process, now_ms) = (&mut self.processes[number], world.now_ms);
+        let mut unseen_ms = now_ms - process.ticked_ms;
+        match event {
+            Event::Calling(Call::Tick(_)) | Event::Gossiped => {
+                let skew_ms = world.machines[at].spec.clock_skew_ms.unwrap_or(0);
+                (process.ticked_ms, self.asking) = (now_ms, None);
+                unseen_ms = self.skews.insert(at, skew_ms).map_or(0, |it| it.abs_diff(skew_ms));
+                let under_way = world.packets.iter().filter_map(|it| self.datagrams.get(&it.bytes));
+                unseen_ms += under_way.map(|(sent_ms, _)| now_ms - sent_ms).max().unwrap_or(0);
+            }
+            // Only the wall clock can tell how old the messages in a file are.
+            Event::Started(Source::File | Source::Snapshot, _) => {
+                unseen_ms = 2 * self.skews.values().map(|it| it.unsigned_abs()).max().unwrap_or(0);
+            }
+            Event::Sent(packet, _) => {
+                self.datagrams.insert(packet.bytes.clone(), (now_ms, number));
+            }
+            Event::Received(packet, .., result) => {
+                let (sent_ms, sender) = self.datagrams[&packet.bytes];
+                self.asking =
+                    result.as_ref().is_ok_and(|it| it.message.is_some()).then_some(sender);
+                unseen_ms += now_ms - sent_ms;
+            }
+            _ => {}
+        }
+        self.posts.iter_mut().for_each(|post| post.unseen_ms = post.unseen_ms.max(unseen_ms));
+        process.has_left |= matches!(event, Event::Called(Call::Leave, Ok(_)));
+        if event.may_change_state() && !matches!(event, Event::Started(..)) {
+            for copy in world.view(at).participants().iter().filter(|it| it.max_version() > 0) {
+                process.seen.insert((copy.id().into(), copy.generation()), copy.max_version());
+            }
+        }
+    }
+
+    /// Whether the process at `at` can find out that it may lack a message.
+    fn has_trace(&self, at: usize, post: &Post) -> bool {
+        let (generation, version) = post.position;
+        let seen =
+            |process: &Process| process.seen.get(&(post.sender.clone(), generation)).copied();
+        // A file keeps only the departure of a process that has left.
+        let has_left = self.processes[post.process].has_left;
+        let is_witness = |it: &Process| seen(it) >= Some(version) && (!has_left || it.started_ms <= post.sent_ms);
+        !has_left && seen(self.process(at)).is_some()
+            || self.running.values().any(|it| is_witness(&self.processes[*it]))
+    }
+
     fn on_post(&mut self, world: &World, post: Post) {
         for ((at, _), reader) in &mut self.readers {
             if post.is_for(&world.machines[*at].spec.id, reader) {
@@ -159,12 +261,14 @@ impl Deliveries {
 
     fn on_gap(&self, reader: &mut Reader, gap: &Message) {
         assert!(!self.rules.contains(&DeliveryRule::NoGaps), "a needless gap: {gap:?}");
-        let is_named = |process: &Process| process.ids.iter().any(|id| id == gap.sender());
+        let is_named = |process: &Process| {
+            gap.sender().is_empty() || process.ids.iter().any(|id| id == gap.sender())
+        };
         assert!(self.processes.iter().any(is_named), "a gap names nobody: {gap:?}");
         reader.owed.retain(|post| !is_named(&self.processes[self.posts[*post].process]));
     }
 
-    fn on_message(&self, at: usize, reader: &mut Reader, message: &Message) {
+    fn on_message(&self, world: &World, at: usize, reader: &mut Reader, message: &Message) {
         let number = self.posts.iter().position(|post| post.value == message.value());
         let number = number.unwrap_or_else(|| panic!("nobody has sent {message:?}"));
         let post = &self.posts[number];
@@ -181,7 +285,8 @@ impl Deliveries {
         }
         if self.rules.contains(&DeliveryRule::Fresh) {
             assert!(
-                !reader.old.contains(&number),
+                !reader.old.contains(&number)
+                    && !post.is_before(self.process(at).started_ms, world),
                 "{at} gets message {number} from before its reader"
             );
         }
@@ -196,10 +301,27 @@ impl Deliveries {
         }
     }
 
-    fn check_backlog(&self, to: usize, datagram: &[u8]) {
-        let backlog = &self.posts[..self.process(to).first_post];
-        if self.rules.contains(&DeliveryRule::NoBacklog) && !backlog.is_empty() {
-            assert!(!has_any(datagram, backlog), "{to} downloads a backlog");
+    fn check_backlog(&mut self, world: &World, Packet { from, to, bytes, .. }: &Packet) {
+        if self.asking.take() != Some(self.running[to])
+            || !self.rules.contains(&DeliveryRule::NoBacklog)
+        {
+            return;
+        }
+        // A sender that has no acknowledgement needs the new process as a carrier.
+        let is_unacked = |post: &Post| {
+            let mut others =
+                world.all().filter(|it| it != to).map(|it| &world.machines[it].spec.id);
+            world.machines[*from].host.read(|host| {
+                self.process(*from).ids.contains(&post.sender)
+                    && others.all(|id| host.acked_version(id) < Some(post.position.1))
+            })
+        };
+        let Process { backlog, started_ms, .. } = *self.process(*to);
+        for post in self.posts[..backlog].iter().filter(|it| it.is_before(started_ms, world)) {
+            assert!(
+                !has_any(bytes, std::slice::from_ref(post)) || is_unacked(post),
+                "{to} downloads a backlog"
+            );
         }
     }
 

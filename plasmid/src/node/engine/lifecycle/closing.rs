@@ -5,8 +5,9 @@
 //!    '---> Storing -> Delivering --------^
 //! ```
 //!
-//! An earlier release drops the messages of a member that leaves, even if it has yet to pass them
-//! on. So a sender takes the lower way, and also waits before its departure.
+//! A sender of messages takes the lower way, and first waits briefly for all members. Only if they
+//! all confirm may the next node take its id, and so replace its map. The wait also helps an
+//! earlier release, which drops the messages of a member that leaves.
 //!
 //! The node waits for receipts like `wait_seen`. If it has written shared keys or messages, one
 //! must come from another machine. It is done when enough peers have answered or none is left.
@@ -93,6 +94,9 @@ impl Closing {
             (self.store, self.timeout) = (cx.storage.next_request(), timeout);
             let is_leaving = timeout.is_none() && !cx.storage.has_file();
             let is_sender = is_leaving && cx.host.read(plasmid_core::Host::has_messages)?;
+            if is_sender {
+                cx.host.lock().write(plasmid_core::Host::end_messages)?;
+            }
             self.state = if is_sender { State::Storing } else { depart(0, cx) };
             cx.ask(Command::Store);
         }
@@ -112,16 +116,20 @@ impl Closing {
             // Peers cannot get the last changes before they are stored.
             State::Storing | State::Departing { .. } if cx.storage.result(self.store).is_none() => {
             }
-            State::Storing => self.enter(State::Delivering(Wait::begin(0, cx)?), cx),
+            State::Storing => self
+                .enter(State::Delivering(Wait::begin(Quorum::default().all_peers(), 0, cx)?), cx),
             State::Delivering(ref mut wait) => match wait.poll(Some(GRACE), view, cx)? {
                 Continue(at) => self.next_at = Some(at),
                 Break(_) => {
+                    if wait.seen.tally()?.is_met() {
+                        cx.host.lock().write(plasmid_core::Host::note_messages_delivered)?;
+                    }
                     let departing = depart(wait.extensions, cx);
                     self.enter(departing, cx);
                 }
             },
             State::Departing { extensions } => {
-                self.enter(State::HandingOver(Wait::begin(extensions, cx)?), cx)
+                self.enter(State::HandingOver(Wait::begin(Quorum::default(), extensions, cx)?), cx)
             }
             State::HandingOver(ref mut wait) => match wait.poll(self.timeout, view, cx)? {
                 Continue(at) => self.next_at = Some(at),
@@ -152,6 +160,7 @@ fn depart(extensions: u32, cx: &mut Context) -> State {
 /// A wait for receipts.
 #[derive(Debug)]
 struct Wait {
+    quorum: Quorum,
     seen: WaitSeen,
     started_at: Duration,
     /// The number of further times that the node waits for [`HAND_OVER`].
@@ -159,8 +168,8 @@ struct Wait {
 }
 
 impl Wait {
-    fn begin(extensions: u32, cx: &Context) -> Result<Self, Error> {
-        Ok(Wait { seen: ask_peers(cx.host)?, started_at: cx.now, extensions })
+    fn begin(quorum: Quorum, extensions: u32, cx: &Context) -> Result<Self, Error> {
+        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, quorum, started_at: cx.now, extensions })
     }
 
     /// Continues until some time, or ends with the last outlook.
@@ -172,7 +181,7 @@ impl Wait {
     ) -> Result<ControlFlow<Outlook, Duration>, Error> {
         let outlook = Outlook::new(&self.seen, view, cx)?;
         if outlook.is_outdated() {
-            self.seen = ask_peers(cx.host)?;
+            self.seen = ask_peers(cx.host, &self.quorum)?;
             return Ok(Continue(cx.now));
         }
         if outlook.peers == Peers::Parting {
@@ -205,8 +214,8 @@ impl Wait {
 }
 
 /// The machine of a closing node may end with it, so its writes should leave that.
-fn ask_peers(host: &Host) -> Result<WaitSeen, Error> {
+fn ask_peers(host: &Host, quorum: &Quorum) -> Result<WaitSeen, Error> {
     let machines =
         host.read(|it| usize::from(it.unexpired_write_count() > 0 || it.has_messages()))?;
-    Ok(host.begin_wait(Goal::new(Quorum { machines, is_modest: true, ..Quorum::default() })))
+    Ok(host.begin_wait(Goal::new(Quorum { machines, is_modest: true, ..quorum.clone() })))
 }

@@ -59,6 +59,11 @@ impl Member {
         !self.takes_part() && !self.text.is_empty()
     }
 
+    /// Whether its card shows a release that takes messages for keys.
+    pub(crate) const fn predates_messages(&self) -> bool {
+        self.is_earlier_node() || self.card.place.has_earlier_ring
+    }
+
     /// The incarnation that the member has ended by an answer. A new process starts with a random
     /// one.
     pub(crate) fn previous_incarnation(&self) -> Option<Tag> {

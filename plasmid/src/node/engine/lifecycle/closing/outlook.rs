@@ -114,7 +114,7 @@ impl Outlook {
         view: View<'_>,
         cx: &Context,
     ) -> Result<Ending, Error> {
-        let storage = cx.storage;
+        let (storage, has_survivor) = (cx.storage, self.survivor.is_some());
         // The writes that a disk has are not at risk, unless they are refused.
         let loss = if !self.is_confirmed && !self.objections.is_empty() {
             Some(self.objections.join("; "))
@@ -133,7 +133,16 @@ impl Outlook {
         } else {
             None
         };
-        let warnings = Vec::from_iter(loss.map(|reason| format!("the node closes, but {reason}")));
+        // A node that is alone has nobody to send to.
+        let has_lost_messages = (has_survivor || !view.search.is_over())
+            && !cx.host.query(|host, receipts| receipts.have_messages(host))?;
+        let messages = has_lost_messages.then(|| {
+            let reason = view.status.explain();
+            format!("no other node is known to have received its last messages: {reason}")
+        });
+        let warnings = Vec::from_iter(
+            loss.into_iter().chain(messages).map(|reason| format!("the node closes, but {reason}")),
+        );
         let unconfirmed = (self.peers == Peers::Silent).then(|| seen.timed_out()).transpose()?;
         Ok(Ending { warnings, unconfirmed })
     }

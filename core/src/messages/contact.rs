@@ -1,0 +1,47 @@
+//! Notices when a host was out of touch for longer than senders keep messages. In that time, a
+//! sender can have come and gone without a trace.
+
+use crate::maps::member_state::MemberState;
+use crate::state::view::View;
+use crate::wire::short::ShortId;
+
+/// For this long after its first contact, a host is still fetching what its peers have had before.
+const JOIN_US: u64 = 5_000_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Contact {
+    /// The uptime at the first message of a peer.
+    first_us: Option<u64>,
+    /// The last peer, and the uptime at its message. `None` if all peers have ended since.
+    last: Option<(ShortId, u64)>,
+}
+
+impl Contact {
+    /// Records a message of a peer. Returns whether it ends a silence of more than `kept_ms`.
+    #[inline]
+    pub(super) fn on_message(&mut self, view: &View, peer: ShortId, kept_ms: u64) -> bool {
+        let now_us = view.senders.ticked.uptime_us;
+        self.first_us.get_or_insert(now_us);
+        self.last.replace((peer, now_us)).is_some_and(|(_, at)| at + 1000 * kept_ms < now_us)
+    }
+
+    /// A host whose peers have all left or stopped is only alone. That does not explain a step of
+    /// the clock by more than `kept_ms`.
+    pub(super) fn on_tick(&mut self, view: &View, step_ms: u64, kept_ms: u64) {
+        if step_ms > kept_ms && self.has_begun() {
+            self.last = Some((0, 0));
+        }
+        self.last.take_if(|(peer, _)| {
+            view.at(*peer).is_some_and(|copy| copy.extras.member_state != MemberState::Failed)
+                && !view.others().any(|(_, copy)| copy.is_running())
+        });
+    }
+
+    pub(super) const fn has_begun(&self) -> bool {
+        self.first_us.is_some()
+    }
+
+    pub(super) fn is_joining(&self, view: &View) -> bool {
+        self.first_us.is_none_or(|first_us| view.senders.ticked.uptime_us < first_us + JOIN_US)
+    }
+}

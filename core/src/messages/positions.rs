@@ -1,0 +1,53 @@
+//! The last message that this host has seen of each origin. A position outlasts the map and the id
+//! of its sender, so no message arrives twice.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+
+use crate::state::senders::Senders;
+use crate::wire::ages::Stamp;
+
+/// The maximum number of positions beside those of the present maps.
+const MAX_SPARE: usize = 16_384;
+
+#[derive(Debug, Default)]
+pub(super) struct Position {
+    pub(super) last: Stamp,
+    /// The uptime until which it stays, even if no map has its origin.
+    pub(super) until_us: u64,
+}
+
+impl Position {
+    pub(super) fn is_before(&self, stamp: Stamp) -> bool {
+        stamp.number > 0
+            && (self.last.generation, self.last.number) < (stamp.generation, stamp.number)
+    }
+
+    /// Whether messages are missing between the position and a later stamp. An earlier release
+    /// `counts_anew` in each generation.
+    pub(super) fn has_gap_to(&self, stamp: Stamp, counts_anew: bool) -> bool {
+        let is_anew = counts_anew && self.last.generation < stamp.generation;
+        stamp.number - 1 > if is_anew { 0 } else { self.last.number }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Positions(BTreeMap<u64, Position>);
+
+impl Positions {
+    pub(super) fn of(&mut self, origin: u64) -> &mut Position {
+        self.0.entry(origin).or_default()
+    }
+
+    /// Forgets the positions of the origins that have been gone for long.
+    pub(super) fn prune(&mut self, senders: &Senders, now_us: u64) {
+        let used = senders.others.values().chain(&senders.own).map(|sender| sender.origin);
+        let used = BTreeSet::from_iter(used.chain(senders.gone.iter().map(|it| it.last.origin)));
+        self.0.retain(|origin, position| now_us < position.until_us || used.contains(origin));
+    }
+
+    pub(super) fn keep_bounded(&mut self, senders: &Senders) {
+        if self.0.len() > senders.others.len() + MAX_SPARE {
+            self.prune(senders, u64::MAX);
+        }
+    }
+}

@@ -1,0 +1,190 @@
+//! Writes this host's messages into its own map, and deletes them when they are old.
+
+use alloc::vec::Vec;
+
+use crate::data::Data;
+use crate::error::{Error, Limit};
+use crate::messages::envelope::{Content, Envelope, Header, Stage, slot_key, slot_of};
+use crate::messages::slots::Slots;
+use crate::state::senders::{EVER_MS, LEAP_MS, Sender, SenderClock};
+use crate::state::view::View;
+use crate::wire::ages::{Reading, Stamp};
+use crate::wire::entry::Op;
+use crate::wire::reserved::{self, HEADER, MARKER};
+use crate::wire::short::keyed_hash;
+
+/// A host keeps this many bytes of its messages, or a quarter of `participant_bytes`.
+const MAX_BYTES: u64 = 16 << 20;
+
+#[derive(Debug, Default)]
+pub(super) struct Poster {
+    /// The origin of the messages, unless the map has one from an earlier process.
+    origin: u64,
+    slots: Slots,
+    /// The stamp of the last message.
+    last: Stamp,
+    /// The version of the last message of this process, or 0.
+    posted: u64,
+    /// The stage in the marker, unless a message has followed.
+    stage: Stage,
+    /// The longest step of the clock that has followed one of the messages.
+    lag_ms: u64,
+}
+
+impl Poster {
+    pub(super) fn new(view: &View) -> Self {
+        Poster { origin: keyed_hash(view.nonce, view.generation(), view.id()), ..Poster::default() }
+    }
+
+    pub(super) fn has_messages(&self) -> bool {
+        !self.slots.is_empty()
+    }
+
+    pub(super) const fn posted(&self) -> u64 {
+        self.posted
+    }
+
+    /// Writes a message. Returns its origin and its stamp.
+    pub(super) fn post(
+        &mut self,
+        data: &mut Data,
+        content: Content<'_>,
+        kept_ms: u64,
+    ) -> Result<(u64, Stamp), Error> {
+        data.writer().check_writable()?;
+        let (limits, topic_len) = (&data.state.config.limits, content.topic.len() as u64);
+        let max_bytes = MAX_BYTES.min(limits.participant_bytes / 4) as usize;
+        let max_len = limits.value_bytes.saturating_sub(Content::OVERHEAD as u64 + topic_len);
+        Limit::KeyBytes.check(topic_len.max(MARKER.len() as u64), 0, limits.key_bytes)?;
+        Limit::ValueBytes.check(content.value.len() as u64, 0, max_len)?;
+
+        let own = match data.state.senders.own {
+            Some(own) if self.has_messages() && self.last.generation == data.own().generation => {
+                own
+            }
+            _ => self.begin(data, kept_ms)?,
+        };
+        let (generation, number) = (data.own().generation, self.last.number + 1);
+        let stamp =
+            Stamp { generation, number, sent_us: own.clock.read(data.state.moment()).now_us };
+        let mut value = Vec::with_capacity(Content::OVERHEAD + content.value.len());
+        stamp.put(&mut value);
+        content.put(&mut value);
+        let now_ms = data.state.elapsed_ms;
+        let (slot, dropped) =
+            self.slots.choose(value.len(), max_bytes, now_ms.checked_sub(kept_ms));
+        self.posted =
+            data.writer().write_all(&[Op { key: &slot_key(slot), value: Some(&value) }])?;
+        // Without a node, only the next tick shows how late it is.
+        let lag_ms = if data.state.is_node() { 0 } else { LEAP_MS };
+        let clock = own.clock.with_lag(lag_ms);
+        data.state.view.senders.own = Some(Sender { stamped: self.posted, clock, ..own });
+        self.slots.fill(slot, value.len(), now_ms);
+        (self.last, self.stage) = (stamp, Stage::Running);
+        self.delete_oldest(data, dropped.saturating_sub(1));
+        Ok((own.origin, stamp))
+    }
+
+    /// Writes the header and the marker, if they are missing. The map lacks them at first, and
+    /// after a return from a departure.
+    #[cold]
+    fn begin(&mut self, data: &mut Data, kept_ms: u64) -> Result<Sender, Error> {
+        let (now, origin) = (data.state.moment(), self.origin);
+        let clock =
+            SenderClock::new(Reading { now_us: now.wall_us, lag_ms: 0, steady_ms: EVER_MS }, now);
+        let own = *data.state.view.senders.own.get_or_insert(Sender {
+            origin,
+            clock,
+            ..Sender::default()
+        });
+        let header = Header { origin: own.origin, kept_ms }.text();
+        let op = Op { key: &HEADER, value: Some(header.as_bytes()) };
+        let has_marker = data.own().has_marker(&data.state.hasher);
+        let written = data.own().log.get(&HEADER, &data.state.hasher).and_then(|it| it.value);
+        // A receiver must get the header before any stamp, so it changes only without messages.
+        if !has_marker || written != op.value && !self.has_messages() {
+            data.writer().write_all(&[op])?;
+            self.slots = Slots::default();
+            self.mark(data, Stage::Running)?;
+        }
+        Ok(own)
+    }
+
+    /// Writes the marker, if the host has ever sent a message. No compaction follows, so a `Leave`
+    /// can come next. The marker has at least this stage.
+    pub(super) fn mark(&mut self, data: &mut Data, stage: Stage) -> Result<(), Error> {
+        let Some(own) = data.state.senders.own else { return Ok(()) };
+        data.writer().check_writable()?;
+        let mut value = Vec::new();
+        self.last.put(&mut value);
+        self.stage = self.stage.max(stage);
+        value.push(self.stage as u8);
+        let stamped = data.writer().write_alone(&[Op { key: &MARKER, value: Some(&value) }])?;
+        data.state.view.senders.own = Some(Sender { stamped, ..own });
+        Ok(())
+    }
+
+    /// Notes for the next marker that all members have confirmed the last marker.
+    pub(super) fn note_delivered(&mut self) {
+        if self.stage == Stage::Closing {
+            self.stage = Stage::Delivered;
+        }
+    }
+
+    /// Notes a step of the clock that is about to happen. The stamps since the last one can be too
+    /// early by that much.
+    pub(super) fn before_step(&mut self, data: &mut Data, step_ms: u64) {
+        let Some(own) = data.state.view.senders.own.as_mut() else { return };
+        if own.clock.lag_ms() == LEAP_MS {
+            self.lag_ms = self.lag_ms.max(step_ms).min(LEAP_MS);
+            own.clock = own.clock.with_lag(self.lag_ms);
+        }
+    }
+
+    /// Deletes the messages that this host has sent by a time.
+    pub(super) fn delete_until(&mut self, data: &mut Data, until_ms: u64) {
+        let (count @ 1.., is_all) = self.slots.sent_by(until_ms) else { return };
+        if data.writer().check_writable().is_ok()
+            && (!is_all || self.mark(data, self.stage).is_ok())
+        {
+            self.delete_oldest(data, count);
+            if is_all {
+                (self.slots, self.lag_ms) = Default::default();
+            }
+        }
+    }
+
+    fn delete_oldest(&mut self, data: &mut Data, count: usize) {
+        for slot in (0..count).map_while(|_| self.slots.drop_oldest()) {
+            // This fails only if the host has run out of versions.
+            let _ = data.writer().write_all(&[Op { key: &slot_key(slot), value: None }]);
+        }
+    }
+
+    /// Continues with the messages in the map, whose ages follow from the sender's clock.
+    pub(super) fn adopt(&mut self, data: &Data) {
+        let Some(own) = data.state.senders.own else { return };
+        let (log, clock) = (&data.own().log, own.clock.read(data.state.moment()));
+        let stamps = log.after(0).filter_map(|entry| Some(Envelope::of(&entry)?.stamp));
+        self.last = stamps.max().unwrap_or(self.last);
+        // A forged file must not make the next number too large for a varint.
+        self.last.number %= 1 << 62;
+        self.slots = Slots::of(log.after(0).filter_map(|entry| {
+            let (key, value) = reserved::set_by(&entry)?;
+            let age_ms = clock.age_us(reserved::stamp_of(&entry)?) / 1000;
+            Some((slot_of(key)?, value.len(), data.state.elapsed_ms.saturating_sub(age_ms)))
+        }));
+    }
+
+    /// Begins a new origin after a rename, unless this process has begun the present one. The twin
+    /// that keeps the id may come from a copy of the same file.
+    pub(super) fn on_renamed(&mut self, data: &mut Data, kept_ms: u64) {
+        let origin = self.origin;
+        if let Some(own) = data.state.view.senders.own.as_mut().filter(|it| it.origin != origin) {
+            own.origin = origin;
+            self.delete_until(data, u64::MAX);
+            // If this fails, the next message tries again.
+            let _ = data.writer().check_writable().and_then(|()| self.begin(data, kept_ms));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! What a host says about messages in a round, beside the lines that go with its updates.
+
+use alloc::vec::Vec;
+
+use fastrand::Rng;
+
+use crate::random;
+use crate::state::senders::Gone;
+use crate::state::view::View;
+use crate::wire::ages::Ages;
+use crate::wire::short::ShortId;
+
+/// A new host still gets the messages from this long before its start. Its request takes some time,
+/// and its peers may rely on it for the messages that are in flight.
+const MARGIN_MS: u64 = 2_000;
+
+/// The maximum number of senders that one message names as gone.
+const MAX_GONE: usize = 16;
+
+/// What the section needs, and a view does not know.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Facts {
+    /// Set while this host is younger than the messages of its peers can be.
+    pub(super) uptime_ms: Option<u64>,
+    pub(super) acquaintance_ms: u64,
+    /// Set if the peer has said that it is new.
+    pub(super) peer_uptime_ms: Option<u64>,
+    /// The own messages up to this version have spread, or nobody but the peer could need them.
+    pub(super) spread: u64,
+}
+
+impl Facts {
+    /// Returns the age from which the peer needs no messages, and up to which own version.
+    pub(crate) fn backlog(&self) -> Option<(u64, u64)> {
+        let uptime_ms = self.peer_uptime_ms?.max(self.acquaintance_ms);
+        Some((1000 * (uptime_ms + MARGIN_MS), self.spread))
+    }
+
+    /// Returns the section for a message, if it needs one.
+    pub(crate) fn section(
+        &self,
+        view: &View,
+        peer: Option<ShortId>,
+        has_lines: bool,
+        seed: u64,
+    ) -> Option<Ages> {
+        let Facts { uptime_ms, acquaintance_ms, .. } = *self;
+        let mut ages = Ages { uptime_ms, acquaintance_ms, lines: Vec::new() };
+        if !view.senders.gone.is_empty() {
+            let (now, unmet_ms) =
+                (view.moment(), acquaintance_ms..=self.peer_uptime_ms.unwrap_or(0));
+            let is_told = |it: &&Gone| {
+                it.is_needed
+                    || unmet_ms.contains(&it.clock.read(now).age_us(it.last.stamp).div_ceil(1000))
+            };
+            let mut gone = Vec::from_iter(view.senders.gone.iter().filter(is_told));
+            random::shuffle(&mut Rng::with_seed(seed), &mut gone);
+            ages.lines.extend(gone.iter().take(MAX_GONE).map(|gone| gone.line(now)));
+        }
+        // The section also tells a sender how this host has computed the checksum of its map.
+        let is_for_sender = peer.is_some_and(|peer| view.message_sender(peer).is_some());
+        (has_lines || uptime_ms.is_some() || is_for_sender || !ages.lines.is_empty())
+            .then_some(ages)
+    }
+}

@@ -1,0 +1,86 @@
+//! Decides whether a message was sent before the start of a reader.
+//!
+//! The message's age is compared with the time for which the reader has run. Neither needs a common
+//! clock. Without a node, both are only as exact as the program's ticks. So there, the wall clocks
+//! must confirm that a message is old.
+
+use crate::state::senders::{LEAP_MS, Moment};
+use crate::state::view::View;
+use crate::wire::ages::{Reading, Stamp};
+
+/// Two wall clocks that seem to agree can differ by almost a second.
+const CLOCK_ERROR_US: u64 = 999_000;
+
+const LEAP_US: u64 = 1000 * LEAP_MS;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Verdict {
+    /// The message was sent after the start, or was in flight.
+    New,
+    Old,
+    /// The reader gets a gap in place of the message.
+    Unknown,
+}
+
+/// The times at which messages of one sender arrive.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Arrival {
+    pub(super) now: Moment,
+    pub(super) clock: Reading,
+    /// The peer that brings them has known this process for so long.
+    pub(super) acquaintance_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Start {
+    uptime_us: u64,
+    /// A time since 1970 that is not after the start. `None` on a node.
+    wall_us: Option<u64>,
+    /// Whether the clock was set back since, which has hidden some time.
+    pub(super) has_lost_time: bool,
+}
+
+impl Start {
+    pub(super) fn now(view: &View) -> Self {
+        let Moment { uptime_us, wall_us, .. } = view.moment();
+        // A generation has the time at which its host was created.
+        let wall_us = if wall_us == 0 { (view.generation() >> 16) * 1000 } else { wall_us };
+        Start { uptime_us, wall_us: (!view.is_node()).then_some(wall_us), has_lost_time: false }
+    }
+
+    pub(super) fn judge(&self, stamp: Stamp, arrival: &Arrival) -> Verdict {
+        let Arrival { now, clock, acquaintance_ms } = *arrival;
+        let sent_us = stamp.sent_us + 1000 * clock.lag_ms;
+        let age_us = clock.now_us.saturating_sub(sent_us);
+        let run_us = now.uptime_us.saturating_sub(self.uptime_us);
+        if age_us <= run_us {
+            return Verdict::New;
+        }
+        // The age proves something only if no clock has leapt since the start.
+        let steady_us = if self.has_lost_time { 0 } else { 1000 * clock.steady_ms };
+        // A message that is younger than this process was at least on its way to the reader.
+        let process_us = now.uptime_us.max(1000 * acquaintance_ms);
+        let in_doubt = if age_us <= process_us { Verdict::New } else { Verdict::Unknown };
+        let Some(wall_us) = self.wall_us else {
+            return if run_us < steady_us { Verdict::Old } else { in_doubt };
+        };
+
+        let start_us = wall_us.min(now.wall_us.saturating_sub(run_us)).saturating_sub(CLOCK_ERROR_US);
+        let ahead_us = clock.now_us.saturating_sub(now.wall_us);
+        let behind_us = now.wall_us.saturating_sub(clock.now_us);
+        // The sender also seems ahead if this host has not ticked lately.
+        let is_steady = run_us + ahead_us.min(LEAP_US) + CLOCK_ERROR_US < steady_us;
+        if ahead_us + behind_us > LEAP_US {
+            // Either a clock is wrong, or the late ticks of the carriers have added to the age.
+            let can_be_ticks = !is_steady || age_us <= process_us + LEAP_US;
+            let is_plausible = (start_us..=now.wall_us + 2 * LEAP_US).contains(&sent_us);
+            if can_be_ticks && is_plausible { Verdict::New } else { in_doubt }
+        } else if start_us <= sent_us + behind_us {
+            Verdict::New
+        } else if is_steady {
+            Verdict::Old
+        } else {
+            in_doubt
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! What a host passes on with the [messages](crate::Message) in each map: the clock of their
+//! sender, and which of them it lacks.
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::wire::ages::{AgeLine, MAX_US, Omitted, Reading};
+use crate::wire::short::ShortId;
+
+/// A longer step of a clock is a *leap*. Nobody knows whether that much time has really passed.
+pub(crate) const LEAP_MS: u64 = 2_500;
+
+/// The steady time of a clock that has never leapt. It is about a year.
+pub(crate) const EVER_MS: u64 = (1 << 35) - 1;
+
+/// A moment in the life of this process.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Moment {
+    /// The time since the first tick.
+    pub(crate) uptime_us: u64,
+    /// That time at the end of the last leap, or 0.
+    pub(crate) leapt_us: u64,
+    /// The time since 1970, or 0 before the first tick.
+    pub(crate) wall_us: u64,
+}
+
+impl Moment {
+    /// Returns the moment at which the clock shows `wall_us`.
+    pub(crate) fn at(self, wall_us: u64) -> Moment {
+        let step_us = wall_us.saturating_sub(self.wall_us);
+        let uptime_us = (self.uptime_us + step_us).min(MAX_US);
+        let leapt_us = if step_us > 1000 * LEAP_MS { uptime_us } else { self.leapt_us };
+        Moment { uptime_us, leapt_us, wall_us }
+    }
+}
+
+/// The clock of a sender. It was read once, and runs on with the clock of this host.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SenderClock {
+    reading: Reading,
+    read_at_us: u64,
+}
+
+impl SenderClock {
+    pub(crate) const fn new(reading: Reading, now: Moment) -> Self {
+        SenderClock { reading, read_at_us: now.uptime_us }
+    }
+
+    pub(crate) const fn lag_ms(&self) -> u64 {
+        self.reading.lag_ms
+    }
+
+    pub(crate) const fn with_lag(self, lag_ms: u64) -> Self {
+        SenderClock { reading: Reading { lag_ms, ..self.reading }, ..self }
+    }
+
+    pub(crate) fn read(&self, now: Moment) -> Reading {
+        let passed_us = now.uptime_us.saturating_sub(self.read_at_us);
+        let steady_ms = match now.leapt_us > self.read_at_us {
+            true => (now.uptime_us - now.leapt_us) / 1000,
+            false => self.reading.steady_ms + passed_us / 1000,
+        };
+        let now_us = (self.reading.now_us + passed_us).min(MAX_US);
+        Reading { now_us, steady_ms: steady_ms.min(EVER_MS), ..self.reading }
+    }
+}
+
+/// A participant whose map has a reserved key.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Sender {
+    /// Stands for the process that has begun the messages of this map.
+    pub(crate) origin: u64,
+    pub(crate) clock: SenderClock,
+    /// The version of the last update that has a stamp.
+    pub(crate) stamped: u64,
+    pub(crate) omitted: Option<Omitted>,
+    /// Whether the copy may have slots.
+    pub(crate) has_slots: bool,
+    /// Whether all members have confirmed its last message.
+    pub(crate) is_delivered: bool,
+    /// Whether some member may still fetch the messages, so that no new node should take this id.
+    pub(crate) is_needed: bool,
+}
+
+/// A sender whose map is gone. Peers that have missed its last messages can learn that only here.
+#[derive(Clone, Debug)]
+pub(crate) struct Gone {
+    pub(crate) id: Vec<u8>,
+    pub(crate) clock: SenderClock,
+    pub(crate) last: Omitted,
+    /// Whether a member may have missed them. Otherwise only a host can that had not joined yet.
+    pub(crate) is_needed: bool,
+    /// The time for which the host still tells its peers.
+    pub(crate) left_ms: u64,
+}
+
+impl Gone {
+    pub(crate) fn line(&self, now: Moment) -> AgeLine {
+        let (clock, omitted) = (self.clock.read(now), Some(self.last));
+        AgeLine { short: 0, clock, omitted, gone: self.id.clone() }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Senders {
+    /// The moment of the last tick.
+    pub(crate) ticked: Moment,
+    pub(crate) own: Option<Sender>,
+    pub(crate) others: Arc<BTreeMap<ShortId, Sender>>,
+    /// The oldest comes first.
+    pub(crate) gone: Arc<VecDeque<Gone>>,
+}
+
+impl Senders {
+    pub(crate) fn entry(&mut self, short: ShortId) -> &mut Sender {
+        Arc::make_mut(&mut self.others).entry(short).or_default()
+    }
+}
