@@ -1,118 +1,36 @@
 'use strict'
 // A cluster adapter for Socket.IO. This module needs the package `socket.io`.
 
-const { inspect } = require('node:util')
-const { deserialize, serialize } = require('node:v8')
-const { ClusterAdapterWithHeartbeat, MessageType } = require('socket.io-adapter')
-const { Node } = require('./node.js')
+const { Adapter, ClusterAdapterWithHeartbeat, MessageType } = require('socket.io-adapter')
+const { Bus, warn } = require('./socket.io-bus.js')
 
-const PREFIX = 'socket.io/'
+if (!ClusterAdapterWithHeartbeat || !MessageType) {
+  throw new Error(
+    'plasmid/socket.io needs socket.io-adapter 2.5.5 or later: run npm install socket.io@latest',
+  )
+}
 
 /** @typedef {import('./options.js').NodeOptions<'buffer'>} NodeOptions */
 /** @typedef {import('socket.io-adapter').ClusterAdapterOptions} HeartbeatOptions */
+/** @typedef {import('socket.io-adapter').BroadcastOptions} BroadcastOptions */
 
 /**
- * The message is `undefined` if the sender has failed.
- * @typedef {(message: any, sender: string) => void} Listener
+ * These methods act on the clients of this server at once. The inherited ones first await the
+ * publication, and the program's next statement would overtake them.
  */
-
-/** One node for all namespaces of a server. It runs while one of them is open. */
-class Bus {
-  /** @type {Map<string, Set<Listener>>} */
-  #listeners = new Map()
-  /** @type {Node<'buffer'> | undefined} */
-  #node
-  #options
-
-  /** @param {Partial<NodeOptions>} options */
-  constructor(options) {
-    this.#options = options
-  }
-
-  /**
-   * Returns the function that ends the subscription.
-   * @param {string} topic
-   * @param {Listener} listener
-   */
-  subscribe(topic, listener) {
-    if (!this.#node) {
-      this.#node = Node.fromEnv({ cluster: 'socket.io', ...this.#options, encoding: 'buffer' })
-      this.#dispatch(this.#node)
-    }
-    const listeners = this.#listeners.get(topic) ?? new Set()
-    this.#listeners.set(topic, listeners.add(listener))
-    return () => {
-      if (listeners.delete(listener) && listeners.size === 0) this.#listeners.delete(topic)
-      if (this.#listeners.size > 0) return
-      this.#node?.close().catch(warn)
-      this.#node = undefined
-    }
-  }
-
-  /**
-   * @param {string} topic
-   * @param {unknown} message
-   */
-  publish(topic, message) {
-    this.#node?.broadcast(PREFIX + topic, serialize(plain(message)))
-  }
-
-  /** @param {Node<'buffer'>} node */
-  async #dispatch(node) {
-    for await (const { kind, topic, value, sender } of node.messages(PREFIX)) {
-      try {
-        if (kind === 'gap') this.#onGap(node, sender)
-        else this.#deliver(deserialize(value), String(topic).slice(PREFIX.length), String(sender))
-      } catch (error) {
-        warn(inspect(error))
-      }
-    }
-  }
-
-  /**
-   * @param {unknown} message
-   * @param {string} topic
-   * @param {string} sender
-   */
-  #deliver(message, topic, sender) {
-    this.#listeners.get(topic)?.forEach((listener) => listener(message, sender))
-  }
-
-  /**
-   * @param {Node<'buffer'>} node
-   * @param {Buffer} sender
-   */
-  #onGap(node, sender) {
-    warn(`messages of ${inspect(String(sender))} may be lost`)
-    if (node.members().some(({ id, state }) => state === 'alive' && sender.equals(id))) return
-    for (const topic of this.#listeners.keys()) this.#deliver(undefined, topic, String(sender))
-  }
-}
-
-/**
- * Apply the rules of JSON, as Socket.IO does for its own clients. Binary data stay as they are.
- * @param {any} given
- * @returns {unknown}
- */
-function plain(given) {
-  if (ArrayBuffer.isView(given) || given instanceof ArrayBuffer) return given
-  const value = typeof given?.toJSON === 'function' ? given.toJSON() : given
-  if (typeof value === 'function' || typeof value === 'symbol') return undefined
-  if (value === null || typeof value !== 'object') return value
-  if (Array.isArray(value)) return Array.from(value, plain)
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, plain(one)]))
-}
-
-/** @param {unknown} problem */
-function warn(problem) {
-  process.emitWarning(`the adapter for Socket.IO: ${problem}`, 'PlasmidWarning')
-}
+const local = Adapter.prototype
 
 class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
   #bus
-  #unsubscribe
-  /** The sender of each other server, by the server's id. @type {Map<string, string>} */
-  #senders = new Map()
+  /** The member of each server, by the server's id. @type {Map<string, string>} */
+  #servers = new Map()
+  /** @type {import('./socket.io-bus.js').Subscriber} */
+  #subscriber = {
+    uid: this.uid,
+    onMessage: (message, member) => this.#receive(message, member),
+    onGap: () => this.#updateServers(),
+    sayGoodbye: () => super.close(),
+  }
 
   /**
    * @param {{ name: string }} namespace
@@ -122,30 +40,76 @@ class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
   constructor(namespace, bus, options) {
     super(namespace, options)
     this.#bus = bus
-    this.#unsubscribe = bus.subscribe(namespace.name, (...both) => this.#receive(...both))
-    // Socket.IO 4.8.1 does not call this, and its servers would not find each other.
+    bus.subscribe(namespace.name, this.#subscriber)
+    // Socket.IO 4.8.1 does not call this, and the heartbeats would not start.
     this.init()
   }
 
   /**
-   * @param {any} message
-   * @param {string} sender
+   * @param {unknown} packet
+   * @param {BroadcastOptions} options
    */
-  #receive(message, sender) {
-    if (message?.type === MessageType.ADAPTER_CLOSE) this.#senders.delete(message.uid)
-    else if (message) this.#senders.set(message.uid, sender)
-    if (message) return this.onMessage(message)
-    // Requests such as `fetchSockets` would wait for the failed server until its heartbeat is late.
-    for (const [uid, member] of this.#senders) {
-      if (member !== sender) continue
-      this.#receive({ uid, nsp: this.nsp.name, type: MessageType.ADAPTER_CLOSE }, sender)
-    }
+  broadcast(packet, options) {
+    this.#tellOthers(MessageType.BROADCAST, options, { packet })
+    return Promise.resolve(local.broadcast.call(this, packet, options))
   }
 
-  /** @param {unknown} message */
-  async doPublish(message) {
+  /**
+   * @param {BroadcastOptions} options
+   * @param {string[]} rooms
+   */
+  addSockets(options, rooms) {
+    this.#tellOthers(MessageType.SOCKETS_JOIN, options, { rooms })
+    return Promise.resolve(local.addSockets.call(this, options, rooms))
+  }
+
+  /**
+   * @param {BroadcastOptions} options
+   * @param {string[]} rooms
+   */
+  delSockets(options, rooms) {
+    this.#tellOthers(MessageType.SOCKETS_LEAVE, options, { rooms })
+    return Promise.resolve(local.delSockets.call(this, options, rooms))
+  }
+
+  /**
+   * @param {BroadcastOptions} options
+   * @param {boolean} close
+   */
+  disconnectSockets(options, close) {
+    this.#tellOthers(MessageType.DISCONNECT_SOCKETS, options, { close })
+    return Promise.resolve(local.disconnectSockets.call(this, options, close))
+  }
+
+  /** `fetchSockets` and an `emit` with an acknowledgement ask this whom to wait for. */
+  async serverCount() {
+    if (this.#bus.search) await this.#bus.search
+    this.#updateServers()
+    return super.serverCount()
+  }
+
+  /** @param {BroadcastOptions} options */
+  fetchSockets(options) {
+    if (options.flags?.local) return local.fetchSockets.call(this, options)
+    return super.fetchSockets(options)
+  }
+
+  /** @param {unknown[]} packet */
+  async serverSideEmit(packet) {
+    if (typeof packet.at(-1) === 'function') {
+      if (this.#bus.search) await this.#bus.search
+      this.#updateServers()
+    }
+    return super.serverSideEmit(packet)
+  }
+
+  /**
+   * @param {unknown} message
+   * @param {string} [recipient]
+   */
+  async doPublish(message, recipient) {
     try {
-      this.#bus.publish(this.nsp.name, message)
+      this.#bus.publish(this.nsp.name, message, recipient)
     } catch (error) {
       // Socket.IO would hide the error.
       warn(error)
@@ -156,16 +120,48 @@ class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
 
   /**
    * Only the server that has asked knows the id of the request, so the others ignore the response.
-   * @param {string} _requester
+   * @param {string} requester
    * @param {unknown} response
    */
-  async doPublishResponse(_requester, response) {
-    await this.doPublish(response)
+  async doPublishResponse(requester, response) {
+    await this.doPublish(response, requester)
   }
 
   close() {
-    super.close()
-    this.#unsubscribe()
+    this.#bus.unsubscribe(this.nsp.name, this.#subscriber)
+  }
+
+  /**
+   * @param {number} type
+   * @param {BroadcastOptions} options
+   * @param {object} data
+   */
+  #tellOthers(type, { rooms, except, flags }, data) {
+    if (flags?.local) return
+    const opts = { rooms: [...rooms], except: [...(except ?? [])], flags }
+    this.publish(/** @type {any} */ ({ type, data: { ...data, opts } }))
+  }
+
+  /**
+   * @param {any} message
+   * @param {string} member
+   */
+  #receive(message, member) {
+    if (message.type === MessageType.ADAPTER_CLOSE) this.#servers.delete(message.uid)
+    else this.#servers.set(message.uid, member)
+    this.onMessage(message)
+  }
+
+  /** Tell the base class who has come and gone. It would learn that only from heartbeats. */
+  #updateServers() {
+    const nsp = this.nsp.name
+    const running = this.#bus.servers(nsp, this.#servers)
+    for (const [uid, member] of running) {
+      if (!this.#servers.has(uid)) this.#receive({ uid, nsp, type: MessageType.HEARTBEAT }, member)
+    }
+    for (const [uid, member] of this.#servers) {
+      if (!running.has(uid)) this.#receive({ uid, nsp, type: MessageType.ADAPTER_CLOSE }, member)
+    }
   }
 }
 
@@ -177,9 +173,11 @@ class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
  */
 function createAdapter(options = {}) {
   const { heartbeatInterval = 5000, heartbeatTimeout = 10_000, ...rest } = options
-  const bus = new Bus(rest)
+  /** @type {Bus | undefined} */
+  let bus
   // Socket.IO calls this with `new`, so it cannot be an arrow function.
   return function (namespace) {
+    if (!bus?.isOpen) bus = new Bus(rest)
     return new PlasmidAdapter(namespace, bus, { heartbeatInterval, heartbeatTimeout })
   }
 }

@@ -1,0 +1,202 @@
+'use strict'
+// The node behind the adapter for Socket.IO. It carries messages, and knows which servers run.
+//
+// A namespace has the topic `socket.io/NAME`. The own key of the same name has the ids of a
+// member's servers in that namespace. So a new namespace knows its peers without asking them.
+
+const { inspect } = require('node:util')
+const { deserialize } = require('node:v8')
+const { Node } = require('./node.js')
+const { Joiner, encode, split } = require('./socket.io-codec.js')
+
+const PREFIX = 'socket.io/'
+
+/** The topic of parts, before the id of their recipient. No namespace can have this name. */
+const PARTS = 'parts/'
+
+/** How long after the start a request can wait for the cluster, in milliseconds. */
+const PATIENCE_MS = 2000
+
+/**
+ * One server in one namespace.
+ * @typedef {object} Subscriber
+ * @property {string} uid
+ * @property {(message: any, member: string) => void} onMessage
+ * @property {() => void} onGap
+ * @property {() => void} sayGoodbye
+ */
+
+/** One node for all namespaces of a server. It closes with the last of them. */
+class Bus {
+  /** @type {Map<string, Set<Subscriber>>} */
+  #namespaces = new Map()
+  /** @type {Set<string>} */
+  #uids = new Set()
+  #joiner = new Joiner()
+  #node
+  /** This leaves the node open, because the program's own listeners can still emit. */
+  #onExit = () =>
+    this.#namespaces.forEach((all, name) => all.forEach((one) => this.#withdraw(name, one)))
+
+  /**
+   * The search of a new node for its cluster, while that lasts.
+   * @type {Promise<void> | undefined}
+   */
+  search
+
+  /** @param {Partial<import('./options.js').NodeOptions<'buffer'>>} options */
+  constructor(options) {
+    this.#node = Node.fromEnv({ cluster: 'socket.io', ...options, encoding: 'buffer' })
+    // A state file can hold the keys of a killed server.
+    for (const [key] of this.#node.entries()) {
+      if (String(key).startsWith(PREFIX)) this.#node.delete(key)
+    }
+    const endSearch = () => (this.search = undefined)
+    this.search = this.#node.waitReady({ timeout: PATIENCE_MS }).then(endSearch, endSearch)
+    // This must run before the listener that closes all nodes.
+    process.prependListener('exit', this.#onExit)
+    this.#dispatch()
+  }
+
+  get isOpen() {
+    return this.#uids.size > 0
+  }
+
+  /**
+   * @param {string} namespace
+   * @param {Subscriber} subscriber
+   */
+  subscribe(namespace, subscriber) {
+    this.#uids.add(subscriber.uid)
+    this.#namespaces.set(namespace, (this.#namespaces.get(namespace) ?? new Set()).add(subscriber))
+    this.#announce(namespace)
+  }
+
+  /**
+   * @param {string} namespace
+   * @param {Subscriber} subscriber
+   */
+  unsubscribe(namespace, subscriber) {
+    this.#withdraw(namespace, subscriber)
+    if (!this.#uids.delete(subscriber.uid) || this.isOpen) return
+    process.off('exit', this.#onExit)
+    this.#node.close().catch(warn)
+  }
+
+  /**
+   * Return the servers that run a namespace now. Both maps give the member for a server's id.
+   * @param {string} namespace
+   * @param {Map<string, string>} heard The servers that have sent a message.
+   * @returns {Map<string, string>}
+   */
+  servers(namespace, heard) {
+    const running = new Map()
+    if (!this.isOpen) return running
+    for (const [member, uids] of this.#node.getFromAlive(PREFIX + namespace)) {
+      for (const uid of JSON.parse(String(uids))) running.set(uid, String(member))
+    }
+    for (const [uid, member] of heard) {
+      if (!running.has(uid) && this.#runsWithoutKeys(member)) running.set(uid, member)
+    }
+    return running
+  }
+
+  /**
+   * @param {string} namespace
+   * @param {unknown} message
+   * @param {string} [recipient] The id of the only server that needs the message.
+   */
+  publish(namespace, message, recipient = '') {
+    if (!this.isOpen) return
+    const bytes = encode(message)
+    try {
+      this.#node.broadcast(PREFIX + namespace, bytes)
+    } catch (error) {
+      if (Object(error).code !== 'ERR_PLASMID_LIMIT') throw error
+      for (const part of split(bytes)) this.#node.broadcast(PREFIX + PARTS + recipient, part)
+    }
+  }
+
+  /**
+   * A server of an earlier release has no key, not even for the main namespace.
+   * @param {string} member
+   */
+  #runsWithoutKeys(member) {
+    return (
+      this.#node.members().some(({ id, state }) => state === 'alive' && String(id) === member) &&
+      this.#node.get(`${PREFIX}/`, { participant: member }) === undefined
+    )
+  }
+
+  /**
+   * The key goes first. After the goodbye, it would make the others count the server again.
+   * @param {string} namespace
+   * @param {Subscriber} subscriber
+   */
+  #withdraw(namespace, subscriber) {
+    const subscribers = this.#namespaces.get(namespace)
+    if (!subscribers?.delete(subscriber)) return
+    if (subscribers.size === 0) this.#namespaces.delete(namespace)
+    this.#announce(namespace)
+    subscriber.sayGoodbye()
+  }
+
+  /** @param {string} namespace */
+  #announce(namespace) {
+    const uids = Array.from(this.#namespaces.get(namespace) ?? [], ({ uid }) => uid)
+    try {
+      if (uids.length > 0) this.#node.set(PREFIX + namespace, JSON.stringify(uids))
+      else this.#node.delete(PREFIX + namespace)
+    } catch (error) {
+      // A client can choose the name of a namespace, and a long one must not end the server.
+      warn(error)
+    }
+  }
+
+  async #dispatch() {
+    for await (const { kind, topic, value, sender } of this.#node.messages(PREFIX)) {
+      try {
+        if (kind === 'gap') this.#onGap(String(sender))
+        else this.#receive(String(topic).slice(PREFIX.length), value, String(sender))
+      } catch (error) {
+        warn(inspect(error))
+      }
+    }
+  }
+
+  /**
+   * @param {string} topic
+   * @param {Buffer} value
+   * @param {string} sender
+   */
+  #receive(topic, value, sender) {
+    if (this.#namespaces.has(topic)) return this.#deliver(value, sender)
+    if (topic !== PARTS && !this.#uids.has(topic.replace(PARTS, ''))) return
+    const whole = this.#joiner.add(sender, value)
+    if (whole) this.#deliver(whole, sender)
+  }
+
+  /**
+   * @param {Buffer} bytes
+   * @param {string} sender
+   */
+  #deliver(bytes, sender) {
+    const message = deserialize(bytes)
+    this.#namespaces.get(message.nsp)?.forEach((one) => one.onMessage(message, sender))
+  }
+
+  /** @param {string} sender */
+  #onGap(sender) {
+    warn(`messages of ${inspect(sender)} may be lost`)
+    this.#joiner.forget(sender)
+    this.#namespaces.forEach((all) => all.forEach((one) => one.onGap()))
+  }
+}
+
+/** @param {unknown} problem */
+function warn(problem) {
+  process.emitWarning(`the adapter for Socket.IO: ${problem}`, 'PlasmidWarning')
+}
+
+exports.Bus = Bus
+exports.warn = warn

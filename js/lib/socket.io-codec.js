@@ -1,0 +1,83 @@
+'use strict'
+// Turns the messages of Socket.IO into bytes, and cuts a large one into parts.
+
+const { serialize } = require('node:v8')
+const { constants, deflateSync, inflateSync } = require('node:zlib')
+
+/** A part also fits if a program has lowered `valueBytes` a lot. */
+const PART_BYTES = 16_000
+
+/** A part starts with two 32-bit numbers: its index, and the count of all parts. */
+const HEADER_BYTES = 8
+
+/**
+ * @param {unknown} message
+ * @returns {Buffer}
+ */
+function encode(message) {
+  return serialize(plain(message))
+}
+
+/**
+ * Apply the rules of JSON, as Socket.IO does for its own clients. Binary data stay as they are.
+ * @param {any} given
+ * @returns {unknown}
+ */
+function plain(given) {
+  if (ArrayBuffer.isView(given) || given instanceof ArrayBuffer) return given
+  const value = typeof given?.toJSON === 'function' ? given.toJSON() : given
+  if (typeof value === 'function' || typeof value === 'symbol') return undefined
+  if (value === null || typeof value !== 'object') return value
+  if (Array.isArray(value)) return Array.from(value, plain)
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, plain(one)]))
+}
+
+/**
+ * Compress the bytes, and cut them. A sender keeps only so much for its peers, and the handshakes
+ * in a list of sockets are much alike.
+ * @param {Buffer} bytes
+ * @returns {Buffer[]}
+ */
+function split(bytes) {
+  const packed = deflateSync(bytes, { level: constants.Z_BEST_SPEED })
+  const count = Math.ceil(packed.length / PART_BYTES)
+  return Array.from({ length: count }, (_, index) => {
+    const header = Buffer.alloc(HEADER_BYTES)
+    header.writeUInt32BE(index, 0)
+    header.writeUInt32BE(count, 4)
+    return Buffer.concat([header, packed.subarray(index * PART_BYTES, (index + 1) * PART_BYTES)])
+  })
+}
+
+/** Reverses `split`. A sender sends all parts of a message in a row. */
+class Joiner {
+  /** @type {Map<string, Buffer[]>} */
+  #unfinished = new Map()
+
+  /**
+   * Returns the bytes of a message at its last part, unless another part is missing.
+   * @param {string} sender
+   * @param {Buffer} part
+   * @returns {Buffer | undefined}
+   */
+  add(sender, part) {
+    const [index, count] = [part.readUInt32BE(0), part.readUInt32BE(4)]
+    if (index === 0) this.#unfinished.set(sender, [])
+    const parts = this.#unfinished.get(sender)
+    if (parts?.push(part.subarray(HEADER_BYTES)) !== count) return undefined
+    this.#unfinished.delete(sender)
+    return inflateSync(Buffer.concat(parts))
+  }
+
+  /**
+   * Drop the unfinished message of a sender, after a gap.
+   * @param {string} sender
+   */
+  forget(sender) {
+    this.#unfinished.delete(sender)
+  }
+}
+
+exports.Joiner = Joiner
+exports.encode = encode
+exports.split = split

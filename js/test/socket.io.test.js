@@ -1,0 +1,184 @@
+'use strict'
+// Tests of the adapter for Socket.IO. `make test-oldest` runs them with its oldest version too.
+
+const assert = require('node:assert/strict')
+const { spawn, spawnSync } = require('node:child_process')
+const { randomBytes, randomUUID } = require('node:crypto')
+const { once } = require('node:events')
+const { join } = require('node:path')
+const { test } = require('node:test')
+const { setTimeout } = require('node:timers/promises')
+const { serialize } = require('node:v8')
+const { Server } = require('socket.io')
+const { MessageType } = require('socket.io-adapter')
+const { io } = require('socket.io-client')
+const { Node } = require('../lib/index.js')
+const { createAdapter } = require('../lib/socket.io.js')
+const { TIMEOUT, tempDir } = require('./helpers.js')
+
+/** Start a server that never gives up on another one because of its heartbeats. */
+function serve(t, cluster = randomUUID(), options = {}) {
+  const adapter = createAdapter({ cluster, heartbeatTimeout: 3_600_000, ...options })
+  const server = new Server(0, { adapter })
+  t.after(() => server.close())
+  return server
+}
+
+/** Start a server in another process, where `code` finds it as `io`. */
+function serveElsewhere(t, options, code = '') {
+  const start = `const { createAdapter } = require('../lib/socket.io.js')
+    const adapter = createAdapter(${JSON.stringify(options)})
+    const io = new (require('socket.io').Server)(0, { adapter });`
+  const child = spawn(process.execPath, ['-e', start + code], { cwd: __dirname, stdio: 'inherit' })
+  t.after(() => child.kill())
+  return child
+}
+
+async function untilServers(server, count) {
+  while ((await server.sockets.adapter.serverCount()) !== count) await setTimeout(10)
+}
+
+async function serveTwo(t) {
+  const cluster = randomUUID()
+  const both = [serve(t, cluster), serve(t, cluster)]
+  for (const server of both) await untilServers(server, 2)
+  return both
+}
+
+/** Returns both ends of a new connection. */
+async function connect(t, server, name = '/') {
+  const address = `http://localhost:${server.httpServer.address().port}${name}`
+  const client = io(address, { transports: ['websocket'], forceNew: true })
+  t.after(() => client.close())
+  const [socket] = await once(server.of(name), 'connection')
+  return { client, socket }
+}
+
+const next = (emitter, event) => new Promise((resolve) => emitter.once(event, resolve))
+
+test('two servers share their rooms', async (t) => {
+  const [one, other] = await serveTwo(t)
+  const { client, socket } = await connect(t, other)
+  one.in(socket.id).socketsJoin(['room', 'elsewhere'])
+  one.in(socket.id).socketsLeave('elsewhere')
+  one.to('elsewhere').emit('line', 'unseen')
+  one.except('room').emit('line', 'unseen')
+  one.local.emit('line', 'unseen')
+  one.to('room').emit('line', [Buffer.of(1, 2), { secret: 1, toJSON: () => 'public' }])
+  assert.deepEqual(await next(client, 'line'), [Buffer.of(1, 2), 'public'])
+  one.in('room').disconnectSockets()
+  assert.equal(await next(client, 'disconnect'), 'io server disconnect')
+})
+
+test('a call has acted on the own clients when it returns', async (t) => {
+  const server = serve(t)
+  const { socket } = await connect(t, server)
+  const sent = []
+  socket.onAnyOutgoing((event) => sent.push(event))
+  server.to('room').emit('early')
+  server.socketsJoin('room')
+  server.to('room').emit('inside')
+  server.socketsLeave('room')
+  server.to('room').emit('late')
+  server.disconnectSockets()
+  assert.deepEqual([sent, socket.connected], [['inside'], false])
+})
+
+const REQUESTS = {
+  fetchSockets: (namespace) => namespace.timeout(TIMEOUT).fetchSockets(),
+  emitWithAck: (namespace) => namespace.timeout(TIMEOUT).emitWithAck('ask'),
+  serverSideEmitWithAck: (namespace) => namespace.serverSideEmitWithAck('ask'),
+}
+
+for (const [name, request] of Object.entries(REQUESTS)) {
+  test(`${name} in a new namespace waits for the other server`, async (t) => {
+    // Socket.IO never clears one timer of an acknowledgement, which would keep this process.
+    const setTimer = globalThis.setTimeout
+    t.mock.method(globalThis, 'setTimeout', (...all) => setTimer(...all).unref())
+    const [one, other] = await serveTwo(t)
+    const { client } = await connect(t, other, '/doc')
+    for (const end of [client, other.of('/doc')]) end.on('ask', (answer) => answer('here'))
+    other.serverSideEmit('opened')
+    await next(one, 'opened')
+    assert.equal((await request(one.of('/doc'))).length, 1)
+    assert.deepEqual(await request(one.of('/only-here')), [])
+  })
+}
+
+test('the first request of a server waits for its node', async (t) => {
+  const { waitReady } = Node.prototype
+  // A busy machine could exceed the adapter's timeout.
+  t.mock.method(Node.prototype, 'waitReady', function () {
+    return waitReady.call(this)
+  })
+  const cluster = randomUUID()
+  const first = serve(t, cluster)
+  await Promise.all([connect(t, first), untilServers(first, 1)])
+  assert.equal((await REQUESTS.fetchSockets(serve(t, cluster))).length, 1)
+})
+
+const ENDS = { exits: 'process.exit()', 'is killed': 'process.kill(process.pid, "SIGKILL")' }
+
+for (const [name, end] of Object.entries(ENDS)) {
+  test(`a request does not wait for a server that ${name}`, async (t) => {
+    const cluster = randomUUID()
+    const server = serve(t, cluster)
+    serveElsewhere(t, { cluster }, `io.on('end', () => ${end})`)
+    await untilServers(server, 2)
+    server.serverSideEmit('end')
+    assert.deepEqual(await REQUESTS.fetchSockets(server), [])
+    assert.equal(await server.sockets.adapter.serverCount(), 1)
+  })
+}
+
+test('the state file of a killed server names no server', async (t) => {
+  const [cluster, options] = [randomUUID(), { id: 'a', path: join(tempDir(t), 'state') }]
+  const code = `io.of('/doc'); ${ENDS['is killed']}`
+  await once(serveElsewhere(t, { cluster, ...options }, code), 'exit')
+  const [server, restarted] = [serve(t, cluster), serve(t, cluster, options)]
+  await untilServers(server, 2)
+  assert.equal(await server.of('/doc').adapter.serverCount(), 1)
+  await restarted.close()
+})
+
+test('a server that only sends heartbeats counts until its node leaves', async (t) => {
+  const cluster = randomUUID()
+  const server = serve(t, cluster)
+  await untilServers(server, 1)
+  const node = new Node(cluster)
+  t.after(() => node.close())
+  await node.waitSeen()
+  node.broadcast('socket.io//', serialize({ uid: 'old', nsp: '/', type: MessageType.HEARTBEAT }))
+  await untilServers(server, 2)
+  await node.close()
+  await untilServers(server, 1)
+})
+
+test('an answer and an event can be larger than a value', async (t) => {
+  const [one, other] = await serveTwo(t)
+  const { client, socket } = await connect(t, other)
+  socket.data = randomBytes(1_500_000)
+  const [{ data }] = await REQUESTS.fetchSockets(one)
+  assert.ok(data.equals(socket.data))
+  one.emit('large', data)
+  assert.ok(data.equals(await next(client, 'large')))
+})
+
+test('the parts of two messages do not mix after a gap', () => {
+  const { Joiner, split } = require('../lib/socket.io-codec.js')
+  const [joiner, bytes] = [new Joiner(), randomBytes(20_000)]
+  const [first, last] = split(bytes)
+  joiner.add('a', split(randomBytes(20_000))[0])
+  joiner.forget('a')
+  const results = [last, first, last].map((part) => joiner.add('a', part))
+  assert.deepEqual(results, [undefined, undefined, bytes])
+})
+
+test('an older socket.io-adapter fails at the import', () => {
+  const code = `const { Adapter } = require('socket.io-adapter')
+    require.cache[require.resolve('socket.io-adapter')].exports = { Adapter }
+    require('../lib/socket.io.js')`
+  const { stderr } = spawnSync(process.execPath, ['-e', code], { cwd: __dirname })
+  const oldest = require('../package.json').peerDependencies['socket.io-adapter'].slice(1)
+  assert.ok(stderr.includes(`needs socket.io-adapter ${oldest} or later`), String(stderr))
+})
