@@ -167,7 +167,8 @@ def connect_and_reset(address: Address, data: bytes) -> None:
 
 def connections() -> int:
     """Return the number of connections whose objects are still in memory."""
-    return sum(isinstance(held, asyncio.StreamReader) for held in gc.get_objects())
+    # `isinstance` would make Django load its lazy objects.
+    return sum(issubclass(type(held), asyncio.StreamReader) for held in gc.get_objects())
 
 
 @pytest.mark.usefixtures("without_collector")

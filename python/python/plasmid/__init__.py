@@ -10,7 +10,6 @@
             print(member.id, node.get("load", participant=member.id))
 
 Processes with the same cluster name find each other. `Node` explains how to connect machines.
-
 - `Node` joins a cluster, and lists each `Member`. `node.host` is a `Host`, which has more methods.
 - `SharedMap` is the type of `node.shared`, a map that every node may write.
 - `Changes`, `Messages`, `Totals`, `Live` and `LiveMembers` come from the methods with their names.

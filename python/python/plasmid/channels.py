@@ -1,142 +1,46 @@
-"""A channel layer for Django Channels. This module needs `pip install channels msgpack`."""
+"""A channel layer for Django Channels. This module needs `pip install 'plasmid[channels]'`."""
+
+from ._adapters import extras
+
+extras.require("channels")
 
 import asyncio
 import contextlib
+import functools
+import inspect
 import logging
-import os
 import threading
-import time
 import uuid
-from collections import deque
-from collections.abc import Callable
-from typing import Any
+import weakref
+from types import FrameType
+from typing import Any, cast
 
 import msgpack  # type: ignore[import-untyped]
+from channels.consumer import AsyncConsumer  # type: ignore[import-untyped]
 from channels.layers import BaseChannelLayer  # type: ignore[import-untyped]
 
+from ._adapters.channel_queues import Queues
+from ._adapters.node import MAX_WAIT, AdapterNode
 from ._messages import Messages
 from ._native import Node
-from .errors import ClosedError, TimedOutError
 
 __all__ = ["ChannelLayer"]
 
 _PREFIX = "channels/"
-_READY_TIMEOUT = 20.0
 _log = logging.getLogger("plasmid")
-
-
-class _Channels:
-    """The queues and the groups of one process. Any thread can use them."""
-
-    def __init__(self, capacity: Callable[[str], int], expiry: float, group_expiry: float) -> None:
-        self.token = uuid.uuid4().hex
-        self._capacity, self._expiry, self._group_expiry = capacity, expiry, group_expiry
-        self._lock = threading.Lock()
-        # Each message and each member of a group has the time at which it expires.
-        self._queues: dict[str, deque[tuple[float, bytes]]] = {}
-        self._groups: dict[str, dict[str, float]] = {}
-        self._waiting: dict[str, dict[asyncio.Event, asyncio.AbstractEventLoop]] = {}
-        # The channels without an owner that this process has read.
-        self._named: set[str] = set()
-        self._sweeps_at, self._is_closed = 0.0, False
-
-    def is_own(self, channel: str) -> bool:
-        return f".{self.token}!" in channel
-
-    def is_read_here(self, channel: str) -> bool:
-        return "!" not in channel or self.is_own(channel)
-
-    def apply(self, verb: str, name: str, body: bytes) -> None:
-        with self._lock:
-            now = time.monotonic()
-            self._sweep(now)
-            if verb == "send" and self.is_read_here(name):
-                self._put(name, body, now)
-            elif verb == "group":
-                for channel, end in self._groups.get(name, {}).items():
-                    if end > now:
-                        self._put(channel, body, now)
-            elif verb == "add" and self.is_read_here(body.decode()):
-                self._groups.setdefault(name, {})[body.decode()] = now + self._group_expiry
-            elif verb == "discard":
-                self._groups.get(name, {}).pop(body.decode(), None)
-            elif verb == "flush":
-                self._queues, self._groups = {}, {}
-
-    def _put(self, channel: str, body: bytes, now: float) -> None:
-        queue = self._queues.setdefault(channel, deque())
-        if len(queue) < self._capacity(channel):
-            queue.append((now + self._expiry, body))
-        elif self.is_own(channel) or channel in self._named:
-            _log.warning("the channel %r is full, and drops a message", channel)
-        if len(queue) == 1:
-            self._wake(channel)
-
-    def _wake(self, channel: str) -> None:
-        for event, loop in self._waiting.get(channel, {}).items():
-            # The loop may be closed.
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(event.set)
-
-    def _sweep(self, now: float) -> None:
-        """Free what has expired."""
-        if now < self._sweeps_at:
-            return
-        self._sweeps_at = now + self._expiry / 4
-        for queue in self._queues.values():
-            while queue and queue[0][0] <= now:
-                queue.popleft()
-        self._queues = {name: queue for name, queue in self._queues.items() if queue}
-        self._groups = {
-            group: alive
-            for group, members in self._groups.items()
-            if (alive := {channel: end for channel, end in members.items() if end > now})
-        }
-
-    def close(self) -> None:
-        with self._lock:
-            self._is_closed = True
-            for channel in self._waiting:
-                self._wake(channel)
-
-    def _take(self, channel: str) -> bytes | None:
-        with self._lock:
-            while queue := self._queues.get(channel):
-                end, body = queue.popleft()
-                if end > time.monotonic():
-                    return body
-            if self._is_closed:
-                raise ClosedError("the channel layer is closed")
-            return None
-
-    async def receive(self, channel: str) -> bytes:
-        event = asyncio.Event()
-        with self._lock:
-            self._waiting.setdefault(channel, {})[event] = asyncio.get_running_loop()
-            if "!" not in channel:
-                self._named.add(channel)
-        try:
-            while (body := self._take(channel)) is None:
-                await event.wait()
-                event.clear()
-            return body
-        finally:
-            with self._lock:
-                del self._waiting[channel][event]
-                if not self._waiting[channel]:
-                    del self._waiting[channel]
 
 
 class _Worker:
     """The node of one process. A thread reads it, because Django uses many event loops."""
 
-    def __init__(self, node: Node[bytes], channels: _Channels) -> None:
-        self.node, self.channels, self.pid = node, channels, os.getpid()
-        self._token = channels.token.encode()
+    def __init__(self, layer: "ChannelLayer", node: Node[bytes]) -> None:
+        # `layer` is a weak proxy. A bound method of it would keep the layer and its node for good.
+        self.queues = Queues(
+            lambda name: layer.get_capacity(name), layer.expiry, layer.group_expiry
+        )
+        self._node, self._token = node, self.queues.token.encode()
         messages = node.messages(_PREFIX)
         threading.Thread(target=self._read, args=[messages], name="plasmid", daemon=True).start()
-        with contextlib.suppress(TimedOutError):
-            node.wait_ready(_READY_TIMEOUT)
 
     def _read(self, messages: Messages[bytes]) -> None:
         for message in messages:
@@ -146,15 +50,16 @@ class _Worker:
             elif not message.value.startswith(self._token):
                 topic = message.topic.decode(errors="replace").removeprefix(_PREFIX)
                 verb, _, name = topic.partition("/")
-                with contextlib.suppress(UnicodeDecodeError):
-                    self.channels.apply(verb, name, message.value[len(self._token) :])
-        self.channels.close()
+                # Any member can write to this topic, and the layer can be gone.
+                with contextlib.suppress(UnicodeDecodeError, ReferenceError):
+                    self.queues.apply(verb, name, message.value[len(self._token) :])
+        self.queues.close()
 
     def publish(self, verb: str, name: str, body: bytes, channel: str = "") -> None:
         """Apply an event here at once, and elsewhere unless it is about an own `channel`."""
-        if not self.channels.is_own(channel):
-            self.node.broadcast(f"{_PREFIX}{verb}/{name}", self._token + body)
-        self.channels.apply(verb, name, body)
+        if not self.queues.is_own(channel):
+            self._node.broadcast(f"{_PREFIX}{verb}/{name}", self._token + body)
+        self.queues.apply(verb, name, body)
 
 
 class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
@@ -164,6 +69,11 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
     """
 
     extensions = ("groups", "flush")
+
+    if not hasattr(BaseChannelLayer, "require_valid_group_name"):
+        # Channels up to 4.2.0 has other names for these.
+        require_valid_channel_name = BaseChannelLayer.valid_channel_name
+        require_valid_group_name = BaseChannelLayer.valid_group_name
 
     def __init__(
         self,
@@ -176,41 +86,32 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
     ) -> None:
         super().__init__(expiry=expiry, capacity=capacity)
         self.channel_capacity = self.compile_capacities(channel_capacity or {})
-        self.group_expiry, self._cluster, self._options = group_expiry, cluster, options
-        self._worker: _Worker | None = None
-        # A child must not wait for a lock that a thread of its parent has held.
-        self._locks: dict[int, threading.Lock] = {}
-
-    def _start(self) -> _Worker:
-        with self._locks.setdefault(os.getpid(), threading.Lock()):
-            if not self._worker or self._worker.pid != os.getpid():
-                node = Node.from_env(self._cluster, encoding="bytes", **self._options)
-                channels = _Channels(self.get_capacity, self.expiry, self.group_expiry)
-                self._worker = _Worker(node, channels)
-            return self._worker
-
-    async def _started(self) -> _Worker:
-        if self._worker and self._worker.pid == os.getpid():
-            return self._worker
-        return await asyncio.to_thread(self._start)
+        self.group_expiry = group_expiry
+        attach = functools.partial(_Worker, cast("ChannelLayer", weakref.proxy(self)))
+        # A job that sends and ends before it has found its cluster would lose the message.
+        self._node = AdapterNode(cluster, options, attach, patience=MAX_WAIT)
 
     async def new_channel(self, prefix: str = "specific") -> str:
-        return f"{prefix}.{(await self._started()).channels.token}!{uuid.uuid4().hex}"
+        queues = (await self._node.view_async()).queues
+        channel = f"{prefix}.{queues.token}!{uuid.uuid4().hex}"
+        if _starts_a_consumer(inspect.currentframe()) and (task := asyncio.current_task()):
+            task.add_done_callback(lambda _: queues.free(channel))
+        return channel
 
     async def send(self, channel: str, message: dict[str, Any]) -> None:
         self.require_valid_channel_name(channel)
-        (await self._started()).publish("send", channel, msgpack.packb(message), channel)
+        (await self._node.view_async()).publish("send", channel, msgpack.packb(message), channel)
 
     async def receive(self, channel: str) -> Any:
         self.require_valid_channel_name(channel)
-        channels = (await self._started()).channels
-        if not channels.is_read_here(channel):
+        queues = (await self._node.view_async()).queues
+        if not queues.is_read_here(channel):
             raise ValueError(f"the channel {channel!r} belongs to another process")
-        return msgpack.unpackb(await channels.receive(channel), strict_map_key=False)
+        return msgpack.unpackb(await queues.receive(channel), strict_map_key=False)
 
     async def group_send(self, group: str, message: dict[str, Any]) -> None:
         self.require_valid_group_name(group)
-        (await self._started()).publish("group", group, msgpack.packb(message))
+        (await self._node.view_async()).publish("group", group, msgpack.packb(message))
 
     async def group_add(self, group: str, channel: str) -> None:
         await self._change_group("add", group, channel)
@@ -221,13 +122,24 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
     async def _change_group(self, verb: str, group: str, channel: str) -> None:
         self.require_valid_group_name(group)
         self.require_valid_channel_name(channel)
-        (await self._started()).publish(verb, group, channel.encode(), channel)
+        (await self._node.view_async()).publish(verb, group, channel.encode(), channel)
 
     async def flush(self) -> None:
-        (await self._started()).publish("flush", "", b"")
+        (await self._node.view_async()).publish("flush", "", b"")
 
     async def close(self) -> None:
         """Close the node of this process. The next use starts another one."""
-        worker, self._worker = self._worker, None
-        if worker and worker.pid == os.getpid():
-            await asyncio.to_thread(worker.node.close)
+        await asyncio.to_thread(self._node.close)
+
+
+def _starts_a_consumer(frame: FrameType | None) -> bool:
+    """Return whether this call of `new_channel` makes the own channel of a consumer.
+
+    Channels does not tell a layer when a consumer ends, but its task ends too. Other channels can
+    outlive the task that made them. A cancelled `receive` proves nothing, as a timeout causes one.
+    """
+    while frame and frame.f_code.co_name == "new_channel":
+        frame = frame.f_back
+    if not frame or frame.f_code.co_name != "__call__":
+        return False
+    return isinstance(frame.f_locals.get("self"), AsyncConsumer)

@@ -1,34 +1,46 @@
 """A storage for the package `limits`, which Flask-Limiter and slowapi use.
 
-Importing this module registers the address `plasmid://CLUSTER`. It needs `pip install limits`.
+Importing this module registers the address `plasmid://CLUSTER`.
+It needs `pip install 'plasmid[limits]'`.
 """
 
-import contextlib
+from ._adapters import extras
+
+extras.require("limits")
+
 import hashlib
 import math
-import os
-import threading
 import time
 import urllib.parse
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from limits.errors import ConfigurationError
-from limits.storage import SlidingWindowCounterSupport, Storage
-from limits.storage.base import TimestampedSlidingWindow
+from limits.storage import Storage, base
 
-from ._native import Node, Totals
-from .errors import Error, TimedOutError
+from ._adapters.node import AdapterNode
+from ._native import Totals
+from .errors import Error
 
 __all__ = ["PlasmidStorage"]
 
 _PREFIX = "limits/"
-_READY_TIMEOUT = 20.0
+
+# The seconds in which a new node must find its cluster. Hits add up if it does so later.
+_PATIENCE = 1.0
 
 # A client can choose a part of a key, so a long one is hashed.
 _MAX_KEY_BYTES = 200
 
+# The sliding-window counter exists since limits 4.1.
+if TYPE_CHECKING or hasattr(base, "SlidingWindowCounterSupport"):
 
-class PlasmidStorage(Storage, SlidingWindowCounterSupport, TimestampedSlidingWindow):
+    class _SlidingWindow(base.SlidingWindowCounterSupport, base.TimestampedSlidingWindow):
+        pass
+else:
+    _SlidingWindow = object
+
+
+class PlasmidStorage(Storage, _SlidingWindow):
     """Keeps the counts of the fixed window and of the sliding-window counter in totals.
 
     The options are those of `plasmid.Node.from_env`. The node starts at once, so that an idle
@@ -46,41 +58,26 @@ class PlasmidStorage(Storage, SlidingWindowCounterSupport, TimestampedSlidingWin
             raise ConfigurationError(
                 f"{uri!r} must be plasmid://CLUSTER: pass all else as options of the storage"
             )
-        self._cluster, self._options = urllib.parse.unquote(address.netloc) or "limits", options
-        # Each of these belongs to the process with an id. A child must not use its parent's.
-        self._nodes: dict[int, Node[bytes]] = {}
-        self._ready: dict[int, Totals[bytes]] = {}
-        self._locks: dict[int, threading.Lock] = {}
-        self._start(os.getpid())
-
-    def _start(self, pid: int) -> Node[bytes]:
-        with self._locks.setdefault(pid, threading.Lock()):
-            if pid not in self._nodes:
-                self._nodes[pid] = Node.from_env(self._cluster, encoding="bytes", **self._options)
-            return self._nodes[pid]
+        cluster = urllib.parse.unquote(address.netloc) or "limits"
+        self._node = AdapterNode(cluster, options, lambda node: node.totals(_PREFIX), _PATIENCE)
+        self._node.start()
 
     def _totals(self) -> Totals[bytes]:
-        pid = os.getpid()
-        totals = self._ready.get(pid)
-        if totals is None:
-            node = self._start(pid)
-            with contextlib.suppress(TimedOutError):
-                node.wait_ready(_READY_TIMEOUT)
-            totals = self._ready[pid] = node.totals(_PREFIX)
-        return totals
+        return self._node.view()
 
     def close(self) -> None:
         """Close the node of this process, which hands its counts over. An ordinary exit does so."""
-        self._ready.pop(os.getpid(), None)
-        node = self._nodes.pop(os.getpid(), None)
-        if node is not None:
-            node.close()
+        self._node.close()
 
     @property
     def base_exceptions(self) -> type[Exception]:
         return Error
 
-    def incr(self, key: str, expiry: int, amount: int = 1) -> int:
+    def incr(self, key: str, expiry: int, amount: int = 1, *, elastic_expiry: bool = False) -> int:
+        if elastic_expiry:
+            raise NotImplementedError(
+                "plasmid:// cannot extend a window: use the strategy 'fixed-window'"
+            )
         return self._totals().add(_name(key), amount, math.ceil(expiry * 1000))
 
     def get(self, key: str) -> int:
@@ -138,5 +135,5 @@ def _name(key: str) -> bytes:
 def _windows(key: str, expiry: int) -> tuple[bytes, bytes, float]:
     """Return the names of the previous and the current window, and the seconds left in that."""
     now = time.time()
-    previous, current = TimestampedSlidingWindow.sliding_window_keys(key, expiry, now)
+    previous, current = _SlidingWindow.sliding_window_keys(key, expiry, now)
     return _name(previous), _name(current), expiry - now % expiry

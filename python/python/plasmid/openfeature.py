@@ -1,4 +1,8 @@
-"""A provider for OpenFeature's SDK. This module needs `pip install openfeature-sdk`."""
+"""A provider for OpenFeature's SDK. This module needs `pip install 'plasmid[openfeature]'`."""
+
+from ._adapters import extras
+
+extras.require("openfeature")
 
 import contextlib
 import json
@@ -22,6 +26,9 @@ _Object = Sequence[Any] | Mapping[str, Any]
 
 # The seconds after which the provider's thread looks whether it must end.
 _PATIENCE = 1.0
+
+# The oldest SDK has no constant for this reason.
+_STALE = getattr(Reason, "STALE", "STALE")
 
 
 class Provider(AbstractProvider):
@@ -118,7 +125,7 @@ class Provider(AbstractProvider):
         if value is not None and not self._is_decoded:
             value = _decode(_text(value), str in types)
         if type(value) in types:
-            reason = Reason.STALE if self._is_stale else Reason.STATIC
+            reason = _STALE if self._is_stale else Reason.STATIC
             return FlagResolutionDetails(value, reason=reason)
         if value is not None:
             code, text = ErrorCode.TYPE_MISMATCH, f"{key!r} has the type {type(value).__name__}"

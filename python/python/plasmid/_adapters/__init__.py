@@ -1,0 +1,1 @@
+"""The private parts of the adapters. None of them imports a framework."""
