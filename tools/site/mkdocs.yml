@@ -29,6 +29,7 @@ nav:
       - docs/keys.md
       - docs/messages.md
       - docs/totals.md
+      - docs/adapters.md
       - docs/lifecycle.md
       - docs/recipes.md
       - docs/deploy.md
