@@ -11,6 +11,8 @@ _NEED_LINUX = {
     "test_node.py::test_a_node_finds_seeds": "the address 127.0.0.2",
 }
 _NEED_UNIX = {
+    "test_adapter_servers.py": "servers that fork",
+    "test_adapters.py::test_a_raised_signal": "signals",
     "test_aio.py::test_failed_connections": "a server that survives a reset before its accept",
     "test_durable_files.py": "resource limits, fork and symbolic links",
     "test_greenlets.py": "signals, gevent and eventlet",

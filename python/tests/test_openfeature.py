@@ -33,8 +33,12 @@ def test_the_provider_follows_the_life_of_its_node(cluster: str) -> None:
     client.add_handler(ProviderEvent.PROVIDER_CONFIGURATION_CHANGED, changed.put)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         node = plasmid.Node(cluster, seeds=[f":{silent.getsockname()[1]}"], encoding="json")
-        with pytest.raises(ProviderNotReadyError):
-            api.set_provider_and_wait(Provider(node, timeout=0))
+        if hasattr(api, "set_provider_and_wait"):
+            with pytest.raises(ProviderNotReadyError):
+                api.set_provider_and_wait(Provider(node, timeout=0))
+        else:
+            api.set_provider(Provider(node, timeout=0))
+            assert client.get_provider_status() == ProviderStatus.ERROR
         assert client.get_boolean_details("sale", False).error_code == ErrorCode.PROVIDER_NOT_READY
     with node:
         wait_until(lambda: client.get_provider_status() == ProviderStatus.READY)
@@ -56,7 +60,7 @@ def test_a_provider_emits_nothing_after_its_shutdown(
     monkeypatch.setattr("plasmid.openfeature._PATIENCE", TIMEOUT)
     host, events = plasmid.Host("a"), queue.Queue[Any]()
     provider, others = Provider(host, ""), set(threading.enumerate())
-    provider.attach(lambda _provider, event, _details: events.put(event))
+    monkeypatch.setattr(provider, "emit", lambda event, _details: events.put(event))
     provider.initialize(EvaluationContext())
     (thread,) = set(threading.enumerate()) - others
     host.shared["sale"] = "on"

@@ -11,7 +11,7 @@ rust-suites := test-library test-engine test-behaviour test-c test-units
 suites := test-python $(rust-suites) test-js test-go test-demo
 long-suites := test-chaos test-simulations test-random test-python-deep test-power test-wasm \
 	test-free-threaded test-go-deep test-page test-toolchains test-js-memory test-loom \
-	check-platforms docs
+	test-oldest check-platforms docs
 deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
 compat-parts := python js c rust cluster stored browser go demo fleet directories command agent \
 	totals messages workers races
@@ -123,7 +123,7 @@ endif
 
 # On WebAssembly, all files of tests run except these. All their tests need a node, or they run
 # elsewhere. js/test/wasm/native-only.js lists the single tests that do not apply.
-not-on-wasm := environment exit generated node package page runtimes start %.browser
+not-on-wasm := environment exit generated node package page runtimes socket.io start %.browser
 all-on-wasm := $(filter-out $(not-on-wasm),$(basename $(basename $(notdir \
 	$(wildcard js/test/*.test.js)))))
 
@@ -286,6 +286,30 @@ test-c-deep: test-programs
 
 test-python-deep: extension $(VENV)/served recordings
 	$(isolated) $(BIN)/python -m pytest -q -m deep
+
+# The adapters with the oldest frameworks that they support. The other suites have the newest.
+oldest := $(CURDIR)/target/oldest
+oldest-socket-io := socket.io@4.7.5 socket.io-client@4.7.5 socket.io-adapter@2.5.5
+
+$(oldest)/python/installed: python/requirements-oldest.txt $(VENV)/checked
+	rm -rf $(@D)
+	$(BIN)/python $(PIP) --no-deps --target $(@D) -r $<
+	touch $@
+
+$(oldest)/node_modules: tools/make/tests.mk
+	npm install --prefix $(oldest) --no-audit --no-fund --loglevel=error -E $(oldest-socket-io)
+	touch $@
+
+test-oldest: extension $(oldest)/python/installed $(if $(NODE),examples-js $(oldest)/node_modules)
+	PYTHONPATH=$(oldest)/python $(isolated) $(BIN)/python -m pytest -q \
+		$(patsubst %,python/tests/test_%.py,adapters channels openfeature)
+ifdef NODE
+	rm -rf $(oldest)/js && mkdir $(oldest)/js
+	cp -R $(addprefix js/,lib prebuilt test package.json) $(oldest)/js
+	$(node-test) $(oldest)/js/test/socket.io.test.js
+else
+	@echo "SKIPPED: the tests of the npm package, because Node.js is not installed"
+endif
 
 # Free-threaded Python has its own ABI. In the common target directory, the two builds of the
 # extension would replace each other.

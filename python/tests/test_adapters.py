@@ -1,0 +1,126 @@
+"""What the adapters share: the start and the end of their node, and their supported versions."""
+
+import importlib.metadata
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from common import ROOT, TIMEOUT, wait_until
+from limits.strategies import STRATEGIES, FixedWindowRateLimiter
+from limits.util import parse
+
+import plasmid
+from plasmid._adapters.extras import OLDEST
+from plasmid.limits import PlasmidStorage
+
+PACKAGES = [(extra, *package) for extra in OLDEST for package in OLDEST[extra].items()]
+
+
+@pytest.mark.parametrize(("extra", "package", "oldest"), PACKAGES)
+def test_the_oldest_version_is_declared_tested_and_documented(
+    extra: str, package: str, oldest: str
+) -> None:
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    assert f"{package}>={oldest}" in project["optional-dependencies"][extra]
+    assert f"\n{package}=={oldest}." in (ROOT / "python/requirements-oldest.txt").read_text()
+    assert f"`{package}` {oldest}" in (ROOT / "docs/adapters.md").read_text("utf-8")
+
+
+@pytest.mark.parametrize(
+    ("extra", "package", "version"),
+    [
+        ("channels", "channels", "3.0.5"),
+        ("limits", "limits", "3.9.0"),
+        ("openfeature", "openfeature-sdk", "0.6.1"),
+    ],
+)
+def test_an_older_version_fails_at_the_import(
+    extra: str, package: str, version: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(importlib.metadata, "version", {package: version}.get)
+    monkeypatch.delitem(sys.modules, f"plasmid.{extra}", raising=False)
+    with pytest.raises(ImportError, match=f"needs {package} .* or later, but {version} is"):
+        importlib.import_module(f"plasmid.{extra}")
+
+
+def test_the_storage_counts_with_the_strategies_of_the_installed_version(cluster: str) -> None:
+    storage = PlasmidStorage(f"plasmid://{cluster}")
+    for name in STRATEGIES.keys() & {"fixed-window", "sliding-window-counter"}:
+        limiter, limit = STRATEGIES[name](storage), parse("3/year")
+        assert [limiter.hit(limit, name, cost=cost) for cost in (2, 1, 1)] == [True, True, False]
+        assert limiter.get_window_stats(limit, name).remaining == 0
+    assert storage.incr("key", 3600, 2, elastic_expiry=False) == 2
+    with pytest.raises(NotImplementedError, match="fixed-window"):
+        storage.incr("key", 3600, elastic_expiry=True)
+    storage.close()
+
+
+class Searching:
+    """A node that never gets ready, with a clock that only its waits advance."""
+
+    def __init__(self, loads_for: float) -> None:
+        self.now, self._loads_for = 0.0, loads_for
+        host = plasmid.Host("a")
+        self.totals, self.close = host.totals, host.close
+
+    def stats(self) -> dict[str, int]:
+        return {"behind_members": int(self.now < self._loads_for)}
+
+    def wait_ready(self, timeout: float) -> bool:
+        self.now += timeout
+        raise plasmid.TimedOutError
+
+
+@pytest.mark.parametrize(
+    ("first_hit", "loads_for", "answer"), [(0, 0, 1), (3, 0, 3), (0, 5, 5), (0, 99, 20)]
+)
+def test_after_the_first_second_a_hit_waits_only_for_counts_that_are_arriving(
+    first_hit: float, loads_for: float, answer: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    node = Searching(loads_for)
+    nodes = SimpleNamespace(from_env=lambda *_, **__: node)
+    monkeypatch.setattr("plasmid._adapters.node.Node", nodes)
+    monkeypatch.setattr("plasmid._adapters.node.time", SimpleNamespace(monotonic=lambda: node.now))
+    storage = PlasmidStorage()
+    node.now = first_hit
+    assert [storage.incr("key", 60) for _ in range(2)] == [1, 2]
+    assert node.now == pytest.approx(answer, abs=0.15)
+
+
+def test_hits_beside_a_silent_seed_add_up(cluster: str) -> None:
+    limit = parse("9/day")
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        seeds = [f":{silent.getsockname()[1]}"]
+        both = [PlasmidStorage(f"plasmid://{cluster}", seeds=seeds) for _ in range(2)]
+        assert all(FixedWindowRateLimiter(storage).hit(limit) for storage in both)
+        wait_until(lambda: [storage.get(limit.key_for()) for storage in both] == [2, 2])
+    for storage in both:
+        storage.close()
+
+
+RAISES = """
+import signal, sys, uvicorn, plasmid.limits
+storage = plasmid.limits.PlasmidStorage(sys.argv[1], data_dir=sys.argv[2])
+before = storage._node.start()
+assert signal.signal(signal.SIGTERM, lambda *_: print("handled")) == signal.SIG_DFL
+signal.raise_signal(signal.SIGTERM)
+assert storage._node.start() is before
+print(storage.incr("key", 3600))
+signal.signal(signal.SIGTERM, signal.SIG_DFL)
+signal.raise_signal(signal.SIGTERM)
+"""
+
+
+def test_a_raised_signal_keeps_its_effect_and_closes_the_node_if_it_is_fatal(
+    cluster: str, tmp_path: Path
+) -> None:
+    command = [sys.executable, "-uc", RAISES, f"plasmid://{cluster}", os.fspath(tmp_path)]
+    for count in (1, 2):
+        done = subprocess.run(command, stdout=subprocess.PIPE, text=True, timeout=TIMEOUT)
+        assert (done.returncode, done.stdout) == (-signal.SIGTERM, f"handled\n{count}\n")
