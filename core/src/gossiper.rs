@@ -219,7 +219,7 @@ impl Gossiper {
     /// confirmed the host's whole state, or when nobody is left to tell.
     ///
     /// Give the wait a deadline. A host that has written shared keys, totals or messages also
-    /// waits for its failed members and its silent seeds, because it may be the one that is cut off.
+    /// waits for its failed members and its silent seeds, because it may itself be cut off.
     pub fn has_left(&self, host: &Host) -> bool {
         let may_be_cut_off = self.members.has_failed_ones() || !self.seeds.have_answered();
         let is_last = self.members.is_alone(host)

@@ -65,7 +65,8 @@ impl Start {
             return if run_us < steady_us { Verdict::Old } else { in_doubt };
         };
 
-        let start_us = wall_us.min(now.wall_us.saturating_sub(run_us)).saturating_sub(CLOCK_ERROR_US);
+        let start_us =
+            wall_us.min(now.wall_us.saturating_sub(run_us)).saturating_sub(CLOCK_ERROR_US);
         let ahead_us = clock.now_us.saturating_sub(now.wall_us);
         let behind_us = now.wall_us.saturating_sub(clock.now_us);
         // The sender also seems ahead if this host has not ticked lately.

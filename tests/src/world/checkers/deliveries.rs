@@ -179,7 +179,7 @@ impl Checker for Deliveries {
                     at,
                     readers
                         .flat_map(|(_, reader)| &reader.owed)
-                        .find(|post| self.has_trace(at, &self.posts[**post])),
+                        .find(|post| self.has_trace(at, **post)),
                 );
                 self.spread = self.posts.len();
                 self.idle_since_ms.get_or_insert(world.now_ms);
@@ -238,15 +238,17 @@ impl Deliveries {
     }
 
     /// Whether the process at `at` can find out that it may lack a message.
-    fn has_trace(&self, at: usize, post: &Post) -> bool {
+    fn has_trace(&self, at: usize, number: usize) -> bool {
+        let post = &self.posts[number];
         let (generation, version) = post.position;
         let seen =
             |process: &Process| process.seen.get(&(post.sender.clone(), generation)).copied();
         // A file keeps only the departure of a process that has left.
-        let has_left = self.processes[post.process].has_left;
-        let is_witness = |it: &Process| seen(it) >= Some(version) && (!has_left || it.started_ms <= post.sent_ms);
-        !has_left && seen(self.process(at)).is_some()
-            || self.running.values().any(|it| is_witness(&self.processes[*it]))
+        if self.processes[post.process].has_left {
+            return self.readers.values().any(|reader| reader.taken.contains(&number));
+        }
+        seen(self.process(at)).is_some()
+            || self.running.values().any(|it| seen(&self.processes[*it]) >= Some(version))
     }
 
     fn on_post(&mut self, world: &World, post: Post) {
