@@ -58,6 +58,9 @@ type Options struct {
 	// WritesPerMinute is how often a program without a node would like to write. It turns on flow
 	// control. See [Host.WriteDelay].
 	WritesPerMinute uint64
+	// KeepMessages is how long a sender keeps its messages for the members that lack them. The
+	// default is 20 s. Give all members the same time.
+	KeepMessages time.Duration
 
 	// More sets any option of the library by name, such as "value_bytes": "4MiB". It overrides the
 	// fields above. An unknown name is an error.
@@ -91,6 +94,9 @@ func (o *Options) byName() map[string]string {
 	}
 	if o.WritesPerMinute != 0 {
 		all["writes_per_minute"] = strconv.FormatUint(o.WritesPerMinute, 10)
+	}
+	if o.KeepMessages != 0 {
+		all["keep_messages_ms"] = strconv.FormatUint(uint64(millis(o.KeepMessages)), 10)
 	}
 	if o.FailureTimeout != 0 {
 		all["failure_timeout_ms"] = strconv.FormatUint(uint64(millis(o.FailureTimeout)), 10)

@@ -187,7 +187,7 @@ class Bus {
 
   /** @param {string} sender */
   #onGap(sender) {
-    warn(`messages of ${inspect(sender)} may be lost`)
+    warn(`messages of ${sender ? inspect(sender) : 'any member'} may be lost`)
     this.#joiner.forget(sender)
     this.#namespaces.forEach((all) => all.forEach((one) => one.onGap()))
   }

@@ -19,7 +19,7 @@ PULL, DELTA, MORE, WANT, DIGEST, SKETCH = 1, 3, 4, 5, 7, 9
 CATCH_UP, FRAGMENTS, HEARD, ACKED, REFUSED = 11, 13, 16, 18, 20
 PADDING, FEATURES, PUSH, TIME, QUESTION, RECEIPT = 22, 24, 26, 28, 30, 32
 LEDGER, OBJECTIONS, DOUBTS, NOTICE, INVITATION, SCOPE, RATES = 34, 36, 38, 40, 42, 44, 46
-LASTING, UNHEARD, SWEPT, CALL = 48, 50, 52, 54
+LASTING, UNHEARD, SWEPT, CALL, AGES = 48, 50, 52, 54, 56
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -945,6 +945,19 @@ def decode_call(reader, _message):
     return {"token": token, "lacks": next((it for it in counts if it < 1 << 16), None)}
 
 
+def decode_ages(reader, _message):
+    uptime, acquaintance, lines = reader.varint(), reader.varint(), []
+    while reader.rest:
+        line = {"short": hex64(reader.u64())}
+        line |= {name: reader.varint() for name in ("clock", "lag", "steady")}
+        if reader.byte():
+            line["origin"] = hex64(reader.u64())
+            line |= {name: reader.varint() for name in ("generation", "number", "time", "version")}
+            line["id"] = reader.bytes().hex()
+        lines.append(line)
+    return {"uptime": uptime - 1 if uptime else None, "acquaintance": acquaintance, "lines": lines}
+
+
 # The sections whose body cannot make a message malformed. `decode` lists them under "skipped".
 LENIENT = {
     PADDING: lambda reader, _: {"length": len(reader.rest)},
@@ -964,6 +977,7 @@ LENIENT = {
     UNHEARD: lambda reader, _: valid_lines(reader, lambda it: hex64(it.u64()), 8192),
     SWEPT: lambda reader, _: {"first": hex64(reader.u64()), "next": hex64(reader.u64() & -STEP)},
     CALL: decode_call,
+    AGES: decode_ages,
 }
 
 

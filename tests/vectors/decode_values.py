@@ -19,6 +19,7 @@ from decode import Malformed, Reader, decode
 Json = dict[str, Any]
 
 MARKER = b"\0plasmidlast"
+HEADER = b"\0plasmidfrom"
 RESERVED = re.compile(rb"\0plasmid[0-9a-v]{4}")
 KEY = re.compile(rb"(.*)#([0-9a-f]{16})", re.DOTALL)
 NUMBERS = re.compile(rb"(N) (N) (N) (-?N) (N) (N)(?: N)*".replace(b"N", rb"\d{1,19}"))
@@ -66,10 +67,11 @@ def envelopes(delta: Json) -> Iterator[Envelope]:
 def read_messages(delta: Json, own_id: bytes) -> Iterator[Json]:
     """Yield what a reader of all topics gets from a sender that is new to its host."""
     last, sender = (0, 0), delta["id"]
+    has_header = any(key == HEADER for key, _ in own_keys(delta))
     for generation, number, _, content in envelopes(delta):
         if (generation, number) <= last:
             continue
-        known = last[1] if generation == last[0] else 0
+        known = last[1] if has_header or generation == last[0] else 0
         last = generation, number
         if known < (number - 1 if content else number):
             yield {"kind": "gap", "sender": sender, "topic": "", "value": ""}

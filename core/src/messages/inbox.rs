@@ -117,11 +117,10 @@ impl Inbox {
         may_be_long_gone: bool,
     ) {
         let now = view.moment();
-        if self.recent.get(&short).is_some_and(|it| it.stage > Stage::Running) {
-            return;
-        }
         if view.at(short).is_some_and(|copy| copy.status == Status::Present && !copy.is_running()) {
             self.failed_us = Some(now.uptime_us);
+        } else if self.recent.get(&short).is_some_and(|it| it.stage > Stage::Running) {
+            return;
         }
         if !may_be_long_gone {
             self.report(id);

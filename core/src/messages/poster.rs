@@ -104,7 +104,11 @@ impl Poster {
         // A receiver must get the header before any stamp, so it changes only without messages.
         if !has_marker || written != op.value && !self.has_messages() {
             data.writer().write_all(&[op])?;
-            self.slots = Slots::default();
+            if self.last.number == 0 {
+                self.last =
+                    Stamp { generation: data.own().generation, number: 0, sent_us: now.wall_us };
+            }
+            (self.slots, self.stage) = Default::default();
             self.mark(data, Stage::Running)?;
         }
         Ok(own)

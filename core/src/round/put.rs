@@ -10,10 +10,14 @@ use crate::wire::ages::AgeLine;
 use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
+use crate::wire::reserved::changes_slot;
 use crate::wire::varint;
 
 /// An upper bound on the size of a participant delta without its id, entries and keep list.
 const HEAD_LEN: usize = 64;
+
+/// The number of updates that show whether a map has a backlog of messages.
+const LOOK_AHEAD: usize = 64;
 
 /// The keep list in a participant delta.
 #[derive(Debug, Default)]
@@ -52,6 +56,11 @@ impl<'a> Missing<'a> {
 
     fn age_len(&self) -> usize {
         self.age.as_deref().map_or(0, AgeLine::len)
+    }
+
+    /// Whether messages between members come soon among the updates. Those of others go first.
+    pub(super) fn is_backlog(&self) -> bool {
+        self.age.is_some() && self.updates.clone().take(LOOK_AHEAD).any(|it| changes_slot(&it))
     }
 
     /// Returns the line that the message needs for the updates that were put into it.

@@ -103,9 +103,15 @@ pub(crate) fn select(
 fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     random::shuffle(rng, missing);
     if order.ordering == Ordering::Depth {
+        // Messages go last in half of the datagrams, so neither they nor the keys starve.
+        let are_keys_first = missing.iter().any(Missing::is_backlog) && rng.bool();
         // The sort is stable, so ties stay shuffled.
         missing.sort_by_cached_key(|missing| {
-            (order.rank(missing), Reverse(missing.updates.remaining()))
+            (
+                order.rank(missing),
+                (are_keys_first && missing.is_backlog()).then(|| missing.len()),
+                Reverse(missing.updates.remaining()),
+            )
         });
     }
 }
@@ -180,6 +186,7 @@ fn stream(
         Reverse(match order.ordering {
             _ if order.is_first(missing) => usize::MAX,
             Ordering::Breadth => 0,
+            Ordering::Depth if missing.is_backlog() => 0,
             Ordering::Depth if progress.truncated == Some(missing.short) => usize::MAX - 1,
             Ordering::Depth => missing.updates.max_remaining(),
         })

@@ -47,6 +47,8 @@ pub struct StreamTerms {
     pub(crate) offer: Features,
     /// The maximum sizes of a message that this end sends, and of one that it accepts.
     pub(crate) message_bytes: (usize, usize),
+    /// The space in a message for the maps that have messages between members.
+    pub(crate) backlog_bytes: usize,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
     /// The state of the round, if the previous message of this end omitted updates.

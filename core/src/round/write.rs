@@ -97,7 +97,9 @@ pub(super) fn write(
     let description = if has_more { out.split_off(start) } else { Vec::new() };
 
     let start = out.len();
-    let delta_budget = DeltaBudget { bytes: space - description.len(), max_delta };
+    let limit = terms.stream.and_then(|stream| limit_backlog(&missing, stream.backlog_bytes));
+    let bytes = (space - description.len()).min(limit.unwrap_or(usize::MAX));
+    let delta_budget = DeltaBudget { bytes, max_delta };
     let order = Order {
         ordering: view.config.ordering,
         shared_first,
@@ -134,6 +136,12 @@ fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) ->
     let all = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     let next = missing.iter().map(Missing::next_len).filter(|len| *len <= max_delta).max();
     all.min(space / 2).max(next.unwrap_or(0))
+}
+
+/// Returns the size of a delta with all other updates and `max` bytes of backlogs, if there are any.
+fn limit_backlog(missing: &[Missing<'_>], max: usize) -> Option<usize> {
+    let others = missing.iter().filter(|it| !it.is_backlog()).map(Missing::len);
+    missing.iter().any(Missing::is_backlog).then(|| others.fold(max, usize::saturating_add))
 }
 
 /// Returns the `more` section, if updates were omitted. On a stream, it makes the peer resume at

@@ -114,6 +114,7 @@ fn stream_terms() -> StreamTerms {
         pushes: Pushes::Agreed,
         offer: Features::default(),
         message_bytes: (MAX_LONG_MESSAGE, MAX_LONG_MESSAGE),
+        backlog_bytes: usize::MAX,
         asked: None,
         progress: None,
         is_pull: false,

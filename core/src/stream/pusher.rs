@@ -2,9 +2,10 @@
 //!
 //! A complete round shows that the peer has everything up to a [`Mark`]. Each push carries the
 //! changes after the mark, and advances it. If a push cannot carry them, the end asks for a round,
-//! and pushes nothing until that round has given it a new mark.
+//! and pushes nothing until that round has given it a new mark. A backlog of messages must not hold
+//! up keys like that. So the pushes then leave only its map to the round.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::mem;
 
@@ -34,6 +35,8 @@ use crate::wire::varint;
 /// The space in a push for the host's own map, and again for all other changes. Two of these and
 /// the longest other sections fit into a message on a stream.
 const QUOTA: Quota = Quota { bytes: 120 << 10, entries: 2048 };
+
+const MIN_BACKLOG_BYTES: usize = 16 << 10;
 
 /// A point in the changes of a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,7 +87,11 @@ pub struct Pusher {
     notice: Option<Notice>,
     relay: Relay,
     peer_relay: Relay,
+    /// The maps that get no pushes until a round is complete.
+    left_to_round: BTreeSet<ShortId>,
     message_bytes: usize,
+    /// The space in a message of a round for the maps that have messages.
+    pub(crate) backlog_bytes: usize,
     /// The space in a push, which is [`QUOTA`] on a stream.
     pub(super) quota: Quota,
     /// The `from` of the next push of the own map, if that has no entries between it and `sent`.
@@ -110,7 +117,9 @@ impl Pusher {
             notice: None,
             relay: None,
             peer_relay: None,
+            left_to_round: BTreeSet::new(),
             message_bytes: MAX_STREAM_MESSAGE,
+            backlog_bytes: usize::MAX,
             quota: QUOTA,
             own_from: None,
         }
@@ -181,6 +190,12 @@ impl Pusher {
     /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
     pub const fn set_message_bytes(&mut self, bytes: usize) {
         self.message_bytes = bytes;
+    }
+
+    /// Limits the bytes of messages between members in each message of a round. Pushes wait behind
+    /// them.
+    pub fn set_backlog_bytes(&mut self, bytes: usize) {
+        self.backlog_bytes = bytes.max(MIN_BACKLOG_BYTES);
     }
 
     /// The maximum sizes of a message that this end sends, and of one that it accepts.
@@ -297,6 +312,7 @@ impl Pusher {
         let sent = self.sent.unwrap_or(self.round_start);
         let sent = Mark { own: sent.own.max(own), outbox: sent.outbox.max(outbox) };
         self.sent = self.is_agreed().then_some(sent);
+        self.left_to_round.clear();
     }
 
     /// Handles the section of a received push.
@@ -332,7 +348,7 @@ impl Pusher {
         if self.outgoing.iter().any(|it| matches!(it, Control::Question(_))) {
             data.state.view.track_full_sketch();
         }
-        let (view, outbox) = (&data.state.view, &data.sinks.outbox);
+        let view = &data.state.view;
         let mut terms = view.stream_terms(stream);
         // A peer that does not seal may have no secret. Its answers are not sealed either.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
@@ -346,16 +362,10 @@ impl Pusher {
         }
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         let mut lines = Vec::new();
-        if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
-            let result = out.delta(usize::MAX, 200, |out, _| {
-                if wants(Source::own(view.own_short())) {
-                    put_own(out, &mut lines, view, &mut sent.own, self.own_from, self.quota)?;
-                }
-                put_outbox(out, &mut lines, view, outbox, &mut sent.outbox, self.quota, wants)
-            });
-            if result.is_err() {
-                (self.sent, self.needs_round) = (None, true);
-            }
+        if let Some(sent) = self.sent.filter(|_| has_changes) {
+            let put = |out: &mut Vec<u8>, _| self.put_changes(out, &mut lines, data, sent, &wants);
+            self.sent = out.delta(usize::MAX, 200, put).ok();
+            self.needs_round |= self.sent.is_none();
         }
         let has_updates = out.len() > start;
         let is_complete = !self.is_behind(data);
@@ -405,6 +415,43 @@ impl Pusher {
         }
         Some(terms.pack(out.finish(), has_updates, data.state.rng.u64(..)))
     }
+
+    /// Appends the changes after the mark `sent`, as far as they fit. Returns the new mark.
+    fn put_changes(
+        &mut self,
+        out: &mut Vec<u8>,
+        ages: &mut Vec<AgeLine>,
+        data: &Data,
+        mut sent: Mark,
+        wants: impl Fn(Source) -> bool,
+    ) -> Result<Mark, NeedsRound> {
+        let (view, outbox, own) = (&data.state.view, &data.sinks.outbox, data.state.own_short());
+        let Pusher { left_to_round: left, needs_round, own_from, quota, .. } = self;
+        if wants(Source::own(own))
+            && sent.own != view.own().reached()
+            && (left.contains(&own)
+                || put_own(out, ages, view, &mut sent.own, *own_from, *quota).is_err())
+        {
+            if left.insert(own) {
+                view.age_line(own, sent.own.1).ok_or(NeedsRound)?;
+            }
+            (sent.own, *needs_round) = (view.own().reached(), true);
+        }
+        loop {
+            let is_pushed = |item: &Item| {
+                let (is_wanted, is_left) = (wants(item.source), left.contains(&item.short));
+                *needs_round |= is_wanted && is_left;
+                is_wanted && !is_left
+            };
+            if put_outbox(out, ages, view, outbox, &mut sent.outbox, *quota, is_pushed).is_ok() {
+                return Ok(sent);
+            }
+            let item = outbox.since(sent.outbox).and_then(|mut items| items.next());
+            left.insert(
+                item.and_then(|it| view.age_line(it.short, it.version)).ok_or(NeedsRound)?.short,
+            );
+        }
+    }
 }
 
 /// Appends the updates of the host's own map after `sent`, and advances `sent`.
@@ -445,14 +492,14 @@ pub(crate) fn put_outbox(
     outbox: &Outbox,
     position: &mut u64,
     mut free: Quota,
-    wants: impl Fn(Source) -> bool,
+    mut wants: impl FnMut(&Item) -> bool,
 ) -> Result<(), NeedsRound> {
     let start = out.len();
     // For each copy, the lowest version after which this push has its updates.
     let mut written = BTreeMap::new();
-    for Item { short, source, version } in outbox.since(*position).ok_or(NeedsRound)? {
+    for item @ Item { short, version, .. } in outbox.since(*position).ok_or(NeedsRound)? {
         let before = out.len();
-        let fits = match wants(source).then(|| view.held(short)).flatten() {
+        let fits = match wants(&item).then(|| view.held(short)).flatten() {
             None => true,
             // Only the first fragments of the key have arrived.
             Some(Held::Key(key)) if key.version == 0 => true,

@@ -582,7 +582,7 @@ impl Engine {
         self.dispatch()?;
         if self.closing.has_begun() {
             // A script can end before its first tick.
-            self.problems.check_messages(context!(self));
+            self.problems.check_messages(&self.host, self.membership.roster());
         }
         self.report();
         let (search, discovery, receipts) = (&self.search, &self.discovery, &self.receipts);

@@ -46,7 +46,8 @@ class _Worker:
         for message in messages:
             if message.kind == "gap":
                 sender = message.sender.decode(errors="replace")
-                _log.warning("the channel layer may have lost messages of %r", sender)
+                named = repr(sender) if sender else "any member"
+                _log.warning("the channel layer may have lost messages of %s", named)
             elif not message.value.startswith(self._token):
                 topic = message.topic.decode(errors="replace").removeprefix(_PREFIX)
                 verb, _, name = topic.partition("/")

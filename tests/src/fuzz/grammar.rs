@@ -134,7 +134,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 18] = [
+        let lenient: [(u64, bool, u8, Rule); 19] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -152,6 +152,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::UNHEARD, !is_push, 8, Self::unheard),
             (tag::SWEPT, kind != Kind::Ack, 4, Self::swept),
             (tag::CALL, !is_push, 16, Self::call),
+            (tag::AGES, true, 4, Self::ages),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -614,6 +615,22 @@ impl<'a, 'b> Grammar<'a, 'b> {
     fn call(&mut self) -> Vec<u8> {
         let (role, token) = (self.pick.u8(..4), self.pick.u64(..4).to_be_bytes());
         [&[role], &token[..], &varint(self.number(1, MAX_VARINT))].concat()
+    }
+
+    fn ages(&mut self) -> Vec<u8> {
+        let numbers = |it: &mut Self, count| {
+            Vec::from_iter((0..count).flat_map(|_| varint(it.number(1, MAX_VARINT))))
+        };
+        let mut body = numbers(self, 2);
+        for short in self.short_ids(4) {
+            let (clock, count) = (numbers(self, 3), self.pick.u8(..2));
+            body.extend([&short.to_be_bytes()[..], &clock, &[count]].concat());
+            if count > 0 {
+                let id: &[u8] = self.one_of(&[&b"\0"[..], b"\x01a"]);
+                body.extend([&short.to_be_bytes()[..], &numbers(self, 4), id].concat());
+            }
+        }
+        body
     }
 
     fn rates(&mut self) -> Vec<u8> {

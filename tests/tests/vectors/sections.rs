@@ -48,6 +48,7 @@ pub(crate) fn vectors() -> Vec<Value> {
         (tag::UNHEARD, unheard()),
         (tag::SWEPT, swept()),
         (tag::CALL, calls()),
+        (tag::AGES, ages()),
     ];
     let vector = |tag, (name, meaning, message, fields): Case| {
         let is_crafted = Message::decode(&message).expect(name).sender.nonce == 0;
@@ -199,6 +200,41 @@ fn calls() -> Vec<Case> {
         ("call_witness", "It has answered 9 ms ago.", ack(body(3, &[9])), witness),
         ("call_answer", "The sender lacks nothing.", answer(body(1, &[0])), answers(Some(0))),
         ("call_answer_bare", "It may lack anything.", answer(body(1, &[])), answers(None)),
+    ]
+}
+
+fn ages() -> Vec<Case> {
+    let syn = |parts: &[&[u8]]| {
+        crafted(1).section(tag::DIGEST, &digest(&[])).section(tag::AGES, &parts.concat()).finish()
+    };
+    let (short, origin) = (&32u64.to_be_bytes(), &7u64.to_be_bytes());
+    let fields =
+        |uptime: Option<u8>, lines| json!({ "uptime": uptime, "acquaintance": 9, "lines": lines });
+    let clock = json!([{ "short": u64_hex(32), "clock": 100, "lag": 2, "steady": 3 }]);
+    let gone = json!([{
+        "short": u64_hex(0), "clock": 100, "lag": 2, "steady": 3, "origin": u64_hex(7),
+        "generation": 1, "number": 5, "time": 90, "version": 0, "id": "61",
+    }]);
+    vec![
+        (
+            "ages_new_host",
+            "The sender has run for 4 ms.",
+            syn(&[&[5, 9]]),
+            fields(Some(4), json!([])),
+        ),
+        (
+            "ages_clock",
+            "The line omits nothing.",
+            syn(&[&[0, 9], short, &[100, 2, 3, 0]]),
+            fields(None, clock),
+        ),
+        (
+            "ages_gone",
+            "The map of a is gone, after five messages.",
+            syn(&[&[0, 9], &[0; 8], &[100, 2, 3, 1], origin, &[1, 5, 90, 0, 1, b'a']]),
+            fields(None, gone),
+        ),
+        ("ages_partial", "A line is truncated.", syn(&[&[0, 9], short]), Value::Null),
     ]
 }
 
@@ -553,7 +589,7 @@ fn scopes() -> Vec<Case> {
 /// Delivers the message of a vector to the reader, and asserts that it acts on the vector's fields.
 /// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`. The tests
 /// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
-/// gossipers show those of `swept` and `call`.
+/// gossipers show those of `swept` and `call`, and the tests of messages those of `ages`.
 pub(crate) fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader().0, &vector["fields"]);

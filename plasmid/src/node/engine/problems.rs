@@ -10,6 +10,7 @@ use crate::node::engine::discovery::Discovery;
 use crate::node::engine::io::{Action, Note, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
+use crate::node::engine::membership::roster::Roster;
 use crate::node::refusals;
 use crate::node::status::{Progress, Status};
 
@@ -94,10 +95,10 @@ impl Problems {
     }
 
     /// Warns once if this node has sent a message beside a member that takes it for a key.
-    pub(super) fn check_messages(&mut self, cx: &Context) {
+    pub(super) fn check_messages(&mut self, host: &Host, roster: &Roster) {
         if !self.has_warned_of_messages
-            && cx.host.read(plasmid_core::Host::has_messages) == Ok(true)
-            && let Some(member) = cx.roster.up().find(|member| member.predates_messages())
+            && host.read(plasmid_core::Host::has_messages) == Ok(true)
+            && let Some(member) = roster.up().find(|member| member.predates_messages())
         {
             self.has_warned_of_messages = true;
             self.log(format!(
@@ -112,7 +113,7 @@ impl Problems {
     pub(super) fn on_tick(&mut self, liveness: &Liveness, ring: Option<String>, cx: &Context) {
         self.current.problems.expire(cx.now);
         cx.host.take_warnings().into_iter().for_each(|text| self.log(text));
-        self.check_messages(cx);
+        self.check_messages(cx.host, cx.roster);
         let stalled = liveness.stalled(cx);
         let stalled = (!stalled.is_empty()).then(|| refusals::explain_stalled(&stalled));
         let zones = refusals::explain_zones(&cx.roster.zones_of_machine());

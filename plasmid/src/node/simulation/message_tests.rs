@@ -243,3 +243,51 @@ fn a_message_arrives_once_and_in_order_or_is_a_gap_under_all_faults() {
         }
     });
 }
+
+#[test]
+fn scripts_reuse_their_default_id_while_all_members_answer() {
+    let mut cluster = fleet(1);
+    let mut reader = subscribe(&cluster, 9);
+    for step in 0..20 {
+        (cluster.nodes[7].id, cluster.nodes[7].has_default_id) = (b"script".into(), true);
+        cluster.start(7);
+        cluster.advance((step as u32 % 2) * 100 * MS);
+        post(&mut cluster, 7, step..step + 1);
+        assert_eq!(cluster.close_node(7).1, [""; 0]);
+    }
+    cluster.advance(60 * SECOND);
+    assert_eq!(numbers(&cluster, &mut reader, &[]), Vec::from_iter(0..20));
+    assert_eq!(cluster.host(9).expect("a node").read(|host| host.view().count()), Ok(10));
+}
+
+#[test]
+fn a_closing_node_warns_of_messages_only_if_somebody_lacks_them() {
+    for (count, warnings) in [(1, 0), (2, 1)] {
+        let mut cluster = Cluster::new(count, 1, 1);
+        cluster.advance(15 * SECOND);
+        (1..count).for_each(|at| cluster.pause(at, 60 * SECOND));
+        post(&mut cluster, 0, 0..1);
+        let all = cluster.close_node(0).1;
+        assert_eq!(all.iter().filter(|it| it.contains("its last messages")).count(), warnings);
+    }
+}
+
+#[test]
+fn flags_pass_the_messages_on_a_full_link() {
+    for sender in [0, 1] {
+        let mut cluster = Cluster::new(6, 3, 1).settle();
+        cluster.network.bandwidth = 300_000;
+        let frame = Vec::from_iter((0..60_000).map(|_| cluster.rng.u8(..)));
+        let [near, other, far] = [sender, 2, 4].map(|at| cluster.host(at).expect("a node").clone());
+        for step in 0..100_u8 {
+            near.broadcast("frame", &frame).expect("an open host");
+            near.shared().set([step], "on").expect("an open host");
+            other.set([step], "on").expect("an open host");
+            [sender, 2].into_iter().for_each(|at| cluster.perform_actions(at));
+            cluster.advance(100 * MS);
+            let Some(due) = step.checked_sub(19) else { continue };
+            assert!(matches!(far.shared().get([due]), Ok(Some(_))), "flag {due} of {sender}");
+            assert!(matches!(far.get_from(&cluster.nodes[2].id, [due]), Ok(Some(_))), "key {due}");
+        }
+    }
+}

@@ -275,10 +275,11 @@ impl Link {
         now: Duration,
     ) -> (Arrivals, Result<(), CloseReason>) {
         let (message_bytes, is_new) = (self.message_bytes(now), self.rounds() == 0);
-        self.endpoint
-            .pusher_mut()
-            .into_iter()
-            .for_each(|pusher| pusher.set_message_bytes(message_bytes));
+        let backlog_bytes = self.backlog_bytes(now);
+        if let Some(pusher) = self.endpoint.pusher_mut() {
+            pusher.set_message_bytes(message_bytes);
+            pusher.set_backlog_bytes(backlog_bytes);
+        }
         let (arrivals, result) = self.endpoint.receive(bytes);
         self.sent.1 += bytes.len();
         self.received = Some((self.received.map_or(now, |(first, _)| first), now));
@@ -312,6 +313,16 @@ impl Link {
         }
         let factor = (2 * TICK).div_duration_f64(time).min(4.0);
         MESSAGE_BYTES.max((self.turn.1 as f64 * factor) as usize)
+    }
+
+    /// The part of that size for messages between members: what the connection carries in about half
+    /// a tick. So they delay no key for long.
+    fn backlog_bytes(&self, now: Duration) -> usize {
+        if self.ends.is_local() {
+            return usize::MAX;
+        }
+        let factor = (TICK * 3 / 5).div_duration_f64(now.saturating_sub(self.turn.0)).min(4.0);
+        (self.turn.1 as f64 * factor) as usize
     }
 
     /// Tells what valid `arrivals` show, which have come after `rounds` rounds. Returns whether the
