@@ -12,7 +12,7 @@ import (
 
 // A Message is a message from a member, or a gap in its messages.
 type Message struct {
-	IsGap  bool   // messages of the sender may be missing here, of any topic; an empty sender means any
+	IsGap  bool   // messages of any topic may be missing here; an empty sender stands for all
 	Sender string // the id of the member
 	Topic  string // empty in a gap
 	Value  []byte // nil in a gap

@@ -493,6 +493,8 @@ impl Gossiper {
         };
         // With this many, a push misses some host of the cluster in about one of twenty cases.
         let fanout = (self.members.live_count() + 1).ilog2() as usize + 2;
+        // A member that sees a successor before the departure must take that for a crash.
+        let fanout = if push.is_departure { usize::MAX } else { fanout };
         let fanout = fanout.min(self.outlet.spare_bytes() / 2 / push.message.len());
         for callee in self.members.pick(&mut self.rng, fanout, |short| Some(short) != push.source) {
             self.outlet.add(&callee.address, push.message.clone());

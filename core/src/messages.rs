@@ -30,7 +30,7 @@ use crate::maps::status::Status;
 use crate::messages::contact::Contact;
 use crate::messages::delivery::Delivery;
 use crate::messages::envelope::{Content, Envelope, KEPT_MS, KEPT_RANGE_MS, Stage};
-use crate::messages::inbox::Inbox;
+use crate::messages::inbox::{GONE_US, Inbox};
 use crate::messages::poster::Poster;
 use crate::messages::queues::ReaderId;
 use crate::messages::section::Facts;
@@ -39,18 +39,20 @@ use crate::shared::losses::FIRST_REAL_MS;
 use crate::state::State;
 use crate::state::clock::Step;
 use crate::state::events::Event;
-use crate::state::senders::{LEAP_MS, Moment};
 use crate::state::view::View;
 use crate::visitors;
 use crate::wire::ages::{Ages, Omitted, Reading};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Message, Sender};
+use crate::wire::message::{Kind, Message};
 use crate::wire::reserved;
 use crate::wire::short::ShortId;
 
 /// The number of messages of peers that several threads can apply at a time.
 const MAX_OPEN: usize = 64;
+
+/// A host that needs messages which a peer omits waits this long for another peer.
+const WAIT_US: u64 = 5_000_000;
 
 /// What a peer has said about the messages in the updates of one participant.
 #[derive(Clone, Copy, Debug)]
@@ -183,15 +185,18 @@ impl Messages {
     pub(crate) fn tick(&mut self, data: &mut Data, wall_ms: u64, step: Step) {
         let (before, wall_us) = (data.state.senders.ticked, 1000 * wall_ms);
         if step == Step::First {
-            data.state.view.senders.ticked = Moment { wall_us, ..before };
+            data.state.view.senders.ticked = before.set_to(wall_us);
             self.adopt(data);
             return self.expire(data, 0);
         }
-        // The times of several threads can arrive slightly out of order.
-        if wall_us + 1_000_000 < before.wall_us {
-            self.inbox.queues.on_clock_set_back();
+        // A device can get the right time only after its start. That makes it no older.
+        let is_set = !self.contact.has_begun()
+            && self.posted() == 0
+            && wall_us > before.wall_us + 10_000 * self.kept_ms();
+        let now = if is_set { before.set_to(wall_us) } else { before.at(wall_us) };
+        if is_set || now.wall_us < before.wall_us {
+            self.inbox.queues.on_clock_set();
         }
-        let now = before.at(wall_us);
         self.poster.before_step(data, (now.uptime_us - before.uptime_us) / 1000);
         data.state.view.senders.ticked = now;
         // A gossiper ticks for each datagram.
@@ -207,11 +212,8 @@ impl Messages {
         }
         self.contact.on_tick(&data.state, step_ms, kept_ms);
         self.waiting.retain(|_, since_us| now_us < *since_us + 2000 * kept_ms);
-        // A host that was paused has told nobody in that time.
-        Arc::make_mut(&mut data.state.view.senders.gone).retain_mut(|gone| {
-            gone.left_ms = gone.left_ms.saturating_sub(step_ms.min(LEAP_MS.max(kept_ms / 8)));
-            gone.left_ms > 0
-        });
+        let gone = Arc::make_mut(&mut data.state.view.senders.gone);
+        gone.retain(|it| now_us < it.until_us + if it.is_needed { GONE_US } else { 0 });
         if let Some(until_ms) = data.state.elapsed_ms.checked_sub(kept_ms + kept_ms / 2) {
             self.poster.delete_until(data, until_ms);
         }
@@ -229,19 +231,25 @@ impl Messages {
     /// Returns the facts for a Syn.
     pub(crate) fn facts(&self, state: &State) -> Facts {
         let is_new = state.senders.ticked.uptime_us < 2000 * self.kept_ms() && !state.is_untimed();
-        Facts { uptime_ms: is_new.then(|| state.moment().uptime_us / 1000), ..Facts::default() }
+        Facts {
+            heard_us: state.senders.ticked.uptime_us,
+            uptime_ms: is_new.then(|| state.moment().uptime_us / 1000),
+            ..Facts::default()
+        }
     }
 
     /// Handles a peer's message before its updates. Returns the facts for the answer.
     pub(crate) fn on_message(&mut self, data: &Data, message: &Message<'_>, number: u64) -> Facts {
         let (view, acks, peer) = (&data.state, &data.own.acks, message.sender.short);
         let mut facts = Facts { peer_uptime_ms: self.open(message, number), ..self.facts(view) };
+        facts.heard_us = acks.heard_us(peer);
         if acks.has_met(&message.sender) {
             facts.acquaintance_ms = acks.acquaintance_ms(view, peer);
         }
         // A new host can be the only way to the other members.
-        if facts.peer_uptime_ms.is_some() && self.has_own() {
-            let has_others = view.others().any(|(short, copy)| short != peer && copy.is_running());
+        if facts.peer_uptime_ms.is_some() && self.has_own() && view.own().is_running() {
+            let has_others =
+                view.others().any(|(short, copy)| short != peer && copy.status == Status::Present);
             facts.spread = if has_others { acks.highest(view, Some(peer)) } else { u64::MAX };
         }
         facts
@@ -275,18 +283,19 @@ impl Messages {
         let line = lines
             .get(lines.partition_point(|it| it.short < short))
             .filter(|it| it.short == short)?;
-        let arrival =
-            Arrival { now: view.moment(), clock: line.clock, acquaintance_ms: *acquaintance_ms };
+        let now = view.moment();
+        let clock = if view.is_node() { now.after_pause(line.clock) } else { line.clock };
+        let arrival = Arrival { now, clock, acquaintance_ms: *acquaintance_ms };
         Some(Told { arrival, omitted: line.omitted })
     }
 
     /// Whether the host should rather get these updates from another peer, because they omit
-    /// messages that it needs. It waits for a quarter of the time for which senders keep them.
+    /// messages that it needs.
     pub(crate) fn waits(&mut self, short: ShortId, Told { arrival, omitted }: Told) -> bool {
         let (now_us, kept_us) = (arrival.now.uptime_us, 1000 * self.kept_ms());
         let is_needed = |it: Omitted| arrival.clock.age_us(it.stamp) <= kept_us.min(now_us);
         omitted.is_some_and(|it| is_needed(it) && self.inbox.lacks(it))
-            && now_us < *self.waiting.entry(short).or_insert(now_us) + kept_us / 4
+            && now_us < *self.waiting.entry(short).or_insert(now_us) + WAIT_US
     }
 
     /// Follows an event. `told` belongs to the updates that have caused it.
@@ -331,9 +340,14 @@ impl Messages {
 
     /// Handles a peer's message after its updates, with the senders that it names as gone.
     #[inline]
-    pub(crate) fn close(&mut self, view: &mut View, peer: &Sender<'_>, number: u64) {
+    pub(crate) fn close(&mut self, view: &mut View, message: &Message<'_>, number: u64) {
+        let peer = message.sender;
+        if message.kind != Kind::Ack && view.senders.others.contains_key(&peer.short) {
+            view.senders.entry(peer.short).tells_ages = Extensions::has_ages(message);
+        }
+        let is_new = || Extensions::ages(message).is_some_and(|ages| ages.uptime_ms.is_some());
         let is_member = !visitors::has_prefix(peer.id) && peer.short != view.own_short();
-        if is_member && self.contact.on_message(view, peer.short, self.kept_ms()) {
+        if is_member && self.contact.on_message(view, peer.short, is_new, self.kept_ms()) {
             self.inbox.report(b"");
         }
         let at = self.open.iter().position(|it| it.0 == number);

@@ -66,6 +66,7 @@ pub mod tag {
     pub const SWEPT: u64 = 52;
     /// The token of a gossiper's call.
     pub const CALL: u64 = 54;
+    /// The ages of messages between members.
     pub const AGES: u64 = 56;
 }
 

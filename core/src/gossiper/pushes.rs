@@ -26,6 +26,8 @@ pub(super) struct News {
     pub(super) message: Vec<u8>,
     /// The member that has brought all of it.
     pub(super) source: Option<ShortId>,
+    /// Whether it has the `Leave` of this host.
+    pub(super) is_departure: bool,
 }
 
 #[derive(Debug)]
@@ -62,6 +64,7 @@ impl Pushes {
         let terms = (self.due(data)? <= now).then(|| data.state.syn_terms(pace.budget).ok())??;
         let (view, outbox, end) = (&data.state.view, &data.sinks.outbox, Mark::of(data));
         let mut from = mem::replace(&mut self.sent, end);
+        let is_departure = from.own != end.own && !view.own().is_running();
         let mut sources = outbox.since(from.outbox).into_iter().flatten().map(|it| it.source.host);
         let source =
             sources.next().filter(|first| from.own == end.own && sources.all(|it| it == *first));
@@ -92,6 +95,10 @@ impl Pushes {
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);
         self.paid_at = self.paid_at.max(now) + cost_ms;
         self.due = self.paid_at.saturating_sub(pace.interval_ms);
-        Some(News { message: terms.pack(out.finish(), true, data.state.rng.u64(..)), source })
+        Some(News {
+            message: terms.pack(out.finish(), true, data.state.rng.u64(..)),
+            source,
+            is_departure,
+        })
     }
 }

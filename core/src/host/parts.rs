@@ -150,7 +150,7 @@ impl Host {
         }
         shared.learn(state, message, answer.has_all_shared);
         self.unheard.clear();
-        self.messages.close(&mut state.view, &message.sender, answer.seed);
+        self.messages.close(&mut state.view, message, answer.seed);
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
         self.reported_keys = self.reported_keys.max(reported_keys);
         standing

@@ -17,8 +17,9 @@ struct Peer {
     /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
     /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
-    /// The uptime of this host at the first message of that process.
+    /// The uptime of this host at the first message of that process, and at the last one.
     met_us: u64,
+    heard_us: u64,
 }
 
 #[derive(Debug, Default)]
@@ -62,8 +63,15 @@ impl Acks {
         };
         let is_new_process = known.generation == generation && known.nonce != nonce;
         if known.generation < generation || is_new_process {
-            *known = Peer { generation, nonce, holds: (0, 0), met_us: view.moment().uptime_us };
+            *known = Peer {
+                generation,
+                nonce,
+                holds: (0, 0),
+                met_us: view.moment().uptime_us,
+                heard_us: 0,
+            };
         }
+        known.heard_us = view.senders.ticked.uptime_us;
         // Ignore delayed messages: those from an earlier generation of the peer, and lower
         // acknowledgements.
         if known.generation == generation
@@ -83,6 +91,11 @@ impl Acks {
     pub(crate) fn acquaintance_ms(&self, view: &View, peer: ShortId) -> u64 {
         let now_us = view.senders.ticked.uptime_us;
         self.peers.get(&peer).map_or(0, |peer| now_us.saturating_sub(peer.met_us) / 1000)
+    }
+
+    /// The uptime at the last message of a peer, or 0.
+    pub(crate) fn heard_us(&self, peer: ShortId) -> u64 {
+        self.peers.get(&peer).map_or(0, |peer| peer.heard_us)
     }
 
     /// The highest version that any peer but one has acknowledged, even one that has left.

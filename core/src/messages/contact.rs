@@ -8,6 +8,9 @@ use crate::wire::short::ShortId;
 /// For this long after its first contact, a host is still fetching what its peers have had before.
 const JOIN_US: u64 = 5_000_000;
 
+/// A shorter silence is usual between rounds.
+const MIN_SILENCE_US: u64 = 5_000_000;
+
 #[derive(Debug, Default)]
 pub(super) struct Contact {
     /// The uptime at the first message of a peer.
@@ -17,12 +20,24 @@ pub(super) struct Contact {
 }
 
 impl Contact {
-    /// Records a message of a peer. Returns whether it ends a silence of more than `kept_ms`.
+    /// Records a message of a peer. Returns whether it ends a silence of more than `kept_ms`. The
+    /// time before the first one counts, unless the peer `is_new` too.
     #[inline]
-    pub(super) fn on_message(&mut self, view: &View, peer: ShortId, kept_ms: u64) -> bool {
+    pub(super) fn on_message(
+        &mut self,
+        view: &View,
+        peer: ShortId,
+        is_new: impl Fn() -> bool,
+        kept_ms: u64,
+    ) -> bool {
         let now_us = view.senders.ticked.uptime_us;
-        self.first_us.get_or_insert(now_us);
-        self.last.replace((peer, now_us)).is_some_and(|(_, at)| at + 1000 * kept_ms < now_us)
+        if self.first_us.is_none() {
+            (self.first_us, self.last) =
+                (Some(now_us), self.last.or((!is_new()).then_some((0, 0))));
+        }
+        self.last
+            .replace((peer, now_us))
+            .is_some_and(|(_, at)| at + MIN_SILENCE_US.max(1000 * kept_ms) < now_us)
     }
 
     /// A host whose peers have all left or stopped is only alone. That does not explain a step of

@@ -22,9 +22,13 @@ use crate::wire::short::ShortId;
 /// The maximum number of senders that are remembered as gone.
 const MAX_GONE: usize = 1024;
 
+/// A peer that was out of touch for longer than this is not told of the senders that are gone.
+pub(super) const GONE_US: u64 = 3_600_000_000;
+
 /// A sender whose messages have lately arrived.
 #[derive(Clone, Copy, Debug)]
 struct Recent {
+    generation: u64,
     kept_ms: u64,
     stage: Stage,
     /// The uptime at which the copy loses its slots. Its owner may never delete them.
@@ -76,7 +80,14 @@ impl Inbox {
         let now_us = arrival.now.uptime_us;
         let left_us = (2000 * kept_ms).saturating_sub(arrival.clock.age_us(position.last));
         let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
-        self.recent.insert(short, Recent { kept_ms, stage, until_us: now_us + left_us });
+        self.recent.insert(
+            short,
+            Recent { generation: copy.generation, kept_ms, stage, until_us: now_us + left_us },
+        );
+        if view.senders.entry(short).stamped == 0 && !view.senders.gone.is_empty() {
+            // The process has only begun a new generation.
+            Arc::make_mut(&mut view.senders.gone).retain(|gone| gone.last.origin != origin);
+        }
         let sender = view.senders.entry(short);
         (sender.origin, sender.clock) = (origin, SenderClock::new(arrival.clock, arrival.now));
         (sender.stamped, sender.has_slots) = (sender.stamped.max(stamped), true);
@@ -122,6 +133,9 @@ impl Inbox {
         } else if self.recent.get(&short).is_some_and(|it| it.stage > Stage::Running) {
             return;
         }
+        if self.has_moved(view, short) {
+            return;
+        }
         if !may_be_long_gone {
             self.report(id);
         } else if let Some(sender) = view.message_sender(short) {
@@ -131,13 +145,22 @@ impl Inbox {
         }
     }
 
+    /// Whether the process of a map goes on under another id.
+    fn has_moved(&self, view: &View, short: ShortId) -> bool {
+        let origin = |short| view.message_sender(short).map(|sender| sender.origin);
+        self.recent.get(&short).is_some_and(|former| {
+            let mut later = self.recent.iter().filter(|(_, it)| it.generation > former.generation);
+            later.any(|(other, _)| origin(*other) == origin(short))
+        })
+    }
+
     /// Remembers the last message of a map that is gone, for the peers that have missed it.
     pub(super) fn on_removed(&mut self, view: &mut View, short: ShortId, id: &[u8]) {
         let Some(sender) = view.senders.others.get(&short).copied() else { return };
         Arc::make_mut(&mut view.senders.others).remove(&short);
         let (recent, position) = (self.recent.remove(&short), self.positions.of(sender.origin));
         let kept_ms = recent.map_or(KEPT_MS, |recent| recent.kept_ms);
-        position.until_us = view.moment().uptime_us + 10_000 * kept_ms;
+        position.until_us = view.moment().uptime_us + 10_000 * kept_ms + GONE_US;
         self.tell_peers(view, id, sender, kept_ms);
     }
 
@@ -145,8 +168,8 @@ impl Inbox {
         let Sender { origin, clock, is_delivered, .. } = sender;
         let last = Omitted { origin, stamp: self.positions.of(origin).last, version: 0 };
         if last.stamp.number > 0 {
-            let is_needed = !is_delivered;
-            remember(view, Gone { id: id.into(), clock, last, is_needed, left_ms: 2 * kept_ms });
+            let (is_needed, until_us) = (!is_delivered, view.moment().uptime_us + 2000 * kept_ms);
+            remember(view, Gone { id: id.into(), clock, last, is_needed, until_us });
         }
     }
 
@@ -160,14 +183,24 @@ impl Inbox {
         kept_ms: u64,
     ) {
         let position = self.positions.of(last.origin);
-        position.until_us = position.until_us.max(arrival.now.uptime_us + 10_000 * kept_ms);
-        if position.is_before(last.stamp) {
-            position.last = last.stamp;
+        position.until_us =
+            position.until_us.max(arrival.now.uptime_us + 10_000 * kept_ms + GONE_US);
+        if position.is_before(last.stamp) && position.reported < last.stamp {
+            position.reported = last.stamp;
             self.queues.add_gap(id, |start| start.judge(last.stamp, &arrival));
             if arrival.clock.age_us(last.stamp) < arrival.now.uptime_us.max(2000 * kept_ms) {
                 let clock = SenderClock::new(arrival.clock, arrival.now);
                 let is_needed = arrival.clock.age_us(last.stamp) <= arrival.now.uptime_us;
-                remember(view, Gone { id: id.into(), clock, last, is_needed, left_ms: kept_ms });
+                remember(
+                    view,
+                    Gone {
+                        id: id.into(),
+                        clock,
+                        last,
+                        is_needed,
+                        until_us: arrival.now.uptime_us + 1000 * kept_ms,
+                    },
+                );
             }
         }
         self.positions.keep_bounded(&view.senders);

@@ -12,6 +12,8 @@ const MAX_SPARE: usize = 16_384;
 #[derive(Debug, Default)]
 pub(super) struct Position {
     pub(super) last: Stamp,
+    /// The last message for which a peer's word has caused a gap. It may still arrive.
+    pub(super) reported: Stamp,
     /// The uptime until which it stays, even if no map has its origin.
     pub(super) until_us: u64,
 }
@@ -23,9 +25,10 @@ impl Position {
     }
 
     /// Whether messages are missing between the position and a later stamp. An earlier release
-    /// `counts_anew` in each generation.
+    /// `counts_anew` in each generation. A restored snapshot goes back to an unknown number.
     pub(super) fn has_gap_to(&self, stamp: Stamp, counts_anew: bool) -> bool {
-        let is_anew = counts_anew && self.last.generation < stamp.generation;
+        let is_anew = (counts_anew || stamp.number <= self.last.number)
+            && self.last.generation < stamp.generation;
         stamp.number - 1 > if is_anew { 0 } else { self.last.number }
     }
 }

@@ -99,7 +99,7 @@ impl Queues {
         queues.for_each(|queue| queue.push_gap(sender));
     }
 
-    pub(super) fn on_clock_set_back(&mut self) {
+    pub(super) fn on_clock_set(&mut self) {
         self.all.values_mut().for_each(|queue| queue.start.has_lost_time = true);
     }
 

@@ -23,6 +23,8 @@ pub(crate) struct Facts {
     /// Set while this host is younger than the messages of its peers can be.
     pub(super) uptime_ms: Option<u64>,
     pub(super) acquaintance_ms: u64,
+    /// The uptime at which this host has last heard the peer. In a Syn, it is the present one.
+    pub(super) heard_us: u64,
     /// Set if the peer has said that it is new.
     pub(super) peer_uptime_ms: Option<u64>,
     /// The own messages up to this version have spread, or nobody but the peer could need them.
@@ -47,18 +49,24 @@ impl Facts {
         let Facts { uptime_ms, acquaintance_ms, .. } = *self;
         let mut ages = Ages { uptime_ms, acquaintance_ms, lines: Vec::new() };
         if !view.senders.gone.is_empty() {
-            let (now, unmet_ms) =
-                (view.moment(), acquaintance_ms..=self.peer_uptime_ms.unwrap_or(0));
+            let now = view.moment();
             let is_told = |it: &&Gone| {
-                it.is_needed
-                    || unmet_ms.contains(&it.clock.read(now).age_us(it.last.stamp).div_ceil(1000))
+                let age_ms = it.clock.read(now).age_us(it.last.stamp) / 1000;
+                let has_run =
+                    self.peer_uptime_ms.map(|ms| age_ms <= ms.max(acquaintance_ms) + MARGIN_MS);
+                let can_lack = match it.is_needed {
+                    true => has_run != Some(false),
+                    false => has_run == Some(true) && acquaintance_ms <= age_ms,
+                };
+                can_lack && self.heard_us < it.until_us
             };
             let mut gone = Vec::from_iter(view.senders.gone.iter().filter(is_told));
             random::shuffle(&mut Rng::with_seed(seed), &mut gone);
             ages.lines.extend(gone.iter().take(MAX_GONE).map(|gone| gone.line(now)));
         }
-        // The section also tells a sender how this host has computed the checksum of its map.
-        let is_for_sender = peer.is_some_and(|peer| view.message_sender(peer).is_some());
+        // The section also shows that the checksum of a sender's map does not count the slots.
+        let is_for_sender = view.senders.own.is_some()
+            || peer.is_some_and(|peer| view.message_sender(peer).is_some());
         (has_lines || uptime_ms.is_some() || is_for_sender || !ages.lines.is_empty())
             .then_some(ages)
     }

@@ -36,7 +36,7 @@ pub(super) struct Start {
     uptime_us: u64,
     /// A time since 1970 that is not after the start. `None` on a node.
     wall_us: Option<u64>,
-    /// Whether the clock was set back since, which has hidden some time.
+    /// Whether the clock was set since, which may have hidden some time.
     pub(super) has_lost_time: bool,
 }
 
@@ -65,6 +65,7 @@ impl Start {
             return if run_us < steady_us { Verdict::Old } else { in_doubt };
         };
 
+        let wall_us = if self.has_lost_time { u64::MAX } else { wall_us };
         let start_us =
             wall_us.min(now.wall_us.saturating_sub(run_us)).saturating_sub(CLOCK_ERROR_US);
         let ahead_us = clock.now_us.saturating_sub(now.wall_us);

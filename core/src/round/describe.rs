@@ -16,7 +16,6 @@ use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, RequestKind, Writer};
-use crate::wire::reserved::HEADER;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
 use crate::wire::want;
@@ -103,8 +102,8 @@ pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
         let is_free = copy.status == Status::Left && !sender.is_some_and(|it| it.is_needed);
         let horizon = if is_free { MAX_VERSION } else { copy.horizon };
         let horizon = if has_space { horizon.max(version) } else { version };
-        // An owner that writes no header counts its slots in the checksum.
-        let is_comparable = sender.is_none() || copy.log.get(&HEADER, &view.hasher).is_some();
+        // An earlier release counts its slots in the checksum.
+        let is_comparable = sender.is_none_or(|sender| sender.tells_ages);
         let (generation, checksum) =
             (copy.generation, if is_comparable { copy.checksum() } else { 0 });
         out.acked(Acked { generation, version, checksum, horizon });

@@ -16,6 +16,9 @@ use crate::wire::reserved::{changes_slot, stamp_of};
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 
+/// A peer gets this many bytes of each map's backlog anyway. It may be the only way to other hosts.
+const MAX_CARRIED_BYTES: usize = 4096;
+
 /// Which of the updates that a peer lacks an answer may have.
 #[derive(Debug)]
 pub(crate) struct Grant {
@@ -116,10 +119,14 @@ fn without_backlog(
     let line = missing.age.as_deref_mut()?;
     let highest = if missing.short == view.own_short() { backlog.own_version } else { u64::MAX };
     let age_us = backlog.age_us + 1000 * line.clock.lag_ms;
-    let stamps = missing.updates.clone().filter_map(|it| Some((it.version, stamp_of(&it)?)));
-    let old = stamps.take_while(|it| it.0 <= highest && line.clock.age_us(it.1) >= age_us);
-    let (version, stamp) = old.last()?;
-    let skipped = Omitted { origin: view.message_sender(missing.short)?.origin, stamp, version };
+    // An earlier release would take a copy without its slots for corrupt.
+    let origin = view.message_sender(missing.short).filter(|it| it.origin != missing.short)?.origin;
+    let slots = missing.updates.clone().filter_map(|it| Some((stamp_of(&it)?, it)));
+    let old = slots.take_while(|it| it.1.version <= highest && line.clock.age_us(it.0) >= age_us);
+    let mut len = 0;
+    let last = old.inspect(|(_, entry)| len += entry.bytes.len()).last();
+    let (stamp, Entry { version, .. }) = last.filter(|_| len > MAX_CARRIED_BYTES)?;
+    let skipped = Omitted { origin, stamp, version };
     line.omitted = line.omitted.filter(|it| it.version > version).or(Some(skipped));
     let is_needed = |entry: &Entry<'_>| entry.version > version || !changes_slot(entry);
     Some(join(missing.updates.clone().filter(is_needed), budget))

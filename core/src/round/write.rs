@@ -138,7 +138,7 @@ fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) ->
     all.min(space / 2).max(next.unwrap_or(0))
 }
 
-/// Returns the size of a delta with all other updates and `max` bytes of backlogs, if there are any.
+/// Returns the size of a delta with all other updates and `max` bytes of backlogs, if it has any.
 fn limit_backlog(missing: &[Missing<'_>], max: usize) -> Option<usize> {
     let others = missing.iter().filter(|it| !it.is_backlog()).map(Missing::len);
     missing.iter().any(Missing::is_backlog).then(|| others.fold(max, usize::saturating_add))

@@ -21,6 +21,8 @@ pub(crate) struct Moment {
     pub(crate) uptime_us: u64,
     /// That time at the end of the last leap, or 0.
     pub(crate) leapt_us: u64,
+    /// The length of that leap.
+    leap_us: u64,
     /// The time since 1970, or 0 before the first tick.
     pub(crate) wall_us: u64,
 }
@@ -28,10 +30,31 @@ pub(crate) struct Moment {
 impl Moment {
     /// Returns the moment at which the clock shows `wall_us`.
     pub(crate) fn at(self, wall_us: u64) -> Moment {
+        // The times of several threads can arrive slightly out of order.
+        if (wall_us..wall_us + 1_000_000).contains(&self.wall_us) {
+            return self;
+        }
         let step_us = wall_us.saturating_sub(self.wall_us);
         let uptime_us = (self.uptime_us + step_us).min(MAX_US);
-        let leapt_us = if step_us > 1000 * LEAP_MS { uptime_us } else { self.leapt_us };
-        Moment { uptime_us, leapt_us, wall_us }
+        match step_us > 1000 * LEAP_MS {
+            true => Moment { uptime_us, leapt_us: uptime_us, leap_us: step_us, wall_us },
+            false => Moment { uptime_us, wall_us, ..self },
+        }
+    }
+
+    /// Returns the same moment after the clock was set.
+    pub(crate) const fn set_to(self, wall_us: u64) -> Moment {
+        Moment { wall_us, ..self }
+    }
+
+    /// Corrects a reading that arrives right after a pause of this process. It may have waited in a
+    /// socket, as far as it is behind the wall clock.
+    pub(crate) fn after_pause(self, reading: Reading) -> Reading {
+        let waited_us = self.wall_us.saturating_sub(reading.now_us).min(self.leap_us);
+        if self.uptime_us > self.leapt_us + 1000 * LEAP_MS || waited_us < 100_000 {
+            return reading;
+        }
+        Reading { now_us: reading.now_us + waited_us, steady_ms: 0, ..reading }
     }
 }
 
@@ -75,6 +98,8 @@ pub(crate) struct Sender {
     /// The version of the last update that has a stamp.
     pub(crate) stamped: u64,
     pub(crate) omitted: Option<Omitted>,
+    /// Whether its own rounds have the section `ages`. An earlier release lacks that.
+    pub(crate) tells_ages: bool,
     /// Whether the copy may have slots.
     pub(crate) has_slots: bool,
     /// Whether all members have confirmed its last message.
@@ -91,8 +116,8 @@ pub(crate) struct Gone {
     pub(crate) last: Omitted,
     /// Whether a member may have missed them. Otherwise only a host can that had not joined yet.
     pub(crate) is_needed: bool,
-    /// The time for which the host still tells its peers.
-    pub(crate) left_ms: u64,
+    /// The host tells each peer until it has heard that peer after this uptime.
+    pub(crate) until_us: u64,
 }
 
 impl Gone {

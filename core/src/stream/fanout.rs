@@ -103,7 +103,7 @@ impl Fanout {
         if let Some(delta) = push.delta {
             delta.participants().for_each(|updates| host.apply_updates(&updates, &mut applied));
         }
-        host.messages.close(&mut host.data.state.view, &push.sender, tally.seed);
+        host.messages.close(&mut host.data.state.view, push, tally.seed);
         !applied.tally.has_skipped
     }
 }

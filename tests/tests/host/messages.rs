@@ -215,9 +215,9 @@ fn a_reader_that_never_ticks_gets_late_messages() {
 
 #[test]
 fn a_host_waits_briefly_for_the_messages_that_a_newcomer_has_skipped() {
-    for (seconds, expected) in [(4, "old"), (5, "gap a")] {
+    for (seconds, expected) in [(4, "oldold"), (5, "gap a")] {
         let (mut a, mut b, reader) = pair();
-        post(&mut a, &["old"]);
+        post(&mut a, &[&"old".repeat(2000)]);
         sync(&mut a, &mut host("c"));
         [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..5));
         let (mut new, _) = newcomer("new", 5, 0);
@@ -234,12 +234,12 @@ fn a_host_waits_briefly_for_the_messages_that_a_newcomer_has_skipped() {
 #[test]
 fn a_newcomer_carries_the_messages_that_nobody_else_has() {
     let (mut a, mut b, reader) = pair();
-    post(&mut a, &["old"]);
+    post(&mut a, &[&"old".repeat(2000)]);
     [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..5));
     let (mut hub, its_reader) = newcomer("hub", 5, 0);
     sync(&mut a, &mut hub);
     sync(&mut b, &mut hub);
-    assert_eq!(read(&mut b, reader), ["old"]);
+    assert_eq!(read(&mut b, reader), ["oldold"]);
     assert_eq!(read(&mut hub, its_reader), [""; 0]);
 }
 
@@ -285,4 +285,50 @@ fn a_message_arrives_once_at_a_host_that_remembers_no_departure() {
     a.leave().expect("a member");
     [&mut a, &mut stale].into_iter().for_each(|host| sync(host, &mut b));
     assert_eq!(read(&mut b, reader), ["once"]);
+}
+
+#[test]
+fn a_restored_snapshot_hides_no_later_loss() {
+    let (mut a, mut b, reader) = pair();
+    post(&mut a, &["1"]);
+    let snapshot = a.snapshot();
+    post(&mut a, &["2", "3", "4"]);
+    sync(&mut a, &mut b);
+    a = Host::restore(&snapshot, process(1 << 20), Config::default()).expect("a host");
+    wait(&mut a, 0..40);
+    sync(&mut a, &mut b);
+    read(&mut b, reader);
+    post(&mut a, &["lost"]);
+    wait(&mut a, 40..60);
+    post(&mut a, &["next"]);
+    sync(&mut a, &mut b);
+    assert_eq!(read(&mut b, reader), ["gap a", "next"]);
+}
+
+#[test]
+fn a_host_learns_of_a_sender_that_has_come_and_gone_behind_a_partition() {
+    let (mut a, mut b, reader) = pair();
+    let (mut witness, mut job) = (host("w"), host("job"));
+    post(&mut job, &["lost"]);
+    job.leave().expect("a member");
+    sync(&mut job, &mut witness);
+    job = Host::new(b"job", process(2), Config::default()).expect("an id");
+    job.set(b"key", b"new").expect("a short value");
+    sync(&mut job, &mut witness);
+    for second in 0..100 {
+        [&mut a, &mut b, &mut witness].into_iter().for_each(|it| wait(it, second..second + 1));
+        sync(&mut a, &mut b);
+    }
+    sync(&mut b, &mut witness);
+    assert_eq!(read(&mut b, reader), ["gap job"]);
+}
+
+#[test]
+fn a_device_that_gets_the_time_after_its_start_gets_no_old_message() {
+    let (mut a, (mut device, reader)) = (host("a"), newcomer("device", 0, -900));
+    post(&mut a, &["reboot"]);
+    wait(&mut a, 0..15);
+    wait(&mut device, 14..15);
+    sync(&mut a, &mut device);
+    assert_eq!(read(&mut device, reader), ["gap a"]);
 }

@@ -108,6 +108,7 @@ fn with_restarts_false_deaths_and_wrong_clocks() {
 /// Returns the hosts `a` and `b`, after `b` has read a message of `a`.
 fn pair(rule: DeliveryRule) -> World {
     let mut world = cluster(Deliveries::new(&[rule]), 2, |_| ());
+    world.workload.value_lens = vec![(1, 5000..=5000)];
     messages::broadcast(&mut world, 0);
     lives::settle(&mut world, 0);
     world

@@ -108,7 +108,7 @@ impl<R: Copy + PartialEq + Sync, C: Checker + 'static> Search<R, C> {
     fn run(&self, rules: &[R], schedule: &Schedule, seed: u64) -> Coverage {
         let mut world = World::new(seed);
         world.check((self.checker)(rules)).now_ms = START_MS;
-        world.workload.value_lens = vec![(9, 0..=40), (1, 600..=1500)];
+        world.workload.value_lens = vec![(9, 0..=40), (1, 600..=1500), (1, 4100..=4200)];
         world.workload.max_ttl_ms = 50_000;
         let rng = &mut world.rng.fork();
         let error_ms = pick(rng, &[0, 0, Totals::CLOCK_ERROR_MS]);

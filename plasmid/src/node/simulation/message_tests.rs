@@ -291,3 +291,20 @@ fn flags_pass_the_messages_on_a_full_link() {
         }
     }
 }
+
+#[test]
+fn a_message_that_has_waited_for_a_paused_node_stays_old() {
+    let mut cluster = Cluster::switched_off(3, 1, 1);
+    cluster.network.records = Some(vec![0]);
+    (0..2).for_each(|at| cluster.start(at));
+    cluster.advance(15 * SECOND);
+    let mut first = subscribe(&cluster, 0);
+    cluster.pause(0, 8 * SECOND);
+    post(&mut cluster, 1, 0..1);
+    cluster.close_node(1);
+    cluster.advance(4 * SECOND);
+    cluster.start(2);
+    let mut late = subscribe(&cluster, 2);
+    cluster.advance(15 * SECOND);
+    assert_eq!([&mut first, &mut late].map(|it| read(it).iter().find_map(number)), [Some(0), None]);
+}

@@ -25,7 +25,8 @@ pub enum DeliveryRule {
     LossesAreGaps,
     /// There is no gap. This applies while faults are short, and no process breaks off.
     NoGaps,
-    /// A process downloads no message that had spread before its start.
+    /// A process downloads at most 4 KiB of the messages of a sender that had spread before its
+    /// start.
     NoBacklog,
     /// A cluster that has been idle for a minute holds no messages.
     Freed,
@@ -319,12 +320,13 @@ impl Deliveries {
             })
         };
         let Process { backlog, started_ms, .. } = *self.process(*to);
+        let mut lens = BTreeMap::<usize, usize>::new();
         for post in self.posts[..backlog].iter().filter(|it| it.is_before(started_ms, world)) {
-            assert!(
-                !has_any(bytes, std::slice::from_ref(post)) || is_unacked(post),
-                "{to} downloads a backlog"
-            );
+            if has_any(bytes, std::slice::from_ref(post)) && !is_unacked(post) {
+                *lens.entry(post.process).or_default() += post.value.len();
+            }
         }
+        assert!(lens.values().all(|len| *len <= 4096), "{to} downloads a backlog");
     }
 
     fn check_freed(&self, world: &World, bytes: impl FnOnce() -> Vec<u8>) {

@@ -315,8 +315,8 @@ impl Link {
         MESSAGE_BYTES.max((self.turn.1 as f64 * factor) as usize)
     }
 
-    /// The part of that size for messages between members: what the connection carries in about half
-    /// a tick. So they delay no key for long.
+    /// The part of that size for messages between members: what the connection carries in about
+    /// half a tick. So they delay no key for long.
     fn backlog_bytes(&self, now: Duration) -> usize {
         if self.ends.is_local() {
             return usize::MAX;
