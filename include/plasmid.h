@@ -2760,6 +2760,8 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
  * - `writes_per_minute` (number, not for nodes): How often the program would like to write. Any
  *   number but 0 turns on flow control, which advises a pace that the datagrams can carry. Default:
  *   0.
+ * - `keep_messages_ms` (number): How long a sender keeps its messages for the members that lack
+ *   them. Give all members the same time. Default: 20s.
  * - `failure_timeout_ms` (number, only for nodes): How long this node can be frozen or unreachable
  *   before the others count it as failed, from 2s to 10m. Default: 10s.
  * - `evict_after_ms` (number): Evict members that have been silent for this long, on a node at

@@ -19,6 +19,8 @@
  *   `true` for other hosts.
  * @property {'depth' | 'breadth'} [ordering] The order in which this host sends updates that need
  *   several messages. Default: `'depth'`.
+ * @property {number} [keepMessages] How long a sender keeps its messages for the members that lack
+ *   them. Give all members the same time. In milliseconds. Default: 20s.
  * @property {number} [evictAfter] Evict members that have been silent for this long, on a node at
  *   least 5s. 0 means never. In milliseconds. Default: 1h for a node, 0 for other hosts.
  * @property {boolean} [autoCompact] Remove replaced values and old records of deleted keys

@@ -75,6 +75,7 @@ class _Options(TypedDict, total=False):
     accept_unsealed: bool
     ordering: Literal["depth", "breadth"]
     writes_per_minute: int
+    keep_messages_ms: int
     evict_after_ms: int
     auto_compact: bool
     tombstone_age_ms: int
@@ -105,6 +106,7 @@ class _NodeOptions(TypedDict, total=False):
     accept_unsealed: bool
     relaxed: bool
     ordering: Literal["depth", "breadth"]
+    keep_messages_ms: int
     failure_timeout_ms: int | None
     evict_after_ms: int
     auto_compact: bool
@@ -564,6 +566,8 @@ class Host(Generic[T]):
       "depth".
     - `writes_per_minute`: How often the program would like to write. Any number but 0 turns on flow
       control, which advises a pace that the datagrams can carry. Default: 0.
+    - `keep_messages_ms`: How long a sender keeps its messages for the members that lack them. Give
+      all members the same time. Default: 20000 (20s).
     - `evict_after_ms`: Evict members that have been silent for this long, on a node at least 5s. 0
       means never. Default: 0. For a node: 3600000 (1h).
     - `auto_compact`: Remove replaced values and old records of deleted keys automatically. Default:
