@@ -141,8 +141,11 @@ impl Packer<'_> {
         now_ms: u64,
     ) -> Result<u64, Error> {
         let prefix = cut(&pack.prefix, MAX_ID_BYTES - SUFFIX_LEN);
+        // A host that knows no peer cannot see which keys its predecessors have used.
+        let view = &self.data.state;
+        let salt = if view.count() == 1 { view.nonce } else { 0 };
         let mut keys =
-            slots.map(|slot| share::key(prefix, keyed_hash(slot, 0, self.data.state.id())));
+            slots.map(|slot| share::key(prefix, keyed_hash(slot, salt, self.data.state.id())));
         let key = keys.find(|key| self.data.state.get_shared(key).is_none()).unwrap_or_default();
         self.data.set_shared(&key, &pack.value, Some(Duration::from_millis(pack.end_ms - now_ms)))
     }

@@ -269,13 +269,14 @@ fn defect_the_first_round_with_a_durable_survivor_lacks_the_adds_of_a_killed_pro
     expect_failure("the first round lacks an add", || first_round(Storage::Durable));
 }
 
-/// Both processes write their packs under one key, and the older pack wins.
+/// If both processes wrote their packs under one key, the older pack would win.
 #[test]
-fn defect_a_successor_whose_clock_is_a_little_behind_leaves_with_its_adds() {
+fn a_successor_whose_clock_is_a_little_behind_hands_its_adds_over() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", DAY);
     lives::replace(world, 0);
     set_clock(world, 0, -300);
     add_to(world, 0, "alice", DAY);
-    expect_failure("0 has left with the adds", || lives::replace(world, 0));
+    lives::replace(world, 0);
+    lives::settle(world, 0);
 }
