@@ -71,9 +71,9 @@ impl Host {
         self.messages.posted()
     }
 
-    /// Whether no peer has acknowledged that version.
+    /// Whether no peer that is still present has acknowledged that version.
     pub fn has_unacked_messages(&self) -> bool {
-        self.data.own.acks.highest(self.view(), None) < self.last_message()
+        self.last_message() > 0 && self.acked_by(self.last_message()) == 0
     }
 
     /// Tells the readers which message is the last before the host leaves.

@@ -72,12 +72,18 @@ pub(crate) struct Messages {
     /// For each sender, the uptime since which the host waits for messages that a peer has omitted.
     waiting: BTreeMap<ShortId, u64>,
     contact: Contact,
+    /// The time in the first generation of this process.
+    created_us: u64,
 }
 
 // The calls of the program.
 impl Messages {
     pub(crate) fn new(view: &View) -> Self {
-        Messages { poster: Poster::new(view), ..Messages::default() }
+        Messages {
+            poster: Poster::new(view),
+            created_us: (view.generation() >> 16) * 1000,
+            ..Messages::default()
+        }
     }
 
     fn kept_ms(&self) -> u64 {
@@ -121,7 +127,7 @@ impl Messages {
     }
 
     pub(crate) fn subscribe(&mut self, view: &View, prefix: &[u8]) -> ReaderId {
-        self.inbox.queues.open(prefix, Start::now(view))
+        self.inbox.queues.open(prefix, Start::now(view, self.created_us))
     }
 
     pub(crate) fn unsubscribe(&mut self, reader: ReaderId) {
@@ -250,7 +256,7 @@ impl Messages {
         if facts.peer_uptime_ms.is_some() && self.has_own() && view.own().is_running() {
             let has_others =
                 view.others().any(|(short, copy)| short != peer && copy.status == Status::Present);
-            facts.spread = if has_others { acks.highest(view, Some(peer)) } else { u64::MAX };
+            facts.spread = if has_others { acks.highest(view, peer) } else { u64::MAX };
         }
         facts
     }
@@ -310,7 +316,14 @@ impl Messages {
         match event {
             Event::Advanced { short, copy, from } => {
                 let arrival = told.map(|told| told.arrival).or_else(|| {
-                    guess_arrival(view, copy, *from, is_searching || self.contact.is_joining(view))
+                    let is_new =
+                        *from == 0 && view.senders.ticked.uptime_us < 2000 * self.kept_ms();
+                    guess_arrival(
+                        view,
+                        copy,
+                        *from,
+                        is_new || is_searching || self.contact.is_joining(view),
+                    )
                 });
                 if let Some(arrival) = arrival {
                     let omitted = told.and_then(|told| told.omitted);
@@ -357,7 +370,8 @@ impl Messages {
         };
         for line in lines.iter().filter(|line| !line.gone.is_empty()) {
             let arrival = Arrival { now: view.moment(), clock: line.clock, acquaintance_ms };
-            if let Some(last) = line.omitted {
+            // A predecessor with this id has ended before this process began.
+            if let Some(last) = line.omitted.filter(|_| line.gone != view.id()) {
                 self.inbox.on_gone(view, &line.gone, last, arrival, self.kept_ms());
             }
         }

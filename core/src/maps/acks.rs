@@ -99,8 +99,8 @@ impl Acks {
     }
 
     /// The highest version that any peer but one has acknowledged, even one that has left.
-    pub(crate) fn highest(&self, view: &View, but: Option<ShortId>) -> u64 {
-        let peers = self.peers.keys().filter(|peer| Some(**peer) != but);
+    pub(crate) fn highest(&self, view: &View, but: ShortId) -> u64 {
+        let peers = self.peers.keys().filter(|peer| **peer != but);
         peers.filter_map(|peer| self.of(view, *peer)).max().unwrap_or(0)
     }
 

@@ -83,12 +83,14 @@ impl Queues {
         judge: impl Fn(&Start) -> Verdict,
     ) {
         let (Content { topic, value, .. }, mut message) = (content, None);
-        for queue in self.all.values_mut().filter(|queue| topic.starts_with(&queue.prefix)) {
+        for queue in self.all.values_mut() {
             let new = || Delivery::new(MessageKind::Message, sender, topic, value);
             match judge(&queue.start) {
-                Verdict::New => queue.push(message.get_or_insert_with(new).clone()),
+                Verdict::New if topic.starts_with(&queue.prefix) => {
+                    queue.push(message.get_or_insert_with(new).clone())
+                }
                 Verdict::Unknown => queue.push_gap(sender),
-                Verdict::Old => {}
+                Verdict::New | Verdict::Old => {}
             }
         }
     }

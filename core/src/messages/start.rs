@@ -41,10 +41,10 @@ pub(super) struct Start {
 }
 
 impl Start {
-    pub(super) fn now(view: &View) -> Self {
+    /// `created_us` stands for the time before the first tick.
+    pub(super) fn now(view: &View, created_us: u64) -> Self {
         let Moment { uptime_us, wall_us, .. } = view.moment();
-        // A generation has the time at which its host was created.
-        let wall_us = if wall_us == 0 { (view.generation() >> 16) * 1000 } else { wall_us };
+        let wall_us = if wall_us == 0 { created_us } else { wall_us };
         Start { uptime_us, wall_us: (!view.is_node()).then_some(wall_us), has_lost_time: false }
     }
 

@@ -12,6 +12,7 @@ use crate::state::held::Held;
 use crate::state::pins::Pin;
 use crate::state::view::View;
 use crate::wire::message::Message;
+use crate::wire::reserved::changes_slot;
 
 /// The number of pins that one answer can make. Each can cost a copy of a map.
 const MAX_NEW_PINS: usize = 2;
@@ -29,6 +30,14 @@ pub(super) fn serve<'a>(
     // What fits into one message is better than any former state.
     for missing in missing.iter_mut().filter(|missing| missing.len() > budget / 2) {
         let pin = view.pins.get(peer, missing.short);
+        // A pin would keep expired messages, and the keys behind them would wait.
+        let is_message = || {
+            missing.is_backlog()
+                && missing
+                    .updates
+                    .first()
+                    .is_some_and(|it| changes_slot(&it) || it.bytes.len() <= budget / 2)
+        };
         let is_replaced = missing.partial.is_some() && !missing.has_partial();
         if let Some((pin, former)) =
             pin.and_then(|pin| Some((pin, rest(view, pin.held(), missing, message)?)))
@@ -37,6 +46,7 @@ pub(super) fn serve<'a>(
             *missing = former;
             kept.push(pin.clone());
         } else if (pin.is_some() || is_replaced && view.pins.has_room())
+            && !is_message()
             && new_pins.next().is_some()
         {
             kept.push(Pin::new(peer, missing.short, missing.copy));

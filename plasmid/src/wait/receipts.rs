@@ -171,11 +171,12 @@ impl Receipts {
         accepting.map(|receipt| receipt.holds.writes).max().unwrap_or(0)
     }
 
-    /// Whether some peer has received the last message of this process, or there is none.
+    /// Whether a peer that stays has the last message of this process, or there is none.
     #[cfg(feature = "node")]
     pub(crate) fn have_messages(&self, host: &Host) -> bool {
         let has_last = |receipt: &Receipt| receipt.holds.own.1 >= host.last_message();
-        !host.has_unacked_messages() || self.peers.values().any(has_last)
+        !host.has_unacked_messages()
+            || self.peers.keys().filter_map(|it| self.get(host, it)).any(has_last)
     }
 
     /// Whether the host may be the last one with some shared write. That is so for its own, and for

@@ -92,7 +92,10 @@ impl Program {
         let wanted = all
             .iter()
             .filter(|it| it.kind() == MessageKind::Gap || it.topic().starts_with(b"chat/"));
-        assert!(wanted.eq(&chat), "two readers disagree: {all:?} and {chat:?}");
+        // A reader gets equal gaps in a row only once.
+        let mut wanted = Vec::from_iter(wanted.cloned());
+        wanted.dedup_by(|a, b| a == b && a.kind() == MessageKind::Gap);
+        assert!(wanted == chat, "two readers disagree: {all:?} and {chat:?}");
         let messages = all.iter().filter(|it| it.kind() == MessageKind::Message);
         messages.map(|it| it.value().to_vec()).collect()
     }
@@ -120,8 +123,9 @@ impl Program {
             }
             14 => self.clear(name),
             15 => {
-                self.host.unsubscribe(self.chat);
-                self.chat = self.host.subscribe(b"chat/");
+                // What a reader gets depends on its start.
+                [self.all, self.chat].into_iter().for_each(|it| self.host.unsubscribe(it));
+                (self.all, self.chat) = (self.host.subscribe(b""), self.host.subscribe(b"chat/"));
             }
             16 => self.check_snapshot(),
             17 if pick.u8(..4) == 0 => drop(self.host.evict(&id)),

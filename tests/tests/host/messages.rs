@@ -332,3 +332,16 @@ fn a_device_that_gets_the_time_after_its_start_gets_no_old_message() {
     sync(&mut a, &mut device);
     assert_eq!(read(&mut device, reader), ["gap a"]);
 }
+
+#[test]
+fn a_key_does_not_wait_for_expired_messages() {
+    let (mut a, mut b, _) = pair();
+    for second in 0..90 {
+        post(&mut a, &[&"x".repeat(3_000)]);
+        a.set(&[second as u8], b"on").expect("a short value");
+        [&mut a, &mut b].into_iter().for_each(|host| wait(host, second..second + 1));
+        gossip(&mut b, &mut a, 1_200);
+        let copy = b.participant(b"a").expect("a copy");
+        assert!(second < 25 || copy.get(&[second as u8 - 25]).is_some(), "{second}");
+    }
+}
