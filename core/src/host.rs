@@ -43,6 +43,7 @@ use crate::stream::unheard::Unheard;
 use crate::totals::Totals;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::entry::Op;
+use crate::wire::short::ShortId;
 
 /// One participant's state, and copies of the state of all others.
 ///
@@ -105,13 +106,13 @@ impl Host {
     #[inline]
     pub(crate) fn pass_on(&mut self) {
         while !self.data.state.events.is_empty() {
-            self.pass_on_waiting(None);
+            self.pass_on_waiting((None, None));
         }
     }
 
-    fn pass_on_waiting(&mut self, told: Option<Told>) {
+    fn pass_on_waiting(&mut self, source: (Option<ShortId>, Option<Told>)) {
         for event in self.data.state.events.take() {
-            self.messages.on_event(&mut self.data, &event, told, self.is_searching);
+            self.messages.on_event(&mut self.data, &event, source, self.is_searching);
             self.totals.on_event(&mut self.data, &event);
         }
     }

@@ -304,27 +304,30 @@ impl Messages {
             && now_us < *self.waiting.entry(short).or_insert(now_us) + WAIT_US
     }
 
-    /// Follows an event. `told` belongs to the updates that have caused it.
+    /// Follows an event. If updates have caused it, they come from `peer`, which has `told` of them.
     pub(crate) fn on_event(
         &mut self,
         data: &mut Data,
         event: &Event,
-        told: Option<Told>,
+        (peer, told): (Option<ShortId>, Option<Told>),
         is_searching: bool,
     ) {
         let view = &mut data.state.view;
         match event {
             Event::Advanced { short, copy, from } => {
-                let arrival = told.map(|told| told.arrival).or_else(|| {
-                    let is_new =
-                        *from == 0 && view.senders.ticked.uptime_us < 2000 * self.kept_ms();
-                    guess_arrival(
-                        view,
-                        copy,
-                        *from,
-                        is_new || is_searching || self.contact.is_joining(view),
-                    )
-                });
+                let arrival = told.map(|told| told.arrival);
+                let arrival = arrival
+                    .or_else(|| known_arrival(view, *short).filter(|_| peer == Some(*short)))
+                    .or_else(|| {
+                        let is_new =
+                            *from == 0 && view.senders.ticked.uptime_us < 2000 * self.kept_ms();
+                        guess_arrival(
+                            view,
+                            copy,
+                            *from,
+                            is_new || is_searching || self.contact.is_joining(view),
+                        )
+                    });
                 if let Some(arrival) = arrival {
                     let omitted = told.and_then(|told| told.omitted);
                     self.inbox.on_updates(view, (*short, copy, *from), arrival, omitted);
@@ -378,6 +381,13 @@ impl Messages {
     }
 }
 
+/// Returns the clock of a sender that tells ages, but has not repeated them in this push.
+fn known_arrival(view: &View, short: ShortId) -> Option<Arrival> {
+    let sender = view.message_sender(short).filter(|it| it.stamped > 0 && it.origin != short)?;
+    let now = view.moment();
+    Some(Arrival { now, clock: sender.clock.read(now), acquaintance_ms: 0 })
+}
+
 /// Estimates the clock of a sender whose messages come from a file or an earlier release, which
 /// tell no ages. The newest one counts as just sent, unless they `may_be_old`.
 fn guess_arrival(view: &View, copy: &Replica, before: u64, may_be_old: bool) -> Option<Arrival> {
@@ -403,7 +413,7 @@ mod tests {
         for event in
             [a.advanced(0), a.advanced(0), Event::BrokenOff { short, id, was: MemberState::Alive }]
         {
-            receiver.on_event(b, &event, None, false);
+            receiver.on_event(b, &event, (None, None), false);
         }
         let taken = receiver.take(reader, 10);
         let taken = Vec::from_iter(taken.iter().map(|it| (it.kind().name(), it.value())));

@@ -79,7 +79,7 @@ impl Pushes {
         from.own = from.own.max((end.own.0, 0));
         // Whatever does not fit leaves `from` behind the end.
         out.delta(usize::MAX, 1, |out, _| {
-            let _ = put_own(out, &mut ages, view, &mut from.own, None, free(out, &[]));
+            let _ = put_own(out, Some(&mut ages), view, &mut from.own, None, free(out, &[]));
             let free = free(out, &ages);
             let _ = put_outbox(out, &mut ages, view, outbox, &mut from.outbox, free, |_| true);
         });

@@ -35,6 +35,7 @@ const MESSAGE_MS: u64 = 500;
 
 /// What the parts must know from before the updates of one participant.
 pub(super) struct Before {
+    peer: ShortId,
     changes: u64,
     is_unheard: bool,
     /// Set if the host passes the updates on.
@@ -93,6 +94,7 @@ impl Host {
             return None;
         }
         Some(Before {
+            peer,
             changes: self.change_count(),
             is_unheard: self.unheard.is_new(view, updates),
             relayed: applied.source.zip(short),
@@ -119,7 +121,7 @@ impl Host {
             self.totals.on_disconnected(state, updates);
         }
         self.learned += state.journal.changes() - before.changes;
-        if let Some((told, short)) = before.told {
+        if let Some((_, short)) = before.told {
             // Updates that omit all their messages have no watched key.
             let copy =
                 state.view.others.get(short).filter(|it| Some(it.reached()) > before.reached);
@@ -127,7 +129,9 @@ impl Host {
                 let from = before.reached.filter(|it| it.0 == copy.generation).map_or(0, |it| it.1);
                 state.events.add(Event::Advanced { short, copy, from });
             }
-            self.pass_on_waiting(Some(told));
+        }
+        if !state.events.is_empty() {
+            self.pass_on_waiting((Some(before.peer), before.told.map(|(told, _)| told)));
         }
         self.pass_on();
     }

@@ -29,7 +29,7 @@ pub(super) const GONE_US: u64 = 3_600_000_000;
 #[derive(Clone, Copy, Debug)]
 struct Recent {
     generation: u64,
-    kept_ms: u64,
+    header: Header,
     stage: Stage,
     /// The uptime at which the copy loses its slots. Its owner may never delete them.
     until_us: u64,
@@ -53,13 +53,29 @@ impl Inbox {
         arrival: Arrival,
         omitted: Option<Omitted>,
     ) {
-        let Header { origin, kept_ms } = Header::of(copy, short, &view.hasher);
+        let mut held = copy
+            .log
+            .after(before)
+            .filter_map(|it| Some((it.version, Envelope::of(&it)?)))
+            .peekable();
+        // The updates may only have totals.
+        if omitted.is_none()
+            && held.peek().is_none()
+            && view.message_sender(short).is_some_and(|it| it.stamped > 0)
+        {
+            return;
+        }
+        // One further message brings no new header.
+        let is_next =
+            held.peek().is_some_and(|it| it.1.content.is_some()) && copy.max_version == before + 1;
+        let known = self.recent.get(&short).filter(|_| is_next).map(|recent| recent.header);
+        let header @ Header { origin, kept_ms } =
+            known.unwrap_or_else(|| Header::of(copy, short, &view.hasher));
         let origin = omitted.map_or(origin, |omitted| omitted.origin);
         let (own, queues, position) = (view.id(), &mut self.queues, self.positions.of(origin));
         let skipped = omitted.map(|Omitted { version, stamp, .. }| {
             (version, Envelope { stamp, content: None, stage: Stage::Running })
         });
-        let held = copy.log.after(before).filter_map(|it| Some((it.version, Envelope::of(&it)?)));
         let (mut stamped, mut stage) = (0, Stage::Running);
         for (version, envelope) in skipped.into_iter().chain(held) {
             let Envelope { stamp, content, .. } = envelope;
@@ -82,9 +98,9 @@ impl Inbox {
         let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
         self.recent.insert(
             short,
-            Recent { generation: copy.generation, kept_ms, stage, until_us: now_us + left_us },
+            Recent { generation: copy.generation, header, stage, until_us: now_us + left_us },
         );
-        if view.senders.entry(short).stamped == 0 && !view.senders.gone.is_empty() {
+        if !view.senders.gone.is_empty() && view.senders.entry(short).stamped == 0 {
             // The process has only begun a new generation.
             Arc::make_mut(&mut view.senders.gone).retain(|gone| gone.last.origin != origin);
         }
@@ -159,7 +175,7 @@ impl Inbox {
         let Some(sender) = view.senders.others.get(&short).copied() else { return };
         Arc::make_mut(&mut view.senders.others).remove(&short);
         let (recent, position) = (self.recent.remove(&short), self.positions.of(sender.origin));
-        let kept_ms = recent.map_or(KEPT_MS, |recent| recent.kept_ms);
+        let kept_ms = recent.map_or(KEPT_MS, |recent| recent.header.kept_ms);
         position.until_us = view.moment().uptime_us + 10_000 * kept_ms + GONE_US;
         self.tell_peers(view, id, sender, kept_ms);
     }
@@ -221,7 +237,7 @@ impl Inbox {
         let stale = self.recent.iter().filter(|(_, recent)| recent.until_us <= now_us);
         let stale = Vec::from_iter(stale.map(|(short, _)| *short));
         for short in &stale {
-            let kept_ms = self.recent.remove(short).map_or(KEPT_MS, |recent| recent.kept_ms);
+            let kept_ms = self.recent.remove(short).map_or(KEPT_MS, |recent| recent.header.kept_ms);
             let sender = *view.senders.entry(*short);
             view.senders.entry(*short).is_needed = false;
             // A file and an earlier release pass on a departure without its messages.

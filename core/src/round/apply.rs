@@ -191,7 +191,7 @@ fn try_apply(
         }
         outcome
     });
-    if found.has_slot {
+    if found.has_slot && !state.message_sender(short).is_some_and(|sender| sender.has_slots) {
         state.view.senders.entry(short).has_slots = true;
     }
     if found.has_card {

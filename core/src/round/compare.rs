@@ -86,8 +86,9 @@ pub(crate) struct Missing<'a> {
 }
 
 impl<'a> Missing<'a> {
-    pub(crate) fn new(
-        view: &View,
+    /// With a view, the updates get the line that tells the ages of their messages.
+    pub(crate) fn new<'v>(
+        view: impl Into<Option<&'v View>>,
         short: ShortId,
         copy: Held<'a>,
         payload: Payload,
@@ -97,7 +98,11 @@ impl<'a> Missing<'a> {
             Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
             Payload::HeaderOnly(_) => u64::MAX,
         };
-        let age = (!copy.is_key()).then(|| view.age_line(short, from)).flatten().map(Box::new);
+        let age = view
+            .into()
+            .filter(|_| !copy.is_key())
+            .and_then(|it| it.age_line(short, from))
+            .map(Box::new);
         let (updates, is_put) = (copy.sendable_after(from), Cell::new(false));
         Missing { short, copy, payload, updates, partial, age, is_put }
     }
@@ -112,7 +117,12 @@ impl<'a> Missing<'a> {
     }
 
     /// Returns what a peer lacks if it has `copy` up to version `held`, in the same generation.
-    pub(crate) fn after(view: &View, short: ShortId, copy: &'a Replica, held: u64) -> Option<Self> {
+    pub(crate) fn after<'v>(
+        view: impl Into<Option<&'v View>>,
+        short: ShortId,
+        copy: &'a Replica,
+        held: u64,
+    ) -> Option<Self> {
         let theirs = PeerCopy { reached: Some((copy.generation, held)), ..PeerCopy::default() };
         Some(Missing::new(view, short, Held::Map(copy), decide(copy, &theirs)?, None))
     }

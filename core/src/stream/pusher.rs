@@ -89,6 +89,8 @@ pub struct Pusher {
     peer_relay: Relay,
     /// The maps that get no pushes until a round is complete.
     left_to_round: BTreeSet<ShortId>,
+    /// The generation and the tick in which a push has last told the ages of own messages.
+    aged_at: Option<(u64, u64)>,
     message_bytes: usize,
     /// The space in a message of a round for the maps that have messages.
     pub(crate) backlog_bytes: usize,
@@ -119,6 +121,7 @@ impl Pusher {
             peer_relay: None,
             left_to_round: BTreeSet::new(),
             message_bytes: MAX_STREAM_MESSAGE,
+            aged_at: None,
             backlog_bytes: usize::MAX,
             quota: QUOTA,
             own_from: None,
@@ -426,16 +429,31 @@ impl Pusher {
         wants: impl Fn(Source) -> bool,
     ) -> Result<Mark, NeedsRound> {
         let (view, outbox, own) = (&data.state.view, &data.sinks.outbox, data.state.own_short());
-        let Pusher { left_to_round: left, needs_round, own_from, quota, .. } = self;
+        let Pusher { left_to_round: left, needs_round, own_from, quota, aged_at, .. } = self;
+        // The peer's reading of a node's clock runs on by itself, so one for each tick is enough.
+        let tick = (view.generation(), view.senders.ticked.uptime_us);
+        let needs_age = *aged_at != Some(tick);
         if wants(Source::own(own))
             && sent.own != view.own().reached()
             && (left.contains(&own)
-                || put_own(out, ages, view, &mut sent.own, *own_from, *quota).is_err())
+                || put_own(
+                    out,
+                    needs_age.then_some(&mut *ages),
+                    view,
+                    &mut sent.own,
+                    *own_from,
+                    *quota,
+                )
+                .is_err())
         {
             if left.insert(own) {
                 view.age_line(own, sent.own.1).ok_or(NeedsRound)?;
             }
             (sent.own, *needs_round) = (view.own().reached(), true);
+        }
+        if !ages.is_empty() && view.is_node() && view.senders.own.is_some_and(|it| it.origin != own)
+        {
+            *aged_at = Some(tick);
         }
         loop {
             let is_pushed = |item: &Item| {
@@ -457,7 +475,7 @@ impl Pusher {
 /// Appends the updates of the host's own map after `sent`, and advances `sent`.
 pub(crate) fn put_own(
     out: &mut Vec<u8>,
-    ages: &mut Vec<AgeLine>,
+    ages: Option<&mut Vec<AgeLine>>,
     view: &View,
     sent: &mut (u64, u64),
     from: Option<u64>,
@@ -467,14 +485,16 @@ pub(crate) fn put_own(
     if sent.0 != own.generation {
         return Err(NeedsRound);
     }
-    let Some(mut missing) = Missing::after(view, view.own_short(), own, sent.1) else {
+    let Some(mut missing) =
+        Missing::after(ages.is_some().then_some(view), view.own_short(), own, sent.1)
+    else {
         return Ok(());
     };
     if let (Payload::Updates(held), Some(from)) = (&mut missing.payload, from) {
         *held = from;
     }
     let fit = missing.put(out, &mut free);
-    ages.extend(missing.put_age().cloned());
+    ages.into_iter().for_each(|ages| ages.extend(missing.put_age().cloned()));
     *sent = match fit {
         Fit::All => own.reached(),
         // After a missed compaction, only the peer can tell how much of the keep list it needs.
