@@ -7,6 +7,7 @@
 //! 4. Where messages could be lost without a trace, readers get a gap: when a process breaks off,
 //!    and when the host is back in [`contact`] with some members.
 
+pub(crate) mod arrivals;
 mod contact;
 pub(crate) mod delivery;
 pub(crate) mod envelope;
@@ -18,48 +19,37 @@ pub(crate) mod section;
 mod slots;
 mod start;
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::maps::copy::Replica;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
+use crate::messages::arrivals::{OpenSections, Told};
 use crate::messages::contact::Contact;
 use crate::messages::delivery::Delivery;
-use crate::messages::envelope::{Content, Envelope, KEPT_MS, KEPT_RANGE_MS, Stage};
+use crate::messages::envelope::{Content, KEPT_MS, KEPT_RANGE_MS, Stage};
 use crate::messages::inbox::{GONE_US, Inbox};
 use crate::messages::poster::Poster;
 use crate::messages::queues::ReaderId;
 use crate::messages::section::Facts;
 use crate::messages::start::{Arrival, Start};
-use crate::shared::losses::FIRST_REAL_MS;
 use crate::state::State;
 use crate::state::clock::Step;
 use crate::state::events::Event;
 use crate::state::view::View;
 use crate::visitors;
-use crate::wire::ages::{Ages, Omitted, Reading};
+use crate::wire::ages::{Ages, Omitted};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::reserved;
 use crate::wire::short::ShortId;
 
-/// The number of messages of peers that several threads can apply at a time.
-const MAX_OPEN: usize = 64;
-
 /// A host that needs messages which a peer omits waits this long for another peer.
 const WAIT_US: u64 = 5_000_000;
-
-/// What a peer has said about the messages in the updates of one participant.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Told {
-    arrival: Arrival,
-    omitted: Option<Omitted>,
-}
 
 #[derive(Debug, Default)]
 pub(crate) struct Messages {
@@ -67,8 +57,7 @@ pub(crate) struct Messages {
     poster: Poster,
     /// `None` unless the program or its gossiper has set the time.
     kept_ms: Option<u64>,
-    /// The sections of the messages that are being applied, each with a number for its message.
-    open: VecDeque<(u64, Ages)>,
+    open: OpenSections,
     /// For each sender, the uptime since which the host waits for messages that a peer has omitted.
     waiting: BTreeMap<ShortId, u64>,
     contact: Contact,
@@ -173,7 +162,7 @@ impl Messages {
         let stored =
             view.copies().filter(|(it, copy)| is_stored(*it) && copy.has_marker(&view.hasher));
         for (short, copy) in Vec::from_iter(stored.map(|(short, copy)| (short, copy.clone()))) {
-            if let Some(mut arrival) = guess_arrival(view, &copy, 0, true) {
+            if let Some(mut arrival) = arrivals::guess(view, &copy, 0, true) {
                 // A stamp from the future shows that one of the two clocks is wrong.
                 if (1..arrival.clock.now_us.saturating_sub(1_000_000))
                     .contains(&arrival.now.wall_us)
@@ -234,9 +223,14 @@ impl Messages {
         reserved::is_reserved(key)
     }
 
+    /// Whether peers can still hold messages from before the start of this process.
+    fn is_new(&self, view: &View) -> bool {
+        view.senders.ticked.uptime_us < 2000 * self.kept_ms()
+    }
+
     /// Returns the facts for a Syn.
     pub(crate) fn facts(&self, state: &State) -> Facts {
-        let is_new = state.senders.ticked.uptime_us < 2000 * self.kept_ms() && !state.is_untimed();
+        let is_new = self.is_new(state) && !state.is_untimed();
         Facts {
             heard_us: state.senders.ticked.uptime_us,
             uptime_ms: is_new.then(|| state.moment().uptime_us / 1000),
@@ -264,14 +258,9 @@ impl Messages {
     /// Keeps the section of a message until [`close`](Messages::close). Returns the peer's uptime.
     #[inline]
     pub(crate) fn open(&mut self, message: &Message<'_>, number: u64) -> Option<u64> {
-        let mut ages = Extensions::ages(message)?;
+        let ages = Extensions::ages(message)?;
         let uptime_ms = ages.uptime_ms;
-        if !ages.lines.is_empty() {
-            // Of two lines for one participant, the one that omits messages comes first.
-            ages.lines.sort_unstable_by_key(|line| (line.short, line.omitted.is_none()));
-            self.open.truncate(MAX_OPEN - 1);
-            self.open.push_front((number, ages));
-        }
+        self.open.add(number, ages);
         uptime_ms
     }
 
@@ -283,16 +272,7 @@ impl Messages {
         updates: &ParticipantDelta<'_>,
         number: u64,
     ) -> Option<Told> {
-        let (_, Ages { acquaintance_ms, lines, .. }) =
-            self.open.iter().find(|it| it.0 == number)?;
-        let short = updates.short(view.cluster);
-        let line = lines
-            .get(lines.partition_point(|it| it.short < short))
-            .filter(|it| it.short == short)?;
-        let now = view.moment();
-        let clock = if view.is_node() { now.after_pause(line.clock) } else { line.clock };
-        let arrival = Arrival { now, clock, acquaintance_ms: *acquaintance_ms };
-        Some(Told { arrival, omitted: line.omitted })
+        self.open.told(view, updates, number)
     }
 
     /// Whether the host should rather get these updates from another peer, because they omit
@@ -304,7 +284,7 @@ impl Messages {
             && now_us < *self.waiting.entry(short).or_insert(now_us) + WAIT_US
     }
 
-    /// Follows an event. If updates have caused it, they come from `peer`, which has `told` of them.
+    /// Follows an event. If updates have caused it, `peer` has sent them and has `told` of them.
     pub(crate) fn on_event(
         &mut self,
         data: &mut Data,
@@ -315,28 +295,24 @@ impl Messages {
         let view = &mut data.state.view;
         match event {
             Event::Advanced { short, copy, from } => {
-                let arrival = told.map(|told| told.arrival);
-                let arrival = arrival
-                    .or_else(|| known_arrival(view, *short).filter(|_| peer == Some(*short)))
-                    .or_else(|| {
-                        let is_new =
-                            *from == 0 && view.senders.ticked.uptime_us < 2000 * self.kept_ms();
-                        guess_arrival(
-                            view,
-                            copy,
-                            *from,
-                            is_new || is_searching || self.contact.is_joining(view),
-                        )
-                    });
-                if let Some(arrival) = arrival {
+                let known = || arrivals::known(view, *short).filter(|_| peer == Some(*short));
+                let guess = || {
+                    let is_joining = is_searching || self.contact.is_joining(view);
+                    arrivals::guess(
+                        view,
+                        copy,
+                        *from,
+                        is_joining || *from == 0 && self.is_new(view),
+                    )
+                };
+                if let Some(arrival) = told.map(|told| told.arrival).or_else(known).or_else(guess) {
                     let omitted = told.and_then(|told| told.omitted);
                     self.inbox.on_updates(view, (*short, copy, *from), arrival, omitted);
                 }
                 self.inbox.check_leave(view, copy, *from);
-                let max = data.state.config.limits.state_bytes;
-                while data.state.usage.cost.memory as u64 > max && data.copies.shed(&mut data.state)
-                {
-                }
+                let Data { state, copies, .. } = data;
+                let max = state.config.limits.state_bytes;
+                while state.usage.cost.memory as u64 > max && copies.shed(state) {}
             }
             Event::BrokenOff { short, id, was } => {
                 // A new node learns of many members that have failed long ago.
@@ -366,9 +342,7 @@ impl Messages {
         if is_member && self.contact.on_message(view, peer.short, is_new, self.kept_ms()) {
             self.inbox.report(b"");
         }
-        let at = self.open.iter().position(|it| it.0 == number);
-        let Some((_, Ages { acquaintance_ms, lines, .. })) = at.and_then(|at| self.open.remove(at))
-        else {
+        let Some(Ages { acquaintance_ms, lines, .. }) = self.open.take(number) else {
             return;
         };
         for line in lines.iter().filter(|line| !line.gone.is_empty()) {
@@ -379,24 +353,6 @@ impl Messages {
             }
         }
     }
-}
-
-/// Returns the clock of a sender that tells ages, but has not repeated them in this push.
-fn known_arrival(view: &View, short: ShortId) -> Option<Arrival> {
-    let sender = view.message_sender(short).filter(|it| it.stamped > 0 && it.origin != short)?;
-    let now = view.moment();
-    Some(Arrival { now, clock: sender.clock.read(now), acquaintance_ms: 0 })
-}
-
-/// Estimates the clock of a sender whose messages come from a file or an earlier release, which
-/// tell no ages. The newest one counts as just sent, unless they `may_be_old`.
-fn guess_arrival(view: &View, copy: &Replica, before: u64, may_be_old: bool) -> Option<Arrival> {
-    let values = copy.log.after(before).filter(|it| reserved::set_by(it).is_some());
-    let newest_us = values.map(|it| Envelope::of(&it).map_or(0, |it| it.stamp.sent_us)).max()?;
-    let (now, is_real) = (view.moment(), newest_us / 1000 > FIRST_REAL_MS);
-    let now_us = if may_be_old && is_real { newest_us.max(now.wall_us) } else { newest_us };
-    let clock = Reading { now_us, lag_ms: if view.is_node() { 0 } else { 1000 }, steady_ms: 0 };
-    Some(Arrival { now, clock, acquaintance_ms: 0 })
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::maps::member_state::MemberState;
-use crate::messages::Told;
+use crate::messages::arrivals::Told;
 use crate::round::apply::Tally;
 use crate::round::compare::Comparison;
 use crate::round::flow::Flow;

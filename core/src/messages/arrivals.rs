@@ -1,0 +1,77 @@
+//! Finds out how old the messages in received updates are, and whether the updates omit any.
+
+use alloc::collections::VecDeque;
+
+use crate::maps::copy::Replica;
+use crate::messages::envelope::Envelope;
+use crate::messages::start::Arrival;
+use crate::shared::losses::FIRST_REAL_MS;
+use crate::state::view::View;
+use crate::wire::ages::{Ages, Omitted, Reading};
+use crate::wire::delta::ParticipantDelta;
+use crate::wire::reserved;
+use crate::wire::short::ShortId;
+
+/// The number of messages of peers that several threads can apply at a time.
+const MAX_OPEN: usize = 64;
+
+/// What a peer has said about the messages in the updates of one participant.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Told {
+    pub(super) arrival: Arrival,
+    pub(super) omitted: Option<Omitted>,
+}
+
+/// The sections of the peers' messages that are being applied, each with a number for its message.
+#[derive(Debug, Default)]
+pub(super) struct OpenSections(VecDeque<(u64, Ages)>);
+
+impl OpenSections {
+    pub(super) fn add(&mut self, number: u64, mut ages: Ages) {
+        if !ages.lines.is_empty() {
+            // Of two lines for one participant, the one that omits messages comes first.
+            ages.lines.sort_unstable_by_key(|line| (line.short, line.omitted.is_none()));
+            self.0.truncate(MAX_OPEN - 1);
+            self.0.push_front((number, ages));
+        }
+    }
+
+    #[inline]
+    pub(super) fn told(
+        &self,
+        view: &View,
+        updates: &ParticipantDelta<'_>,
+        number: u64,
+    ) -> Option<Told> {
+        let (_, Ages { acquaintance_ms, lines, .. }) = self.0.iter().find(|it| it.0 == number)?;
+        let short = updates.short(view.cluster);
+        let at = lines.partition_point(|line| line.short < short);
+        let (line, now) = (lines.get(at).filter(|line| line.short == short)?, view.moment());
+        let clock = if view.is_node() { now.after_pause(line.clock) } else { line.clock };
+        let arrival = Arrival { now, clock, acquaintance_ms: *acquaintance_ms };
+        Some(Told { arrival, omitted: line.omitted })
+    }
+
+    #[inline]
+    pub(super) fn take(&mut self, number: u64) -> Option<Ages> {
+        Some(self.0.remove(self.0.iter().position(|it| it.0 == number)?)?.1)
+    }
+}
+
+/// Returns the clock of a sender that tells ages, but has not repeated them in this push.
+pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
+    let sender = view.message_sender(short).filter(|it| it.stamped > 0 && it.origin != short)?;
+    let now = view.moment();
+    Some(Arrival { now, clock: sender.clock.read(now), acquaintance_ms: 0 })
+}
+
+/// Estimates the clock of a sender whose messages come from a file or an earlier release, which
+/// tell no ages. The newest one counts as just sent, unless they `may_be_old`.
+pub(super) fn guess(view: &View, copy: &Replica, before: u64, may_be_old: bool) -> Option<Arrival> {
+    let values = copy.log.after(before).filter(|it| reserved::set_by(it).is_some());
+    let newest_us = values.map(|it| Envelope::of(&it).map_or(0, |it| it.stamp.sent_us)).max()?;
+    let (now, is_real) = (view.moment(), newest_us / 1000 > FIRST_REAL_MS);
+    let now_us = if may_be_old && is_real { newest_us.max(now.wall_us) } else { newest_us };
+    let clock = Reading { now_us, lag_ms: if view.is_node() { 0 } else { 1000 }, steady_ms: 0 };
+    Some(Arrival { now, clock, acquaintance_ms: 0 })
+}
