@@ -62,6 +62,10 @@ impl Lookups {
 
     fn update_sources(&mut self) {
         let wanted = Vec::from_iter(self.all().filter(|seed| seed.address().is_none()).cloned());
+        // This follows each lookup, and most change nothing.
+        if self.sources.iter().map(|(seed, _)| seed).eq(&wanted) {
+            return;
+        }
         self.sources.retain(|(seed, _)| wanted.contains(seed));
         for seed in wanted {
             if self.sources.iter().all(|(known, _)| *known != seed) {
