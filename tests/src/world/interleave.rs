@@ -8,7 +8,7 @@ use super::{Call, Machine, Packet, World};
 enum Stage {
     Decoded,
     /// The answer will be created from this view.
-    Applied(Applied, Box<View>),
+    Applied(Box<Applied>, Box<View>),
     Answered(Box<Answer>),
 }
 
@@ -33,10 +33,13 @@ impl World {
                 let mut proceed = |stage| pending.push((packet, budget, stage));
                 match stage {
                     Stage::Decoded => {
-                        proceed(Stage::Applied(host.apply(&message), host.view().clone().into()));
+                        proceed(Stage::Applied(
+                            host.apply(&message).into(),
+                            host.view().clone().into(),
+                        ));
                     }
                     Stage::Applied(applied, view) => {
-                        proceed(Stage::Answered(view.answer(&message, applied, &terms).into()));
+                        proceed(Stage::Answered(view.answer(&message, *applied, &terms).into()));
                     }
                     Stage::Answered(answer) => {
                         host.learn(&message, &answer);
