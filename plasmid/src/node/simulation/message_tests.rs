@@ -266,6 +266,7 @@ fn a_closing_node_warns_of_messages_only_if_somebody_lacks_them() {
         let mut cluster = Cluster::new(count, 1, 1);
         cluster.advance(15 * SECOND);
         (1..count).for_each(|at| cluster.pause(at, 60 * SECOND));
+        cluster.host(0).expect("a node").shared().set("flag", "on").expect("an open host");
         post(&mut cluster, 0, 0..1);
         let all = cluster.close_node(0).1;
         assert_eq!(all.iter().filter(|it| it.contains("its last messages")).count(), warnings);
