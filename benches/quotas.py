@@ -1,7 +1,7 @@
 """Measures totals beside the INCR of Redis. See README.md.
 
-Usage: quotas.py PROGRAM [adds] [hits] [excess] [hot] [recycling], in a network namespace. The
-program is built from peers/c/totals.c.
+Usage: quotas.py PROGRAM [adds] [hits] [excess] [hot] [quota] [recycling], in a network
+namespace. The program is built from peers/c/totals.c.
 """
 
 import bisect
@@ -10,12 +10,14 @@ import ctypes
 import itertools
 import logging
 import multiprocessing
+import multiprocessing.connection
 import os
 import random
 import signal
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Iterator
 from multiprocessing.synchronize import Barrier
@@ -30,7 +32,7 @@ from namespaces import Machine, shell
 import plasmid
 import plasmid.limits
 
-HOUR_MS, LIMIT = 3_600_000, 100
+HOUR_MS, LIMIT, CLIENTS = 3_600_000, 100, 1000
 RECYCLING_SECONDS = int(os.environ.get("SECONDS_OF_RECYCLING", "3600"))
 Samples = list[tuple[float, int]]
 SECRET = plasmid.new_secret()
@@ -226,6 +228,40 @@ def recycling() -> None:
         time.sleep(0.1)
 
 
+def serve_quota(directory: str, is_killed: bool) -> None:
+    with plasmid.Node("totals", data_dir=directory) as node:
+        node.wait_ready()
+        totals = node.totals("quota/")
+        for client in random.sample(range(CLIENTS), CLIENTS):
+            totals.add(f"LIMITER/client{client}/index/100000/1/month", 1, 30 * 24 * HOUR_MS)
+        if is_killed:
+            os.kill(os.getpid(), signal.SIGKILL)
+
+
+def inspect_quota(_: int, __: Barrier, directory: str, expected: int) -> list[float]:
+    """Start alone in the directory, which merges its files."""
+    began = time.monotonic()
+    with plasmid.Node("totals", data_dir=directory) as node:
+        start_ms, totals = (time.monotonic() - began) * 1000, node.totals("quota/")
+        counts = [totals.get(name) for name in totals.names()]
+        assert counts == [expected] * CLIENTS, f"{set(counts)} instead of {expected}"
+        size = sum(file.stat().st_size for file in Path(directory).iterdir())
+        return [node.stats()["shares"], size / 1e6, start_ms, resident_mb()]
+
+
+def quota() -> None:
+    table("workers so far", "shares", "directory, MB", "start, ms", "resident MB")
+    with tempfile.TemporaryDirectory() as directory:
+        for number in range(1, 2001):
+            while len(running := forks.active_children()) == 4:
+                multiprocessing.connection.wait([worker.sentinel for worker in running])
+            forks.Process(target=serve_quota, args=[directory, number % 4 == 0]).start()
+            if number in (20, 200, 1000, 2000):
+                for worker in forks.active_children():
+                    worker.join()
+                row(number, *in_workers(1, inspect_quota, directory, number)[0])
+
+
 def is_chosen(part: Callable[..., None]) -> bool:
     return part.__name__ in sys.argv[2:] or len(sys.argv) == 2
 
@@ -241,5 +277,5 @@ shell("ip link add br0 up type bridge; ip link add br1 up type bridge")
 both = [Machine(1), Machine(2)]
 for remote in filter(is_chosen, [excess, hot]):
     remote(both)
-if is_chosen(recycling):
-    recycling()
+for long in filter(is_chosen, [quota, recycling]):
+    long()

@@ -190,6 +190,8 @@ func (c *call) onHost(host *plasmid.Host) (any, error) {
 	case "total_ttl_ms":
 		ttl, err := host.Totals(c.text()).TTL(c.text())
 		return orNone(ttl.Milliseconds(), ttl != 0), err
+	case "total_clear_all":
+		return nil, host.Totals(c.text()).ClearAll()
 	case "total_clear":
 		return nil, host.Totals(c.text()).Clear(c.text())
 	case "gossiper":

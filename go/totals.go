@@ -61,3 +61,11 @@ func (t Totals) Clear(name string) error {
 	})
 	return err
 }
+
+// ClearAll ends all totals with this prefix. That takes one write, however many they are.
+func (t Totals) ClearAll() error {
+	_, err := t.host.write(func(host *C.plasmid_host, _ *C.uint64_t) status {
+		return C.plasmid_total_clear_all(host, chars(t.prefix), size(t.prefix))
+	})
+	return err
+}

@@ -1799,6 +1799,17 @@ plasmid_status plasmid_total_clear(plasmid_host *host,
                                    const void *name,
                                    size_t name_len);
 
+/**
+ * End all totals that start with `prefix`. That takes one write, however many they are.
+ *
+ * Errors: as for `plasmid_host_set`.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_total_clear_all(plasmid_host *host,
+                                       const void *prefix,
+                                       size_t prefix_len);
+
 /*
  * ---- Participants -------------------------------------------------------------------------------
  *

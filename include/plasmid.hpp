@@ -978,6 +978,11 @@ class Totals {
     detail::check(status, host_);
   }
 
+  /// End all totals with this prefix. That takes one write, however many they are.
+  void clear_all() {
+    detail::check(plasmid_total_clear_all(host_, prefix_.data(), prefix_.size()), host_);
+  }
+
  private:
   friend class Host;
   Totals(plasmid_host* host, View prefix)

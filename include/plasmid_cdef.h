@@ -415,6 +415,9 @@ plasmid_status plasmid_total_clear(plasmid_host *host,
                                    size_t prefix_len,
                                    const void *name,
                                    size_t name_len);
+plasmid_status plasmid_total_clear_all(plasmid_host *host,
+                                       const void *prefix,
+                                       size_t prefix_len);
 enum { PLASMID_MAX_ID_BYTES = 128 };
 typedef struct plasmid_participants plasmid_participants;
 enum { PLASMID_PARTICIPANT_ANY = 0 };

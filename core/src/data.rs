@@ -66,8 +66,17 @@ impl Data {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
+        self.write_shared(|shared, state, sinks| shared.set(state, sinks, key, value, ttl))
+    }
+
+    /// Makes a shared write. Messages give way if it finds no room.
+    #[inline]
+    pub(crate) fn write_shared(
+        &mut self,
+        write: impl Fn(&mut SharedMap, &mut State, &mut Sinks) -> Result<u64, Error>,
+    ) -> Result<u64, Error> {
         loop {
-            match self.shared.set(&mut self.state, &mut self.sinks, key, value, ttl) {
+            match write(&mut self.shared, &mut self.state, &mut self.sinks) {
                 Err(Error::Limit { limit: Limit::StateBytes, .. })
                     if self.copies.shed(&mut self.state) => {}
                 result => return result,

@@ -96,7 +96,7 @@ pub enum Limit {
     Version,
     /// The TTL of a total is at least a millisecond.
     Ttl,
-    /// A host starts a total only while its totals, and its own keys, are fewer than 7/8 of
+    /// A host starts a total only while its totals are fewer than 7/8 of
     /// [`Limits::keys_per_participant`](crate::Limits::keys_per_participant).
     Totals,
     /// A host starts a total only while it has fewer than one share for each 512 bytes of
@@ -172,8 +172,8 @@ impl Limit {
             Limit::StateBytes | Limit::SharedKeys => {
                 "delete shared keys, or raise the limit on all hosts"
             }
-            Limit::Totals => "wait until totals end, or raise keys_per_participant on all hosts",
-            Limit::Shares => "wait until totals end, or raise state_bytes on all hosts",
+            Limit::Totals => "clear totals, or raise keys_per_participant on all hosts",
+            Limit::Shares => "clear totals, or raise state_bytes on all hosts",
             Limit::CardBytes => "use a shorter card",
             Limit::Generation => "start the host with a lower generation",
             // Such a large `max` is a bound of the wire format, not the host's current version.

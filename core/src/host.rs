@@ -298,11 +298,11 @@ impl Host {
         self.data.writer().leave()
     }
 
-    /// Writes what must outlast this process: the marker of its last message, and its shares.
+    /// Writes what must outlast this process: the marker of its last message, and the
+    /// records of totals that are in no pack.
     pub(crate) fn hand_over(&mut self) {
-        // Without the packs, the peers write them.
         self.messages.mark(&mut self.data, Stage::Running);
-        self.totals.pack_own(&mut self.data);
+        self.totals.pack_strays(&mut self.data);
         self.pass_on();
     }
 
@@ -422,7 +422,9 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        self.data.shared.delete(&mut self.data.state, &mut self.data.sinks, key)
+        let result = self.data.shared.delete(&mut self.data.state, &mut self.data.sinks, key);
+        self.pass_on();
+        result
     }
 
     /// The number of shared keys that this host has dropped from its gossip before they expired.
@@ -550,7 +552,9 @@ impl Host {
         amount: i64,
         ttl: Duration,
     ) -> Result<i64, Error> {
-        self.totals.add(&mut self.data, prefix, name, amount, ttl)
+        let result = self.totals.add(&mut self.data, prefix, name, amount, ttl);
+        self.pass_on();
+        result
     }
 
     /// Returns a total, or 0 if there is none.
@@ -578,7 +582,20 @@ impl Host {
     ///
     /// The same as for [`set`](Host::set).
     pub fn clear_total(&mut self, prefix: &[u8], name: &[u8]) -> Result<(), Error> {
-        self.totals.clear(&mut self.data, prefix, name)
+        let result = self.totals.clear(&mut self.data, prefix, Some(name));
+        self.pass_on();
+        result
+    }
+
+    /// Ends all totals that start with `prefix`, with one write.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`set`](Host::set).
+    pub fn clear_totals(&mut self, prefix: &[u8]) -> Result<(), Error> {
+        let result = self.totals.clear(&mut self.data, prefix, None);
+        self.pass_on();
+        result
     }
 }
 
@@ -700,7 +717,6 @@ impl Host {
         let (clock, step) = self.data.state.set_clock(millis(now));
         if step != Step::Forward {
             self.data.copies.forget_future_generations(&mut self.data.state);
-            self.totals.index_all(&self.data.state);
         }
         self.data.shared.tick(&mut self.data.state, &mut self.data.sinks, before, step);
         let now_ms = clock.now_ms;
@@ -711,6 +727,9 @@ impl Host {
         self.data.writer().delete_expired(now_ms);
         self.pass_on();
         self.messages.tick(&mut self.data, clock.wall_ms, step);
+        if step == Step::Back {
+            self.totals.index_all(&self.data);
+        }
         self.totals.tick(&mut self.data);
         self.data.writer().compact_old_tombstones(now_ms);
         self.silence.tick(&mut self.data.writer(), before, now_ms);

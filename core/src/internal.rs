@@ -36,6 +36,7 @@ pub use crate::stream::fanout::Fanout;
 pub use crate::stream::lack::Lack;
 pub use crate::stream::outbox::Source;
 pub use crate::stream::pusher::Pusher;
+pub use crate::totals::Room;
 pub use crate::wire::notice::{Invitation, Notice};
 pub use crate::wire::receipt::{Objection, Question, Receipt};
 pub use crate::wire::scope::Scope;
@@ -100,17 +101,21 @@ impl Host {
         self.is_searching
     }
 
-    /// Writes the marker of this process's last message, and the packs of its shares. Both must
-    /// outlast it. Call this before it stops. [`leave`](Host::leave) does so.
+    /// Writes what must outlast this process. Call this before it stops. [`leave`](Host::leave)
+    /// does so.
     pub fn prepare_to_stop(&mut self) {
         self.hand_over();
     }
 
-    /// Packs the shares of all maps, if this host has left and no member that stays knows of that.
-    /// The others may have been killed a moment ago, and a data directory keeps only the packs.
-    pub fn pack_if_last(&mut self) {
-        self.totals.pack_if_last(&mut self.data);
-        self.pass_on();
+    /// Makes this process continue the shares of a slot, which a random number names. It must have
+    /// the adds of that slot, and no other running process may have the slot.
+    pub const fn set_slot(&mut self, slot: u64) {
+        self.totals.set_slot(slot);
+    }
+
+    /// How many totals and how many shares the host holds, each with its limit.
+    pub fn room_of_totals(&self) -> [Room; 2] {
+        self.totals.rooms(&self.config().limits)
     }
 
     /// Like [`member_change_count`](Host::member_change_count), but counts this host too.
@@ -155,7 +160,9 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        self.data.shared.take(&mut self.data.state, &mut self.data.sinks, key)
+        let result = self.data.shared.take(&mut self.data.state, &mut self.data.sinks, key);
+        self.pass_on();
+        result
     }
 
     /// The number of shared sets and deletes that this process has made.

@@ -321,7 +321,7 @@ impl Messages {
             }
             Event::Returned => self.inbox.report(b""),
             Event::Removed { short, id } => self.inbox.on_removed(view, *short, id),
-            Event::SharedSet { .. } | Event::Stranger { .. } => {}
+            Event::SharedWrite { .. } | Event::Stranger => {}
         }
     }
 

@@ -167,7 +167,7 @@ fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
 /// Reports the sender of a message as an event, if the host has not met that process.
 pub(crate) fn greet(state: &mut State, own: &OwnMap, sender: &Sender<'_>) {
     if !own.acks.has_met(sender) {
-        state.events.add(Event::Stranger { short: sender.short, generation: sender.generation });
+        state.events.add(Event::Stranger);
     }
 }
 
@@ -214,7 +214,7 @@ impl Reconciler {
         maps: Maps<'_>,
         updates: &ParticipantDelta<'_>,
         tally: &mut Tally,
-    ) -> Outcome {
+    ) {
         let outcome = apply::apply(maps, updates, tally);
         if outcome != Outcome::Complete {
             tally.has_skipped = true;
@@ -224,7 +224,6 @@ impl Reconciler {
             self.excess =
                 Some(Excess { limit, id: updates.id.into(), is_shared: updates.is_shared });
         }
-        outcome
     }
 
     /// Records which participants are alive, which version of this host's map the sender holds, and

@@ -30,6 +30,7 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
+use core::ops::Range;
 use core::time::Duration;
 
 use crate::config::{Config, millis};
@@ -43,7 +44,6 @@ use crate::shared::remembered::{Expiring, Remembered, Retention};
 use crate::shared::stamp::{stamp, version_at};
 use crate::shared::vouch::PAGE_LEN;
 use crate::state::clock::{Clock, Step};
-use crate::state::events::Event;
 use crate::state::outcome::Outcome;
 use crate::state::sink::{Sink, Storage};
 use crate::state::view::View;
@@ -70,6 +70,15 @@ enum Via {
     Peer(ShortId),
     /// A state file, a snapshot, or a file of a data directory.
     Store,
+}
+
+/// Which writes a new one wins over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Precedence {
+    /// All earlier ones.
+    Now,
+    /// Only the one that the host holds.
+    Yielding,
 }
 
 /// The host lacks the write, perhaps because of this limit.
@@ -270,6 +279,9 @@ impl SharedMap {
             let overruled =
                 winner.and_then(|it| self.overruled(state, new, held.version, it.writer));
             self.note_overruled(overruled);
+            if held.bytes != new.bytes {
+                state.events.add_shared_write(None, new.key, write.value);
+            }
             return Ok(());
         }
         let is_newer = held.is_some_and(|held| held.version > 0 && new.cmp_writes(held).is_gt());
@@ -375,10 +387,7 @@ impl SharedMap {
         let mut found = successor.follows(None);
         self.keys.store(state, short, new, Some(write), |old| found = successor.follows(Some(old)));
         self.own_writes.note_succession(&mut state.view.shared.ledger, short, new.version, found);
-        if let Some(value) = write.value.filter(|_| state.events.watched()(new.key)) {
-            let (version, key) = (new.version, new.key.into());
-            state.events.add(Event::SharedSet { short, version, key, value: value.into() });
-        }
+        state.events.add_shared_write(Some(new.version), new.key, write.value);
         // On a host without a clock, this write can advance the time, so other keys may expire.
         if state.clock.is_none() {
             self.keys.note_expiries(state);
@@ -431,6 +440,26 @@ impl SharedMap {
         let end_ms = |ttl| millis(now).saturating_add(millis(ttl)).clamp(1, MAX_VERSION);
         let end_ms = ttl.map_or(0, end_ms);
         self.write(state, sink, 0, Unversioned { key, value: Some(value), end_ms, now })
+    }
+
+    /// Writes a value or a delete that expires at `end_ms`.
+    pub(crate) fn set_until(
+        &mut self,
+        state: &mut State,
+        sink: &mut impl Sink,
+        (key, value): (&[u8], Option<&[u8]>),
+        end_ms: u64,
+        precedence: Precedence,
+    ) -> Result<u64, Error> {
+        state.config.limits.check_op(Op { key, value })?;
+        let now =
+            if precedence == Precedence::Now { self.write_time(state) } else { Duration::ZERO };
+        self.write(
+            state,
+            sink,
+            0,
+            Unversioned { key, value, end_ms: end_ms.clamp(1, MAX_VERSION), now },
+        )
     }
 
     /// Deletes the value that a shared key has here, and on a node also those that are under way.
@@ -587,7 +616,10 @@ impl SharedMap {
     }
 
     fn count_write(&mut self, writer: ShortId, version: u64, end_ms: u64) {
-        self.own_writes.note_write(writer, version);
+        // The ledger concerns only keys without a TTL.
+        if end_ms == 0 {
+            self.own_writes.note_write(writer, version);
+        }
         self.writes += 1;
         let until_ms = if end_ms == 0 { u64::MAX } else { end_ms };
         while self.lasting_writes.pop_if(|(_, earlier)| *earlier <= until_ms).is_some() {}
@@ -634,6 +666,12 @@ impl SharedMap {
         self.keys.forget_surplus(state, &mut self.losses.dropped);
         self.keys.review_expired(state, before.map(|before| before.wall_ms));
         self.settle_ledger(state);
+    }
+
+    /// Whether a span of time is over, even if the clock is ahead.
+    pub(crate) fn has_surely_passed(&self, state: &State, time_ms: Range<u64>) -> bool {
+        let version = version_at(Duration::from_millis(time_ms.start));
+        self.keys.has_surely_expired(state, time_ms.end, version)
     }
 
     /// Records that a node has started to run the host.

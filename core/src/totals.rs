@@ -1,137 +1,169 @@
-//! Adds to totals, reads them and clears them. A total is the sum of one *share* for each process
-//! that has added to it. A share is an own key, until it goes into a [pack](packs).
+//! Adds to totals, reads them and clears them.
+//!
+//! A total is the sum of one [share] for each *slot* that has added to it. One process at a time
+//! has a slot, and continues the shares of its predecessor. Shares and clears live in shared keys,
+//! the [packs]. So each add is a shared write, and spreads and lasts like any other.
 
-mod carriers;
+mod clears;
 mod index;
+mod legacy;
 mod packs;
+mod record;
 mod share;
+mod shelf;
+mod store;
+mod strays;
+mod text;
 mod total;
 
+use alloc::format;
+use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Range;
 use core::time::Duration;
 
-use crate::batch::Batch;
-use crate::config::millis;
+use crate::config::{Limits, millis};
 use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::maps::copy::Replica;
-use crate::maps::status::Status;
 use crate::state::events::Event;
+use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
-use crate::totals::carriers::Carrier;
-use crate::totals::index::Index;
-use crate::totals::packs::Packer;
-use crate::totals::share::{Name, PACK_OVERHEAD, SUFFIX_LEN, Share};
-use crate::totals::total::Sum;
+use crate::totals::record::{Clear, Fact, GRACE_MS, Name, Reach, Record};
+use crate::totals::share::{Window, Writer};
+use crate::totals::shelf::PLACE_BITS;
+use crate::totals::store::Store;
+use crate::totals::text::SUFFIX_LEN;
+use crate::totals::total::{Sum, Total};
+use crate::visitors;
 use crate::wire::bounds::MAX_VERSION;
-use crate::wire::delta::ParticipantDelta;
-use crate::wire::entry::{Entry, Op};
-use crate::wire::short::{ShortId, keyed_hash};
+use crate::wire::short::keyed_hash;
 
 /// The limit on shares is `state_bytes` divided by this. A share needs far fewer bytes, so the
 /// existing totals and other keys still have room at that limit.
 const BYTES_PER_SHARE: u64 = 512;
 
-/// The number that names this process in its shares of totals, and the count of its adds.
+/// The time between two upkeeps of the packs. It is random, so that usually one host does the work.
+const UPKEEP_MS: Range<u64> = 4_000..8_000;
+
+/// How much of a limit the totals use.
 #[derive(Clone, Copy, Debug)]
-struct Adder {
-    writer: u64,
-    adds: u64,
+#[non_exhaustive]
+pub struct Room {
+    /// [`Limit::Totals`] or [`Limit::Shares`].
+    pub limit: Limit,
+    /// The number that the host holds.
+    pub used: u64,
+    /// The number at which it refuses new totals.
+    pub max: u64,
+}
+
+impl Room {
+    /// Describes the problem, if more than four fifths are used.
+    pub fn problem(&self) -> Option<String> {
+        let (Room { used, max, .. }, name) = (*self, self.limit.name());
+        let option =
+            if self.limit == Limit::Totals { "keys_per_participant" } else { "state_bytes" };
+        (used > max - max / 5).then(|| {
+            format!(
+                "the cluster has {used} {name}, and refuses new totals at {max}: clear totals, or \
+                 raise {option} on all hosts"
+            )
+        })
+    }
 }
 
 #[derive(Debug)]
 pub(crate) struct Totals {
-    index: Index,
-    /// `None` until this process adds to a total.
-    adder: Option<Adder>,
+    store: Store,
+    /// The slot that the host's node has taken.
+    slot: Option<u64>,
+    /// The elapsed time of the next upkeep.
+    upkeep_ms: u64,
+    old_keys: legacy::OwnKeys,
 }
 
 // What the host passes on.
 impl Totals {
     pub(crate) fn new(view: &View) -> Self {
-        Totals { index: Index::new(view.hasher.clone()), adder: None }
+        Totals { store: Store::new(view), slot: None, upkeep_ms: 0, old_keys: Default::default() }
     }
 
     /// Whether this part needs the events of a key.
     #[inline]
     pub(crate) fn watches(key: &[u8]) -> bool {
-        share::has_suffix(key)
+        text::has_suffix(key)
     }
 
     pub(crate) fn on_event(&mut self, data: &mut Data, event: &Event) {
         match event {
-            Event::Advanced { short, copy, from } => {
-                self.index.read_map(Carrier::map(*short, copy), copy.log.after(*from));
+            Event::SharedWrite { version, key, value } => {
+                self.store.read(&data.state, (key, value), *version);
             }
-            Event::SharedSet { short, version, key, value } if share::has_suffix(key) => {
-                self.index.read_pack(*short, *version, value);
-            }
-            Event::Stranger { short, generation } => self.pack_for(data, *short, *generation),
-            Event::SharedSet { .. }
-            | Event::BrokenOff { .. }
-            | Event::Returned
-            | Event::Removed { .. } => {}
+            Event::Advanced { copy, from, .. } => self.read_map(copy, *from),
+            // Its first round must bring all records.
+            Event::Stranger => self.pack_strays(data),
+            Event::BrokenOff { .. } | Event::Returned | Event::Removed { .. } => {}
         }
     }
 
-    /// Indexes the shares of updates that follow a gap. A share needs no earlier update, so a total
-    /// stays fresh while a round repairs the copy.
-    #[cold]
-    pub(crate) fn on_disconnected(&mut self, view: &View, updates: &ParticipantDelta<'_>) {
-        let short = updates.short(view.cluster);
-        let copy = view.at(short).filter(|_| short != view.own_short());
-        if copy.is_some_and(|copy| *copy.id == *updates.id && copy.generation == updates.generation)
-        {
-            self.index.read_map(Carrier::Map(short, updates.generation), updates.entries);
-        }
+    /// Indexes all records. The copies from a file need that, and so does a clock that was ahead.
+    pub(crate) fn index_all(&mut self, data: &Data) {
+        self.store.read_all(&data.state);
+        data.state.copies().for_each(|(_, copy)| self.read_map(copy, 0));
+        self.old_keys.adopt(data);
     }
 
-    /// Indexes all shares. The copies from a file need that, and so does a clock that was ahead.
-    pub(crate) fn index_all(&mut self, view: &View) {
-        for (short, copy) in view.copies() {
-            self.index.read_map(Carrier::map(short, copy), copy.log.after(0));
-        }
-        for (short, key) in view.shared_keys().filter(|(_, it)| share::has_suffix(it.key)) {
-            if let Some(value) = key.write().and_then(|write| write.value) {
-                self.index.read_pack(short, key.version, value);
-            }
+    fn read_map(&mut self, copy: &Replica, from: u64) {
+        for (_, name, fact) in legacy::read_map(copy.log.after(from)) {
+            self.store.index.merge(name, fact, None);
         }
     }
 
     pub(crate) fn tick(&mut self, data: &mut Data) {
-        self.review(data);
-        self.packer(data).pack_in_turn();
-    }
-
-    /// Packs the lost carriers when a new peer calls, so that its first round brings all shares.
-    /// The map of an earlier process with the peer's id counts as lost.
-    fn pack_for(&mut self, data: &mut Data, peer: ShortId, its_generation: u64) {
-        if !self.index.carriers.is_empty() {
-            self.packer(data).pack_lost_and(|carrier| match carrier {
-                Carrier::Map(short, generation) => short == peer && generation < its_generation,
-                Carrier::Pack(..) | Carrier::Nobody => false,
-            });
+        let Data { state, shared, .. } = data;
+        let (now_ms, index) = (state.shared_now(), &mut self.store.index);
+        index.review(now_ms, |start_ms, end_ms| shared.has_surely_passed(state, start_ms..end_ms));
+        index.strays.prune();
+        if state.elapsed_ms < self.upkeep_ms {
+            return;
+        }
+        let Range { start, end } = UPKEEP_MS;
+        let chance = keyed_hash(state.nonce, state.elapsed_ms, state.id());
+        self.upkeep_ms = state.elapsed_ms + start + chance % (end - start);
+        self.store.drop_expired(now_ms);
+        if !visitors::has_prefix(state.id()) {
+            // These writes fail if the host is full or cannot write. The next upkeep tries again.
+            let strays = self.store.index.strays.overdue();
+            if self.store.adopt(data, strays).is_ok() {
+                self.store.index.strays.on_packed();
+                self.old_keys.delete_due(data);
+            }
+            let _ = self.store.tidy(data);
         }
     }
 
-    /// Packs the shares of this host's map, which is about to go.
-    pub(crate) fn pack_own(&mut self, data: &mut Data) {
-        let own = own_carrier(data);
-        self.packer(data).pack_lost_and(|carrier| carrier == own);
-    }
-
-    /// Packs the shares of all maps, if this host has left and no member that stays knows of that.
-    pub(crate) fn pack_if_last(&mut self, data: &mut Data) {
-        let Replica { status, max_version, .. } = *data.own();
-        if status == Status::Left && data.own.acks.all(&data.state).all(|acked| acked < max_version)
+    /// Writes the records that are in no pack, without waiting for the upkeep.
+    pub(crate) fn pack_strays(&mut self, data: &mut Data) {
+        let strays = self.store.index.strays.all();
+        if !strays.is_empty() && !visitors::has_prefix(data.state.id()) && !data.state.is_untimed()
         {
-            self.packer(data).pack_lost_and(|carrier| matches!(carrier, Carrier::Map(..)));
+            let _ = self.store.adopt(data, strays);
         }
     }
 
-    fn packer<'a>(&'a mut self, data: &'a mut Data) -> Packer<'a> {
-        let own = self.adder.map(|adder| (adder.writer, own_carrier(data)));
-        Packer { index: &mut self.index, data, own }
+    pub(crate) const fn set_slot(&mut self, slot: u64) {
+        self.slot = Some(slot);
+    }
+
+    pub(crate) fn rooms(&self, limits: &Limits) -> [Room; 2] {
+        let (index, keys) = (&self.store.index, limits.keys_per_participant);
+        let shares = limits.state_bytes / BYTES_PER_SHARE;
+        [
+            Room { limit: Limit::Totals, used: index.len() as u64, max: keys - keys / 8 },
+            Room { limit: Limit::Shares, used: index.weight() as u64, max: shares },
+        ]
     }
 }
 
@@ -149,175 +181,146 @@ impl Totals {
         if data.state.is_untimed() {
             return Err(Error::Untimed);
         }
-        let (whole, now_ms, adder) =
-            ([prefix, name].concat(), data.state.shared_now(), self.adder(data));
-        let (sum, old) = match self.index.get_mut(&whole) {
-            Some(total) => (total.refresh(now_ms), total.share(adder.writer)),
-            None => self.check_room_for_total(data, &whole).map(|()| (Sum::EMPTY, None))?,
-        };
-        let end_ms = sum.end_ms().unwrap_or(now_ms.saturating_add(millis(ttl)).min(MAX_VERSION));
-        let old = match old.unwrap_or(Share { writer: adder.writer, ..Share::default() }) {
-            old if old.counts_at(now_ms) => sum.aligned(old).unwrap_or(old),
-            old => old.successor(now_ms, end_ms),
-        };
-        let total = narrow(sum.value + i128::from(amount))?;
-        let amount = old.amount.checked_add(amount).ok_or(Error::Overflow)?;
-        let share = Share { number: adder.adds + 1, amount, ..old };
+        data.writer().check_writable()?;
+        let (whole, now_ms) = ([prefix, name].concat(), data.state.shared_now());
+        let (index, writer) = (&self.store.index, self.writer(data));
+        let total = index.get(&whole);
+        if total.is_none() {
+            self.check_room_for_total(&data.state.config.limits, &whole)?;
+        }
+        let sum = total.map(|total| total.sum(now_ms)).unwrap_or_default();
+        let window = sum.window.unwrap_or_else(|| {
+            let cleared = index.clears().strongest(&whole).map_or(0, |(_, clear)| clear.before);
+            let end_ms = now_ms.saturating_add(millis(ttl)).min(MAX_VERSION - GRACE_MS);
+            Window {
+                start_ms: now_ms,
+                end_ms,
+                stamp: sum.over_ms.clamp(now_ms, now_ms.saturating_add(GRACE_MS)).max(cleared),
+            }
+        });
+        let line = total.map_or(&[][..], |total| total.line(writer.slot, window));
+        let shares = || line.iter().filter_map(|record| record.share().copied());
+        let own = shares().find(|share| writer.owns(share));
+        let share = own.or_else(|| writer.inherit(&Vec::from_iter(shares()), window, now_ms));
+        let share = share.and_then(|share| share.plus(amount)).ok_or(Error::Overflow)?;
+        let value = narrow(sum.value + i128::from(amount))?;
+        let replaces = if let [only] = line { Some(Arc::as_ptr(only)) } else { None };
         let name = Name { whole: &whole, prefix_len: prefix.len() };
-        let (key, value) = (share::key(&whole, share.writer), share::value(name, &share));
-        data.writer().write(&[Op { key: &key, value: Some(&value) }])?;
-        self.adder = Some(Adder { adds: share.number, ..adder });
-        self.index.add(name, share, own_carrier(data));
-        Ok(total)
+        self.store.put(data, self.shelf(data), (name, Fact::Share(share)), replaces).map(|()| value)
     }
 
     pub(crate) fn get(&self, data: &Data, prefix: &[u8], name: &[u8]) -> Result<i64, Error> {
-        narrow(self.sum(data, prefix, name).0.value)
+        narrow(self.sum(prefix, name, data.state.shared_now()).value)
     }
 
     pub(crate) fn ttl(&self, data: &Data, prefix: &[u8], name: &[u8]) -> Option<Duration> {
-        let (sum, now_ms) = self.sum(data, prefix, name);
-        sum.end_ms().map(|end_ms| Duration::from_millis(end_ms - now_ms))
+        let now_ms = data.state.shared_now();
+        self.sum(prefix, name, now_ms).window.map(|it| Duration::from_millis(it.end_ms - now_ms))
     }
 
     pub(crate) fn names(&self, data: &Data, prefix: &[u8]) -> Vec<&[u8]> {
         let now_ms = data.state.shared_now();
-        let live = self.index.iter().filter(|it| it.sum(now_ms).end_ms().is_some());
-        let mut names = Vec::from_iter(live.filter_map(|it| it.name().whole.strip_prefix(prefix)));
+        let live = self.store.index.below(prefix).filter(|it| it.sum(now_ms).window.is_some());
+        let mut names = Vec::from_iter(live.map(|it| &it.name()[prefix.len()..]));
         names.sort_unstable();
         names
     }
 
+    /// Without a `name`, this clears all totals that start with the prefix.
     pub(crate) fn clear(
         &mut self,
         data: &mut Data,
         prefix: &[u8],
-        name: &[u8],
+        name: Option<&[u8]>,
     ) -> Result<(), Error> {
         data.writer().check_writable()?;
-        let ended = |share: Share| (share.end_ms > 0).then_some(Share { end_ms: 0, ..share });
-        self.amend(data, &[prefix, name].concat(), ended)
-    }
-
-    fn sum(&self, data: &Data, prefix: &[u8], name: &[u8]) -> (Sum, u64) {
-        let (total, now_ms) = (self.index.get(&[prefix, name].concat()), data.state.shared_now());
-        (total.map_or(Sum::EMPTY, |total| total.sum(now_ms)), now_ms)
-    }
-
-    /// Each process is another writer. So an old file or a reused id cannot take an add back.
-    fn adder(&self, data: &Data) -> Adder {
-        let writer = || keyed_hash(data.state.nonce, data.state.generation(), data.state.id());
-        self.adder.unwrap_or_else(|| Adder { writer: writer(), adds: 0 })
-    }
-
-    /// A new total must leave room for the further shares of the existing ones.
-    fn check_room_for_total(&self, data: &Data, name: &[u8]) -> Result<(), Error> {
-        let (limits, totals, len) = (&data.state.config.limits, &self.index, name.len() as u64);
-        Limit::KeyBytes.check(len + SUFFIX_LEN as u64, 0, limits.key_bytes)?;
-        Limit::ValueBytes.check(3 * len + PACK_OVERHEAD as u64, 0, limits.value_bytes)?;
-        let (count, keys) = (totals.len().max(data.own().log.keys()), limits.keys_per_participant);
-        Limit::Totals.check(count as u64 + 1, 0, keys - keys / 8)?;
-        Limit::Shares.check(
-            totals.share_count() as u64 + 1,
-            0,
-            limits.state_bytes / BYTES_PER_SHARE,
-        )
-    }
-
-    /// Brings the ends of a total's shares forward. The new versions go into this host's own map,
-    /// whoever has written the shares.
-    fn amend(
-        &mut self,
-        data: &mut Data,
-        name: &[u8],
-        change: impl Fn(Share) -> Option<Share>,
-    ) -> Result<(), Error> {
-        let Some(total) = self.index.get(name) else { return Ok(()) };
-        let name = Name { whole: name, prefix_len: total.name().prefix_len };
-        let shares = Vec::from_iter(total.shares().filter_map(|(share, _)| change(share)));
-        let mut batch = Batch::new();
-        for share in &shares {
-            batch.set(share::key(name.whole, share.writer), share::value(name, share));
+        let (whole, now_ms) =
+            ([prefix, name.unwrap_or_default()].concat(), data.state.shared_now());
+        let reach = if name.is_some() { Reach::Name } else { Reach::Prefix };
+        let (mut clear, mut ended, mut old) =
+            (Clear { reach, before: 0, keep_ms: 0 }, None, Vec::new());
+        for record in self.records(&whole, reach) {
+            // A clear follows what the host has seen, and not its clock.
+            let (before, keep_ms) = match record.fact {
+                Fact::Share(it) if !it.window.has_begun(now_ms) => continue,
+                Fact::Share(it) => (it.window.stamp.saturating_add(1), it.keep_ms),
+                Fact::Clear(it) => (it.before, it.keep_ms),
+            };
+            (clear.before, clear.keep_ms) = (clear.before.max(before), clear.keep_ms.max(keep_ms));
+            ended = ended.max(Some(record));
+            old.extend(legacy::cleared(record));
         }
-        data.writer().write(&Vec::from_iter(batch.ops()))?;
-        let carrier = own_carrier(data);
-        shares.into_iter().for_each(|share| self.index.add(name, share, carrier));
+        let Some(ended) = ended.map(Arc::as_ptr) else { return Ok(()) };
+        Limit::Version.check(clear.before.max(clear.keep_ms), 0, MAX_VERSION)?;
+        let known = self.store.index.clears().get(&whole, reach).unwrap_or(clear);
+        clear.keep_ms = clear.keep_ms.max(known.keep_ms);
+        let new = (Name { whole: &whole, prefix_len: prefix.len() }, Fact::Clear(clear));
+        match self.store.put(data, self.shelf(data), new, Some(ended)) {
+            Err(full @ Error::Limit { .. }) => {
+                self.store.put_over(data, new, ended).unwrap_or(Err(full))
+            }
+            result => result,
+        }?;
+        old.sort_unstable();
+        self.old_keys.write(data, old);
         Ok(())
     }
 
-    /// Deletes the own keys of the shares that are over, and gives racing shares one end.
-    fn review(&mut self, data: &mut Data) {
-        let now_ms = data.state.shared_now();
-        let review = self.index.review(now_ms);
-        self.drop_left_over_shares(data, now_ms);
-        // A host without a map must not become a member. Otherwise these writes fail only if the
-        // host is full or cannot write, and the other hosts then align the shares.
-        if data.own().max_version == 0 {
-            return;
-        }
-        for key in &review.ended {
-            let _ = data.writer().write(&[Op { key, value: None }]);
-        }
-        for name in &review.unaligned {
-            let sum = self.index.get(name).map_or(Sum::EMPTY, |total| total.sum(now_ms));
-            let _ = self.amend(data, name, |share| sum.aligned(share));
+    /// Returns the records that a clear could end.
+    fn records<'a>(&'a self, whole: &'a [u8], reach: Reach) -> Vec<&'a Arc<Record>> {
+        let index = &self.store.index;
+        match reach {
+            Reach::Name => index.get(whole).into_iter().flat_map(Total::shares).collect(),
+            Reach::Prefix => index
+                .below(whole)
+                .flat_map(Total::shares)
+                .chain(index.clears().below(whole))
+                .collect(),
         }
     }
 
-    /// Drops the shares that are over from the copies of failed and stopped members, which cannot
-    /// delete them.
-    fn drop_left_over_shares(&mut self, data: &mut Data, now_ms: u64) {
-        let Some(until_ms) = self.index.take_left_over(now_ms) else { return };
-        let is_over = |op: Op<'_>| {
-            let read = op.value.and_then(|value| share::read(op.key, value));
-            read.is_some_and(|(_, share)| share.keep_ms <= until_ms)
-        };
-        let is_left = |it: &Entry<'_>| it.ops().next().is_some() && it.ops().all(is_over);
-        let gone = data.state.others().filter(|(_, copy)| !copy.is_running());
-        let gone = gone.filter(|(_, copy)| copy.log.after(0).any(|entry| is_left(&entry)));
-        for short in Vec::from_iter(gone.map(|(short, _)| short)) {
-            data.copies.retain(&mut data.state, short, |entry| !is_left(entry));
+    fn sum(&self, prefix: &[u8], name: &[u8], now_ms: u64) -> Sum {
+        self.store.index.get(&[prefix, name].concat()).map(|it| it.sum(now_ms)).unwrap_or_default()
+    }
+
+    /// A process may continue a slot if it has all adds of that slot. A state file has them, unless
+    /// it is relaxed and its host has crashed. That host starts a new generation.
+    fn slot(&self, data: &Data) -> Option<u64> {
+        match data.sinks.storage() {
+            Storage::Full => Some(keyed_hash(0, 0, data.state.id())),
+            Storage::Relaxed if self.slot.is_none() => {
+                Some(keyed_hash(data.state.generation(), 0, data.state.id()))
+            }
+            Storage::Relaxed | Storage::None | Storage::Closed => self.slot,
         }
+    }
+
+    /// A process without a slot opens one of its own.
+    fn writer(&self, data: &Data) -> Writer {
+        let nonce = keyed_hash(data.state.nonce, 1, data.state.id());
+        Writer { slot: slot_number(self.slot(data).unwrap_or(nonce)), nonce }
+    }
+
+    /// Such a process still uses the keys of its id again, once it can see which of them are free.
+    fn shelf(&self, data: &Data) -> u64 {
+        let has_heard =
+            data.state.count() > 1 || data.shared.change_count() > data.shared.write_count();
+        let of_id = || keyed_hash(if has_heard { 0 } else { data.state.nonce }, 0, data.state.id());
+        slot_number(self.slot(data).unwrap_or_else(of_id))
+    }
+
+    /// A new total must leave room for the further shares of the existing ones.
+    fn check_room_for_total(&self, limits: &Limits, name: &[u8]) -> Result<(), Error> {
+        Limit::KeyBytes.check((name.len() + SUFFIX_LEN) as u64, 0, limits.key_bytes)?;
+        self.rooms(limits).iter().try_for_each(|it| it.limit.check(it.used + 1, 0, it.max))
     }
 }
 
-fn own_carrier(data: &Data) -> Carrier {
-    Carrier::map(data.state.own_short(), data.own())
+/// Makes a slot of a random number. It is never the common one.
+const fn slot_number(random: u64) -> u64 {
+    (random | 1 << 63) >> PLACE_BITS
 }
 
 fn narrow(sum: i128) -> Result<i64, Error> {
     sum.try_into().map_err(|_| Error::Overflow)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_event_of_a_map_or_of_a_pack_alone_brings_a_share() {
-        let (a, b) = (&mut Data::of(b"a"), &mut Data::of(b"b"));
-        a.state.events.watch(Totals::watches);
-        let mut adder = Totals::new(&a.state);
-        assert_eq!(adder.add(a, b"hits/", b"x", 5, Duration::from_secs(60)), Ok(5));
-        adder.pack_own(a);
-        for event in [a.advanced(0), a.state.events.take().pop().expect("a pack")] {
-            let mut reader = Totals::new(&b.state);
-            reader.on_event(b, &event);
-            assert_eq!(reader.get(b, b"hits/", b"x"), Ok(5), "{event:?}");
-        }
-    }
-
-    #[test]
-    fn a_pack_stays_that_has_the_key_and_the_version_of_the_lost_one() {
-        let (data, emptied) = (&mut Data::of(b"a"), &mut Data::of(b"a"));
-        data.state.events.watch(Totals::watches);
-        let mut totals = Totals::new(&data.state);
-        assert_eq!(totals.add(data, b"hits/", b"x", 5, Duration::from_secs(60)), Ok(5));
-        totals.pack_own(data);
-        let packed = data.state.events.take().pop().expect("a pack");
-        totals.on_event(data, &packed);
-        totals.on_event(emptied, &Event::Stranger { short: 0, generation: 1 });
-        let Event::SharedSet { key, value, .. } = packed else { panic!("{packed:?}") };
-        assert_eq!(emptied.state.get_shared(&key), Some(&*value));
-    }
 }

@@ -98,3 +98,18 @@ pub unsafe extern "C" fn plasmid_total_clear(
     };
     host.call(|host| Ok(host.totals(prefix.bytes()?).clear(name.bytes()?)?))
 }
+
+/// End all totals that start with `prefix`. That takes one write, however many they are.
+///
+/// Errors: as for `plasmid_host_set`.
+#[must_use]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_total_clear_all(
+    host: *mut plasmid_host,
+    prefix: *const c_void,
+    prefix_len: usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, prefix) = unsafe { (Ref::new(host), Input::new("prefix", prefix, prefix_len)) };
+    host.call(|host| Ok(host.totals(prefix.bytes()?).clear_all()?))
+}

@@ -78,6 +78,11 @@ class Totals {
   clear(name) {
     native.totalClear(this.#handle.forChange(), this.#prefix, encodeName(name, 'name'))
   }
+
+  /** End all totals with this prefix. That takes one write, however many they are. */
+  clearAll() {
+    native.totalClearAll(this.#handle.forChange(), this.#prefix)
+  }
 }
 
 /** @param {unknown} amount */

@@ -12,6 +12,7 @@ pub(crate) fn js_error(error: impl Into<Error>) -> napi::Error {
         Error::Host(core::Error::Limit { limit, max, .. }) => {
             format!(" limit={} max={max}", limit.name())
         }
+        Error::Host(core::Error::Overflow) => format!(" limit=total max={}", i64::MAX),
         Error::Refused { limit: Some((limit, _, max)), .. } => format!(" limit={limit} max={max}"),
         Error::Host(core::Error::BudgetTooSmall { needed }) => format!(" needed={needed}"),
         _ => error.os_code().map_or(String::new(), |code| format!(" errno={}", node_errno(code))),

@@ -47,3 +47,8 @@ pub fn total_names(host: Handle<Host>, prefix: Bytes) -> Result<Vec<Name>> {
 pub fn total_clear(host: Handle<Host>, prefix: Bytes, name: Bytes) -> Result<()> {
     host.change(|host| host.clear_total(&prefix, &name))
 }
+
+#[napi(catch_unwind)]
+pub fn total_clear_all(host: Handle<Host>, prefix: Bytes) -> Result<()> {
+    host.change(|host| host.clear_totals(&prefix))
+}

@@ -15,7 +15,7 @@ test('a total is a bigint only beyond the safe integers, and its name is text', 
 
 test('wrong amounts and TTLs are refused', () => {
   const hits = new Host('a').totals('hits/')
-  assert.throws(() => hits.add('alice', 2n ** 63n, { ttl: 1 }), { code: /LIMIT/ })
+  assert.throws(() => hits.add('alice', 2n ** 63n, { ttl: 1 }), { code: /LIMIT/, limit: 'total' })
   assert.throws(() => hits.add('alice', 0.5, { ttl: 1 }), RangeError)
   assert.throws(() => hits.add('alice', '1', { ttl: 1 }), TypeError)
   assert.throws(() => hits.add('alice', 1), /ttl/)

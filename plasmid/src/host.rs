@@ -293,8 +293,6 @@ impl Host {
             return self.with_store(|_, _| Ok(()));
         }
         self.report_lost_writes();
-        // A host that has panicked must still release its files.
-        let _ = self.lock().write(plasmid_core::Host::pack_if_last);
         self.lock().set_siblings(None);
         let saved = self.node_parts().data_dir().map_or(Ok(()), |dir| dir.close(self.lock()));
         let result = self.with_store(Store::close).and(saved);

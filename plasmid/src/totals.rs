@@ -107,4 +107,13 @@ impl Totals {
     pub fn clear(&self, name: impl AsRef<[u8]>) -> Result<(), Error> {
         Ok(self.host.change(|host| host.clear_total(&self.prefix, name.as_ref()))??)
     }
+
+    /// Ends all totals with this prefix. That takes one write, however many they are.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::set`].
+    pub fn clear_all(&self) -> Result<(), Error> {
+        Ok(self.host.change(|host| host.clear_totals(&self.prefix))??)
+    }
 }

@@ -76,4 +76,9 @@ impl Totals {
     fn clear(&self, py: Python<'_>, name: Key) -> Result<(), CallError> {
         self.host.change(py, |host| host.clear_total(&self.prefix, &name))
     }
+
+    /// End all totals with this prefix. That takes one write, however many they are.
+    fn clear_all(&self, py: Python<'_>) -> Result<(), CallError> {
+        self.host.change(py, |host| host.clear_totals(&self.prefix))
+    }
 }

@@ -12,6 +12,8 @@ from types import SimpleNamespace
 
 import pytest
 from common import ROOT, TIMEOUT, wait_until
+from limits.aio.strategies import STRATEGIES as ASYNC_STRATEGIES
+from limits.storage import storage_from_string
 from limits.strategies import STRATEGIES, FixedWindowRateLimiter
 from limits.util import parse
 
@@ -70,7 +72,11 @@ class Searching:
         self.totals, self.close = host.totals, host.close
 
     def stats(self) -> dict[str, int]:
-        return {"behind_members": int(self.now < self._loads_for)}
+        return {"behind_members": 0, "bytes_in": 100, "peers": int(self._loads_for > 0)}
+
+    def wait_joined(self, timeout: float) -> None:
+        if self.now < self._loads_for:
+            raise plasmid.TimedOutError
 
     def wait_ready(self, timeout: float) -> bool:
         self.now += timeout
@@ -78,9 +84,9 @@ class Searching:
 
 
 @pytest.mark.parametrize(
-    ("first_hit", "loads_for", "answer"), [(0, 0, 1), (3, 0, 3), (0, 5, 5), (0, 99, 20)]
+    ("first_hit", "loads_for", "answer"), [(0, 0, 0.25), (3, 0, 3), (0, 5, 5), (0, 99, 20)]
 )
-def test_after_the_first_second_a_hit_waits_only_for_counts_that_are_arriving(
+def test_after_a_moment_a_hit_waits_only_for_counts_that_are_arriving(
     first_hit: float, loads_for: float, answer: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     node = Searching(loads_for)
@@ -124,3 +130,17 @@ def test_a_raised_signal_keeps_its_effect_and_closes_the_node_if_it_is_fatal(
     for count in (1, 2):
         done = subprocess.run(command, stdout=subprocess.PIPE, text=True, timeout=TIMEOUT)
         assert (done.returncode, done.stdout) == (-signal.SIGTERM, f"handled\n{count}\n")
+
+
+@pytest.mark.parametrize(
+    "strategy", sorted({"fixed-window", "sliding-window-counter"} & set(ASYNC_STRATEGIES))
+)
+async def test_the_storage_has_an_async_form(cluster, strategy):
+    storage = storage_from_string(f"async+plasmid://{cluster}")
+    limiter, limit = ASYNC_STRATEGIES[strategy](storage), parse("2/year")
+    assert [await limiter.hit(limit, "alice") for _ in range(3)] == [True, True, False]
+    assert (await limiter.get_window_stats(limit, "alice")).remaining == 0
+    await limiter.clear(limit, "alice")
+    assert await limiter.hit(limit, "alice")
+    assert (await storage.check(), await storage.reset()) == (True, 1)
+    storage.close()

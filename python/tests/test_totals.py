@@ -1,5 +1,6 @@
 """Totals, and the storage for the package limits."""
 
+import shutil
 import subprocess
 import sys
 import time
@@ -30,7 +31,7 @@ def test_totals_convert_their_arguments_and_list_their_names() -> None:
     assert (hits.add(17, 1, 1000), hits.get(17), hits.ttl_ms(17)) == (1, 1, 1000)
     assert hits.names() == ["17", "alice"]
     # A program that reads all keys as JSON can read the shares.
-    assert [type(value) for _, value in host.items()] == [str, str]
+    assert [type(value) for _, value in host.shared.items()] == [str, str]
 
 
 def test_wrong_amounts_and_ttls_are_refused() -> None:
@@ -112,3 +113,38 @@ def test_the_storage_refuses_what_it_cannot_do(storage: PlasmidStorage) -> None:
         storage_from_string("plasmid://shop?data_dir=data")
     with pytest.raises(StorageError):
         storage.incr("key", 0)
+
+
+def test_at_the_limit_a_process_counts_new_clients_alone(cluster, caplog):
+    storage = PlasmidStorage(f"plasmid://{cluster}", keys_per_participant=8)
+    limiter, limit = FixedWindowRateLimiter(storage), parse("3/day")
+    for _ in range(2):
+        assert all(limiter.hit(limit, str(client)) for client in range(20))
+    assert caplog.text.count("limits new clients alone") == 1
+    assert DAY - 600 < limiter.get_window_stats(limit, "19").reset_time - time.time() <= DAY
+    # The count of the last client goes on in the room that this frees.
+    limiter.clear(limit, "0")
+    for client in "1", "19", "18":
+        assert [limiter.hit(limit, client) for _ in range(2)] == [True, False]
+    assert (storage.reset(), storage.get(limit.key_for("18"))) == (19, 0)
+    storage.close()
+
+
+def test_a_node_reports_totals_before_their_limit(cluster):
+    with plasmid.Node(cluster, keys_per_participant=16) as node:
+        for name in range(13):
+            assert node.report()["problems"] == []
+            node.totals("hits/").add(name, 1, DAY * 1000)
+        assert "has 13 totals, and refuses new totals at 14" in node.report()["problems"][0]
+        assert [node.stats()[it] for it in ("totals", "shares", "max_totals")] == [13, 13, 14]
+
+
+def test_the_workers_of_a_directory_continue_its_slot_but_not_that_of_a_copy(cluster, tmp_path):
+    def run(directory):
+        with plasmid.Node(cluster, data_dir=tmp_path / directory) as node:
+            return node.totals("hits/").add("alice", 1, DAY * 1000), node.stats()["shares"]
+
+    # The first worker finds no totals at its start, and so has no slot yet.
+    assert [run("data") for _ in range(5)] == [(1, 1), (2, 2), (3, 2), (4, 2), (5, 2)]
+    shutil.copytree(tmp_path / "data", tmp_path / "copy")
+    assert run("copy") == (6, 3)

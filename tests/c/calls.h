@@ -353,6 +353,11 @@ static plasmid_status total_clear(plasmid_host *host) {
   return with_none(plasmid_total_clear(host, prefix.data, prefix.len, name.data, name.len));
 }
 
+static plasmid_status total_clear_all(plasmid_host *host) {
+  const plasmid_slice prefix = next_bytes();
+  return with_none(plasmid_total_clear_all(host, prefix.data, prefix.len));
+}
+
 // The dispatch table for recorded calls. Each row sets one pointer: `call` for a function in this
 // file, or another field for a library function with that signature.
 static const struct {
@@ -406,6 +411,7 @@ static const struct {
     {"tick", .call = tick},
     {"total_add", .call = total_add},
     {"total_clear", .call = total_clear},
+    {"total_clear_all", .call = total_clear_all},
     {"total_get", .call = total_get},
     {"total_ttl_ms", .call = total_ttl_ms},
     {"updates", .call = updates},

@@ -12,6 +12,7 @@ static void wrong_arguments(plasmid_host *host) {
   INVALID(plasmid_total_add(host, NULL, 1, BYTES("alice"), 1, 1000, &total));
   INVALID(plasmid_total_get(host, ALICE, NULL, NULL));
   INVALID(plasmid_total_clear(host, BYTES("hits/"), "a", TOO_LONG));
+  INVALID(plasmid_total_clear_all(host, NULL, 1));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_total_add(host, ALICE, 1, 0, &total));
 }
 

@@ -378,6 +378,8 @@ void totals() {
   run_round(a, b);
   CHECK(hits.add("alice", -7, 2 * hour) == -2 && hits.get("alice") == -2);
   CHECK(hits.ttl("alice").count() > 0 && hits.ttl("alice") <= hour);
+  hits.clear_all();
+  CHECK(hits.add("alice", 1, hour) == 1);
   hits.clear("alice");
   CHECK(hits.get("alice") == 0);
 }

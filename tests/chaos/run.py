@@ -15,7 +15,6 @@ from pathlib import Path
 import scenario
 from checkers import violations
 from cluster import each
-from defects import EXPECTED_FAILURES
 from events import Calm, Write
 from history import History
 from plan import Plan, parse
@@ -23,7 +22,6 @@ from suites import CI, long_run
 from testbed import LAST_RELEASE, ROOT
 
 USAGE = "usage: run.py ci | soak SECONDS | SEED [plain] [NAME=VALUE]..."
-EXPECTED = "EXPECTED FAILURE"
 RESULTS = ROOT / "target/chaos"
 # The variable that gives a run its directory, inside the sandbox.
 INSIDE = "CHAOS_DIRECTORY"
@@ -55,9 +53,6 @@ def run_inside(plan: Plan, directory: Path) -> bool:
     scenario.run(plan, directory)
     history = History.load(plan, directory)
     found = violations(history)
-    for checker, defect in EXPECTED_FAILURES.items():
-        if texts := found.pop(checker, None):
-            print(f"{EXPECTED} of {checker}, because {defect}: {texts[0]}")
     for checker, texts in found.items():
         for text in texts[:5]:
             print(f"VIOLATION of {checker} {text}")
@@ -93,8 +88,7 @@ def run(words: list[str], is_quiet: bool = True) -> bool:
     else:
         shutil.rmtree(directory)
         summary = "".join(lines[-1:])
-        lines = [line for line in lines if line.startswith(EXPECTED)]
-        lines += [f"seed {words[0]} passed in {time.monotonic() - began:.0f} s. {summary}"]
+        lines = [f"seed {words[0]} passed in {time.monotonic() - began:.0f} s. {summary}"]
     print("\n".join(lines), flush=True)
     return status == 0
 

@@ -13,7 +13,6 @@ import lives  # noqa: F401 (it adds faults)
 import observe
 import procedures  # noqa: F401 (it adds faults)
 from cluster import Cluster
-from defects import known_defect
 from events import Crashed, Hung
 from faults import FAULTS, Fault
 from limits import LIMITS, Limit
@@ -40,7 +39,6 @@ def episodes(plan: Plan) -> Iterator[list[Fault]]:
         yield [FAULTS["close"], FAULTS["restart"]]
     rng = Random(f"{plan.seed} episodes")
     suited = [fault for fault in FAULTS.values() if fault.suits(plan)]
-    suited = [fault for fault in suited if not known_defect(plan, fault.name)]
     for _ in itertools.count() if plan.seconds else range(EPISODES):
         first, *others = rng.choices(
             suited, [fault.weight for fault in suited], k=rng.randint(1, 4)

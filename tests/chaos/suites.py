@@ -1,8 +1,7 @@
 """The fixed runs. Each is a command line of run.py."""
 
-# The lanes run beside each other. Together they have every fault that defects.py allows, and every
-# limit but `displaced`, which takes too long. Ballast travels without a secret, because unoptimised
-# encryption is slow.
+# The lanes run beside each other. Together they have every fault, and every limit but `displaced`,
+# which takes too long. Ballast travels without a secret, because unoptimised encryption is slow.
 CI = [
     [
         "1 plain old=0.4 data_dirs=2 durable=1 hidden=0.3 ids=fresh change_records=256 faults="
@@ -28,7 +27,7 @@ CI = [
         "11 plain machines=2 seeds=1 ids=fresh data_dirs=1 secret=0 faults=scripts,"
         "restart_only_seed,restore_live_copy,export_and_import,overlap_last_close,terminate_all",
         "12 plain workers=1 data_dirs=1 skew=-3 secret=0 faults="
-        "silent_seed,full_link,clock_jump,slow_disk+terminate",
+        "silent_seed,full_link,clock_jump,clock_leap,slow_disk+terminate",
         "13 plain machines=2 workers=3 ids=fresh secret=0 faults="
         "freeze+linger,end_behind_partition",
     ],

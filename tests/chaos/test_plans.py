@@ -1,7 +1,6 @@
 """Tests that the fixed runs and the seeds cover what they should."""
 
 import plan
-from defects import ALWAYS_FAILING, known_defect
 from faults import FAULTS
 from limits import LIMITS
 from scenario import episodes
@@ -13,8 +12,7 @@ FIXED = [plan.parse(line.split()) for lane in CI for line in lane]
 def test_the_fixed_runs_have_every_fault_and_limit():
     faults = [(one, fault) for one in FIXED for episode in episodes(one) for fault in episode]
     assert all(fault.suits(one) for one, fault in faults)
-    assert {fault.name for _, fault in faults} == set(FAULTS) - set(ALWAYS_FAILING)
-    assert not any(known_defect(one, fault.name) for one, fault in faults)
+    assert {fault.name for _, fault in faults} == set(FAULTS)
     assert {one.limit for one in FIXED} == {"", *LIMITS} - {"displaced"}
     assert any(one.old and one.secret and one.data_dirs for one in FIXED)
 
@@ -27,8 +25,7 @@ def test_seeds_reach_every_limit_and_spare_the_last_release():
     assert not any(map(plan.breaks_last_release, mixed))
 
 
-def test_seeds_reach_every_fault_but_no_known_defect():
+def test_seeds_reach_every_fault():
     plans = [plan.choose(seed) for seed in range(500)]
     faults = [(one, fault.name) for one in plans for episode in episodes(one) for fault in episode]
-    assert {name for _, name in faults} == set(FAULTS) - set(ALWAYS_FAILING)
-    assert not any(known_defect(one, name) for one, name in faults)
+    assert {name for _, name in faults} == set(FAULTS)

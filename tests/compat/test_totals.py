@@ -1,4 +1,4 @@
-"""The stored totals of a release open whole, and old and new nodes count together."""
+"""The stored totals of a release open whole, and new nodes count the adds of old ones."""
 
 import time
 
@@ -17,14 +17,19 @@ UNITS = dict.fromkeys(HOURS, 1) | {"negative": -1, "large": 1 << 50}
 
 
 class Counting(Cluster):
-    """Nodes, and the totals that they must have. Each add has a bit of its own."""
+    """Nodes, and the totals that they must have. Each add has a bit of its own.
+
+    An old node sees only the adds of its release, and all clears.
+    """
 
     def __init__(self, name):
         super().__init__(name, [])
         self.totals, self.bit, self.began = {}, 1, time.time()
+        self.old_totals, self.expected = {}, {}
 
     def join(self, id, build, **options):
         self.addresses.pop(id, None)
+        self.expected[id] = self.totals if build is TODAY else self.old_totals
         process = self.start(id, build, list(self.running), **options)
         process.run("node.wait_ready(timeout=limit); hits = node.totals('hits/')", limit=TIMEOUT)
 
@@ -32,21 +37,24 @@ class Counting(Cluster):
         for name in names:
             arguments = (name, UNITS[name] * self.bit, HOURS[name] * HOUR_MS)
             self.totals[name] = self.totals.get(name, 0) + arguments[1]
+            if self.expected[id] is self.old_totals:
+                self.old_totals[name] = self.old_totals.get(name, 0) + arguments[1]
             total = self.running[id].run("hits.add(*arguments)", arguments=arguments)
-            assert total == self.totals[name], name
+            assert total == self.expected[id][name], name
         self.bit *= 2
         self.wait_for_totals()
 
     def clear(self, id):
         for name in ["cleared", "begun again"]:
             self.running[id].run("hits.clear(name)", name=name)
-            del self.totals[name]
+            del self.totals[name], self.old_totals[name]
+        self.wait_for_totals()
         self.add(id, ["begun again"])
 
     def check_totals(self):
         for id, process in self.running.items():
             found = process.run("{it: (hits.get(it), hits.ttl_ms(it)) for it in hits.names()}")
-            assert {name: total for name, (total, _) in found.items()} == self.totals, id
+            assert {name: total for name, (total, _) in found.items()} == self.expected[id], id
             age_ms = (time.time() - self.began) * 1000
             for name, (_, ttl_ms) in found.items():
                 assert abs(HOURS[name] * HOUR_MS - ttl_ms) <= age_ms, f"the end of {name} on {id}"
@@ -90,7 +98,7 @@ def test_each_add_counts_once_while_one_build_replaces_the_other(release, nodes,
     nodes.wait_for_totals()
     nodes.add("late")
     command = CommandLine(before, nodes.name, seeds=[nodes.addresses["stays"]])
-    assert int(command.output("total", "hits/plain")) == nodes.totals["plain"]
+    assert int(command.output("total", "hits/plain")) == nodes.expected["late"]["plain"]
 
 
 @pytest.mark.parametrize(
@@ -104,7 +112,7 @@ def test_stored_totals_open_whole_and_go_back(release, nodes, option, ending, sc
         nodes.stop("keeper")
         nodes.join("keeper", release, **store)
         nodes.add("keeper", ["plain", "negative"])
-    for build in [TODAY, release]:
+    for build in [TODAY, release, TODAY]:
         if ending == "killed":
             nodes.running.pop("keeper").kill()
         else:

@@ -71,12 +71,3 @@ pub fn catch<R>(run: impl FnOnce() -> R) -> Result<R, String> {
     let message = MESSAGE.take().unwrap_or_default();
     result.map_err(|_| message)
 }
-
-/// Marks a known defect: asserts that `run` panics, with a message that contains `complaint`.
-#[track_caller]
-pub fn expect_failure(complaint: &str, run: impl FnOnce()) {
-    match catch(run) {
-        Ok(()) => panic!("the defect is gone, so remove the expected failure \"{complaint}\""),
-        Err(failure) => assert!(failure.contains(complaint), "not \"{complaint}\": {failure}"),
-    }
-}

@@ -169,7 +169,9 @@ impl Interpreter {
             }
             ("initiate" | "transmit" | "snapshot", Value::Bytes(bytes)) => Output::Bytes(bytes),
             ("tick" | "close" | "gossip" | "receive", Value::None) => Output::Lines(Vec::new()),
-            ("broadcast" | "send" | "total_clear", Value::None) => Output::Lines(Vec::new()),
+            ("broadcast" | "send" | "total_clear" | "total_clear_all", Value::None) => {
+                Output::Lines(Vec::new())
+            }
             ("add_seed" | "mark", Value::None) => Output::Lines(Vec::new()),
             (_, value) => Output::Lines(show::lines(&value)),
         })

@@ -30,7 +30,7 @@ pub fn share(numbers: &str) -> Vec<u8> {
     format!("\"share {numbers}\"").into()
 }
 
-/// Encodes a pack from the key and the numbers of each share.
+/// Encodes a pack of the first format, from the key and the numbers of each share.
 pub fn pack(shares: &[(Vec<u8>, impl AsRef<str>)]) -> Vec<u8> {
     let escape = |byte: &u8| match byte {
         ..=b' ' | b'"' | b'\\' | b'%' | b',' | 0x7f.. => format!("%{byte:02x}"),
@@ -40,6 +40,11 @@ pub fn pack(shares: &[(Vec<u8>, impl AsRef<str>)]) -> Vec<u8> {
         format!("{} {}", String::from_iter(key.iter().map(escape)), numbers.as_ref())
     });
     format!("\"shares {}\"", Vec::from_iter(items).join(",")).into()
+}
+
+/// Encodes a pack of today's format. Each record has its name, its kind and its numbers.
+pub fn records(records: &[impl AsRef<str>]) -> Vec<u8> {
+    format!("\"totals {}\"", Vec::from_iter(records.iter().map(AsRef::as_ref)).join(",")).into()
 }
 
 /// Encodes a participant delta that sets keys, with the versions after `from`.

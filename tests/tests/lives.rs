@@ -1,14 +1,10 @@
 //! Messages and totals keep their rules under random faults, in each life of their processes.
-//!
-//! A known [`Defect`] is an *expected failure*: a script that must break a rule. Its test fails
-//! when the defect is gone. Then make it a plain test, and remove the defect from each life.
 
 mod messages;
 mod search;
 mod totals;
 
 use plasmid_core::Config;
-use plasmid_tests::seeds::expect_failure;
 use plasmid_tests::world::{Checker, Spec, World, lives};
 
 const START_MS: u64 = 1_800_000_000_000;
@@ -25,19 +21,4 @@ fn cluster(checker: impl Checker + 'static, hosts: u8, change: impl Fn(&mut Spec
     }
     lives::settle(&mut world, 0);
     world
-}
-
-/// A known way to break a rule. The random lives in which it occurs check only the other rules.
-struct Defect<R> {
-    rule: R,
-    /// A part of the checker's message.
-    complaint: &'static str,
-}
-
-impl<R> Defect<R> {
-    /// Asserts that `run` fails with the complaint.
-    #[track_caller]
-    fn shows_in(&self, run: impl FnOnce()) {
-        expect_failure(self.complaint, run);
-    }
 }

@@ -7,7 +7,6 @@ It shares no code with the library. It computes what a new host reads after one 
 """
 
 import json
-import os.path
 import pathlib
 import re
 from collections.abc import Iterator
@@ -23,6 +22,9 @@ HEADER = b"\0plasmidfrom"
 RESERVED = re.compile(rb"\0plasmid[0-9a-v]{4}")
 KEY = re.compile(rb"(.*)#([0-9a-f]{16})", re.DOTALL)
 NUMBERS = re.compile(rb"(N) (N) (N) (-?N) (N) (N)(?: N)*".replace(b"N", rb"\d{1,19}"))
+SHARE = re.compile(rb"s \d+( N){4} -?N N N -?N( N){2,}".replace(b"N", rb"\d{1,19}"))
+CLEAR = re.compile(rb"[cp]( \d{1,19}){2,}")
+GRACE = 2000
 
 
 class Envelope(NamedTuple):
@@ -33,15 +35,31 @@ class Envelope(NamedTuple):
     content: tuple[bytes, bytes, bytes] | None
 
 
+class Window(NamedTuple):
+    end: int
+    stamp: int
+    start: int
+
+
 class Share(NamedTuple):
     name: bytes  # with the prefix
-    writer: bytes
-    prefix: bytes
-    start: int
-    number: int
-    amount: int
+    slot: int
+    window: Window
+    turn: int
+    own: tuple[int, int]  # the count and the amount
+    base: tuple[int, int, int]  # until, the count and the amount
     keep: int
-    end: int
+
+
+class Clear(NamedTuple):
+    name: bytes
+    is_prefix: bool
+    before: int
+    keep: int
+
+    def ends(self, share: Share) -> bool:
+        is_meant = share.name.startswith(self.name) if self.is_prefix else share.name == self.name
+        return is_meant and share.window.stamp < self.before
 
 
 def own_keys(delta: Json) -> Iterator[tuple[bytes, bytes]]:
@@ -89,7 +107,7 @@ def check_envelopes(vector: Json) -> None:
         assert delta["entries"][-2]["key"] == MARKER.hex(), vector["name"]
 
 
-def decode_share(key: bytes, text: bytes) -> Share | None:
+def decode_first_format(key: bytes, text: bytes) -> Share | Clear | None:
     parts, numbers = KEY.fullmatch(key), NUMBERS.fullmatch(text)
     if not parts or not numbers:
         return None
@@ -97,52 +115,89 @@ def decode_share(key: bytes, text: bytes) -> Share | None:
     prefix_length, start, number, amount, keep, early = map(int, numbers.groups())
     if prefix_length > len(name) or early > keep or not -(2**63) <= amount < 2**63:
         return None
-    return Share(name, writer, name[:prefix_length], start, number, amount, keep, keep - early)
+    if early == keep:
+        return Clear(name, False, start + 1, keep)
+    window = Window(keep - early, start, start)
+    return Share(name, int(writer, 16), window, 0, (number, amount), (0, 0, 0), keep)
 
 
-def shares(delta: Json) -> list[Share]:
-    """Return the shares in the updates of a map, or in a pack."""
+def decode_record(name: bytes, text: bytes) -> Share | Clear | None:
+    if CLEAR.fullmatch(text):
+        kind, before, keep = text.split()[:3]
+        return Clear(name, kind == b"p", int(before), int(keep))
+    if not SHARE.fullmatch(text):
+        return None
+    slot, start, end, turn, count, amount, until, *rest = map(int, text.split()[1:])
+    window, base = Window(end, start + rest[2], start), (until, rest[0], rest[1])
+    share = Share(name, slot, window, turn, (count, amount), base, end + rest[3])
+    return share if until <= turn else None
+
+
+def records(delta: Json) -> list[Share | Clear]:
+    """Return the records in a pack, or in the updates of a map."""
     found = []
     if not delta["is_shared"]:
         for key, value in own_keys(delta):
             if share := re.fullmatch(rb'"share (.*)"', value):
-                found.append(decode_share(key, share[1]))
-    elif pack := re.fullmatch(rb'"shares (.*)"', bytes.fromhex(delta["entries"][0]["value"])):
-        for item in pack[1].split(b","):
-            key, _, numbers = item.partition(b" ")
-            found.append(decode_share(unquote_to_bytes(key), numbers))
-    return [share for share in found if share]
+                found.append(decode_first_format(key, share[1]))
+    elif pack := re.fullmatch(rb'"(\w+) (.*)"', bytes.fromhex(delta["entries"][0]["value"])):
+        prefix = bytes.fromhex(delta["id"])[:-17]
+        for item in pack[2].split(b","):
+            name, _, text = item.partition(b" ")
+            if pack[1] == b"totals":
+                found.append(decode_record(prefix + unquote_to_bytes(name), text))
+            elif pack[1] == b"shares":
+                found.append(decode_first_format(unquote_to_bytes(name), text))
+    return [record for record in found if record]
 
 
 def join(a: Share, b: Share) -> Share:
-    newer = max(a, b, key=lambda share: share.number)
-    end = min(a.end, b.end) if a.start == b.start else newer.end
-    return newer._replace(end=end, keep=max(a.keep, b.keep))
+    newer = max(a, b, key=lambda share: share.own)
+    window = min(a.window, b.window) if a.window.start == b.window.start else newer.window
+    return newer._replace(window=window, base=max(a.base, b.base), keep=max(a.keep, b.keep))
 
 
-def counts(share: Share, now: int) -> bool:
-    return now < share.end and share.start - now <= share.keep - share.start + 1000
+def amount_of(line: list[Share]) -> int:
+    """Return the amount of one slot in one window."""
+    sums = []
+    for until, count, amount in (share.base for share in line):
+        later = [share.own for share in line if share.turn >= until]
+        sums.append((count + sum(it[0] for it in later), amount + sum(it[1] for it in later)))
+    return max(sums)[1]
+
+
+def counting_windows(shares: list[Share], now: int) -> Iterator[Window]:
+    ended = 0
+    for window in sorted({share.window for share in shares if now < share.keep + GRACE}):
+        if window.stamp < ended:
+            continue
+        if window.end <= now:
+            ended = window.end
+        elif window.start - now <= window.end - window.start + 1000:
+            yield window
 
 
 def read_totals(deltas: list[Json], now: int) -> Iterator[Json]:
-    joined: dict[tuple[bytes, bytes], Share] = {}
-    for share in (share for delta in deltas for share in shares(delta)):
-        key = share.name, share.writer
-        joined[key] = join(joined.get(key, share), share)
-    live = [share for share in joined.values() if counts(share, now)]
-    for name in sorted({share.name for share in live}):
-        parts = [share for share in live if share.name == name]
-        value, end = sum(share.amount for share in parts), min(share.end for share in parts)
-        yield {"name": name.hex(), "value": value, "end": end}
+    found = [record for delta in deltas for record in records(delta)]
+    clears = [record for record in found if isinstance(record, Clear)]
+    joined: dict[object, Share] = {}
+    for share in found:
+        if isinstance(share, Share) and not any(clear.ends(share) for clear in clears):
+            key = share.name, share.slot, share.turn, share.turn and share.window
+            joined[key] = join(joined.get(key, share), share)
+    for name in sorted({share.name for share in joined.values()}):
+        shares = [share for share in joined.values() if share.name == name]
+        if windows := list(counting_windows(shares, now)):
+            keys = {(it.slot, it.window) for it in shares if it.window in windows}
+            lines = ([it for it in shares if (it.slot, it.window) == key] for key in keys)
+            yield {"name": name.hex(), "value": sum(map(amount_of, lines)), "end": windows[0].end}
 
 
 def check_pack(delta: Json) -> None:
     """Check a pack that a host has written."""
-    [entry], key = delta["entries"], KEY.fullmatch(bytes.fromhex(delta["id"]))
-    assert key, delta
-    prefixes = [share.prefix for share in shares(delta)]
-    assert key[1] == os.path.commonprefix(prefixes), delta  # noqa: RUF071 (they are no paths)
-    assert entry["end"] == max(share.keep for share in shares(delta)), delta
+    [entry] = delta["entries"]
+    assert KEY.fullmatch(bytes.fromhex(delta["id"])), delta
+    assert entry["end"] == max(record.keep for record in records(delta)) + GRACE, delta
     assert re.fullmatch(rb'"[ !#-\[\]-~]*"', bytes.fromhex(entry["value"])), delta
 
 

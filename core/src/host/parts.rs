@@ -16,7 +16,6 @@ use crate::round::{Plan, Standing};
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::vouch;
 use crate::state::events::Event;
-use crate::state::outcome::Outcome;
 use crate::state::view::View;
 use crate::stream::control::ReceivedPush;
 use crate::stream::lack::Lack;
@@ -104,21 +103,13 @@ impl Host {
     }
 
     #[inline]
-    pub(super) fn after_updates(
-        &mut self,
-        updates: &ParticipantDelta<'_>,
-        before: Before,
-        outcome: Outcome,
-    ) {
+    pub(super) fn after_updates(&mut self, updates: &ParticipantDelta<'_>, before: Before) {
         let Data { state, copies, sinks, .. } = &mut self.data;
         if let Some((source, short)) = before.relayed {
             sinks.outbox.add_if_changed(state, short, before.reached, source);
         }
         if before.is_unheard {
             copies.mark(state, updates.id, MemberState::Suspect);
-        }
-        if outcome == Outcome::Disconnected {
-            self.totals.on_disconnected(state, updates);
         }
         self.learned += state.journal.changes() - before.changes;
         if let Some((_, short)) = before.told {

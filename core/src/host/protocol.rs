@@ -116,8 +116,8 @@ impl Host {
             applied.tally.has_skipped = true;
             return;
         };
-        let outcome = self.reconciler.apply(self.data.maps(), updates, &mut applied.tally);
-        self.after_updates(updates, before, outcome);
+        self.reconciler.apply(self.data.maps(), updates, &mut applied.tally);
+        self.after_updates(updates, before);
     }
 }
 

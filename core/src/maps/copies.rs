@@ -149,12 +149,7 @@ impl Copies {
     }
 
     /// Removes the entries that `keeps` refuses, which no reader of keys needs to hear of.
-    pub(crate) fn retain(
-        &mut self,
-        state: &mut State,
-        short: ShortId,
-        keeps: impl Fn(&Entry<'_>) -> bool,
-    ) {
+    fn retain(&mut self, state: &mut State, short: ShortId, keeps: impl Fn(&Entry<'_>) -> bool) {
         self.change_quietly(state, short, |copy, settings, _| {
             copy.log.retain(settings.hasher, keeps)
         });

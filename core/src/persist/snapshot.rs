@@ -155,7 +155,7 @@ impl Host {
         let max_version = self.data.state.own().max_version;
         self.data.state.untimed_above =
             self.data.state.clock.map(|_| untimed_above.unwrap_or(max_version));
-        self.totals.index_all(&self.data.state);
+        self.totals.index_all(&self.data);
         self.messages.adopt(&mut self.data);
     }
 }

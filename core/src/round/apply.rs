@@ -241,7 +241,7 @@ fn accept(
     let is_collision =
         copy.map_or_else(|| state.shared.get(short).is_some(), |it| *it.id != *updates.id);
     if is_collision || state.is_too_far_ahead(updates.generation) {
-        return Err(Outcome::Disconnected);
+        return Err(Outcome::Skipped);
     }
     if updates.to == EVICTED {
         return Ok((0, None));
@@ -252,7 +252,7 @@ fn accept(
             Status::Evicted => return Err(Outcome::Complete),
             // A `Leave` is the last update of its generation.
             Status::Left if updates.to <= copy.max_version => return Err(Outcome::Complete),
-            Status::Left => return Err(Outcome::Disconnected),
+            Status::Left => return Err(Outcome::Skipped),
             Status::Present if !is_news(copy, updates) => return Err(Outcome::Complete),
             Status::Present => (copy.max_version, copy.catch_up()),
         },
@@ -262,7 +262,7 @@ fn accept(
     };
     let has_left = updates.entries.last().is_some_and(|entry| matches!(entry.body, Body::Leave));
     let catch_up = catch_up::accept(updates, max_version, catch_up, has_left);
-    let catch_up = catch_up.ok_or(Outcome::Disconnected)?;
+    let catch_up = catch_up.ok_or(Outcome::Skipped)?;
     if copy.is_none() && has_left && !copies.would_remember(state, updates.generation, short) {
         return Err(Outcome::Complete);
     }

@@ -20,11 +20,12 @@ pub(crate) enum Event {
     /// A participant that had failed runs after all.
     Returned,
     /// A message has come from a process that the host has not met.
-    Stranger { short: ShortId, generation: u64 },
+    Stranger,
     /// The updates of a copy are gone, because it was removed, evicted or replaced.
     Removed { short: ShortId, id: Id },
-    /// A watched shared key has a new value.
-    SharedSet { short: ShortId, version: u64, key: Box<[u8]>, value: Box<[u8]> },
+    /// A write of a watched shared key has arrived. It has no `version` if the host keeps another
+    /// write instead. The value of a delete is empty.
+    SharedWrite { version: Option<u64>, key: Box<[u8]>, value: Box<[u8]> },
 }
 
 /// The events that the host has yet to pass on. It does so before each of its calls returns.
@@ -50,6 +51,19 @@ impl Events {
 
     pub(crate) fn add(&mut self, event: Event) {
         self.waiting.push(event);
+    }
+
+    #[inline]
+    pub(crate) fn add_shared_write(
+        &mut self,
+        version: Option<u64>,
+        key: &[u8],
+        value: Option<&[u8]>,
+    ) {
+        if (self.is_watched)(key) {
+            let (key, value) = (key.into(), value.unwrap_or_default().into());
+            self.add(Event::SharedWrite { version, key, value });
+        }
     }
 
     pub(crate) const fn is_empty(&self) -> bool {

@@ -9,8 +9,6 @@ pub(crate) enum Outcome {
     Complete,
     /// Some updates are new but cannot be applied.
     Skipped,
-    /// Likewise, because they do not continue the copy.
-    Disconnected,
     /// Likewise, because of this limit.
     Exceeds(Limit),
     /// The host has no capacity left for the fragment. Everything else was applied.

@@ -1,142 +1,192 @@
-//! The index of the totals. It keeps each share that the host has seen, until no version can count.
+//! The newest records that a host has seen, by the names of their totals.
 //!
-//! The index only grows by joins. So it does not matter how often a share arrives, in which order,
-//! or whether its key disappears.
+//! The index grows by joins. So a record can arrive twice or late, and its pack can disappear.
 
+use alloc::sync::{Arc, Weak};
 use alloc::vec::Vec;
 use core::hash::BuildHasher as _;
+use core::slice;
 
 use hashbrown::HashTable;
 
 use crate::maps::log::index::KeyHasher;
-use crate::totals::carriers::{Carrier, CarrierId, Carriers};
-use crate::totals::share::{self, Name, Share};
-use crate::totals::total::Total;
-use crate::wire::entry::Entry;
-use crate::wire::short::ShortId;
-
-/// The copy of a failed member keeps an ended share for at least this long. A member that returns
-/// later finds its copies changed, and starts a new generation.
-const LEFT_OVER_MS: u64 = 30_000;
+use crate::totals::clears::Clears;
+use crate::totals::record::{Clear, Fact, Name, Reach, Record, weight};
+use crate::totals::share::Share;
+use crate::totals::strays::Strays;
+use crate::totals::total::{Tally, Total};
 
 #[derive(Debug)]
 pub(super) struct Index {
-    all: HashTable<Total>,
+    totals: HashTable<Total>,
     hasher: KeyHasher,
-    pub(super) carriers: Carriers,
-    share_count: usize,
-    /// The earliest time at which a total needs a review.
+    clears: Clears,
+    pub(super) strays: Strays,
+    /// The weight of all shares.
+    weight: usize,
+    /// The number of totals that had ended at the last review, and are still kept.
+    ended: usize,
+    /// The time of the next review.
     due_ms: u64,
-    /// The first and the last review that have dropped shares which copies may still have.
-    left_over: Option<(u64, u64)>,
-}
-
-/// The findings of a review, for which a host must write.
-#[derive(Default)]
-pub(super) struct Review {
-    /// The keys of the shares that are over.
-    pub(super) ended: Vec<Vec<u8>>,
-    /// The totals in which first adds have raced, so that their shares have different ends.
-    pub(super) unaligned: Vec<Vec<u8>>,
+    /// Spare memory for a merge.
+    line: Vec<Share>,
+    replaced: Vec<Arc<Record>>,
 }
 
 impl Index {
     pub(super) fn new(hasher: KeyHasher) -> Self {
-        let (all, carriers) = Default::default();
-        Index { all, hasher, carriers, share_count: 0, due_ms: u64::MAX, left_over: None }
+        let (totals, clears, strays, line, replaced) = Default::default();
+        Index {
+            totals,
+            hasher,
+            clears,
+            strays,
+            weight: 0,
+            ended: 0,
+            due_ms: u64::MAX,
+            line,
+            replaced,
+        }
     }
 
+    /// The number of totals, without those that had ended at the last tick.
     pub(super) fn len(&self) -> usize {
-        self.all.len()
+        self.totals.len().saturating_sub(self.ended)
     }
 
-    pub(super) const fn share_count(&self) -> usize {
-        self.share_count
+    /// The weight of all records.
+    pub(super) const fn weight(&self) -> usize {
+        self.weight + self.clears.weight()
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Total> {
-        self.all.iter()
+    pub(super) const fn clears(&self) -> &Clears {
+        &self.clears
     }
 
     pub(super) fn get(&self, name: &[u8]) -> Option<&Total> {
-        self.all.find(self.hasher.hash_one(name), |total| total.name().whole == name)
+        self.totals.find(self.hasher.hash_one(name), |total| total.name() == name)
     }
 
-    pub(super) fn get_mut(&mut self, name: &[u8]) -> Option<&mut Total> {
-        self.all.find_mut(self.hasher.hash_one(name), |total| total.name().whole == name)
+    /// The totals that start with a prefix.
+    pub(super) fn below(&self, prefix: &[u8]) -> impl Iterator<Item = &Total> {
+        self.totals.iter().filter(|total| total.name().starts_with(prefix))
     }
 
-    /// Takes in the shares among the entries of a map.
-    pub(super) fn read_map<'a>(&mut self, map: Carrier, entries: impl Iterator<Item = Entry<'a>>) {
-        let mut id = None;
-        for op in entries.flat_map(|entry| entry.ops()) {
-            if let Some((name, share)) = op.value.and_then(|value| share::read(op.key, value)) {
-                let id = id.get_or_insert_with(|| self.carriers.add(map));
-                self.merge(name, share, *id);
+    /// Takes in a fact. If the index then has just this version, its record is added to `pack`.
+    pub(super) fn merge(
+        &mut self,
+        name: Name<'_>,
+        fact: Fact,
+        pack: Option<&mut Vec<Weak<Record>>>,
+    ) {
+        let records = match (self.clear_of(name, fact), fact) {
+            (Some((whole, prefix_len, clear)), _) => slice::from_ref(self.clears.join(
+                Name { whole: &whole, prefix_len },
+                clear,
+                &mut self.replaced,
+            )),
+            (None, Fact::Clear(clear)) => {
+                let clear = self.apply(name.whole, clear);
+                self.due_ms = self.due_ms.min(clear.keep_ms);
+                slice::from_ref(self.clears.join(name, clear, &mut self.replaced))
             }
+            (None, Fact::Share(share)) => {
+                let hash = |name: &[u8]| self.hasher.hash_one(name);
+                let is_it = |total: &Total| total.name() == name.whole;
+                let entry = self.totals.entry(hash(name.whole), is_it, |it| hash(it.name()));
+                let total = entry.or_insert_with(|| Total::new(name.whole)).into_mut();
+                let (shares, windows) = (total.shares().len(), total.tallies().len());
+                let line = total.merge(name.prefix_len, share, &mut self.line, &mut self.replaced);
+                self.weight += weight(name.whole) * total.shares().len();
+                self.weight -= weight(name.whole) * shares;
+                let may_race = total.tallies().len() > windows.max(1);
+                self.due_ms = if may_race { 0 } else { self.due_ms.min(share.window.end_ms) };
+                &total.shares()[line]
+            }
+        };
+        if let Some(pack) = pack {
+            pack.extend(records.iter().find(|it| it.fact == fact).map(Arc::downgrade));
+        }
+        let mut replaced = self.replaced.drain(..);
+        for record in records.iter().filter(|record| Arc::weak_count(record) == 0) {
+            self.strays.note(record.clone());
+            self.strays.keep_replaced(&mut replaced);
         }
     }
 
-    /// Takes in the value of a shared key, if it is a pack.
-    pub(super) fn read_pack(&mut self, short: ShortId, version: u64, value: &[u8]) {
-        if share::is_pack(value) {
-            let id = self.carriers.add(Carrier::Pack(short, version));
-            share::read_pack(value, |name, share| self.merge(name, share, id));
+    /// Returns the name of another clear that makes a fact needless, and a version of that clear
+    /// which lasts as long as the fact.
+    fn clear_of(&self, name: Name<'_>, fact: Fact) -> Option<(Arc<[u8]>, usize, Clear)> {
+        let (record, clear) = self.clears.strongest(name.whole)?;
+        let keep_ms = match fact {
+            Fact::Share(share) if share.window.stamp < clear.before => share.keep_ms,
+            Fact::Clear(it) if it.reach < clear.reach && it.before <= clear.before => it.keep_ms,
+            Fact::Share(_) | Fact::Clear(_) => return None,
+        };
+        Some((record.whole.clone(), record.prefix_len, Clear { keep_ms, ..clear }))
+    }
+
+    /// Drops what a clear makes needless. Returns a version of it that lasts as long as all that.
+    fn apply(&mut self, name: &[u8], clear: Clear) -> Clear {
+        let Clear { reach, before, mut keep_ms } = clear;
+        if self.clears.get(name, reach).is_some_and(|known| before <= known.before) {
+            return clear;
         }
-    }
-
-    pub(super) fn add(&mut self, name: Name<'_>, share: Share, carrier: Carrier) {
-        let id = self.carriers.add(carrier);
-        self.merge(name, share, id);
-    }
-
-    fn merge(&mut self, name: Name<'_>, share: Share, carrier: CarrierId) {
-        let hash = |name: Name<'_>| self.hasher.hash_one(name.whole);
-        let is_it = |total: &Total| total.name().whole == name.whole;
-        let entry = self.all.entry(hash(name), is_it, |total| hash(total.name()));
-        let total = entry.or_insert_with(|| Total::new(name)).into_mut();
-        let merged = total.merge(share, carrier);
-        self.share_count += usize::from(merged.is_new);
-        self.due_ms = self.due_ms.min(total.due_ms());
-        if merged.lacks_carrier {
-            self.carriers.add(Carrier::Nobody);
+        let mut outlast = |its_keep_ms: u64| keep_ms = keep_ms.max(its_keep_ms);
+        let mut is_emptied = |total: &mut Total| {
+            let is_gone =
+                |it: &Tally| (it.window.stamp < before).then(|| outlast(it.keep_ms)).is_some();
+            self.weight -= total.drop_windows(is_gone) * weight(total.name());
+            total.shares().is_empty()
+        };
+        if reach == Reach::Prefix {
+            self.totals.retain(|total| !(total.name().starts_with(name) && is_emptied(total)));
+            self.clears.drop_where(|whole, it| {
+                let is_gone = it.reach == Reach::Name && it.before <= before;
+                (is_gone && whole.starts_with(name)).then(|| outlast(it.keep_ms)).is_some()
+            });
+            self.due_ms = 0;
+        } else if let Ok(mut entry) =
+            self.totals.find_entry(self.hasher.hash_one(name), |total| total.name() == name)
+            && is_emptied(entry.get_mut())
+        {
+            entry.remove();
         }
+        Clear { keep_ms, ..clear }
     }
 
-    /// Drops the shares and the totals that are over.
-    pub(super) fn review(&mut self, now_ms: u64) -> Review {
-        let mut review = Review::default();
+    /// Drops the records that have expired, and prolongs those that must end racing windows.
+    /// `has_expired` gets the start and the expiry time of a record.
+    pub(super) fn review(&mut self, now_ms: u64, has_expired: impl Fn(u64, u64) -> bool) {
         if now_ms < self.due_ms {
-            return review;
+            return;
         }
-        let Index { all, hasher, due_ms, .. } = self;
-        *due_ms = u64::MAX;
-        all.retain(|total| {
-            if total.due_ms() <= now_ms {
-                let (writers, name) = (total.review(now_ms), total.name().whole);
-                review.ended.extend(writers.into_iter().map(|writer| share::key(name, writer)));
-                let sum = total.sum(now_ms);
-                if total.shares().any(|(share, _)| sum.aligned(share).is_some()) {
-                    review.unaligned.push(name.to_vec());
-                }
+        let (mut due_ms, mut prolonged) = (u64::MAX, Vec::new());
+        let mut is_gone = |start_ms, end_ms, expiry_ms| {
+            let is_gone = expiry_ms <= now_ms && has_expired(start_ms, expiry_ms);
+            if !is_gone {
+                due_ms = due_ms.min(if now_ms < end_ms { end_ms } else { expiry_ms });
             }
-            *due_ms = total.due_ms().min(*due_ms);
-            total.len() > 0
+            is_gone
+        };
+        self.ended = 0;
+        self.totals.retain(|total| {
+            let dropped = total
+                .drop_windows(|it| is_gone(it.window.start_ms, it.window.end_ms, it.expiry_ms()));
+            self.weight -= dropped * weight(total.name());
+            if total.tallies().len() > 1 {
+                prolonged.extend(total.prolonged(now_ms));
+            }
+            let last = total.tallies().last();
+            self.ended += usize::from(last.is_some_and(|it| it.window.end_ms <= now_ms));
+            last.is_some()
         });
-        if all.len() <= all.capacity() / 4 {
-            all.shrink_to(2 * all.len(), |total| hasher.hash_one(total.name().whole));
+        self.clears
+            .drop_where(|_, it| is_gone(it.before.min(it.keep_ms), 0, Fact::Clear(it).expiry_ms()));
+        if self.totals.len() <= self.totals.capacity() / 4 {
+            self.totals.shrink_to(2 * self.totals.len(), |it| self.hasher.hash_one(it.name()));
         }
-        self.share_count -= review.ended.len();
-        if !review.ended.is_empty() {
-            self.left_over = Some((self.left_over.map_or(now_ms, |(first, _)| first), now_ms));
-        }
-        review
-    }
-
-    /// Returns a time if the copies should now lose the shares that were over by then.
-    pub(super) fn take_left_over(&mut self, now_ms: u64) -> Option<u64> {
-        let (first, last) = self.left_over.take_if(|(first, _)| *first + LEFT_OVER_MS <= now_ms)?;
-        self.left_over = (first < last).then_some((last, last));
-        Some(first)
+        self.due_ms = due_ms;
+        prolonged.iter().for_each(|it| self.merge(it.name(), it.fact, None));
     }
 }

@@ -1,161 +1,157 @@
-//! Keeps the shares of totals in the gossip when their [carriers](crate::totals::carriers)
-//! go. A *pack* is a shared key with many shares, which lasts as long as they do.
-//!
-//! | A host packs the shares of | When |
-//! |---|---|
-//! | its own map, and every lost carrier | before it leaves or stops |
-//! | all maps | when it closes as the last member |
-//! | every lost carrier | before it answers a process that it has not met |
-//! | a lost carrier, or too many small packs | at a later tick, unless another host was quicker |
-//!
-//! Packing twice does no harm. A pack that is overwritten is just another lost carrier.
+//! The packs that a host holds. A *pack* is a shared key with records, and expires with the last.
 
-use alloc::collections::BTreeSet;
+use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
+use alloc::sync::{Arc, Weak};
 use alloc::vec::Vec;
-use core::time::Duration;
+use core::hash::BuildHasher as _;
 
-use crate::data::Data;
-use crate::error::Error;
-use crate::totals::carriers::Carrier;
+use crate::state::view::View;
 use crate::totals::index::Index;
-use crate::totals::share::{self, Name, PACK_OVERHEAD, SUFFIX_LEN, Share};
-use crate::visitors;
-use crate::wire::bounds::MAX_ID_BYTES;
-use crate::wire::short::keyed_hash;
+use crate::totals::record::{Fact, Name, Record};
+use crate::totals::{legacy, text};
 
-const MAX_PACK_BYTES: u64 = 256 << 10;
-
-/// Hosts merge the packs that are less than half full if there are more than this.
-const MAX_SMALL_PACKS: usize = 64;
-
-/// The hosts take turns within this time for each member, so that usually only one packs.
-const TURN_MS: u64 = 100;
-
-const MAX_TURNS: usize = 100;
-
-/// A pack that is yet to be written.
-#[derive(Default)]
-struct Pack {
-    /// The common start of the prefixes of its totals.
-    prefix: Vec<u8>,
-    value: Vec<u8>,
-    end_ms: u64,
+#[derive(Debug, Default)]
+pub(super) struct Pack {
+    pub(super) version: u64,
+    /// The hash of the value.
+    hash: u64,
+    /// The bytes of the value, and the number of its records.
+    pub(super) len: usize,
+    pub(super) count: usize,
+    /// The records for which the host relies on this pack. Some can be outdated.
+    records: Vec<Weak<Record>>,
+    /// The expiry times of its first and of its last record.
+    pub(super) expiries_ms: (u64, u64),
+    /// The host's elapsed time when the value has arrived.
+    pub(super) since_ms: u64,
+    pub(super) is_legacy: bool,
 }
 
-/// Moves shares of the index into shared keys.
-pub(super) struct Packer<'a> {
-    pub(super) index: &'a mut Index,
-    pub(super) data: &'a mut Data,
-    /// The writer of this process's shares and their map, if it has added to a total.
-    pub(super) own: Option<(u64, Carrier)>,
-}
-
-impl Packer<'_> {
-    pub(super) fn pack_lost_and(&mut self, is_going: impl Fn(Carrier) -> bool) {
-        let all = self.index.carriers.iter();
-        let lost = Vec::from_iter(all.filter(|it| is_going(*it) || it.is_lost(&self.data.state)));
-        self.pack(&lost);
+impl Pack {
+    /// An estimate of the bytes that are still needed. It is too high until the pack is pruned.
+    pub(super) const fn needed_len(&self) -> usize {
+        self.len / self.count * self.records.len()
     }
 
-    /// Packs lost carriers and small packs after a random delay, so that usually one host does it.
-    pub(super) fn pack_in_turn(&mut self) {
-        if self.index.carriers.is_empty() {
+    pub(super) const fn needed_count(&self) -> usize {
+        self.records.len()
+    }
+
+    /// The number of needed records that no other pack has.
+    pub(super) fn sole_count(&self) -> usize {
+        self.records.iter().filter(|record| record.weak_count() == 1).count()
+    }
+
+    pub(super) fn prune(&mut self) {
+        self.records.retain(|record| record.strong_count() > 0);
+    }
+
+    /// Whether the pack has no record that is still needed.
+    pub(super) fn is_free(&mut self) -> bool {
+        while self.records.pop_if(|record| record.strong_count() == 0).is_some() {}
+        self.records.is_empty()
+    }
+
+    pub(super) fn has(&self, record: *const Record) -> bool {
+        self.records.iter().any(|it| it.as_ptr() == record)
+    }
+
+    /// Stops relying on this pack for the records that another one has too.
+    pub(super) fn drop_duplicates(&mut self) {
+        self.records.retain(|record| record.weak_count() == 1);
+    }
+
+    pub(super) fn records(&self) -> impl Iterator<Item = Arc<Record>> {
+        self.records.iter().filter_map(Weak::upgrade)
+    }
+
+    /// Tells the index that this pack is gone.
+    fn release(self, index: &mut Index) {
+        let records = self.records.into_iter().filter_map(|record| record.upgrade());
+        records.for_each(|record| index.strays.note(record));
+    }
+}
+
+/// The packs of one prefix, by the numbers at the ends of their keys.
+pub(super) type Numbered = BTreeMap<u64, Pack>;
+
+#[derive(Debug, Default)]
+pub(super) struct Packs {
+    prefixes: BTreeMap<Box<[u8]>, Numbered>,
+}
+
+impl Packs {
+    pub(super) fn of(&mut self, prefix: &[u8]) -> Option<&mut Numbered> {
+        self.prefixes.get_mut(prefix)
+    }
+
+    /// Each pack, with its prefix and its number.
+    pub(super) fn iter(&mut self) -> impl Iterator<Item = (&[u8], u64, &mut Pack)> {
+        let all = self.prefixes.iter_mut();
+        all.flat_map(|(prefix, packs)| packs.iter_mut().map(|(at, pack)| (&**prefix, *at, pack)))
+    }
+
+    /// Takes in a write of a shared key. One that has lost to another has no `version`, and still
+    /// brings its records.
+    pub(super) fn read(
+        &mut self,
+        index: &mut Index,
+        view: &View,
+        (key, value): (&[u8], &[u8]),
+        version: Option<u64>,
+    ) {
+        let Some((prefix, number)) = text::split_key(key) else { return };
+        let hash = view.hasher.hash_one(value);
+        let held = self.prefixes.get(prefix).and_then(|packs| packs.get(&number));
+        // A host reads its own writes at once, and hears of them again when they are stored.
+        if held.is_some_and(|held| Some(held.version) == version && held.hash == hash) {
             return;
         }
-        let (now_ms, turns) =
-            (self.data.state.elapsed_ms, self.data.copies.present(&self.data.state).min(MAX_TURNS));
-        let turn_ms = now_ms + self.data.state.rng.u64(1..=TURN_MS * turns as u64);
-        let (half, view) = (self.max_pack_len() / 2, &self.data.state);
-        let is_small = |it: Carrier| it.pack(view).is_some_and(|(_, value)| value.len() < half);
-        let is_crowded =
-            self.index.carriers.iter().filter(|it| is_small(*it)).count() > MAX_SMALL_PACKS;
-        let needs_packing = |it: Carrier| it.is_lost(view) || is_crowded && is_small(it);
-        let due = Vec::from_iter(self.index.carriers.due(needs_packing, (now_ms, turn_ms)));
-        self.pack(&due);
+        let version = version.filter(|it| held.is_none_or(|held| held.version <= *it));
+        let mut pack = Pack {
+            version: version.unwrap_or(0),
+            hash,
+            len: value.len(),
+            expiries_ms: (u64::MAX, 0),
+            since_ms: view.elapsed_ms,
+            is_legacy: value.starts_with(legacy::PACK),
+            ..Pack::default()
+        };
+        let mut take = |name: Name<'_>, fact: Fact| {
+            let ((first_ms, last_ms), expiry_ms) = (pack.expiries_ms, fact.expiry_ms());
+            pack.expiries_ms = (first_ms.min(expiry_ms), last_ms.max(expiry_ms));
+            pack.count += 1;
+            index.merge(name, fact, version.map(|_| &mut pack.records));
+        };
+        text::read(prefix, value, &mut take);
+        legacy::read_pack(value, &mut take);
+        let old = match self.prefixes.get_mut(prefix) {
+            _ if version.is_none() => None,
+            packs if pack.count == 0 => packs.and_then(|packs| packs.remove(&number)),
+            Some(packs) => packs.insert(number, pack),
+            None => self.prefixes.entry(prefix.into()).or_default().insert(number, pack),
+        };
+        old.into_iter().for_each(|old| old.release(index));
     }
 
-    fn max_pack_len(&self) -> usize {
-        let limits = &self.data.state.config.limits;
-        MAX_PACK_BYTES.min(limits.value_bytes).min(limits.message_bytes / 2) as usize
+    /// Forgets the packs that have expired by `now_ms`, and whose records the index has dropped.
+    pub(super) fn drop_expired(&mut self, now_ms: u64) {
+        self.prefixes.retain(|_, packs| {
+            packs.retain(|_, pack| now_ms < pack.expiries_ms.1 || !pack.is_free());
+            !packs.is_empty()
+        });
     }
 
-    /// Moves the shares of `carriers` into new packs. After a failure, a later tick tries again.
-    fn pack(&mut self, carriers: &[Carrier]) {
-        if carriers.is_empty() || visitors::has_prefix(self.data.state.id()) {
-            // A visitor writes no packs. It only forgets the carriers.
-            return carriers.iter().for_each(|carrier| self.index.carriers.remove(*carrier));
-        }
-        let now_ms = self.data.state.shared_now();
-        // A new pack can get the key and the version of a lost one, and must not count as old.
-        let is_old = Vec::from_iter(carriers.iter().map(|it| it.pack(&self.data.state).is_some()));
-        let mut slots = 0..;
-        for pack in self.fill_packs(carriers, now_ms) {
-            if self.write_pack(&pack, &mut slots, now_ms).is_err() {
-                return;
+    /// Reads all packs again.
+    pub(super) fn read_all(&mut self, index: &mut Index, view: &View) {
+        let old = core::mem::take(&mut self.prefixes);
+        for (_, held) in view.shared_keys().filter(|(_, it)| text::has_suffix(it.key)) {
+            if let Some(value) = held.write().and_then(|write| write.value) {
+                // Any write replaces a withheld one.
+                self.read(index, view, (held.key, value), Some(held.gossiped_version()));
             }
         }
-        for (carrier, is_old) in carriers.iter().zip(is_old) {
-            // A delete would keep the old pack's place among the keys with a TTL.
-            if let Some(key) =
-                carrier.pack(&self.data.state).filter(|_| is_old).map(|(key, _)| key.to_vec())
-            {
-                let _ = self.data.set_shared(&key, b"null", Some(Duration::from_millis(1)));
-            }
-            self.index.carriers.remove(*carrier);
-        }
-    }
-
-    fn fill_packs(&self, carriers: &[Carrier], now_ms: u64) -> Vec<Pack> {
-        let ids = BTreeSet::from_iter(carriers.iter().map(|carrier| carrier.id()));
-        let own = self.own.filter(|(_, map)| carriers.contains(map)).map(|(writer, _)| writer);
-        let mut shares: Vec<(Name<'_>, Share)> = Vec::new();
-        for total in self.index.iter() {
-            let moved =
-                total.shares().filter(|(it, by)| ids.contains(by) || Some(it.writer) == own);
-            let moved = moved.filter(|(share, _)| now_ms < share.keep_ms);
-            shares.extend(moved.map(|(share, _)| (total.name(), share)));
-        }
-        // Shares with similar ends go together, so that most packs end early.
-        shares.sort_unstable_by_key(|(name, share)| (share.keep_ms, *name, share.writer));
-        let (mut packs, max_len) = (Vec::<Pack>::new(), self.max_pack_len());
-        for (name, share) in shares {
-            let needed = 3 * name.whole.len() + PACK_OVERHEAD;
-            let last = packs.pop_if(|pack| pack.value.len() + needed <= max_len);
-            let mut pack =
-                last.unwrap_or_else(|| Pack { prefix: name.prefix().into(), ..Pack::default() });
-            let common = pack.prefix.iter().zip(name.prefix()).take_while(|(a, b)| a == b).count();
-            pack.prefix.truncate(common);
-            share::add_to_pack(&mut pack.value, name, &share);
-            pack.end_ms = share.keep_ms;
-            packs.push(pack);
-        }
-        packs
-    }
-
-    /// Writes a pack under the next free key of this host's id. Hosts remember expired keys, so
-    /// new keys for each pack would pile up.
-    fn write_pack(
-        &mut self,
-        pack: &Pack,
-        slots: &mut impl Iterator<Item = u64>,
-        now_ms: u64,
-    ) -> Result<u64, Error> {
-        let prefix = cut(&pack.prefix, MAX_ID_BYTES - SUFFIX_LEN);
-        // A host that knows no peer cannot see which keys its predecessors have used.
-        let view = &self.data.state;
-        let salt = if view.count() == 1 { view.nonce } else { 0 };
-        let mut keys =
-            slots.map(|slot| share::key(prefix, keyed_hash(slot, salt, self.data.state.id())));
-        let key = keys.find(|key| self.data.state.get_shared(key).is_none()).unwrap_or_default();
-        self.data.set_shared(&key, &pack.value, Some(Duration::from_millis(pack.end_ms - now_ms)))
-    }
-}
-
-/// Returns up to `max_len` bytes of a prefix. Text does not end within a character.
-fn cut(prefix: &[u8], max_len: usize) -> &[u8] {
-    let prefix = &prefix[..prefix.len().min(max_len)];
-    match core::str::from_utf8(prefix) {
-        Err(error) if error.error_len().is_none() => &prefix[..error.valid_up_to()],
-        _ => prefix,
+        old.into_values().flat_map(Numbered::into_values).for_each(|pack| pack.release(index));
     }
 }

@@ -1,250 +1,194 @@
-//! The keys and values that carry the shares of [totals](crate::Host::add_to_total). Both are text,
-//! and the values are JSON strings, because all programs see them.
-//!
-//! ```text
-//! Key     := <prefix> <name> "#" <writer (16 hexadecimal digits)>
-//! Numbers := <prefix length> " " <start> " " <number> " " <amount> " " <keep> " " <keep - end>
-//! Value   := '"share ' <Numbers> '"'
-//! Pack    := '"shares ' <escaped Key> " " <Numbers> ("," <escaped Key> " " <Numbers>)* '"'
-//! ```
+//! The shares of a total, and the rule by which a process continues those of its slot.
 
 use alloc::vec::Vec;
 
-/// The length of the end of a key, which names the writer.
-pub(super) const SUFFIX_LEN: usize = 17;
-
-/// An upper bound for the bytes of a pack with one share, beside three for each byte of its name.
-pub(super) const PACK_OVERHEAD: usize = 160;
-
-/// Every share counts from at least this long before its start.
+/// Every window counts from at least this long before its start.
 const MAX_LEAD_MS: u64 = 1_000;
 
-const SHARE: &[u8] = b"\"share ";
-const PACK: &[u8] = b"\"shares ";
-const DIGITS: &[u8; 16] = b"0123456789abcdef";
+/// The low bits of a [turn](Share::turn) are random. The others are a time.
+const TAG_BITS: u32 = 20;
 
-/// The sum of the adds of one process to one total. The times are milliseconds since 1970.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Share {
-    /// A number that only the writing process has.
-    pub(super) writer: u64,
-    /// The time of the writer's first add. It tells its successive shares of a name apart.
-    pub(super) start_ms: u64,
-    /// The writer's count of all its adds, at the last one.
-    pub(super) number: u64,
-    pub(super) amount: i64,
-    /// The share counts until this time. Any host can bring it forward.
+/// The time from the first add of a total to its end, in milliseconds since 1970. Windows sort by
+/// their ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Window {
     pub(super) end_ms: u64,
-    /// The latest end that the share has ever had. Until then, an old version could count again.
+    /// The start, raised above the clears and the ended windows that the first add has known of. So
+    /// it follows them whatever the clocks show.
+    pub(super) stamp: u64,
+    pub(super) start_ms: u64,
+}
+
+impl Window {
+    /// A start that is further ahead than the window lasts comes from a wrong clock. It must not
+    /// hold a total up until then.
+    pub(super) const fn has_begun(&self, now_ms: u64) -> bool {
+        let len_ms = self.end_ms.saturating_sub(self.start_ms);
+        self.start_ms.saturating_sub(now_ms) <= len_ms.saturating_add(MAX_LEAD_MS)
+    }
+}
+
+/// Some adds. Amounts can be negative, so only the count tells which of two sums is the newer one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Adds {
+    pub(super) count: u64,
+    pub(super) amount: i64,
+}
+
+impl Adds {
+    fn plus(self, other: Adds) -> Option<Adds> {
+        let amount = self.amount.checked_add(other.amount)?;
+        Some(Adds { count: self.count.checked_add(other.count)?, amount })
+    }
+}
+
+/// The adds of all processes of a slot whose turns are below `until`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Base {
+    pub(super) until: u64,
+    pub(super) adds: Adds,
+}
+
+/// What one process has added in one window, and what it has inherited there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Share {
+    pub(super) slot: u64,
+    pub(super) window: Window,
+    /// Orders the processes of the slot. It is 0 only in [the first format](super::legacy).
+    pub(super) turn: u64,
+    pub(super) own: Adds,
+    pub(super) base: Base,
+    /// Hosts keep the share until then. That is its end, unless it must end a later window too.
     pub(super) keep_ms: u64,
 }
 
+/// The process that adds.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Writer {
+    pub(super) slot: u64,
+    /// A random number of the process.
+    pub(super) nonce: u64,
+}
+
+impl Writer {
+    pub(super) const fn owns(self, share: &Share) -> bool {
+        share.turn > 0 && (share.turn ^ self.nonce).trailing_zeros() >= TAG_BITS
+    }
+
+    /// Returns an empty share that replaces the `earlier` ones of this slot and window. Returns
+    /// `None` after an overflow.
+    pub(super) fn inherit(self, earlier: &[Share], window: Window, now_ms: u64) -> Option<Share> {
+        let until = earlier.last().map_or(0, |last| last.turn + 1);
+        let base = Base { until, adds: extend(newest_base(earlier), earlier, until)? };
+        let time = now_ms.saturating_sub(window.start_ms).max(until >> TAG_BITS) + 1;
+        let turn = time.checked_mul(1 << TAG_BITS)? + self.nonce % (1 << TAG_BITS);
+        let (own, keep_ms) = (Adds::default(), window.end_ms);
+        let keep_ms = earlier.iter().map(|it| it.keep_ms).fold(keep_ms, u64::max);
+        Some(Share { slot: self.slot, window, turn, own, base, keep_ms })
+    }
+}
+
 impl Share {
-    /// The time from which the share counts. A start that is further ahead than the share lasts
-    /// comes from a wrong clock, and must not hold a total up until then.
-    pub(super) const fn begin_ms(&self) -> u64 {
-        self.start_ms.saturating_sub(self.keep_ms.saturating_sub(self.start_ms) + MAX_LEAD_MS)
+    /// Returns `None` after an overflow.
+    pub(super) fn plus(self, amount: i64) -> Option<Share> {
+        let own = self.own.plus(Adds { count: 1, amount })?;
+        self.base.adds.plus(own).map(|_| Share { own, ..self })
     }
 
-    pub(super) const fn counts_at(&self, now_ms: u64) -> bool {
-        self.begin_ms() <= now_ms && now_ms < self.end_ms
+    /// Shares with the same *line* can replace each other. In the first format, each version of a
+    /// share can have another window.
+    pub(super) fn line(&self) -> (u64, Option<Window>) {
+        (self.slot, (self.turn > 0).then_some(self.window))
     }
 
-    /// The writer's next share, which has another start than this one.
-    pub(super) fn successor(&self, now_ms: u64, end_ms: u64) -> Share {
-        let is_taken = (now_ms..now_ms + MAX_LEAD_MS).contains(&self.start_ms);
-        let start_ms = if is_taken { self.start_ms + 1 } else { now_ms };
-        Share { start_ms, amount: 0, end_ms, keep_ms: self.keep_ms.max(end_ms), ..*self }
-    }
-
-    /// Joins two versions of one writer's share. The order of such joins does not matter.
-    pub(super) fn join(self, other: Share) -> Share {
-        let newer = if other.number > self.number { other } else { self };
-        let is_same = self.start_ms == other.start_ms;
-        let end_ms = if is_same { self.end_ms.min(other.end_ms) } else { newer.end_ms };
-        Share { end_ms, keep_ms: self.keep_ms.max(other.keep_ms), ..newer }
-    }
-}
-
-/// The prefix and the name of a total. Only the two together identify it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Name<'a> {
-    pub(super) whole: &'a [u8],
-    pub(super) prefix_len: usize,
-}
-
-impl<'a> Name<'a> {
-    pub(super) fn prefix(&self) -> &'a [u8] {
-        &self.whole[..self.prefix_len]
-    }
-}
-
-/// A quick test that every key of a share or a pack passes.
-#[inline(always)]
-pub(super) fn has_suffix(key: &[u8]) -> bool {
-    key.len().checked_sub(SUFFIX_LEN).is_some_and(|at| key[at] == b'#')
-}
-
-pub(super) fn key(start: &[u8], writer: u64) -> Vec<u8> {
-    let mut key = Vec::with_capacity(start.len() + SUFFIX_LEN);
-    key.extend_from_slice(start);
-    key.push(b'#');
-    key.extend((0..16).rev().map(|at| DIGITS[(writer >> (4 * at) & 15) as usize]));
-    key
-}
-
-pub(super) fn value(name: Name<'_>, share: &Share) -> Vec<u8> {
-    let mut out = Vec::with_capacity(PACK_OVERHEAD);
-    out.extend_from_slice(SHARE);
-    put_numbers(&mut out, name, share);
-    out.push(b'"');
-    out
-}
-
-/// Reads an own key. Returns `None` unless it is a share.
-pub(super) fn read<'a>(key: &'a [u8], value: &[u8]) -> Option<(Name<'a>, Share)> {
-    read_numbers(key, value.strip_prefix(SHARE)?.strip_suffix(b"\"")?)
-}
-
-/// Adds a share to the value of a pack, which can be empty.
-pub(super) fn add_to_pack(pack: &mut Vec<u8>, name: Name<'_>, share: &Share) {
-    let start = if pack.pop().is_some() { b"," } else { PACK };
-    pack.extend_from_slice(start);
-    for byte in key(name.whole, share.writer) {
-        if byte.is_ascii_graphic() && !b"\"\\%,".contains(&byte) {
-            pack.push(byte);
-        } else {
-            pack.extend([b'%', DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]]);
+    /// Joins two versions of one process's share.
+    fn join(self, other: Share) -> Share {
+        let mut new =
+            if (other.own, other.window) > (self.own, self.window) { other } else { self };
+        if self.window.start_ms == other.window.start_ms {
+            new.window = self.window.min(other.window);
         }
-    }
-    pack.push(b' ');
-    put_numbers(pack, name, share);
-    pack.push(b'"');
-}
-
-pub(super) fn is_pack(value: &[u8]) -> bool {
-    value.starts_with(PACK)
-}
-
-/// Passes on each well-formed share of a pack.
-pub(super) fn read_pack(pack: &[u8], mut take: impl FnMut(Name<'_>, Share)) {
-    let list = pack.strip_prefix(PACK).and_then(|list| list.strip_suffix(b"\""));
-    let mut key = Vec::new();
-    for item in list.into_iter().flat_map(|list| list.split(|byte| *byte == b',')) {
-        let numbers = unescape(item, &mut key);
-        if let Some((name, share)) = numbers.and_then(|numbers| read_numbers(&key, numbers)) {
-            take(name, share);
-        }
+        Share { base: self.base.max(other.base), keep_ms: self.keep_ms.max(other.keep_ms), ..new }
     }
 }
 
-/// Replaces `key` by the start of `item`. Returns what follows the space.
-fn unescape<'a>(mut item: &'a [u8], key: &mut Vec<u8>) -> Option<&'a [u8]> {
-    key.clear();
-    loop {
-        let (byte, rest) = match item {
-            [b' ', rest @ ..] => return Some(rest),
-            [b'%', high, low, rest @ ..] => (hex(&[*high, *low])? as u8, rest),
-            _ => item.split_first().map(|(byte, rest)| (*byte, rest))?,
-        };
-        key.push(byte);
-        item = rest;
+/// Enters a share into a line, which is sorted by turns, and drops the shares that a base includes.
+///
+/// A process can have missed the last adds of its predecessor, or can have started from a backup.
+/// The later version of the predecessor's share then raises its base.
+pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
+    match line.binary_search_by_key(&share.turn, |it| it.turn) {
+        Ok(at) => line[at] = line[at].join(share),
+        Err(at) => line.insert(at, share),
+    }
+    let until = newest_base(line).until;
+    let most = line.iter().filter_map(|it| extend(it.base, line, until)).max();
+    let keep_ms = line.extract_if(.., |it| it.turn < until).map(|it| it.keep_ms).max();
+    if let Some(heir) = line.iter_mut().max_by_key(|it| it.base) {
+        heir.base.adds = most.unwrap_or(heir.base.adds);
+        heir.keep_ms = heir.keep_ms.max(keep_ms.unwrap_or(0));
     }
 }
 
-fn put_numbers(out: &mut Vec<u8>, name: Name<'_>, share: &Share) {
-    let Share { start_ms, number, amount, end_ms, keep_ms, .. } = *share;
-    let mut text = itoa::Buffer::new();
-    let mut put = |digits: &str| {
-        out.extend_from_slice(digits.as_bytes());
-        out.push(b' ');
-    };
-    put(text.format(name.prefix_len));
-    put(text.format(start_ms));
-    put(text.format(number));
-    put(text.format(amount));
-    put(text.format(keep_ms));
-    put(text.format(keep_ms - end_ms));
-    out.pop();
+/// The amount of a whole line.
+pub(super) fn amount(line: &[Share]) -> i128 {
+    let own = line.iter().map(|it| i128::from(it.own.amount));
+    i128::from(newest_base(line).adds.amount) + own.sum::<i128>()
 }
 
-/// Later releases may append further numbers.
-fn read_numbers<'a>(key: &'a [u8], numbers: &[u8]) -> Option<(Name<'a>, Share)> {
-    let (whole, [b'#', writer @ ..]) = key.split_last_chunk::<SUFFIX_LEN>()? else { return None };
-    let mut words = numbers.split(|byte| *byte == b' ');
-    let prefix_len = decimal(words.next()?).filter(|len| *len <= whole.len() as u64)? as usize;
-    let (start_ms, number) = (decimal(words.next()?)?, decimal(words.next()?)?);
-    let amount = match words.next()? {
-        [b'-', digits @ ..] => 0_i64.checked_sub_unsigned(decimal(digits)?)?,
-        digits => decimal(digits)?.try_into().ok()?,
-    };
-    let keep_ms = decimal(words.next()?)?;
-    let end_ms = keep_ms.checked_sub(decimal(words.next()?)?)?;
-    let share = Share { writer: hex(writer)?, start_ms, number, amount, end_ms, keep_ms };
-    Some((Name { whole, prefix_len }, share))
+fn newest_base(line: &[Share]) -> Base {
+    line.iter().map(|it| it.base).max().unwrap_or_default()
 }
 
-/// Reads 1 to 19 digits, which cannot overflow.
-fn decimal(digits: &[u8]) -> Option<u64> {
-    let add =
-        |sum: u64, digit: &u8| digit.is_ascii_digit().then(|| sum * 10 + u64::from(digit & 15));
-    (1..20).contains(&digits.len()).then(|| digits.iter().try_fold(0, add))?
-}
-
-fn hex(digits: &[u8]) -> Option<u64> {
-    let add = |sum: u64, digit: &u8| Some(sum << 4 | u64::from(char::from(*digit).to_digit(16)?));
-    digits.iter().try_fold(0, add)
+/// Adds the shares that follow a base to it, as far as their turns are below `until`.
+fn extend(base: Base, line: &[Share], until: u64) -> Option<Adds> {
+    let mut later = line.iter().filter(|it| (base.until..until).contains(&it.turn));
+    later.try_fold(base.adds, |sum, it| sum.plus(it.own))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const NAME: Name<'_> = Name { whole: b"hits/\"a, b\"\xff", prefix_len: 5 };
-    const ONE: Share =
-        Share { writer: 0xab, start_ms: 1000, number: 7, amount: -3, end_ms: 1500, keep_ms: 2000 };
+    const WINDOW: Window = Window { end_ms: 100, stamp: 0, start_ms: 0 };
 
-    #[test]
-    fn the_format_is_that_of_the_protocol() {
-        let (key, value) = (key(NAME.whole, ONE.writer), value(NAME, &ONE));
-        assert_eq!(key, b"hits/\"a, b\"\xff#00000000000000ab");
-        assert_eq!(value, br#""share 5 1000 7 -3 2000 500""#);
-        assert_eq!(read(&key, &value), Some((NAME, ONE)));
+    fn successor(nonce: u64, known: &[Share], amount: i64) -> Share {
+        let share = Writer { slot: 1, nonce }.inherit(known, WINDOW, 0);
+        share.and_then(|it| it.plus(amount)).expect("no overflow")
+    }
 
-        let mut pack = Vec::new();
-        add_to_pack(&mut pack, NAME, &ONE);
-        assert_eq!(
-            pack,
-            br#""shares hits/%22a%2c%20b%22%ff#00000000000000ab 5 1000 7 -3 2000 500""#
-        );
+    /// Returns the amount and the length of the line, which must be the same for all orders.
+    fn joined(versions: &[Share]) -> (i128, usize) {
+        let mut lines = Vec::from_iter((0..200).map(|seed| {
+            let (mut versions, mut line) = (versions.repeat(2), Vec::new());
+            fastrand::Rng::with_seed(seed).shuffle(&mut versions);
+            versions.into_iter().for_each(|share| enter(&mut line, share));
+            (amount(&line), line.len())
+        }));
+        lines.dedup();
+        assert_eq!(lines.len(), 1, "{lines:?}");
+        lines[0]
     }
 
     #[test]
-    fn a_pack_keeps_the_extreme_numbers_within_its_bound() {
-        let max = i64::MAX as u64;
-        let (start_ms, number, keep_ms) = (max, max, max);
-        let low = Share { writer: !0, start_ms, number, amount: i64::MIN, end_ms: 0, keep_ms };
-        let (name, mut pack) = (Name { whole: &[0; 65_535], prefix_len: 65_535 }, Vec::new());
-        add_to_pack(&mut pack, name, &low);
-        assert!(pack.len() <= 3 * name.whole.len() + PACK_OVERHEAD);
-        add_to_pack(&mut pack, name, &Share { amount: i64::MAX, ..low });
-
-        let mut found = Vec::new();
-        read_pack(&pack, |read, share| found.push((read == name, share)));
-        assert_eq!(found, [(true, low), (true, Share { amount: i64::MAX, ..low })]);
+    fn a_successor_replaces_the_shares_that_it_includes() {
+        let first = successor(9, &[], 1);
+        let second = successor(2, &[first], -10);
+        assert_eq!(joined(&[first, second, successor(5, &[second], 100)]), (91, 1));
     }
 
     #[test]
-    fn other_values_are_no_shares() {
-        let key = key(b"hits/a", 1);
-        let invalid =
-            ["7 1 1 1 9 0", "5 1 1 1 9 10", "5 1 1 9223372036854775808 9 0", "5 1 1 - 9 0"];
-        for numbers in
-            invalid.into_iter().chain(["", "5 1 1 1 9", "5 1 1 1 99999999999999999999 0"])
-        {
-            assert_eq!(read(&key, format!("\"share {numbers}\"").as_bytes()), None, "{numbers}");
-        }
-        assert_eq!(read(b"hits/a#not-a-writer-at-", br#""share 5 1 1 1 9 0""#), None);
-        assert!(read(&key, br#""share 5 1 1 1 9 0 more""#).is_some());
+    fn the_adds_that_a_successor_has_missed_still_count() {
+        let first = successor(9, &[], 1);
+        let late = first.plus(-10).expect("no overflow");
+        assert_eq!(joined(&[first, late, successor(2, &[first], 100)]), (91, 1));
+    }
+
+    #[test]
+    fn two_successors_of_one_share_count_it_once() {
+        let first = successor(9, &[], 1);
+        let twins = [successor(2, &[first], 10), successor(3, &[first], 100)];
+        assert_eq!(joined(&[first, twins[0], twins[1]]), (111, 2));
+        assert_eq!(joined(&[twins[0], twins[1], successor(1, &twins, 1000)]), (1111, 1));
     }
 }

@@ -1,152 +1,180 @@
-//! One total: the newest known version of each writer's share, and their sum.
+//! One total: its shares, and their sum in each window.
 
-use alloc::boxed::Box;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Range;
 
-use hashbrown::HashTable;
+use crate::totals::record::{Fact, GRACE_MS, Record};
+use crate::totals::share::{self, Share, Window};
 
-use crate::totals::carriers::{Carrier, CarrierId};
-use crate::totals::share::{Name, Share};
-
-/// The sum of the shares that count. It depends only on the shares and the time, so hosts with the
-/// same shares agree on it.
-#[derive(Clone, Copy, Debug)]
+/// A total at one time. It depends only on the shares and the time, so hosts agree on it.
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sum {
     pub(super) value: i128,
-    /// The earliest end of these shares. The total ends then.
-    end_ms: u64,
-    /// The sum holds between these times.
-    from_ms: u64,
-    until_ms: u64,
+    /// The window that ends first, among those that count. The total ends with it.
+    pub(super) window: Option<Window>,
+    /// The latest end among the windows that are over.
+    pub(super) over_ms: u64,
 }
 
-impl Sum {
-    pub(super) const EMPTY: Sum =
-        Sum { value: 0, end_ms: u64::MAX, from_ms: 0, until_ms: u64::MAX };
-    const UNKNOWN: Sum = Sum { until_ms: 0, ..Sum::EMPTY };
+/// The shares of one window.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Tally {
+    pub(super) window: Window,
+    pub(super) keep_ms: u64,
+    amount: i128,
+    lines: usize,
+}
 
-    pub(super) fn end_ms(&self) -> Option<u64> {
-        (self.end_ms < u64::MAX).then_some(self.end_ms)
-    }
-
-    /// Returns a share with the total's end, if it has started before that and ends later. Its
-    /// first add has then raced with another one.
-    pub(super) fn aligned(&self, share: Share) -> Option<Share> {
-        let Sum { end_ms, .. } = *self;
-        (share.start_ms < end_ms && end_ms < share.end_ms).then_some(Share { end_ms, ..share })
+impl Tally {
+    pub(super) const fn expiry_ms(&self) -> u64 {
+        self.keep_ms.saturating_add(GRACE_MS)
     }
 }
 
 #[derive(Debug)]
 pub(super) struct Total {
-    name: Box<[u8]>,
-    prefix_len: usize,
-    shares: HashTable<(Share, CarrierId)>,
-    sum: Sum,
-    /// The time of the next [`review`](Total::review).
-    due_ms: u64,
-}
-
-/// The result of a merge.
-pub(super) struct Merged {
-    pub(super) is_new: bool,
-    pub(super) lacks_carrier: bool,
+    name: Arc<[u8]>,
+    /// Sorted by their lines and turns.
+    shares: Vec<Arc<Record>>,
+    /// Sorted by their windows.
+    tallies: Vec<Tally>,
 }
 
 impl Total {
-    pub(super) fn new(name: Name<'_>) -> Self {
-        let (shares, prefix_len) = (HashTable::new(), name.prefix_len);
-        Total { name: name.whole.into(), prefix_len, shares, sum: Sum::UNKNOWN, due_ms: 0 }
+    pub(super) fn new(name: &[u8]) -> Self {
+        Total { name: name.into(), shares: Vec::new(), tallies: Vec::with_capacity(1) }
     }
 
-    pub(super) fn name(&self) -> Name<'_> {
-        Name { whole: &self.name, prefix_len: self.prefix_len }
+    pub(super) fn name(&self) -> &[u8] {
+        &self.name
     }
 
-    pub(super) const fn due_ms(&self) -> u64 {
-        self.due_ms
+    pub(super) fn shares(&self) -> &[Arc<Record>] {
+        &self.shares
     }
 
-    pub(super) fn shares(&self) -> impl Iterator<Item = (Share, CarrierId)> {
-        self.shares.iter().copied()
+    pub(super) fn tallies(&self) -> &[Tally] {
+        &self.tallies
     }
 
-    pub(super) fn len(&self) -> usize {
-        self.shares.len()
+    /// The shares of one slot in one window.
+    pub(super) fn line(&self, slot: u64, window: Window) -> &[Arc<Record>] {
+        &self.shares[self.find((slot, Some(window)))]
     }
 
-    /// A writer is a random number, so it serves as its own hash.
-    pub(super) fn share(&self, writer: u64) -> Option<Share> {
-        self.shares.find(writer, |(it, _)| it.writer == writer).map(|(share, _)| *share)
+    fn find(&self, line: (u64, Option<Window>)) -> Range<usize> {
+        let line_of = |it: &Record| it.share().map(Share::line);
+        let start = self.shares.partition_point(|it| line_of(it) < Some(line));
+        start
+            ..start + self.shares[start..].iter().take_while(|it| line_of(it) == Some(line)).count()
     }
 
+    /// A window whose stamp is below the end of another has raced with that, and ends with it.
     pub(super) fn sum(&self, now_ms: u64) -> Sum {
-        if (self.sum.from_ms..self.sum.until_ms).contains(&now_ms) {
-            return self.sum;
-        }
-        let mut sum = Sum { from_ms: now_ms, ..Sum::EMPTY };
-        for (share, _) in self.shares().filter(|(share, _)| now_ms < share.end_ms) {
-            if share.counts_at(now_ms) {
-                sum.value += i128::from(share.amount);
-                sum.end_ms = sum.end_ms.min(share.end_ms);
-            } else {
-                sum.until_ms = sum.until_ms.min(share.begin_ms());
+        let (mut sum, mut ended_ms) = (Sum::default(), 0);
+        for Tally { window, amount, .. } in self.tallies.iter().filter(|it| now_ms < it.expiry_ms())
+        {
+            if window.stamp < ended_ms {
+                sum.over_ms = window.end_ms;
+            } else if window.end_ms <= now_ms {
+                (ended_ms, sum.over_ms) = (window.end_ms, window.end_ms);
+            } else if window.has_begun(now_ms) {
+                sum.value += amount;
+                sum.window.get_or_insert(*window);
             }
         }
-        Sum { until_ms: sum.until_ms.min(sum.end_ms), ..sum }
+        sum
     }
 
-    /// Like [`sum`](Total::sum), and keeps the result for the next calls.
-    pub(super) fn refresh(&mut self, now_ms: u64) -> Sum {
-        self.sum = self.sum(now_ms);
-        self.sum
-    }
-
-    /// Takes in a version of a share, which `carrier` has.
-    pub(super) fn merge(&mut self, share: Share, carrier: CarrierId) -> Merged {
-        let (writer, is_pack) = (share.writer, carrier.is_pack());
-        let Some((held, by)) = self.shares.find_mut(writer, |(it, _)| it.writer == writer) else {
-            self.shares.insert_unique(writer, (share, carrier), |(it, _)| it.writer);
-            self.follow(Share { amount: 0, ..share }, share);
-            return Merged { is_new: true, lacks_carrier: false };
+    /// Returns new versions of the shares that hosts must keep for longer, because their windows
+    /// end later ones.
+    pub(super) fn prolonged(&self, now_ms: u64) -> Vec<Record> {
+        let mut firsts: Vec<(&Tally, u64)> = Vec::new();
+        for tally in self.tallies.iter().filter(|it| now_ms < it.expiry_ms()) {
+            match firsts.iter_mut().find(|(first, _)| tally.window.stamp < first.window.end_ms) {
+                Some((_, needed_ms)) => *needed_ms = tally.keep_ms.max(*needed_ms),
+                None => firsts.push((tally, 0)),
+            }
+        }
+        firsts.retain(|(first, needed_ms)| {
+            first.keep_ms.max(first.window.end_ms.saturating_add(GRACE_MS)) < *needed_ms
+        });
+        let prolong = |(first, keep_ms): (&Tally, u64)| {
+            self.shares.iter().find_map(|it| {
+                let share = it.share().filter(|share| share.window == first.window)?;
+                Some(self.record(it.prefix_len, Share { keep_ms, ..*share }))
+            })
         };
-        let (old, new) = (*held, held.join(share));
-        // The first map stays the carrier. Otherwise two hosts that close could rely on each other.
-        if new == share && (new != old || is_pack) {
-            *by = carrier;
-        }
-        let lacks_carrier = new != share && new != old;
-        if lacks_carrier {
-            *by = Carrier::Nobody.id();
-        }
-        *held = new;
-        if new != old {
-            self.follow(old, new);
-        }
-        Merged { is_new: false, lacks_carrier }
+        firsts.into_iter().filter_map(prolong).collect()
     }
 
-    /// Updates the sum. A share with another end than the total's needs a review.
-    fn follow(&mut self, old: Share, new: Share) {
-        let (sum, begin_ms) = (&mut self.sum, new.begin_ms());
-        if (old.end_ms, new.end_ms, old.begin_ms()) == (sum.end_ms, sum.end_ms, begin_ms) {
-            sum.value += i128::from(new.amount) - i128::from(old.amount);
-            sum.from_ms = sum.from_ms.max(begin_ms);
-        } else {
-            (self.sum, self.due_ms) = (Sum::UNKNOWN, 0);
+    /// Takes in a version of a share. Returns the records of its line. `line` is spare memory, and
+    /// `replaced` gets the records that are now outdated.
+    pub(super) fn merge(
+        &mut self,
+        prefix_len: usize,
+        share: Share,
+        line: &mut Vec<Share>,
+        replaced: &mut Vec<Arc<Record>>,
+    ) -> Range<usize> {
+        let Range { start, mut end } = self.find(share.line());
+        line.clear();
+        line.extend(self.shares[start..end].iter().filter_map(|it| it.share()));
+        if line.contains(&share) {
+            return start..end;
+        }
+        let old = line.first().map(|first| (first.window, share::amount(line)));
+        share::enter(line, share);
+        self.count(old, line);
+        // An unchanged share keeps its record, because packs point to that.
+        for (at, share) in (start..).zip(&*line) {
+            match (at..end).find(|at| self.shares[*at].share() == Some(share)) {
+                Some(held) => self.shares.swap(at, held),
+                None => {
+                    self.shares.insert(at, self.record(prefix_len, *share).into());
+                    end += 1;
+                }
+            }
+        }
+        replaced.extend(self.shares.drain(start + line.len()..end));
+        start..start + line.len()
+    }
+
+    fn record(&self, prefix_len: usize, share: Share) -> Record {
+        Record { whole: self.name.clone(), prefix_len, fact: Fact::Share(share) }
+    }
+
+    /// Updates the tallies after a change of a line, which had the `old` window and amount.
+    fn count(&mut self, old: Option<(Window, i128)>, line: &[Share]) {
+        let (window, tallies) = (line[0].window, &mut self.tallies);
+        let at = tallies.binary_search_by_key(&window, |it| it.window).unwrap_or_else(|at| {
+            tallies.insert(at, Tally { window, keep_ms: 0, amount: 0, lines: 0 });
+            at
+        });
+        let tally = &mut tallies[at];
+        tally.keep_ms = line.iter().map(|it| it.keep_ms).fold(tally.keep_ms, u64::max);
+        (tally.amount, tally.lines) = (tally.amount + share::amount(line), tally.lines + 1);
+        if let Some((window, amount)) = old
+            && let Ok(at) = tallies.binary_search_by_key(&window, |it| it.window)
+        {
+            tallies[at].amount -= amount;
+            tallies[at].lines -= 1;
+            if tallies[at].lines == 0 {
+                tallies.remove(at);
+            }
         }
     }
 
-    /// Drops the shares whose time is over, and returns their writers.
-    pub(super) fn review(&mut self, now_ms: u64) -> Vec<u64> {
-        let over = self.shares.extract_if(|(share, _)| share.keep_ms <= now_ms);
-        let writers = Vec::from_iter(over.map(|(share, _)| share.writer));
-        if !writers.is_empty() {
-            self.shares.shrink_to_fit(|(share, _)| share.writer);
-            self.sum = Sum::UNKNOWN;
+    /// Drops some windows. Returns the number of their shares.
+    pub(super) fn drop_windows(&mut self, mut is_gone: impl FnMut(&Tally) -> bool) -> usize {
+        let Total { shares, tallies, .. } = self;
+        let before = (tallies.len(), shares.len());
+        tallies.retain(|tally| !is_gone(tally));
+        if tallies.len() < before.0 {
+            let stays = |it: &Share| tallies.binary_search_by_key(&it.window, |t| t.window).is_ok();
+            shares.retain(|it| it.share().is_some_and(stays));
         }
-        let ends = self.shares().map(|(share, _)| share.keep_ms).min().unwrap_or(u64::MAX);
-        self.due_ms = ends.min(self.refresh(now_ms).until_ms);
-        writers
+        before.1 - shares.len()
     }
 }

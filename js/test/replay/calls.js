@@ -95,6 +95,7 @@ const calls = {
   total_get: (host, prefix, name) => host.totals(prefix).get(name),
   total_ttl_ms: (host, prefix, name) => host.totals(prefix).ttl(name),
   total_clear: (host, prefix, name) => host.totals(prefix).clear(name),
+  total_clear_all: (host, prefix) => host.totals(prefix).clearAll(),
 }
 
 const settings = ({ secrets, ...options }) => ({

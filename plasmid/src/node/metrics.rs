@@ -19,6 +19,8 @@ struct Sample {
     own_keys: u64,
     member_keys: u64,
     shared_keys: u64,
+    /// The totals and the shares: how many there are, and their limit.
+    totals: [(u64, u64); 2],
     memory: u64,
     problems: u64,
     skipped: u64,
@@ -84,6 +86,21 @@ const METRICS: &[Metric] = &[
             ("own_keys", "own", |s| s.own_keys),
             ("member_keys", "members", |s| s.member_keys),
             ("shared_keys", "shared", |s| s.shared_keys),
+        ],
+    },
+    Metric {
+        name: "totals",
+        help: "The totals that this node holds, and their shares and clears.",
+        label: "kind",
+        series: &[("totals", "totals", |s| s.totals[0].0), ("shares", "shares", |s| s.totals[1].0)],
+    },
+    Metric {
+        name: "totals_limit",
+        help: "The numbers at which this node refuses new totals.",
+        label: "kind",
+        series: &[
+            ("max_totals", "totals", |s| s.totals[0].1),
+            ("max_shares", "shares", |s| s.totals[1].1),
         ],
     },
     Metric {
@@ -226,6 +243,7 @@ impl Node {
 fn sample_host(host: &plasmid_core::Host) -> Sample {
     let mut sample = Sample {
         shared_keys: host.view().shared_len() as u64,
+        totals: host.room_of_totals().map(|room| (room.used, room.max)),
         memory: host.memory(),
         skipped: host.skipped(),
         shared_refusals: host.shared_refusals(),

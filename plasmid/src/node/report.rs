@@ -12,8 +12,8 @@ use crate::node::{Node, limits};
 
 impl Node {
     /// Returns a message for each current problem: a seed that fails, a file that cannot be
-    /// written, keys that are set aside, or a mismatch of the cluster name, the secrets or the
-    /// limits.
+    /// written, keys that are set aside, totals near their limit, or a mismatch of the cluster
+    /// name, the secrets or the limits.
     pub fn problems(&self) -> Vec<String> {
         if self.is_forked() {
             return Vec::new();
@@ -22,7 +22,8 @@ impl Node {
         let published = self.mailbox.status(|status| status.problems.list());
         let set_aside = self.host.read(plasmid_core::Host::set_aside_problem).ok().flatten();
         let own = self.host.file_problem().into_iter().chain(set_aside);
-        own.chain(published).chain(limits).collect()
+        let rooms = self.host.read(plasmid_core::Host::room_of_totals).into_iter().flatten();
+        own.chain(rooms.filter_map(|room| room.problem())).chain(published).chain(limits).collect()
     }
 
     /// Returns a message for each limit on which the live members disagree.

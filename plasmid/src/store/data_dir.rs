@@ -14,6 +14,7 @@
 mod merge;
 mod own_file;
 mod place;
+mod slot;
 mod space;
 
 use std::fs;
@@ -29,6 +30,7 @@ pub(crate) use crate::store::data_dir::merge::Findings;
 use crate::store::data_dir::merge::{Company, Merge, rename_unused};
 use crate::store::data_dir::own_file::{Limits, OwnFile};
 use crate::store::data_dir::place::Place;
+use crate::store::data_dir::slot::Slot;
 use crate::store::data_dir::space::Space;
 use crate::sys::files;
 
@@ -48,6 +50,7 @@ struct Turn {
     is_closed: bool,
     /// Whether a new file takes the name of one that it replaces.
     keeps_names: bool,
+    slot: Option<Slot>,
 }
 
 impl DataDir {
@@ -58,8 +61,11 @@ impl DataDir {
     }
 
     fn open_at(place: Place, host: &Lock) -> Result<(DataDir, Findings), Error> {
+        let slot = Slot::take(&place, host);
         let mut merge = Merge::all(&place, host)?;
-        let turn = Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease };
+        let slot = slot.or_else(|| Slot::create(&place, host));
+        let turn =
+            Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease, slot };
         let (dir, company) =
             (DataDir { place, own: None.into(), turn: turn.into() }, merge.company);
         let created = dir.take_over(&*dir.turn()?, &mut merge, host);
@@ -103,6 +109,7 @@ impl DataDir {
     /// processes that have ended. They can have writes that were never sent.
     pub(crate) fn maintain(&self, host: &Lock) -> Result<Findings, Error> {
         let mut turn = self.turn()?;
+        turn.slot = turn.slot.take().or_else(|| Slot::create(&self.place, host));
         match Merge::orphans(&self.place, self.own_path().as_deref(), host) {
             Ok(mut merge) => {
                 turn.keeps_names = merge.company != Company::EarlierRelease;
@@ -125,7 +132,7 @@ impl DataDir {
         } else {
             Ok(())
         };
-        (turn.is_closed, *self.own()) = (true, None);
+        (turn.is_closed, *self.own(), turn.slot) = (true, None, None);
         rename_unused(&self.place);
         result
     }

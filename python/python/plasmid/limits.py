@@ -1,6 +1,6 @@
 """A storage for the package `limits`, which Flask-Limiter and slowapi use.
 
-Importing this module registers the address `plasmid://CLUSTER`.
+Importing this module registers the addresses `plasmid://CLUSTER` and `async+plasmid://CLUSTER`.
 It needs `pip install 'plasmid[limits]'`.
 """
 
@@ -8,36 +8,34 @@ from ._adapters import extras
 
 extras.require("limits")
 
-import hashlib
 import math
 import time
 import urllib.parse
 from typing import TYPE_CHECKING, Any
 
+from limits.aio.storage import base as async_base
 from limits.errors import ConfigurationError
 from limits.storage import Storage, base
 
+from ._adapters.counts import Counts
 from ._adapters.node import AdapterNode
-from ._native import Totals
 from .errors import Error
 
-__all__ = ["PlasmidStorage"]
+__all__ = ["AsyncPlasmidStorage", "PlasmidStorage"]
 
-_PREFIX = "limits/"
-
-# The seconds in which a new node must find its cluster. Hits add up if it does so later.
-_PATIENCE = 1.0
-
-# A client can choose a part of a key, so a long one is hashed.
-_MAX_KEY_BYTES = 200
+# The seconds in which a new node must get an answer. Hits add up if one comes later.
+_PATIENCE = 0.25
 
 # The sliding-window counter exists since limits 4.1.
 if TYPE_CHECKING or hasattr(base, "SlidingWindowCounterSupport"):
 
     class _SlidingWindow(base.SlidingWindowCounterSupport, base.TimestampedSlidingWindow):
         pass
+
+    class _AsyncSlidingWindow(async_base.SlidingWindowCounterSupport):
+        pass
 else:
-    _SlidingWindow = object
+    _SlidingWindow = _AsyncSlidingWindow = object
 
 
 class PlasmidStorage(Storage, _SlidingWindow):
@@ -59,11 +57,8 @@ class PlasmidStorage(Storage, _SlidingWindow):
                 f"{uri!r} must be plasmid://CLUSTER: pass all else as options of the storage"
             )
         cluster = urllib.parse.unquote(address.netloc) or "limits"
-        self._node = AdapterNode(cluster, options, lambda node: node.totals(_PREFIX), _PATIENCE)
+        self._node = AdapterNode(cluster, options, Counts, _PATIENCE)
         self._node.start()
-
-    def _totals(self) -> Totals[bytes]:
-        return self._node.view()
 
     def close(self) -> None:
         """Close the node of this process, which hands its counts over. An ordinary exit does so."""
@@ -78,62 +73,110 @@ class PlasmidStorage(Storage, _SlidingWindow):
             raise NotImplementedError(
                 "plasmid:// cannot extend a window: use the strategy 'fixed-window'"
             )
-        return self._totals().add(_name(key), amount, math.ceil(expiry * 1000))
+        return self._node.view().add(key, amount, expiry)
 
     def get(self, key: str) -> int:
-        return self._totals().get(_name(key))
+        return self._node.view().get(key)
 
     def get_expiry(self, key: str) -> float:
-        return time.time() + (self._totals().ttl_ms(_name(key)) or 0) / 1000
+        return time.time() + self._node.view().seconds_left(key)
 
     def check(self) -> bool:
         try:
-            self._totals().get("")
+            self._node.view().get("")
         except Error:
             return False
         return True
 
     def reset(self) -> int:
-        totals = self._totals()
-        names = totals.names()
-        for name in names:
-            totals.clear(name)
-        return len(names)
+        return self._node.view().clear_all()
 
     def clear(self, key: str) -> None:
-        self._totals().clear(_name(key))
+        self._node.view().clear(key)
 
     def acquire_sliding_window_entry(
         self, key: str, limit: int, expiry: int, amount: int = 1
     ) -> bool:
-        totals, (previous, current, left) = self._totals(), _windows(key, expiry)
-        room = limit - math.floor(totals.get(previous) * left / expiry)
-        if totals.get(current) + amount > room:
+        counts, (previous, current, left) = self._node.view(), _windows(key, expiry)
+        room = limit - math.floor(counts.get(previous) * left / expiry)
+        if counts.get(current) + amount > room:
             return False
-        ttl_ms = math.ceil((left + expiry) * 1000)
-        if totals.add(current, amount, ttl_ms) > room:
+        if counts.add(current, amount, left + expiry) > room:
             # Another worker was quicker, and a refused hit does not count.
-            totals.add(current, -amount, ttl_ms)
+            counts.add(current, -amount, left + expiry)
             return False
         return True
 
     def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
-        totals, (previous, current, left) = self._totals(), _windows(key, expiry)
-        count = totals.get(previous)
-        return count, left if count else 0.0, totals.get(current), left + expiry
+        counts, (previous, current, left) = self._node.view(), _windows(key, expiry)
+        count = counts.get(previous)
+        return count, left if count else 0.0, counts.get(current), left + expiry
 
     def clear_sliding_window(self, key: str, expiry: int) -> None:
         for name in _windows(key, expiry)[:2]:
-            self._totals().clear(name)
+            self._node.view().clear(name)
 
 
-def _name(key: str) -> bytes:
-    name = key.encode(errors="surrogatepass")
-    return name if len(name) <= _MAX_KEY_BYTES else hashlib.sha256(name).hexdigest().encode()
+class AsyncPlasmidStorage(async_base.Storage, _AsyncSlidingWindow):
+    """The same for `limits.aio`. No call asks a peer, so only a new node makes one wait."""
+
+    STORAGE_SCHEME = ["async+plasmid"]  # noqa: RUF012
+
+    def __init__(
+        self, uri: str = "async+plasmid://", wrap_exceptions: bool = False, **options: Any
+    ) -> None:
+        super().__init__(uri, wrap_exceptions=wrap_exceptions)
+        self._storage = PlasmidStorage(uri, **options)
+
+    async def _started(self) -> PlasmidStorage:
+        await self._storage._node.view_async()
+        return self._storage
+
+    def close(self) -> None:
+        """Close the node of this process, which hands its counts over. An ordinary exit does so."""
+        self._storage.close()
+
+    @property
+    def base_exceptions(self) -> type[Exception]:
+        return Error
+
+    async def incr(
+        self, key: str, expiry: int, amount: int = 1, *, elastic_expiry: bool = False
+    ) -> int:
+        return (await self._started()).incr(key, expiry, amount, elastic_expiry=elastic_expiry)
+
+    async def get(self, key: str) -> int:
+        return (await self._started()).get(key)
+
+    async def get_expiry(self, key: str) -> float:
+        return (await self._started()).get_expiry(key)
+
+    async def check(self) -> bool:
+        try:
+            return (await self._started()).check()
+        except Error:
+            return False
+
+    async def reset(self) -> int:
+        return (await self._started()).reset()
+
+    async def clear(self, key: str) -> None:
+        (await self._started()).clear(key)
+
+    async def acquire_sliding_window_entry(
+        self, key: str, limit: int, expiry: int, amount: int = 1
+    ) -> bool:
+        return (await self._started()).acquire_sliding_window_entry(key, limit, expiry, amount)
+
+    async def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
+        return (await self._started()).get_sliding_window(key, expiry)
+
+    async def clear_sliding_window(self, key: str, expiry: int) -> None:
+        (await self._started()).clear_sliding_window(key, expiry)
 
 
-def _windows(key: str, expiry: int) -> tuple[bytes, bytes, float]:
+def _windows(key: str, expiry: int) -> tuple[str, str, float]:
     """Return the names of the previous and the current window, and the seconds left in that."""
     now = time.time()
     previous, current = _SlidingWindow.sliding_window_keys(key, expiry, now)
-    return _name(previous), _name(current), expiry - now % expiry
+    return previous, current, expiry - now % expiry

@@ -28,9 +28,6 @@ struct Program {
 /// Runs up to `max_steps` steps. Each step delivers a message, and may call the host.
 pub fn run(pick: &mut Choices, max_steps: usize) -> Coverage {
     let (mut program, mut feed) = (Program::new(pick), Reader::default());
-    // A run has either failed members or a feed. The feed misses the end of their shares, which is
-    // an expected failure in `tests/tests/lives/totals.rs`.
-    let has_failures = pick.bool();
     for _ in 0..max_steps {
         if pick.is_exhausted() {
             break;
@@ -38,9 +35,9 @@ pub fn run(pick: &mut Choices, max_steps: usize) -> Coverage {
         program.receive(pick);
         program.call(pick);
         program.check_state();
-        if has_failures && pick.u8(..16) == 0 {
+        if pick.u8(..16) == 0 {
             program.host.mark(&program.participant(pick), MemberState::Failed);
-        } else if !has_failures && pick.u8(..4) == 0 {
+        } else if pick.u8(..4) == 0 {
             feed.catch_up(&mut program.host, pick.usize(1..100));
         }
     }

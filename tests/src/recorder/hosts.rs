@@ -111,6 +111,9 @@ pub(super) fn call(
         ("total_clear", [Bytes(prefix), Bytes(name)], []) => {
             host.totals(prefix).clear(name).map(|()| Nothing)?
         }
+        ("total_clear_all", [Bytes(prefix)], []) => {
+            host.totals(prefix).clear_all().map(|()| Nothing)?
+        }
         ("leave", [], []) => host.leave()?.into(),
         ("evict", [Bytes(id)], []) => host.evict(id)?.into(),
         ("mark", [Bytes(id), Word(name)], []) => {

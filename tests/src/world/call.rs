@@ -34,7 +34,7 @@ pub enum Call {
     /// Adds to a total: (name, amount, TTL). The result is the total.
     Add(&'static str, u64, Duration),
     /// Clears the total with this name.
-    Clear(&'static str),
+    Clear(Option<&'static str>),
     /// Compacts the map up to a version, or entirely.
     Compact(Option<u64>),
     /// Leaves the cluster.
@@ -84,7 +84,8 @@ impl Call {
             Call::Add(name, amount, ttl) => {
                 host.add_to_total(TOTALS, name.as_bytes(), *amount as i64, *ttl).map(|it| it as u64)
             }
-            Call::Clear(name) => host.clear_total(TOTALS, name.as_bytes()).map(|()| 0),
+            Call::Clear(None) => host.clear_totals(TOTALS).map(|()| 0),
+            Call::Clear(Some(name)) => host.clear_total(TOTALS, name.as_bytes()).map(|()| 0),
             Call::Compact(up_to) => host.compact(*up_to),
             Call::Leave => host.leave(),
             Call::Evict(id) => host.evict(id),

@@ -108,9 +108,15 @@ pub fn jump_clock(world: &mut World, at: usize) {
 /// Ends the isolation, and runs rounds for at least two seconds, until all hosts are in sync. Then
 /// all readers take everything, and the checkers get [`Event::Settled`].
 pub fn settle(world: &mut World, _: usize) {
+    let has_totals = !world.adds.is_empty();
     world.isolate(None);
     if world.machines[0].spec.gossiper_budget.is_some() {
         gossipers::converge(world);
+    }
+    // The upkeep of totals waits for up to 16 seconds before it repairs anything.
+    for _ in (0..10).filter(|_| has_totals) {
+        world.all_rounds(BUDGET);
+        world.advance(2_000);
     }
     for pass in 1.. {
         world.all().for_each(|at| detect_failures(world, at));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{Call, World, pick};
 
 /// The last name needs escapes in a pack.
-const NAMES: [&str; 3] = ["alice", "bob", "\"c, d\" 100%"];
+pub const NAMES: [&str; 3] = ["alice", "bob", "\"c, d\" 100%"];
 
 /// Further amounts would not fit into a total.
 const MAX_ADDS: u32 = 31;
@@ -16,7 +16,8 @@ const MAX_ADDS: u32 = 31;
 /// Adds to a random total, with a random TTL.
 pub fn add(world: &mut World, at: usize) {
     let name = pick(&mut world.rng, &NAMES);
-    let ttl_ms = world.rng.u64(1..world.workload.max_ttl_ms);
+    let max_ms = world.workload.max_ttl_ms * pick(&mut world.rng, &[1, 4, 20]);
+    let ttl_ms = world.rng.u64(1..max_ms);
     add_to(world, at, name, Duration::from_millis(ttl_ms));
 }
 
@@ -30,8 +31,9 @@ pub fn add_to(world: &mut World, at: usize, name: &'static str, ttl: Duration) {
     }
 }
 
-/// Clears a random total.
+/// Clears a random total, or all.
 pub fn clear(world: &mut World, at: usize) {
     let name = pick(&mut world.rng, &NAMES);
+    let name = (world.rng.u8(..4) > 0).then_some(name);
     world.call(at, Call::Clear(name));
 }

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Error, Host, Limit, Limits, MemberState, Process};
 
+use plasmid_tests::values::{share, share_key};
+
 use crate::host::gossip;
 
 const MINUTE: Duration = Duration::from_secs(60);
@@ -93,30 +95,9 @@ fn a_total_outlives_its_writer_for_survivors_and_newcomers() {
 }
 
 #[test]
-fn a_survivor_packs_in_its_turn_unless_another_one_was_quicker() {
-    let [mut a, mut b, mut c, mut cut_off] = ["a", "b", "c", "d"].map(host);
-    sync(&mut b, &mut cut_off);
-    add(&mut a, 7);
-    sync(&mut a, &mut b);
-    sync(&mut b, &mut c);
-    b.evict(b"a").expect("a member");
-    sync(&mut b, &mut c);
-    c.mark(b"a", MemberState::Failed);
-    tick(&mut c, 1);
-    wait(&mut b, 1..3);
-    sync(&mut b, &mut c);
-    wait(&mut c, 2..6);
-    sync(&mut b, &mut cut_off);
-    assert_eq!(get(&cut_off), 7);
-    let packs = c.view().shared_entries();
-    assert!(packs.len() == 1 && packs[0].key.starts_with(b"hits/#"), "{packs:?}");
-}
-
-#[test]
 fn a_deleted_pack_is_written_again() {
     let (mut a, mut b) = (host("a"), host("b"));
     add(&mut a, 7);
-    a.leave().expect("a host that can write");
     sync(&mut a, &mut b);
     let key = b.view().shared_entries()[0].key.to_vec();
     b.delete_shared(&key).expect("a host that can write");
@@ -124,14 +105,15 @@ fn a_deleted_pack_is_written_again() {
 }
 
 #[test]
-fn a_visitor_reads_totals_and_writes_nothing() {
+fn a_visitor_reads_totals_and_repairs_nothing() {
     let (mut a, id) = (host("a"), [Host::VISITOR_PREFIX, b"v"].concat());
     let mut visitor = Host::new(&id, process("v", 1), Config::default()).expect("a valid id");
     add(&mut a, 7);
     sync(&mut visitor, &mut a);
-    visitor.mark(b"a", MemberState::Failed);
-    wait(&mut visitor, 0..5);
-    assert_eq!((get(&visitor), visitor.shared_write_count()), (7, 0));
+    let key = a.view().shared_entries()[0].key.to_vec();
+    visitor.delete_shared(&key).expect("a host that can write");
+    wait(&mut visitor, 0..30);
+    assert_eq!((get(&visitor), visitor.shared_write_count()), (7, 1));
 }
 
 #[test]
@@ -231,16 +213,22 @@ fn a_writer_can_clear_and_add_many_times_in_one_millisecond() {
 
 #[test]
 fn past_a_limit_only_new_totals_are_refused() {
-    let few_keys = Limits { keys_per_participant: 16, ..Limits::default() };
-    let few_bytes = Limits { state_bytes: 14 * 512, ..Limits::default() };
+    let few_keys = Limits { keys_per_participant: 160, ..Limits::default() };
+    let few_bytes = Limits { state_bytes: 140 * 512, ..Limits::default() };
     for (limits, expected) in [(few_keys, Limit::Totals), (few_bytes, Limit::Shares)] {
         let [mut a, mut b] = ["a", "b"].map(|id| start(id, 1, 0, limits));
-        (0..14).for_each(|name| assert_eq!(a.add_to_total(b"", &[name], 1, MINUTE), Ok(1)));
+        for name in 0..140 {
+            assert_eq!(a.add_to_total(b"", &[name], 1, MINUTE), Ok(1));
+            assert_eq!(a.room_of_totals().iter().any(|it| it.problem().is_some()), name >= 112);
+        }
         sync(&mut a, &mut b);
         assert_eq!(limit(b.add_to_total(b"", b"new", 1, MINUTE)), expected);
-        (0..14).for_each(|name| assert_eq!(b.add_to_total(b"", &[name], 1, MINUTE), Ok(2)));
-        tick(&mut b, 60);
+        (0..140).for_each(|name| assert_eq!(b.add_to_total(b"", &[name], 1, MINUTE), Ok(2)));
+        (0..140).for_each(|key| assert!(b.set(&[key], b"").is_ok(), "own keys have their room"));
+        wait(&mut b, 1..63);
         assert_eq!(b.add_to_total(b"", b"new", 1, MINUTE), Ok(1));
+        a.clear_totals(b"").expect("a host that can write");
+        assert_eq!(a.room_of_totals().map(|it| it.used), [0, 1]);
     }
     let mut a = host("a");
     assert_eq!(limit(a.add_to_total(b"", b"new", 1, Duration::from_micros(999))), Limit::Ttl);
@@ -261,31 +249,10 @@ fn a_hundred_thousand_totals_need_few_shared_keys_and_leave_nothing_behind() {
     sync(&mut b, &mut a);
     assert_eq!(b.add_to_total(b"hits/", b"99999", 1, MINUTE), Ok(2));
     assert_eq!(b.total_names(b"hits/").len(), 100_000);
-    assert!(b.view().shared_len() < 40, "{}", b.view().shared_len());
+    assert!(b.view().shared_len() < 200, "{}", b.view().shared_len());
     wait(&mut b, 1..65);
-    assert!(b.memory() < level + 20_000, "{}", b.memory());
+    assert!(b.memory() < level + 50_000, "{}", b.memory());
     assert!(b.participant(b"b").is_some_and(|own| own.is_empty()));
-}
-
-#[test]
-fn the_copy_of_a_failed_member_loses_its_ended_shares_and_can_still_return() {
-    let (mut a, mut b) = (host("a"), host("b"));
-    a.set(b"key", b"value").expect("a short value");
-    add(&mut a, 1);
-    a.add_to_total(b"hits/", b"bob", 2, 2 * MINUTE).expect("room for a share");
-    a.add_to_total(b"hits/", b"carol", 3, HOUR).expect("room for a share");
-    sync(&mut a, &mut b);
-    b.mark(b"a", MemberState::Failed);
-    let keys = |host: &Host| host.participant(b"a").map_or(0, |copy| copy.len());
-    let counts = [1..89, 89..91, 91..180].map(|seconds| {
-        wait(&mut b, seconds);
-        keys(&b)
-    });
-    assert_eq!(counts, [4, 3, 2]);
-    sync(&mut a, &mut b);
-    tick(&mut a, 180);
-    sync(&mut a, &mut b);
-    assert_eq!((keys(&b), b.total(b"hits/", b"carol")), (2, Ok(3)));
 }
 
 /// Replaces a worker each second. Returns the size of the state after each quarter of the time.
@@ -314,5 +281,125 @@ fn the_state_stays_flat_through_an_hour_of_recycling() {
 fn the_packs_of_many_writers_of_a_long_total_are_merged() {
     let mut agent = host("agent");
     recycle(&mut agent, 400, HOUR);
-    assert!(agent.view().shared_len() <= 70, "{}", agent.view().shared_len());
+    assert!(agent.view().shared_len() <= 40, "{}", agent.view().shared_len());
+}
+
+fn add_to(host: &mut Host, name: usize, ttl: Duration) -> i64 {
+    host.add_to_total(b"hits/", name.to_string().as_bytes(), 1, ttl).expect("room for a share")
+}
+
+fn totals(host: &Host, count: usize) -> Vec<i64> {
+    let total = |name: usize| host.total(b"hits/", name.to_string().as_bytes());
+    (0..count).map(|name| total(name).expect("no overflow")).collect()
+}
+
+fn pack_bytes(host: &Host) -> usize {
+    host.view().shared_entries().iter().filter_map(|it| it.value).map(<[u8]>::len).sum()
+}
+
+#[test]
+fn the_processes_of_a_slot_leave_one_share_for_each_total() {
+    let (mut agent, mut sizes) = (host("agent"), Vec::new());
+    for turn in 0..40 {
+        let mut worker = newcomer(&format!("worker{turn}"), &mut agent, turn);
+        worker.set_slot(7 << 32);
+        (0..1_000).for_each(|name| assert_eq!(add_to(&mut worker, name, HOUR), turn as i64 + 1));
+        sync(&mut worker, &mut agent);
+        sizes.push(pack_bytes(&agent));
+    }
+    assert_eq!(agent.room_of_totals().map(|it| it.used), [1_000; 2]);
+    assert!(sizes.iter().all(|size| *size < 5 * sizes[0]), "{sizes:?}");
+}
+
+#[test]
+fn a_survivor_frees_the_ended_and_the_cleared_totals_of_a_pack() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    (0..2_000).for_each(|name| _ = add_to(&mut a, name, if name % 4 == 0 { MINUTE } else { HOUR }));
+    sync(&mut a, &mut b);
+    wait(&mut b, 1..75);
+    let mut past = newcomer("c", &mut b, 0);
+    assert_eq!(past.total_names(b"hits/").len(), 1_500);
+    past.clear_totals(b"hits/").expect("a host that can write");
+    sync(&mut past, &mut b);
+    wait(&mut b, 75..90);
+    assert!(pack_bytes(&b) < 100, "{}", pack_bytes(&b));
+}
+
+#[test]
+fn a_clear_works_when_other_keys_have_filled_the_state() {
+    let limits = Limits { state_bytes: 100_000, ..Limits::default() };
+    let [mut a, mut b] = ["a", "b"].map(|id| start(id, 1, 0, limits));
+    (0..100).for_each(|name| _ = add_to(&mut a, name, HOUR));
+    sync(&mut a, &mut b);
+    (0_u32..).find(|key| b.set_shared(&key.to_be_bytes(), b"", None).is_err());
+    assert_eq!(b.clear_total(b"hits/", b"1"), Ok(()));
+    assert_eq!(totals(&newcomer("c", &mut b, 0), 3), [1, 0, 1]);
+    assert_eq!(b.clear_totals(b"hits/"), Ok(()));
+    assert_eq!(totals(&newcomer("d", &mut b, 0), 100), [0; 100]);
+}
+
+#[test]
+fn many_machines_and_many_prefixes_need_few_shared_keys() {
+    let mut agent = host("agent");
+    for number in 0..1_100 {
+        let mut job = host(&format!("job{number}"));
+        job.add_to_total(format!("{number}/").as_bytes(), b"", 1, HOUR).expect("room for a share");
+        let pack = job.view().shared_entries()[0];
+        agent.set_shared(pack.key, pack.value.unwrap_or_default(), Some(HOUR)).expect("room");
+    }
+    wait(&mut agent, 1..75);
+    assert!(agent.view().shared_len() < 40, "{}", agent.view().shared_len());
+    assert_eq!(newcomer("new", &mut agent, 75).total_names(b"").len(), 1_100);
+}
+
+#[test]
+fn a_share_of_the_first_format_moves_from_an_own_key_into_a_pack() {
+    let (mut old, start_ms) = (host("a"), START * 1000);
+    let value = share(&format!("5 {start_ms} 1 7 {} 0", start_ms + 3_600_000));
+    old.set(&share_key(b"hits/alice", !0), &value).expect("a short value");
+    let mut a = Host::restore(&old.snapshot(), process("a", 2), Config::default()).expect("a file");
+    wait(&mut a, 0..75);
+    assert!(a.participant(b"a").is_some_and(|own| own.is_empty()));
+    assert_eq!(add(&mut newcomer("b", &mut a, 75), 1), 8);
+}
+
+/// Small datagrams bring only some packs, so a writer can die while its shares are moving.
+#[test]
+fn a_newcomer_gets_all_that_the_survivors_have_counted() {
+    const NAMES: usize = 150;
+    for seed in 0..20 {
+        let (mut rng, ids) = (fastrand::Rng::with_seed(seed), ["a", "b", "c", "d"]);
+        let (mut hosts, mut added) = (ids.map(host), [0; NAMES]);
+        for second in 0..60 {
+            for _ in 0..rng.usize(..40) {
+                let (at, name) = (rng.usize(..4), rng.usize(..NAMES));
+                add_to(&mut hosts[at], name, HOUR);
+                added[name] += 1;
+                if let Ok([a, b]) = hosts.get_disjoint_mut([rng.usize(..4), rng.usize(..4)]) {
+                    gossip(a, b, 512);
+                }
+            }
+            if let at @ ..2 = rng.usize(..12)
+                && seed % 2 == 0
+            {
+                hosts[at] = start(ids[at], 2 + second, second, Limits::default());
+            }
+            hosts.iter_mut().for_each(|host| tick(host, second));
+        }
+        let counted = hosts.each_ref().map(|host| totals(host, NAMES));
+        let [first, others @ ..] = &mut hosts;
+        for second in 60..120 {
+            tick(first, second);
+            for other in &mut *others {
+                tick(other, second);
+                sync(first, other);
+            }
+        }
+        let new = totals(&newcomer("new", first, 120), NAMES);
+        assert!(hosts.iter().all(|host| totals(host, NAMES) == new), "seed {seed}");
+        for (name, total) in new.into_iter().enumerate() {
+            let seen = counted.iter().map(|it| it[name]).max().filter(|_| seed % 2 == 0);
+            assert!((seen.unwrap_or(added[name])..=added[name]).contains(&total), "seed {seed}");
+        }
+    }
 }

@@ -50,59 +50,59 @@ fn pass_ten_seconds(world: &mut World) {
 #[test]
 fn short_faults_lose_nothing() {
     let (rules, minimums) = (&[Once, Fresh, LossesAreGaps, NoGaps], &[("messages", 30.0)]);
-    Search { rules, minimums, ending: |_| (), ..MESSAGES }.holds_in(&[SHORT_FAULTS], &[]);
+    Search { rules, minimums, ending: |_| (), ..MESSAGES }.holds_in(&[SHORT_FAULTS]);
 }
 
 #[test]
 fn with_long_faults() {
-    MESSAGES.holds_in(&[TIME], &[]);
+    MESSAGES.holds_in(&[TIME]);
 }
 
 #[test]
 fn with_gossipers() {
     let search = Search { gossiper_budget: Some(1200), ..MESSAGES };
-    search.holds_in(&[TIME, WRONG_CLOCKS], &[]);
-    search.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS], &[]);
+    search.holds_in(&[TIME, WRONG_CLOCKS]);
+    search.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS]);
 }
 
 #[test]
 fn with_restarts() {
-    MESSAGES.holds_in(&[TIME, RESTARTS], &[]);
+    MESSAGES.holds_in(&[TIME, RESTARTS]);
 }
 
 #[test]
 fn with_unseen_restarts() {
-    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS], &[]);
+    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS]);
 }
 
 #[test]
 fn with_evictions() {
-    MESSAGES.holds_in(&[TIME, EVICTIONS], &[]);
+    MESSAGES.holds_in(&[TIME, EVICTIONS]);
 }
 
 #[test]
 fn with_renames() {
-    MESSAGES.holds_in(&[TIME, RENAMES], &[]);
+    MESSAGES.holds_in(&[TIME, RENAMES]);
 }
 
 #[test]
 fn with_restarts_in_steady_time() {
-    MESSAGES.holds_in(&[STEADY_TIME, UNSEEN_RESTARTS, RENAMES], &[]);
+    MESSAGES.holds_in(&[STEADY_TIME, UNSEEN_RESTARTS, RENAMES]);
 }
 
 #[test]
 fn with_false_deaths() {
-    MESSAGES.holds_in(&[TIME, FALSE_DEATHS], &[]);
+    MESSAGES.holds_in(&[TIME, FALSE_DEATHS]);
 }
 
 #[test]
 fn with_wrong_clocks() {
-    MESSAGES.holds_in(&[TIME, WRONG_CLOCKS], &[]);
+    MESSAGES.holds_in(&[TIME, WRONG_CLOCKS]);
 }
 
 #[test]
 fn with_restarts_false_deaths_and_wrong_clocks() {
-    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS, WRONG_CLOCKS], &[]);
+    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS, WRONG_CLOCKS]);
 }
 
 /// Returns the hosts `a` and `b`, after `b` has read a message of `a`.

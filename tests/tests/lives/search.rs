@@ -6,7 +6,7 @@ use plasmid_tests::world::{
     Checker, Schedule, Spec, Step, Storage, World, gossipers, lives, pick, random_config, steps,
 };
 
-use super::{Defect, START_MS};
+use super::START_MS;
 
 /// Steps with their weights.
 pub(super) type Steps = &'static [(u32, Step)];
@@ -88,13 +88,11 @@ pub(super) struct Search<R: 'static, C> {
     pub(super) gossiper_budget: Option<usize>,
 }
 
-impl<R: Copy + PartialEq + Sync, C: Checker + 'static> Search<R, C> {
-    /// Checks the rules in a life, except for those that its known defects break.
-    pub(super) fn holds_in(&self, life: &[Steps], defects: &[Defect<R>]) {
-        let mut rules = self.rules.to_vec();
-        rules.retain(|rule| defects.iter().all(|defect| defect.rule != *rule));
+impl<R: Sync, C: Checker + 'static> Search<R, C> {
+    /// Checks the rules in a life.
+    pub(super) fn holds_in(&self, life: &[Steps]) {
         run_all(RUNS, self.minimums, |seed| {
-            self.schedule(life, seed).test(|schedule| self.run(&rules, schedule, seed))
+            self.schedule(life, seed).test(|schedule| self.run(schedule, seed))
         });
     }
 
@@ -105,9 +103,9 @@ impl<R: Copy + PartialEq + Sync, C: Checker + 'static> Search<R, C> {
         Schedule::random(seed, 30..300, &weights)
     }
 
-    fn run(&self, rules: &[R], schedule: &Schedule, seed: u64) -> Coverage {
+    fn run(&self, schedule: &Schedule, seed: u64) -> Coverage {
         let mut world = World::new(seed);
-        world.check((self.checker)(rules)).now_ms = START_MS;
+        world.check((self.checker)(self.rules)).now_ms = START_MS;
         world.workload.value_lens = vec![(9, 0..=40), (1, 600..=1500), (1, 4100..=4200)];
         world.workload.max_ttl_ms = 50_000;
         let rng = &mut world.rng.fork();

@@ -1,28 +1,22 @@
-//! Totals in each life, and their known defects.
+//! Totals in each life.
 
 use std::time::Duration;
 
 use plasmid_core::MemberState;
 use plasmid_tests::reader::Reader;
-use plasmid_tests::seeds::expect_failure;
 use plasmid_tests::world::checkers::TotalRule::{Agreed, Clears, Ends, Freed, Lasts, Once, Small};
 use plasmid_tests::world::checkers::{TotalRule, Totals};
 use plasmid_tests::world::totals::{self, add_to};
 use plasmid_tests::world::{Call, Storage, World, lives};
 
+use super::cluster;
 use super::search::{
     EVICTIONS, FALSE_DEATHS, RENAMES, RESTARTS, SHORT_FAULTS, Search, Steps, TIME, UNSEEN_RESTARTS,
     WRONG_CLOCKS,
 };
-use super::{Defect, cluster};
 
 const MINUTE: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(86_400);
-
-const FALL: Defect<TotalRule> = Defect { rule: Lasts, complaint: "the total falls: 1 has lost" };
-const SPLIT: Defect<TotalRule> = Defect { rule: Agreed, complaint: "1 and 2 disagree" };
-const REVIVAL: Defect<TotalRule> = Defect { rule: Clears, complaint: "1 counts cleared adds" };
-const GROWTH: Defect<TotalRule> = Defect { rule: Small, complaint: "take too much room" };
 
 const TOTALS: Search<TotalRule, Totals> = Search {
     calls: &[(24, totals::add), (2, totals::clear)],
@@ -33,7 +27,7 @@ const TOTALS: Search<TotalRule, Totals> = Search {
     ending: |world| {
         world.all().for_each(|at| set_clock(world, at, 0));
         lives::join(world, 0);
-        for ms in [0, 15_000, 100_000] {
+        for ms in [0, 15_000, 50_000, 50_000] {
             world.advance(ms);
             lives::settle(world, 0);
         }
@@ -47,48 +41,48 @@ fn without_races() {
         totals::add(world, at);
         lives::meet_all(world, at);
     })];
-    Search { calls, ..TOTALS }.holds_in(&[TIME], &[]);
+    Search { calls, ..TOTALS }.holds_in(&[TIME]);
 }
 
 #[test]
 fn with_short_faults() {
-    TOTALS.holds_in(&[SHORT_FAULTS], &[GROWTH]);
+    TOTALS.holds_in(&[SHORT_FAULTS]);
 }
 
 #[test]
 fn with_gossipers() {
     let search = Search { gossiper_budget: Some(1200), ..TOTALS };
-    search.holds_in(&[TIME, RESTARTS, RENAMES], &[GROWTH]);
+    search.holds_in(&[TIME, RESTARTS, RENAMES]);
 }
 
 #[test]
 fn with_long_faults() {
-    TOTALS.holds_in(&[TIME], &[GROWTH]);
+    TOTALS.holds_in(&[TIME]);
 }
 
 #[test]
 fn with_restarts() {
-    TOTALS.holds_in(&[TIME, RESTARTS], &[GROWTH]);
+    TOTALS.holds_in(&[TIME, RESTARTS]);
 }
 
 #[test]
 fn with_unseen_restarts() {
-    TOTALS.holds_in(&[TIME, UNSEEN_RESTARTS], &[GROWTH]);
+    TOTALS.holds_in(&[TIME, UNSEEN_RESTARTS]);
 }
 
 #[test]
 fn with_evictions() {
-    TOTALS.holds_in(&[TIME, EVICTIONS], &[GROWTH]);
+    TOTALS.holds_in(&[TIME, EVICTIONS]);
 }
 
 #[test]
 fn with_renames() {
-    TOTALS.holds_in(&[TIME, RENAMES], &[GROWTH]);
+    TOTALS.holds_in(&[TIME, RENAMES]);
 }
 
 #[test]
 fn with_false_deaths() {
-    TOTALS.holds_in(&[TIME, FALSE_DEATHS], &[GROWTH]);
+    TOTALS.holds_in(&[TIME, FALSE_DEATHS]);
 }
 
 #[test]
@@ -98,19 +92,19 @@ fn with_clocks_that_jump_ahead() {
             world.machines[at].spec.clock_skew_ms.unwrap_or(0) + world.rng.i64(1_000..90_000);
         set_clock(world, at, ahead_ms);
     })];
-    TOTALS.holds_in(&[TIME, jumps], &[GROWTH, FALL, SPLIT, REVIVAL]);
+    TOTALS.holds_in(&[TIME, jumps]);
 }
 
 /// An end is then only as exact as the clocks.
 #[test]
 fn with_clocks_that_jump_both_ways() {
     let rules = &[Once, Clears, Lasts, Agreed, Small, Freed];
-    Search { rules, ..TOTALS }.holds_in(&[TIME, WRONG_CLOCKS], &[GROWTH, FALL, SPLIT, REVIVAL]);
+    Search { rules, ..TOTALS }.holds_in(&[TIME, WRONG_CLOCKS]);
 }
 
 #[test]
 fn with_restarts_renames_and_false_deaths() {
-    TOTALS.holds_in(&[TIME, UNSEEN_RESTARTS, RENAMES, FALSE_DEATHS], &[GROWTH]);
+    TOTALS.holds_in(&[TIME, UNSEEN_RESTARTS, RENAMES, FALSE_DEATHS]);
 }
 
 fn hosts(count: u8) -> World {
@@ -140,122 +134,118 @@ fn a_survivor_brings_the_adds_of_an_evicted_process_to_a_host_that_has_missed_th
 }
 
 #[test]
-fn defect_the_state_grows_with_each_restart() {
-    for restart in [lives::replace, lives::reboot] {
-        let checker = Totals::new(TOTALS.rules);
-        let world = &mut cluster(checker, 2, |spec| spec.storage = Storage::Durable);
-        for _ in 0..30 {
-            add_to(world, 0, "alice", DAY);
-            restart(world, 0);
-            lives::meet(world, 0, 1);
-        }
-        GROWTH.shows_in(|| lives::settle(world, 0));
+fn the_state_does_not_grow_with_restarts() {
+    let checker = Totals::new(TOTALS.rules);
+    let world = &mut cluster(checker, 2, |spec| spec.storage = Storage::Durable);
+    for _ in 0..30 {
+        add_to(world, 0, "alice", DAY);
+        lives::reboot(world, 0);
+        lives::meet(world, 0, 1);
     }
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_each_host_rewrites_all_racing_shares() {
+fn the_state_does_not_grow_with_races() {
     let world = &mut hosts(10);
     for at in world.all() {
         world.advance(1);
         add_to(world, at, "alice", DAY);
     }
-    GROWTH.shows_in(|| lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_all_survivors_pack() {
+fn the_state_does_not_grow_with_the_survivors() {
     let world = &mut hosts(6);
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
-    (1..6).for_each(|at| world.call(at, Call::Mark(b"a".into(), MemberState::Failed)));
-    (0..2).for_each(|_| world.advance(1000));
+    let key = world.view(1).shared_entries()[0].key.to_vec();
+    world[1].delete_shared(&key).expect("a host that can write");
+    world.all_rounds(1 << 16);
+    (0..20).for_each(|_| world.advance(1000));
     lives::settle(world, 0);
-    let packs = world.view(1).shared_len();
-    expect_failure("one share is in 5 packs", || {
-        assert!(packs <= 2, "one share is in {packs} packs")
-    });
+    assert_eq!(world.view(1).shared_len(), 1);
 }
 
 #[test]
-fn defect_a_pack_keeps_ended_totals() {
+fn no_key_keeps_an_ended_total() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", MINUTE);
     add_to(world, 0, "bob", DAY);
     lives::replace(world, 0);
     world.gossip_for(130);
-    expect_failure("keeps an ended total", || lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_the_feed_does_not_report_that_a_failed_member_loses_its_ended_shares() {
+fn the_feed_reports_the_end_of_the_shares_of_a_failed_member() {
     let (world, mut feed) = (&mut hosts(2), Reader::default());
     add_to(world, 0, "alice", MINUTE);
     lives::settle(world, 0);
     world.call(1, Call::Mark(b"a".into(), MemberState::Failed));
     feed.catch_up(&mut world[1], 100);
     (0..12).for_each(|_| world.advance(10_000));
-    expect_failure("the reader has different values", || feed.catch_up(&mut world[1], 100));
+    feed.catch_up(&mut world[1], 100);
 }
 
 #[test]
-fn defect_a_clear_fails_at_a_limit() {
+fn a_clear_works_at_a_limit() {
     let checker = Totals::new(TOTALS.rules);
     let world = &mut cluster(checker, 4, |spec| spec.config.limits.keys_per_participant = 8);
-    let names = ["alice", "bob", "carol"];
+    let names = totals::NAMES;
     for name in names {
         world.all().for_each(|at| add_to(world, at, name, DAY));
     }
     lives::settle(world, 0);
-    expect_failure("a limit refuses a clear", || {
-        names.into_iter().for_each(|name| world.call(0, Call::Clear(name)));
-    });
+    names.into_iter().for_each(|name| world.call(0, Call::Clear(Some(name))));
 }
 
 #[test]
-fn defect_a_clock_that_is_ahead_for_a_moment_lowers_the_total_elsewhere() {
+fn a_clock_that_is_ahead_for_a_moment_lowers_no_total_elsewhere() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", MINUTE);
     lives::settle(world, 0);
     set_clock(world, 0, 3_600_000);
     add_to(world, 0, "alice", MINUTE);
-    FALL.shows_in(|| lives::meet(world, 0, 1));
+    lives::meet(world, 0, 1);
 }
 
 #[test]
-fn defect_a_clock_that_is_ahead_for_a_moment_makes_a_writer_forget_its_adds() {
+fn a_clock_that_is_ahead_for_a_moment_makes_no_writer_forget_its_adds() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", MINUTE);
     lives::settle(world, 0);
     set_clock(world, 0, 3_600_000);
-    expect_failure("the total falls: 0 has lost", || set_clock(world, 0, 0));
+    set_clock(world, 0, 0);
+    assert_eq!(world[0].total(b"hits/", b"alice"), Ok(1));
 }
 
 #[test]
-fn defect_a_clock_that_is_ahead_for_a_moment_hides_adds_from_newcomers() {
+fn a_clock_that_is_ahead_for_a_moment_hides_no_adds_from_newcomers() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", MINUTE);
     lives::settle(world, 0);
     set_clock(world, 0, 3_600_000);
     lives::meet(world, 0, 1);
     lives::join(world, 1);
-    SPLIT.shows_in(|| lives::settle(world, 0));
+    lives::settle(world, 0);
 }
 
 #[test]
-fn defect_a_clock_that_is_ahead_for_a_moment_undoes_a_clear() {
+fn a_clock_that_is_ahead_for_a_moment_undoes_no_clear() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", MINUTE);
     lives::settle(world, 0);
-    world.call(1, Call::Clear("alice"));
+    world.call(1, Call::Clear(Some("alice")));
     lives::settle(world, 0);
     set_clock(world, 1, 3_600_000);
-    REVIVAL.shows_in(|| set_clock(world, 1, 0));
+    set_clock(world, 1, 0);
+    assert_eq!(world[1].total(b"hits/", b"alice"), Ok(0));
 }
 
-/// The survivor writes a pack, but cannot send it before it is in the file.
 #[test]
-fn defect_the_first_round_with_a_durable_survivor_lacks_the_adds_of_a_killed_process() {
+fn the_first_round_with_a_survivor_brings_the_adds_of_a_killed_process() {
     let first_round = |storage| {
         let world = &mut cluster(Totals::new(TOTALS.rules), 2, |spec| spec.storage = storage);
         add_to(world, 0, "alice", DAY);
@@ -266,7 +256,7 @@ fn defect_the_first_round_with_a_durable_survivor_lacks_the_adds_of_a_killed_pro
         assert_eq!(total, Ok(1), "the first round lacks an add");
     };
     first_round(Storage::Memory);
-    expect_failure("the first round lacks an add", || first_round(Storage::Durable));
+    first_round(Storage::Durable);
 }
 
 /// If both processes wrote their packs under one key, the older pack would win.

@@ -2,7 +2,7 @@
 //!
 //! The *model of copies* has one owner and a few hosts that copy its map through compactions,
 //! restarts, departures and evictions. Messages are lost, delayed, duplicated and reordered.
-//! Smaller models cover the shared map (`shared.rs`) and totals (`totals.rs`).
+//! A smaller model covers the shared map (`shared.rs`).
 //!
 //! * `rules.rs`, `requests.rs`, `replica.rs` and `round.rs` contain the rules.
 //! * `state.rs` and `actions.rs` define the state machine, and `configs.rs` bounds it.
@@ -45,7 +45,6 @@ mod schedules;
 mod search;
 mod shared;
 mod state;
-mod totals;
 mod trace;
 
 use std::env;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid_core::Host;
-use plasmid_tests::values::{pack, sets, share, share_key, shared_set};
+use plasmid_tests::values::{pack, records, sets, share, share_key, shared_set};
 use serde_json::{Value, json};
 
 use super::hosts::{NOW_MS, host_with_clock, run_round, whole_state, with_delta};
@@ -14,7 +14,7 @@ const FIVE: &str = "5 1000000 2 5 1060000 0";
 
 /// The vectors in `shares.json`.
 pub(crate) fn vectors() -> Vec<Value> {
-    [from_hosts(), single_shares(), joins(), packs()].concat()
+    [from_hosts(), crafted_records(), single_shares(), joins(), packs()].concat()
 }
 
 fn add(host: &mut Host, name: &[u8], amount: i64, seconds: u64) {
@@ -37,35 +37,49 @@ fn from_hosts() -> Vec<Value> {
     };
     vec![
         sent("share", "The first add of a process.", |_| ()),
-        sent("second_add", "The number grows, and the end stays.", |it| add(it, b"alice", -7, 1)),
-        sent("clear", "A clear sets the ends of all shares to 0.", |host| {
+        sent("second_add", "The count grows, and the end stays.", |it| add(it, b"alice", -7, 1)),
+        sent("clear", "One record ends both windows.", |host| {
             race(host);
             host.clear_total(b"hits/", b"alice").expect("room");
         }),
-        sent("add_after_clear", "The next share has another start, and the same keep.", |host| {
-            host.clear_total(b"hits/", b"alice").expect("room");
+        sent("add_after_clear", "The stamp of the next window follows the clear.", |host| {
+            host.clear_totals(b"hits/").expect("room");
             add(host, b"alice", 1, 10);
         }),
-        sent("race", "A tick gives the earliest end to all shares.", |host| {
+        sent("race", "The earlier window is kept until the later one ends.", |host| {
             race(host);
             host.tick(Duration::from_millis(NOW_MS));
         }),
-        sent("pack_at_leave", "A host packs its shares. One name needs all escapes.", |host| {
+        sent("escapes", "One name needs all escapes.", |host| {
             add(host, b"\"\\%, \0\x7f\xff#~", i64::MIN, 90);
-            host.leave().expect("a member");
-        }),
-        sent("pack_of_two_prefixes", "The key of a pack starts with their common part.", |host| {
-            host.add_to_total(b"hints/", b"bob", 1, Duration::from_secs(1)).expect("room");
-            host.leave().expect("a member");
-        }),
-        sent("pack_by_survivor", "A host packs the share of an evicted member.", |host| {
-            race(host);
-            host.evict(b"b").expect("a member");
         }),
     ]
 }
 
-/// Returns a participant delta with a share of `hits/alice`, always of the same writer.
+/// Each pack also has a share with two adds, the amount 5 and the turn 7.
+fn crafted_records() -> Vec<Value> {
+    let list = [
+        ("other_slot", "Both count.", "alice s 2 990000 1060000 7 2 5 0 0 0 0 0"),
+        ("greater_count", "It gives the amount.", "alice s 1 990000 1060000 7 3 4 0 0 0 0 0 9"),
+        ("successor", "Its base has the share.", "alice s 1 990000 1060000 9 1 10 8 2 5 0 0"),
+        ("stale_base", "The share raises it.", "alice s 1 990000 1060000 9 1 10 8 1 6 0 0"),
+        ("own_base", "This is no share.", "alice s 1 990000 1060000 9 1 10 10 1 6 0 0"),
+        ("raced", "An earlier window ends it.", "alice s 2 980000 995000 7 1 1 0 0 0 0 65000"),
+        ("race_forgotten", "That has expired.", "alice s 2 980000 995000 7 1 1 0 0 0 0 3000"),
+        ("cleared_name", "The stamp is below the clear.", "alice c 990001 1060000"),
+        ("earlier_clear", "The stamp is not below it.", "alice c 990000 1060000"),
+        ("cleared_prefix", "The name starts with it.", "al p 990001 1060000"),
+        ("other_name", "Only the kind p is a prefix.", "al c 990001 1060000"),
+        ("unknown_kind", "A reader ignores it.", "alice x 990001 1060000"),
+    ];
+    let delta = |record| {
+        let pack = records(&[record, "alice s 1 990000 1060000 7 2 5 0 0 0 0 0"]);
+        shared_set(&share_key(b"hits/", 0), &pack, NOW_MS << 18, NOW_MS + 62_000)
+    };
+    list.map(|(name, meaning, record)| crafted(name, meaning, &delta(record))).into()
+}
+
+/// Returns a participant delta with a share in the first format, always of the same writer.
 fn share_of(id: &[u8], numbers: &str) -> Vec<u8> {
     sets(id, 1, 0, &[(share_key(b"hits/alice", 1), share(numbers))])
 }

@@ -11,6 +11,7 @@
 //! ```
 
 use std::fmt::Write as _;
+use std::net::SocketAddr;
 
 use plasmid_core::wire::short_id;
 
@@ -45,6 +46,12 @@ impl Place {
     /// when it restarts. `None` for a node of an earlier release.
     pub fn machine(&self) -> Option<String> {
         self.machine.map(|number| format!("{number:012x}"))
+    }
+
+    /// The slot of totals for a node that listens here. Only one process at a time can do so.
+    pub(crate) fn slot(&self, addresses: &[SocketAddr]) -> Option<u64> {
+        let machine = self.machine.filter(|_| !self.is_guessed)?;
+        Some(short_id(0, format!("{machine} {}", addresses.first()?).as_bytes()))
     }
 
     /// The member's option `zone`.

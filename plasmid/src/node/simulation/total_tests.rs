@@ -47,10 +47,10 @@ fn workers(seed: u64, has_dir: bool) -> Cluster {
 }
 
 #[test]
-fn the_first_add_of_a_replacement_sees_all_adds() {
+fn the_first_add_of_a_replacement_sees_all_adds_and_continues_a_share() {
     with_seeds(4, |seed| {
         let mut cluster = workers(seed, false);
-        for step in 0..16 {
+        for step in 0..40 {
             let at = cluster.rng.usize(..4);
             if cluster.rng.bool() {
                 cluster.close_node(at);
@@ -60,6 +60,8 @@ fn the_first_add_of_a_replacement_sees_all_adds() {
             let pause = MS * cluster.rng.u32(..300);
             cluster.advance(pause);
         }
+        let rooms = cluster.host(0).expect("a node").read(plasmid_core::Host::room_of_totals);
+        assert_eq!(rooms.expect("an open host").map(|room| room.used), [1, 4]);
     });
 }
 
@@ -76,15 +78,6 @@ fn a_total_survives_a_restart_in_which_the_survivors_of_a_kill_close() {
         let mut cluster = cluster.settle();
         assert_eq!(add(&mut cluster, 0, 1), 81);
     });
-}
-
-#[test]
-fn a_worker_that_closes_beside_others_packs_only_its_own_share() {
-    let mut cluster = workers(1, true);
-    cluster.close_node(1);
-    let next = crate::host::Host::new("next", cluster.nodes[1].config.clone()).expect("an id");
-    cluster.nodes[1].dir.iter_mut().for_each(|dir| dir.load(&next));
-    assert_eq!(next.totals("hits/").get("a"), Ok(20));
 }
 
 /// Each ready process reads, and adds now and then.

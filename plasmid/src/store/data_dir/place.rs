@@ -17,6 +17,9 @@ pub(super) const KEYS: &str = ".keys";
 pub(super) const NEW: &str = ".new";
 pub(super) const DAMAGED: &str = ".damaged";
 
+/// The suffix of the lock of a [slot](super::slot).
+pub(super) const SLOT: &str = ".slot";
+
 const MAX_QUEUE_MS: u32 = 1000;
 
 #[derive(Debug)]
@@ -80,12 +83,16 @@ impl Place {
 
     /// The complete and the unfinished files of this cluster.
     pub(super) fn list(&self) -> Result<Vec<PathBuf>, Error> {
+        self.list_with(&[KEYS, NEW])
+    }
+
+    pub(super) fn list_with(&self, suffixes: &[&str]) -> Result<Vec<PathBuf>, Error> {
         let failed = |error| self.error("read", &error);
         let mut paths = Vec::new();
         for entry in fs::read_dir(&self.path).map_err(failed)? {
             let name = entry.map_err(failed)?.file_name();
             let is_ours = |name: &str| {
-                name.starts_with(&self.prefix) && (name.ends_with(KEYS) || name.ends_with(NEW))
+                name.starts_with(&self.prefix) && suffixes.iter().any(|it| name.ends_with(it))
             };
             paths.extend(name.to_str().is_some_and(is_ours).then(|| self.path.join(&name)));
         }

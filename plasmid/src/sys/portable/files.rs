@@ -152,6 +152,10 @@ pub(crate) const fn identity(_: &Metadata) -> Option<[u64; 2]> {
     None
 }
 
+pub(crate) const fn boot_id() -> Option<String> {
+    None
+}
+
 pub(crate) const fn free_bytes(_: &Path) -> Option<u64> {
     None
 }

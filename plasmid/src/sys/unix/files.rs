@@ -217,6 +217,11 @@ pub(crate) fn identity(file: &Metadata) -> Option<[u64; 2]> {
     Some([file.dev(), file.ino()])
 }
 
+/// A text that changes each time the machine starts, if the system tells one.
+pub(crate) fn boot_id() -> Option<String> {
+    std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()
+}
+
 /// The bytes that this process can still write to the volume of `path`, if the volume tells.
 pub(crate) fn free_bytes(path: &Path) -> Option<u64> {
     let volume = nix::sys::statvfs::statvfs(path).ok().filter(|volume| volume.blocks() > 0)?;

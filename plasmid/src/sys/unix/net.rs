@@ -45,7 +45,7 @@ pub(crate) fn machine() -> Option<String> {
     if cfg!(not(any(target_os = "linux", target_os = "android"))) {
         return Some(host_name());
     }
-    let kernel = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    let kernel = super::files::boot_id()?;
     Some(kernel + &std::fs::read_link("/proc/thread-self/ns/net").ok()?.to_string_lossy())
 }
 

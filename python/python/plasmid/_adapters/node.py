@@ -18,7 +18,9 @@ _View = TypeVar("_View")
 
 # No call waits for the cluster beyond this many seconds after the start of its node.
 MAX_WAIT = 20.0
-_STEP = 0.1
+_STEP = 0.05
+# A node that has received this many bytes is getting a state.
+_MORE_THAN_REFUSALS = 65_536
 
 
 @dataclasses.dataclass
@@ -82,13 +84,22 @@ class AdapterNode(Generic[_View]):
 
     def _wait(self, node: Node[bytes], started_at: float) -> None:
         def allowed() -> float:
-            is_loading = node.stats()["behind_members"] > 0
+            stats = node.stats()
+            has_source = stats["peers"] > 0 or stats["bytes_in"] > _MORE_THAN_REFUSALS
+            is_loading = stats["behind_members"] > 0 or (has_source and not _has_joined(node))
             return MAX_WAIT if is_loading else self._patience
 
         while time.monotonic() - started_at < allowed():
             with contextlib.suppress(TimedOutError):
                 node.wait_ready(_STEP)
                 return
+
+
+def _has_joined(node: Node[bytes]) -> bool:
+    with contextlib.suppress(TimedOutError):
+        node.wait_joined(0)
+        return True
+    return False
 
 
 def _close(by_process: dict[int, _Running[Any]]) -> None:

@@ -73,11 +73,26 @@ impl<'a, 'b> Grammar<'a, 'b> {
 
     pub(super) fn pack(&mut self) -> Vec<u8> {
         let shares = (0..self.pick.u8(..4)).map(|_| (self.share_key(), self.share_numbers()));
-        let value = values::pack(&Vec::from_iter(shares));
+        let mut value = values::pack(&Vec::from_iter(shares));
+        if self.pick.bool() {
+            value = values::records(&Vec::from_iter((0..self.pick.u8(..4)).map(|_| self.record())));
+        }
         let key = values::share_key(b"hits/", self.pick.u64(..3));
         let version = self.number(self.now_ms() << 18, MAX_VERSION).max(1);
         let end_ms = self.number(self.now_ms() + 60_000, MAX_VARINT);
         values::shared_set(&key, &self.maybe_damaged(value), version, end_ms)
+    }
+
+    fn record(&mut self) -> String {
+        let start = self.now_ms() / 8_000 * 8_000 + self.one_of(&[0, 0, 1, 100_000]);
+        let end = start + self.one_of(&[60_000, 60_000, 0, 10_000]);
+        let [slot, turn, count, until, more] = [2, 4, 4, 3, 2].map(|end| self.pick.u64(..end));
+        let (kind, numbers) = match self.one_of(&["s", "s", "s", "s", "c", "p"]) {
+            "s" => ("s", vec![slot, start, end, turn, count, count, until, count, 7, more, more]),
+            kind => (kind, vec![start + 1, end]),
+        };
+        let name = self.one_of(&TOTALS).strip_prefix(b"hits/").unwrap_or_default().escape_ascii();
+        format!("{name} {kind} {}", self.words(&numbers))
     }
 
     fn maybe_damaged(&mut self, bytes: Vec<u8>) -> Vec<u8> {
@@ -115,10 +130,14 @@ impl<'a, 'b> Grammar<'a, 'b> {
         let early = self.one_of(&[0, 0, 1, 5_000, keep]);
         let numbers =
             [self.pick.u64(..8), start, self.pick.u64(..8), self.pick.u64(..100), keep, early];
-        let word = |number: u64| match self.chance(12) {
+        self.words(&numbers)
+    }
+
+    fn words(&mut self, numbers: &[u64]) -> String {
+        let word = |number: &u64| match self.chance(12) {
             true => self.one_of(&EDGES).to_owned(),
             false => number.to_string(),
         };
-        numbers.map(word).join(" ")
+        Vec::from_iter(numbers.iter().map(word)).join(" ")
     }
 }

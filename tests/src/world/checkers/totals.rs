@@ -6,15 +6,16 @@ use std::collections::BTreeMap;
 
 use plasmid_core::{Error, Status, Update, View};
 
-use self::history::{Adds, History};
+use self::history::{Adds, Clear, History};
 use crate::world::call::TOTALS;
 use crate::world::host::own;
+use crate::world::totals::NAMES;
 use crate::world::{Call, Checker, Event, Source, Storage, World};
 
 /// A clock is right if it differs from the true time by at most this.
 const CLOCK_ERROR_MS: u64 = 400;
 
-/// The bytes that the keys and values of one total may take for each machine: about four shares.
+/// The bytes that the keys and values of one total may take for each machine: about three shares.
 const BYTES_PER_MACHINE: usize = 300;
 
 /// A rule for totals. [`Lasts`](TotalRule::Lasts) and [`Agreed`](TotalRule::Agreed) together make
@@ -33,7 +34,8 @@ pub enum TotalRule {
     Lasts,
     /// Settled hosts with the same time have the same total, with the same end.
     Agreed,
-    /// The keys of totals grow only with the numbers of totals and of machines.
+    /// The keys of totals grow only with the numbers of totals and of machines. A process is a
+    /// new machine unless it has a durable file.
     Small,
     /// No key has a total that has ended a minute ago, by all clocks.
     Freed,
@@ -45,6 +47,10 @@ pub struct Totals {
     names: BTreeMap<&'static str, Total>,
     /// The time of the last tick of each process.
     clocks: BTreeMap<usize, u64>,
+    /// The restarts without a durable file.
+    new_machines: usize,
+    /// The latest time of any add, by the clock of its process.
+    newest_ms: u64,
 }
 
 #[derive(Default)]
@@ -73,6 +79,7 @@ struct Moment<'a> {
     world: &'a World,
     at: usize,
     clock_ms: u64,
+    newest_ms: u64,
     rules: &'a [TotalRule],
 }
 
@@ -88,19 +95,27 @@ impl Checker for Totals {
                 let is_stored = source == Source::File && storage == Storage::Durable;
                 self.names.values_mut().for_each(|total| total.on_restart(at, is_stored));
                 self.clocks.remove(&at);
+                self.new_machines += usize::from(!is_stored);
             }
             Event::Called(Call::Tick(now), _) => {
                 self.clocks.insert(at, now.as_millis() as u64);
             }
-            Event::Calling(Call::Add(name, ..)) => drop(self.names.entry(name).or_default()),
+            Event::Calling(Call::Add(..)) => {
+                self.newest_ms = self.newest_ms.max(self.clocks.get(&at).copied().unwrap_or(0));
+            }
             Event::Called(Call::Clear(_), Err(plasmid::Error::Host(Error::Limit { .. }))) => {
                 assert!(!self.rules.contains(&TotalRule::Clears), "a limit refuses a clear");
             }
-            Event::Settled => self.on_settled(world, at),
+            Event::Settled => {
+                let clears = self.names.values_mut().flat_map(|total| total.history.clears());
+                clears.for_each(|clear| _ = clear.known_at.insert(at));
+                self.on_settled(world, at);
+            }
             _ => {}
         }
         if let Some(&clock_ms) = self.clocks.get(&at).filter(|_| event.may_change_state()) {
-            let moment = Moment { world, at, clock_ms, rules: &self.rules };
+            let moment =
+                Moment { world, at, clock_ms, newest_ms: self.newest_ms, rules: &self.rules };
             self.names.iter_mut().for_each(|(name, total)| total.observe(name, moment, event));
         }
     }
@@ -112,7 +127,14 @@ impl Totals {
 
     /// Creates a checker of these rules.
     pub fn new(rules: &[TotalRule]) -> Totals {
-        Totals { rules: rules.into(), names: BTreeMap::new(), clocks: BTreeMap::new() }
+        let names = NAMES.map(|name| (name, Total::default())).into();
+        Totals {
+            rules: rules.into(),
+            names,
+            newest_ms: 0,
+            clocks: BTreeMap::new(),
+            new_machines: 0,
+        }
     }
 
     fn on_settled(&self, world: &mut World, at: usize) {
@@ -143,7 +165,8 @@ impl Totals {
         if self.rules.contains(&TotalRule::Small) {
             let len = |it: &Update<'_>| it.key.len() + it.value.map_or(0, <[u8]>::len);
             let bytes: usize = keys.iter().map(len).sum();
-            let max = self.names.len() * world.machines.len() * BYTES_PER_MACHINE;
+            let max =
+                world.adds.len() * (world.machines.len() + self.new_machines) * BYTES_PER_MACHINE;
             assert!(bytes <= max, "the totals take too much room: {bytes} bytes instead of {max}");
         }
     }
@@ -151,7 +174,7 @@ impl Totals {
 
 impl Total {
     fn observe(&mut self, name: &str, moment: Moment<'_>, event: Event<'_>) {
-        let Moment { world, at, clock_ms, rules } = moment;
+        let Moment { world, at, clock_ms, newest_ms, rules } = moment;
         let (value, end_ms) = moment.read(name);
         let before = self.processes.get(&at).copied().unwrap_or_default();
         let mut known = Knowledge { value, end_ms, counted: before.counted | value, ..before };
@@ -164,15 +187,25 @@ impl Total {
                 if rules.contains(&TotalRule::Ends) {
                     assert_eq!(end_ms, Some(expected_ms), "an add gives {name} a wrong end");
                 }
-                self.history.add(*amount, before.value, clock_ms, expected_ms);
+                let clears = self.history.clears_before(at, clock_ms);
+                self.history.add(*amount, before.value, clears, clock_ms..expected_ms);
                 known.own |= amount;
             }
-            Event::Called(Call::Clear(of), Ok(_)) if *of == name => {
-                self.history.clear();
+            Event::Called(Call::Clear(of), Ok(_)) if of.is_none_or(|of| of == name) => {
+                self.history.clears().push(Clear { newest_ms, known_at: [at].into() });
                 known.own_cleared |= before.value;
                 known.cleared |= before.value;
             }
             _ => {}
+        }
+        if !moment.has_right_clock() {
+            // The process can forget what has ended by its own clock. Its peers must not.
+            let ended = self.history.maybe_ended(clock_ms);
+            for adds in
+                [&mut known.counted, &mut known.cleared, &mut known.own, &mut known.own_cleared]
+            {
+                *adds &= !ended;
+            }
         }
         self.check(name, moment, known);
         if rules.contains(&TotalRule::Lasts) && moment.has_right_clock() {
@@ -209,15 +242,17 @@ impl Total {
     }
 
     fn on_restart(&mut self, at: usize, is_stored: bool) {
+        self.history.clears().iter_mut().for_each(|clear| _ = clear.known_at.remove(&at));
         if let Some(old) = self.processes.remove(&at).filter(|_| is_stored) {
             self.processes
                 .insert(at, Knowledge { counted: old.own, cleared: old.own_cleared, ..old });
         }
     }
 
-    /// The adds that may have ended by any right clock.
+    /// The adds that may have ended by any right clock, or have begun by none.
     fn maybe_ended(&self, world: &World) -> Adds {
-        self.history.maybe_ended(world.now_ms + CLOCK_ERROR_MS)
+        let latest_ms = world.now_ms + CLOCK_ERROR_MS;
+        self.history.maybe_ended(latest_ms) | self.history.ahead_of(latest_ms)
     }
 
     fn maybe_gone(&self, world: &World) -> Adds {

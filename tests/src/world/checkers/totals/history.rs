@@ -1,13 +1,27 @@
 //! The oracle for one name: all its adds and clears. It knows nothing of shares and packs.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// The protocol can raise the stamp of a total by two seconds, and by 1 ms for each clear.
+const RACE_MS: u64 = 2_050;
+
 /// A set of adds, as the sum of their amounts. Each amount has one bit of its own.
 pub(super) type Adds = u64;
 
 #[derive(Default)]
 pub(super) struct History {
     adds: Vec<Add>,
-    /// The number of clears so far.
-    clears: usize,
+    clears: Vec<Clear>,
+}
+
+/// A total that starts after a clear races with it only if its process can have missed the clear,
+/// and if the clocks cannot tell that it is newer than the cleared totals.
+pub(super) struct Clear {
+    /// The latest time of any add before the clear.
+    pub(super) newest_ms: u64,
+    /// The processes that must have the clear.
+    pub(super) known_at: BTreeSet<usize>,
 }
 
 /// An add, and the total of which its process has made it a part.
@@ -20,16 +34,23 @@ struct Add {
 }
 
 impl History {
-    /// Records an add by a process that has counted `known` before.
-    pub(super) fn add(&mut self, amount: Adds, known: Adds, now_ms: u64, end_ms: u64) {
+    /// Records an add by a process that has counted `known` before, and follows so many `clears`.
+    pub(super) fn add(&mut self, amount: Adds, known: Adds, clears: usize, time_ms: Range<u64>) {
+        let Range { start: now_ms, end: end_ms } = time_ms;
         let known = || self.adds.iter().filter(|add| add.amount & known != 0);
         let start_ms = known().map(|add| add.start_ms).fold(now_ms, u64::min);
-        let earlier_clears = known().map(|add| add.earlier_clears).fold(self.clears, usize::min);
+        let earlier_clears = known().map(|add| add.earlier_clears).fold(clears, usize::min);
         self.adds.push(Add { amount, start_ms, earlier_clears, end_ms });
     }
 
-    pub(super) fn clear(&mut self) {
-        self.clears += 1;
+    pub(super) const fn clears(&mut self) -> &mut Vec<Clear> {
+        &mut self.clears
+    }
+
+    /// The number of clears before the first one with which a new total of a process would race.
+    pub(super) fn clears_before(&self, at: usize, now_ms: u64) -> usize {
+        let precedes = |it: &&Clear| it.known_at.contains(&at) || it.newest_ms + RACE_MS < now_ms;
+        self.clears.iter().take_while(precedes).count()
     }
 
     pub(super) fn all(&self) -> Adds {
@@ -53,9 +74,14 @@ impl History {
         self.select(|add| Some(add.start_ms) < last_end)
     }
 
+    /// The adds whose totals start after a time. Only a clock that was ahead can have begun them.
+    pub(super) fn ahead_of(&self, now_ms: u64) -> Adds {
+        self.select(|add| now_ms < add.start_ms)
+    }
+
     /// The adds whose totals have started before a clear.
     pub(super) fn maybe_cleared(&self) -> Adds {
-        self.select(|add| add.earlier_clears < self.clears)
+        self.select(|add| add.earlier_clears < self.clears.len())
     }
 
     fn select(&self, is_wanted: impl Fn(&Add) -> bool) -> Adds {

@@ -1,0 +1,70 @@
+//! The clears that a host knows: at most one for each name, and one for each prefix.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::totals::record::{Clear, Fact, Name, Reach, Record, weight};
+
+#[derive(Debug, Default)]
+pub(super) struct Clears {
+    names: BTreeMap<Arc<[u8]>, Arc<Record>>,
+    prefixes: BTreeMap<Arc<[u8]>, Arc<Record>>,
+    /// The lengths of these prefixes, and perhaps of earlier ones.
+    lens: BTreeSet<usize>,
+    weight: usize,
+}
+
+impl Clears {
+    pub(super) const fn weight(&self) -> usize {
+        self.weight
+    }
+
+    /// Returns the clear that ends the most windows of a total. A prefix wins a tie.
+    pub(super) fn strongest(&self, name: &[u8]) -> Option<(&Arc<Record>, Clear)> {
+        let prefixes = self.lens.iter().filter_map(|len| self.prefixes.get(name.get(..*len)?));
+        let all = self.names.get(name).into_iter().chain(prefixes);
+        all.filter_map(|it| Some((it, it.clear()?))).max_by_key(|(_, clear)| clear.before)
+    }
+
+    pub(super) fn get(&self, name: &[u8], reach: Reach) -> Option<Clear> {
+        if reach == Reach::Name { &self.names } else { &self.prefixes }.get(name)?.clear()
+    }
+
+    /// Joins a clear with the known one of its name, and returns the result.
+    pub(super) fn join(
+        &mut self,
+        name: Name<'_>,
+        new: Clear,
+        replaced: &mut Vec<Arc<Record>>,
+    ) -> &Arc<Record> {
+        let old = self.get(name.whole, new.reach);
+        let Clear { before, keep_ms, .. } = old.unwrap_or(new);
+        let new =
+            Clear { before: before.max(new.before), keep_ms: keep_ms.max(new.keep_ms), ..new };
+        self.weight += if old.is_none() { weight(name.whole) } else { 0 };
+        self.lens.extend((new.reach == Reach::Prefix).then_some(name.whole.len()));
+        let all = if new.reach == Reach::Name { &mut self.names } else { &mut self.prefixes };
+        if old != Some(new) {
+            let (whole, prefix_len) = (Arc::<[u8]>::from(name.whole), name.prefix_len);
+            let record = Record { whole: whole.clone(), prefix_len, fact: Fact::Clear(new) };
+            replaced.extend(all.insert(whole, record.into()));
+        }
+        &all[name.whole]
+    }
+
+    /// The clears of the single names that start with a prefix.
+    pub(super) fn below<'a>(&'a self, prefix: &'a [u8]) -> impl Iterator<Item = &'a Arc<Record>> {
+        self.names.values().filter(|it| it.whole.starts_with(prefix))
+    }
+
+    pub(super) fn drop_where(&mut self, mut is_gone: impl FnMut(&[u8], Clear) -> bool) {
+        for all in [&mut self.names, &mut self.prefixes] {
+            all.retain(|name, record| {
+                let is_gone = record.clear().is_none_or(|clear| is_gone(name, clear));
+                self.weight -= if is_gone { weight(name) } else { 0 };
+                !is_gone
+            });
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! The first format of totals, which release 0.1.2 writes. Its shares are own keys, until a host
+//! moves them into a pack.
+
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::vec::Vec;
+
+use crate::data::Data;
+use crate::totals::record::{Clear, Fact, Name, Reach, Record};
+use crate::totals::share::{Adds, Base, Share, Window};
+use crate::totals::text::{self, Words};
+use crate::wire::entry::{Entry, Op};
+
+pub(super) const PACK: &[u8] = b"\"shares ";
+
+/// A host keeps an own key of this format for this long. Its share is in a pack by then.
+const KEPT_MS: u64 = 60_000;
+
+/// Passes on each well-formed share of a pack.
+pub(super) fn read_pack(pack: &[u8], mut take: impl FnMut(Name<'_>, Fact)) {
+    text::read_items(b"", pack.strip_prefix(PACK), |key, words| {
+        read(key, words).map(|(name, fact)| take(name, fact))
+    });
+}
+
+/// Returns the shares among the entries of a map, each with its key.
+pub(super) fn read_map<'a>(
+    entries: impl Iterator<Item = Entry<'a>>,
+) -> impl Iterator<Item = (&'a [u8], Name<'a>, Fact)> {
+    entries.flat_map(|entry| entry.ops()).filter_map(|op| {
+        let words = op.value?.strip_prefix(b"\"share ")?.strip_suffix(b"\"")?;
+        read(op.key, Words(words)).map(|(name, fact)| (op.key, name, fact))
+    })
+}
+
+/// A share with the end 0 is cleared, and so are those that have joined its window.
+fn read<'a>(key: &'a [u8], mut words: Words<'_>) -> Option<(Name<'a>, Fact)> {
+    let (whole, slot) = text::split_key(key)?;
+    let prefix_len = words.number().filter(|len| *len <= whole.len() as u64)? as usize;
+    let (start_ms, own, keep_ms) = (words.number()?, words.adds()?, words.number()?);
+    let fact = match keep_ms.checked_sub(words.number()?)? {
+        0 => Fact::Clear(Clear { reach: Reach::Name, before: start_ms + 1, keep_ms }),
+        end_ms => {
+            let window = Window { start_ms, end_ms, stamp: start_ms };
+            Fact::Share(Share { slot, window, turn: 0, own, base: Base::default(), keep_ms })
+        }
+    };
+    Some((Name { whole, prefix_len }, fact))
+}
+
+/// Returns the key and the value that clear a share of this format.
+pub(super) fn cleared(record: &Record) -> Option<(Vec<u8>, Vec<u8>)> {
+    let Share { slot, window, own: Adds { count, amount }, keep_ms, .. } =
+        record.share().filter(|share| share.turn == 0)?;
+    let (len, start_ms) = (record.prefix_len, window.start_ms);
+    let value = format!("\"share {len} {start_ms} {count} {amount} {keep_ms} {keep_ms}\"");
+    Some((text::key(&record.whole, *slot), value.into()))
+}
+
+/// The keys of this format in the host's own map, each with the time of its delete.
+#[derive(Debug, Default)]
+pub(super) struct OwnKeys(BTreeSet<(u64, Vec<u8>)>);
+
+impl OwnKeys {
+    /// Finds the keys that have come from a file.
+    pub(super) fn adopt(&mut self, data: &Data) {
+        let keys = read_map(data.own().log.after(0));
+        self.0.extend(keys.map(|(key, ..)| (data.state.elapsed_ms + KEPT_MS, key.into())));
+    }
+
+    /// Writes [`cleared`] shares, as far as there is plenty of room. Their writers would otherwise
+    /// go on adding to them.
+    pub(super) fn write(&mut self, data: &mut Data, shares: Vec<(Vec<u8>, Vec<u8>)>) {
+        for (key, value) in shares {
+            if (data.own().log.keys() as u64) < data.state.config.limits.keys_per_participant / 2
+                && data.writer().write(&[Op { key: &key, value: Some(&value) }]).is_ok()
+            {
+                self.0.insert((data.state.elapsed_ms + KEPT_MS, key));
+            }
+        }
+    }
+
+    pub(super) fn delete_due(&mut self, data: &mut Data) {
+        while let Some((_, key)) = self.0.first().filter(|it| it.0 <= data.state.elapsed_ms)
+            && data.writer().write(&[Op { key, value: None }]).is_ok()
+        {
+            self.0.pop_first();
+        }
+    }
+}

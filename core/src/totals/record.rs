@@ -1,0 +1,83 @@
+//! What a host can know about totals: shares and clears.
+//!
+//! The [index](super::index) owns each record, and each [pack](super::packs) that has the record
+//! points to it weakly. So a pack can see that a record is outdated, and the index can see that a
+//! record is in no pack.
+
+use alloc::sync::Arc;
+
+use crate::totals::share::Share;
+
+/// Hosts keep a record for this much longer than it asks. So first adds that race within this time
+/// need no further write to end together.
+pub(super) const GRACE_MS: u64 = 2_000;
+
+/// The prefix and the name of a total. Only the two together identify it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Name<'a> {
+    pub(super) whole: &'a [u8],
+    pub(super) prefix_len: usize,
+}
+
+impl<'a> Name<'a> {
+    pub(super) fn prefix(&self) -> &'a [u8] {
+        &self.whole[..self.prefix_len]
+    }
+}
+
+/// Which totals a clear ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Reach {
+    Name,
+    /// All totals that start with the name.
+    Prefix,
+}
+
+/// Ends the windows whose stamps are below `before`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Clear {
+    pub(super) reach: Reach,
+    pub(super) before: u64,
+    /// Until then, an old copy of a cleared share could count again.
+    pub(super) keep_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fact {
+    Share(Share),
+    Clear(Clear),
+}
+
+impl Fact {
+    /// The time at which hosts forget the fact.
+    pub(super) const fn expiry_ms(&self) -> u64 {
+        let (Fact::Share(Share { keep_ms, .. }) | Fact::Clear(Clear { keep_ms, .. })) = self;
+        keep_ms.saturating_add(GRACE_MS)
+    }
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Record {
+    pub(super) whole: Arc<[u8]>,
+    pub(super) prefix_len: usize,
+    pub(super) fact: Fact,
+}
+
+impl Record {
+    pub(super) fn name(&self) -> Name<'_> {
+        Name { whole: &self.whole, prefix_len: self.prefix_len }
+    }
+
+    pub(super) const fn share(&self) -> Option<&Share> {
+        if let Fact::Share(share) = &self.fact { Some(share) } else { None }
+    }
+
+    pub(super) const fn clear(&self) -> Option<Clear> {
+        if let Fact::Clear(clear) = self.fact { Some(clear) } else { None }
+    }
+}
+
+/// How many times a record with this name counts towards the limit on shares.
+pub(super) const fn weight(name: &[u8]) -> usize {
+    1 + name.len() / 128
+}

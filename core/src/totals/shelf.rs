@@ -1,0 +1,177 @@
+//! Writes records into the packs of one prefix and slot, which form a *shelf*.
+//!
+//! A key for each share would use up the places for keys with a TTL. A fixed number of keys would
+//! make each add rewrite many shares. So a shelf works like a log-structured merge tree: an add
+//! writes a pack with one record, and small packs of similar sizes merge when there are too many.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::config::Limits;
+use crate::data::Data;
+use crate::error::Error;
+use crate::shared::Precedence;
+use crate::totals::index::Index;
+use crate::totals::packs::{Pack, Packs};
+use crate::totals::record::{Fact, Record};
+use crate::totals::text::{self, PACK_OVERHEAD};
+
+/// The number of a pack has its slot above these bits.
+pub(super) const PLACE_BITS: u32 = 16;
+
+const MAX_PACK_BYTES: u64 = 64 << 10;
+
+/// A shelf has at most about this many packs that are less than half full.
+const MAX_SMALL_PACKS: usize = 32;
+
+/// The sizes of the packs that merge differ by less than this factor.
+const TIER: usize = 8;
+
+pub(super) fn max_pack_len(limits: &Limits) -> usize {
+    MAX_PACK_BYTES.min(limits.value_bytes).min(limits.message_bytes / 2) as usize
+}
+
+/// The value of a pack that is yet to be written.
+#[derive(Default)]
+pub(super) struct Draft {
+    value: Vec<u8>,
+    expiry_ms: u64,
+}
+
+impl Draft {
+    /// `name` lacks the prefix of the pack.
+    pub(super) fn add(&mut self, name: &[u8], fact: &Fact) {
+        text::put(&mut self.value, name, fact);
+        self.expiry_ms = self.expiry_ms.max(fact.expiry_ms());
+    }
+}
+
+pub(super) struct Shelf<'a> {
+    pub(super) index: &'a mut Index,
+    pub(super) packs: &'a mut Packs,
+    pub(super) data: &'a mut Data,
+    pub(super) prefix: &'a [u8],
+    pub(super) slot: u64,
+}
+
+impl Shelf<'_> {
+    /// Writes a new fact. It takes the pack of the record that it `replaces`, if that is alone there.
+    pub(super) fn put(
+        &mut self,
+        whole: &[u8],
+        fact: &Fact,
+        replaces: Option<*const Record>,
+    ) -> Result<(), Error> {
+        let same = replaces.and_then(|old| {
+            self.packs().find(|(_, it)| it.needed_count() == 1 && it.has(old)).map(|it| it.0)
+        });
+        let (number, mut draft) = (same.unwrap_or_else(|| self.make_room()), Draft::default());
+        draft.add(&whole[self.prefix.len()..], fact);
+        self.write(number, &draft, Precedence::Now)
+    }
+
+    /// Writes records that the index has.
+    pub(super) fn put_all(&mut self, records: Vec<Arc<Record>>) -> Result<(), Error> {
+        self.make_room();
+        self.pack(records)
+    }
+
+    /// Replaces a pack, or deletes it if the draft is empty.
+    pub(super) fn write(
+        &mut self,
+        number: u64,
+        draft: &Draft,
+        precedence: Precedence,
+    ) -> Result<(), Error> {
+        let key = text::key(self.prefix, number);
+        let value = Some(&*draft.value).filter(|value| !value.is_empty());
+        let version = self.data.write_shared(|shared, state, sinks| {
+            shared.set_until(state, sinks, (&key, value), draft.expiry_ms, precedence)
+        })?;
+        self.packs.read(self.index, &self.data.state, (&key, &draft.value), Some(version));
+        Ok(())
+    }
+
+    fn packs(&mut self) -> impl Iterator<Item = (u64, &mut Pack)> {
+        let first = self.slot << PLACE_BITS;
+        let numbers = first..=first + ((1 << PLACE_BITS) - 1);
+        let packs = self.packs.of(self.prefix).map(|packs| packs.range_mut(numbers));
+        packs.unwrap_or_default().map(|(number, pack)| (*number, pack))
+    }
+
+    fn half(&self) -> usize {
+        max_pack_len(&self.data.state.config.limits) / 2
+    }
+
+    /// Returns the number for the next pack, and counts the small packs that are needed. Hosts
+    /// remember expired keys, so a shelf uses the same ones again and again.
+    fn survey(&mut self) -> (u64, usize) {
+        let (half, mut unused, mut small) = (self.half(), self.slot << PLACE_BITS, 0);
+        let mut oldest_free = None;
+        for (number, pack) in self.packs() {
+            unused += u64::from(number == unused);
+            if pack.needed_len() >= half {
+                continue;
+            } else if !pack.is_free() {
+                small += 1;
+            } else if oldest_free.is_none_or(|(version, _)| pack.version < version) {
+                oldest_free = Some((pack.version, number));
+            }
+        }
+        (oldest_free.map_or(unused, |(_, number)| number), small)
+    }
+
+    /// Merges packs if there are too many small ones. Returns the number for the next pack.
+    fn make_room(&mut self) -> u64 {
+        let (next, small) = self.survey();
+        if small < MAX_SMALL_PACKS {
+            return next;
+        }
+        let half = self.half();
+        let tier =
+            |it: &Pack| it.needed_count().checked_ilog(TIER).filter(|_| it.needed_len() < half);
+        let mut counts = [0; usize::BITS as usize];
+        self.packs().filter_map(|(_, it)| tier(it)).for_each(|tier| counts[tier as usize] += 1);
+        let fullest = (0..usize::BITS).max_by_key(|tier| counts[*tier as usize]);
+        let (mut merged, mut records) = (Vec::new(), Vec::new());
+        for (number, pack) in self.packs().filter(|(_, it)| tier(it) == fullest) {
+            merged.push(number);
+            records.extend(pack.records());
+        }
+        self.prune_one(TIER * records.len());
+        // After a failure, the small packs keep the records that no new pack has.
+        let _ = self.pack(records);
+        self.packs().filter(|it| merged.contains(&it.0)).for_each(|(_, it)| it.drop_duplicates());
+        self.survey().0
+    }
+
+    /// Looks at about `effort` records of a random pack. So a large pack with many outdated records
+    /// comes to count as small.
+    fn prune_one(&mut self, effort: usize) {
+        let count = self.packs().count();
+        let mut rng = self.data.state.rng.fork();
+        if let Some((_, pack)) = self.packs().nth(rng.u64(..count as u64) as usize)
+            && rng.u64(..=pack.needed_count() as u64) <= effort as u64
+        {
+            pack.prune();
+        }
+    }
+
+    fn pack(&mut self, mut records: Vec<Arc<Record>>) -> Result<(), Error> {
+        // Records with similar ends go together, so that most packs simply expire.
+        records.sort_unstable_by(|a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
+        records.dedup();
+        let (mut drafts, max_len) = (Vec::<Draft>::new(), 2 * self.half());
+        for record in records {
+            let name = &record.whole[self.prefix.len()..];
+            let fits = |it: &mut Draft| it.value.len() + 3 * name.len() + PACK_OVERHEAD <= max_len;
+            let mut draft = drafts.pop_if(fits).unwrap_or_default();
+            draft.add(name, &record.fact);
+            drafts.push(draft);
+        }
+        drafts.iter().try_for_each(|draft| {
+            let number = self.survey().0;
+            self.write(number, draft, Precedence::Now)
+        })
+    }
+}

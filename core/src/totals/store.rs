@@ -1,0 +1,194 @@
+//! Keeps each record in a pack, and the packs free of waste.
+//!
+//! A process writes its adds and clears to the [shelves](super::shelf) of its slot. Any host can do
+//! the upkeep, because the process of a slot may have gone for good. Hosts that do so at the same
+//! time write the same keys, so the state does not grow with their number.
+
+use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::data::Data;
+use crate::error::Error;
+use crate::shared::Precedence;
+use crate::state::view::View;
+use crate::totals::index::Index;
+use crate::totals::packs::{Pack, Packs};
+use crate::totals::record::{Fact, Name, Record};
+use crate::totals::shelf::{Draft, PLACE_BITS, Shelf, max_pack_len};
+use crate::totals::text::SUFFIX_LEN;
+use crate::wire::bounds::MAX_ID_BYTES;
+
+/// The slot to which all hosts move the records of others.
+const COMMON_SLOT: u64 = 0;
+
+/// A process has shelves for this many prefixes. Its further totals go to the empty prefix.
+const MAX_PREFIXES: usize = 16;
+
+/// The upkeep leaves a pack to its writer for this long.
+const IDLE_MS: u64 = 3_000;
+
+/// A pack up to this size is rewritten for a single expired record.
+const CHEAP_BYTES: usize = 8 << 10;
+
+/// If more small packs than this have not changed for [`ABANDONED_MS`], hosts merge them.
+const MAX_ABANDONED: usize = 1_024;
+const ABANDONED_MS: u64 = 60_000;
+
+/// The prefix and the number of a pack.
+type Place = (Box<[u8]>, u64);
+
+#[derive(Debug)]
+pub(super) struct Store {
+    pub(super) index: Index,
+    packs: Packs,
+    prefixes: Vec<Box<[u8]>>,
+}
+
+impl Store {
+    pub(super) fn new(view: &View) -> Self {
+        Store {
+            index: Index::new(view.hasher.clone()),
+            packs: Packs::default(),
+            prefixes: Vec::new(),
+        }
+    }
+
+    pub(super) fn read(&mut self, view: &View, write: (&[u8], &[u8]), version: Option<u64>) {
+        self.packs.read(&mut self.index, view, write, version);
+    }
+
+    pub(super) fn read_all(&mut self, view: &View) {
+        self.packs.read_all(&mut self.index, view);
+    }
+
+    /// Writes a new fact to a shelf of `slot`.
+    pub(super) fn put(
+        &mut self,
+        data: &mut Data,
+        slot: u64,
+        (name, fact): (Name<'_>, Fact),
+        replaces: Option<*const Record>,
+    ) -> Result<(), Error> {
+        let prefix = self.prefix_for(name);
+        self.shelf(data, prefix, slot).put(name.whole, &fact, replaces)
+    }
+
+    /// Writes a clear in the place of a record that it ends, which needs no room. Returns `None` if
+    /// no suitable pack has that record.
+    pub(super) fn put_over(
+        &mut self,
+        data: &mut Data,
+        (name, clear): (Name<'_>, Fact),
+        ended: *const Record,
+    ) -> Option<Result<(), Error>> {
+        let (prefix, number, pack) = self.packs.iter().find(|(prefix, _, it)| {
+            name.whole.starts_with(prefix) && !it.is_legacy && it.has(ended)
+        })?;
+        let (prefix, mut draft) = (&name.whole[..prefix.len()], Draft::default());
+        for record in pack.records().filter(|it| Arc::as_ptr(it) != ended) {
+            draft.add(&record.whole[prefix.len()..], &record.fact);
+        }
+        draft.add(&name.whole[prefix.len()..], &clear);
+        Some(self.shelf(data, prefix, COMMON_SLOT).write(number, &draft, Precedence::Now))
+    }
+
+    /// Writes records to the common shelves, unless they have expired.
+    pub(super) fn adopt(
+        &mut self,
+        data: &mut Data,
+        records: Vec<Arc<Record>>,
+    ) -> Result<(), Error> {
+        let (mut shelves, now_ms) = (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
+        let mut records =
+            Vec::from_iter(records.into_iter().filter(|it| now_ms < it.fact.expiry_ms()));
+        records.sort_unstable();
+        for record in records {
+            shelves.entry(self.prefix_for(record.name()).into()).or_default().push(record);
+        }
+        let put = |(prefix, all): (Box<_>, _)| self.shelf(data, &prefix, COMMON_SLOT).put_all(all);
+        shelves.into_iter().try_for_each(put)
+    }
+
+    pub(super) fn drop_expired(&mut self, now_ms: u64) {
+        self.packs.drop_expired(now_ms);
+    }
+
+    /// Rewrites the packs that have much waste, and merges abandoned ones.
+    pub(super) fn tidy(&mut self, data: &mut Data) -> Result<(), Error> {
+        let (now_ms, elapsed_ms) = (data.state.shared_now(), data.state.elapsed_ms);
+        let half = max_pack_len(&data.state.config.limits) / 2;
+        // An expired pack may be live by the clocks of the others.
+        let mut idle = Vec::from_iter(self.packs.iter().filter(|(.., it)| {
+            !it.is_legacy && now_ms < it.expiries_ms.1 && it.since_ms + IDLE_MS <= elapsed_ms
+        }));
+        idle.iter_mut().for_each(|(.., pack)| pack.prune());
+        // All hosts keep a duplicate in the larger pack.
+        idle.sort_unstable_by_key(|(at, number, it)| (it.needed_count(), it.version, *at, *number));
+        let (mut wasteful, mut abandoned) = (Vec::<Place>::new(), Vec::<Place>::new());
+        for (prefix, number, pack) in idle {
+            let is_old = pack.since_ms + ABANDONED_MS <= elapsed_ms;
+            if is_wasteful(pack, now_ms) {
+                pack.drop_duplicates();
+                wasteful.push((prefix.into(), number));
+            } else if is_old && pack.len < half && number >> PLACE_BITS != COMMON_SLOT {
+                abandoned.push((prefix.into(), number));
+            }
+        }
+        wasteful.iter().try_for_each(|place| self.rewrite(data, place))?;
+        if abandoned.len() > MAX_ABANDONED {
+            let mut records = Vec::new();
+            for place in &abandoned {
+                records.extend(self.at(place).iter().flat_map(|pack| pack.records()));
+            }
+            self.adopt(data, records)?;
+            abandoned.iter().try_for_each(|place| self.rewrite(data, place))?;
+        }
+        Ok(())
+    }
+
+    /// Keeps only the records of a pack that no other one has. The process of its slot may have
+    /// used the key again meanwhile, and that write must win.
+    fn rewrite(&mut self, data: &mut Data, place: &Place) -> Result<(), Error> {
+        let (Some(pack), mut draft) = (self.at(place), Draft::default()) else { return Ok(()) };
+        pack.drop_duplicates();
+        pack.records().for_each(|it| draft.add(&it.whole[place.0.len()..], &it.fact));
+        self.shelf(data, &place.0, COMMON_SLOT).write(place.1, &draft, Precedence::Yielding)
+    }
+
+    fn at(&mut self, (prefix, number): &Place) -> Option<&mut Pack> {
+        self.packs.of(prefix)?.get_mut(number)
+    }
+
+    fn shelf<'a>(&'a mut self, data: &'a mut Data, prefix: &'a [u8], slot: u64) -> Shelf<'a> {
+        Shelf { index: &mut self.index, packs: &mut self.packs, data, prefix, slot }
+    }
+
+    fn prefix_for<'a>(&mut self, name: Name<'a>) -> &'a [u8] {
+        let prefix = cut(name.prefix(), MAX_ID_BYTES - SUFFIX_LEN);
+        if self.prefixes.iter().all(|known| **known != *prefix) {
+            if self.prefixes.len() == MAX_PREFIXES {
+                return b"";
+            }
+            self.prefixes.push(prefix.into());
+        }
+        prefix
+    }
+}
+
+/// Each rewrite sends the rest of the pack to all hosts again, so it must free enough.
+fn is_wasteful(pack: &Pack, now_ms: u64) -> bool {
+    let waste = pack.count - pack.sole_count();
+    let has_expired = pack.expiries_ms.0 <= now_ms && waste > 0;
+    2 * waste >= pack.count || has_expired && (8 * waste >= pack.count || pack.len <= CHEAP_BYTES)
+}
+
+/// Returns up to `max_len` bytes of a prefix. Text does not end within a character.
+fn cut(prefix: &[u8], max_len: usize) -> &[u8] {
+    let prefix = &prefix[..prefix.len().min(max_len)];
+    match core::str::from_utf8(prefix) {
+        Err(error) if error.error_len().is_none() => &prefix[..error.valid_up_to()],
+        _ => prefix,
+    }
+}

@@ -1,0 +1,53 @@
+//! The locks by which the processes of a directory take turns in the slots of totals.
+//!
+//! A process locks the empty file of a slot before it reads the directory. So it gets all adds of
+//! that slot. It creates such a file only if it has found no free one, and holds totals.
+
+use std::fs::{self, OpenOptions};
+use std::path::Path;
+
+use plasmid_core::wire::cluster_hash;
+
+use crate::lock::Lock;
+use crate::store::data_dir::place::{Place, SLOT};
+use crate::store::held_file::HeldFile;
+use crate::store::paths::with_suffix;
+use crate::sys::files;
+
+/// A locked slot. Without one, a process still counts, but in shares of its own.
+#[derive(Debug)]
+pub(super) struct Slot {
+    _file: HeldFile,
+}
+
+impl Slot {
+    /// Gives `host` the first free slot.
+    pub(super) fn take(place: &Place, host: &Lock) -> Option<Slot> {
+        let mut paths = place.list_with(&[SLOT]).ok()?;
+        paths.sort_unstable();
+        paths.iter().find_map(|path| {
+            Slot::lock(HeldFile::new(OpenOptions::new().append(true).open(path).ok()?), path, host)
+        })
+    }
+
+    /// Gives `host` a new slot, if it holds totals.
+    pub(super) fn create(place: &Place, host: &Lock) -> Option<Slot> {
+        host.read(|host| host.room_of_totals().iter().any(|it| it.used > 0)).ok()?.then_some(())?;
+        let (path, mut options) = (with_suffix(&place.new_name().ok()?, SLOT), OpenOptions::new());
+        files::make_private(options.append(true).create_new(true));
+        let file = HeldFile::new(options.open(&path).ok()?);
+        let _ = fs::metadata(&place.path).and_then(|it| files::copy_owner(&it, &file));
+        // A file system without locks must not get a further file each second.
+        Slot::lock(file, &path, host).or_else(|| fs::remove_file(path).ok().and(None))
+    }
+
+    /// A copy of the file is another slot, because the copied directory can lack adds. So can the
+    /// original after a power cut, and a cloned disk can run on many machines.
+    fn lock(file: HeldFile, path: &Path, host: &Lock) -> Option<Slot> {
+        file.try_lock().ok()?;
+        let it = file.metadata().ok()?;
+        let facts = (path.file_name(), files::identity(&it), it.created().ok(), files::boot_id());
+        host.write(|host| host.set_slot(cluster_hash(format!("{facts:?}").as_bytes()))).ok()?;
+        Some(Slot { _file: file })
+    }
+}
