@@ -418,6 +418,9 @@ plasmid_status plasmid_total_clear(plasmid_host *host,
                                    size_t prefix_len,
                                    const char *name,
                                    size_t name_len);
+plasmid_status plasmid_total_clear_all(plasmid_host *host,
+                                       const char *prefix,
+                                       size_t prefix_len);
 enum { PLASMID_MAX_ID_BYTES = 128 };
 typedef struct plasmid_participants plasmid_participants;
 enum { PLASMID_PARTICIPANT_ANY = 0 };

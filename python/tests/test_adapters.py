@@ -72,11 +72,8 @@ class Searching:
         self.totals, self.close = host.totals, host.close
 
     def stats(self) -> dict[str, int]:
-        return {"behind_members": 0, "bytes_in": 100, "peers": int(self._loads_for > 0)}
-
-    def wait_joined(self, timeout: float) -> None:
-        if self.now < self._loads_for:
-            raise plasmid.TimedOutError
+        peers, rounds = int(self._loads_for > 0), int(0 < self._loads_for <= self.now)
+        return {"behind_members": 0, "bytes_in": 100, "peers": peers, "rounds": rounds}
 
     def wait_ready(self, timeout: float) -> bool:
         self.now += timeout

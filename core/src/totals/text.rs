@@ -140,7 +140,12 @@ impl<'a> Words<'a> {
 
     /// Reads 1 to 19 digits.
     pub(super) fn number(&mut self) -> Option<u64> {
-        Some(self.next()).filter(|digits| digits.len() < 20).and_then(decimal)
+        let (mut number, mut len) = (0, 0);
+        while let Some(digit @ b'0'..=b'9') = self.0.get(len).filter(|_| len < 19) {
+            (number, len) = (10 * number + u64::from(digit - b'0'), len + 1);
+        }
+        self.0 = &self.0[len..];
+        (len > 0 && self.next().is_empty()).then_some(number)
     }
 
     /// Reads a count and an amount.

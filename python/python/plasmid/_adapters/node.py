@@ -86,20 +86,13 @@ class AdapterNode(Generic[_View]):
         def allowed() -> float:
             stats = node.stats()
             has_source = stats["peers"] > 0 or stats["bytes_in"] > _MORE_THAN_REFUSALS
-            is_loading = stats["behind_members"] > 0 or (has_source and not _has_joined(node))
+            is_loading = stats["behind_members"] > 0 or (has_source and stats["rounds"] == 0)
             return MAX_WAIT if is_loading else self._patience
 
         while time.monotonic() - started_at < allowed():
             with contextlib.suppress(TimedOutError):
                 node.wait_ready(_STEP)
                 return
-
-
-def _has_joined(node: Node[bytes]) -> bool:
-    with contextlib.suppress(TimedOutError):
-        node.wait_joined(0)
-        return True
-    return False
 
 
 def _close(by_process: dict[int, _Running[Any]]) -> None:

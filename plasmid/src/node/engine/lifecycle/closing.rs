@@ -195,9 +195,14 @@ impl Wait {
             Stake::Nothing => GRACE,
             _ => HAND_OVER * (1 + self.extensions),
         });
+        let is_searching = outlook.needs_more_peers(view.search);
         let deadline = self.started_at.saturating_add(match outlook.peers {
-            _ if outlook.needs_more_peers(view.search) => patience,
             Peers::Silent | Peers::AnsweredNearby => patience,
+            // A worker's successor waits for its end. What is on a disk can wait for a silent seed.
+            _ if is_searching && timeout.is_none() && cx.storage.has_disk() => {
+                patience.saturating_sub(self.started_at).max(GRACE)
+            }
+            _ if is_searching => patience,
             Peers::Parting => patience.min(GRACE),
             Peers::Answered | Peers::Gone => Duration::ZERO,
         });
