@@ -408,7 +408,14 @@ impl Host {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
-        self.data.set_shared(key, value, ttl).inspect(|_| self.pass_on())
+        let version = self.data.set_shared(key, value, ttl)?;
+        if !self.data.state.events.is_empty() {
+            self.pass_on();
+            // An import can have replaced a pack by an older one.
+            self.totals.pack_strays(&mut self.data);
+            self.pass_on();
+        }
+        Ok(version)
     }
 
     /// Deletes a shared key. Returns the version of this write, or `None` if the key has no value

@@ -89,7 +89,7 @@ impl Host {
 
     /// Tells the readers that messages of a member may be missing.
     pub fn report_gap(&mut self, member: &[u8]) {
-        self.messages.report_gap(member);
+        self.messages.report_gap(&self.data.state, member);
     }
 
     /// Sets whether the host's node has yet to become ready.

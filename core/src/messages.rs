@@ -325,9 +325,11 @@ impl Messages {
         }
     }
 
-    /// Gives every reader a gap.
-    pub(crate) fn report_gap(&mut self, sender: &[u8]) {
-        self.inbox.report(sender);
+    /// Gives every reader a gap, unless the sender goes on under another id.
+    pub(crate) fn report_gap(&mut self, view: &View, sender: &[u8]) {
+        if !self.inbox.has_moved(view, view.short(sender)) {
+            self.inbox.report(sender);
+        }
     }
 
     /// Handles a peer's message after its updates, with the senders that it names as gone.

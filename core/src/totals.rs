@@ -7,6 +7,7 @@
 mod clears;
 mod index;
 mod legacy;
+mod pace;
 mod packs;
 mod record;
 mod share;
@@ -20,7 +21,6 @@ use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::ops::Range;
 use core::time::Duration;
 
 use crate::config::{Limits, millis};
@@ -30,6 +30,7 @@ use crate::maps::copy::Replica;
 use crate::state::events::Event;
 use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
+use crate::totals::pace::Pace;
 use crate::totals::record::{Clear, Fact, GRACE_MS, Name, Reach, Record};
 use crate::totals::share::{Window, Writer};
 use crate::totals::shelf::PLACE_BITS;
@@ -43,9 +44,6 @@ use crate::wire::short::keyed_hash;
 /// The limit on shares is `state_bytes` divided by this. A share needs far fewer bytes, so the
 /// existing totals and other keys still have room at that limit.
 const BYTES_PER_SHARE: u64 = 512;
-
-/// The time between two upkeeps of the packs. It is random, so that usually one host does the work.
-const UPKEEP_MS: Range<u64> = 4_000..8_000;
 
 /// How much of a limit the totals use.
 #[derive(Clone, Copy, Debug)]
@@ -79,15 +77,19 @@ pub(crate) struct Totals {
     store: Store,
     /// The slot that the host's node has taken.
     slot: Option<u64>,
-    /// The elapsed time of the next upkeep.
-    upkeep_ms: u64,
+    pace: Pace,
     old_keys: legacy::OwnKeys,
 }
 
 // What the host passes on.
 impl Totals {
     pub(crate) fn new(view: &View) -> Self {
-        Totals { store: Store::new(view), slot: None, upkeep_ms: 0, old_keys: Default::default() }
+        Totals {
+            store: Store::new(view),
+            slot: None,
+            pace: Pace::default(),
+            old_keys: Default::default(),
+        }
     }
 
     /// Whether this part needs the events of a key.
@@ -99,12 +101,19 @@ impl Totals {
     pub(crate) fn on_event(&mut self, data: &mut Data, event: &Event) {
         match event {
             Event::SharedWrite { version, key, value } => {
-                self.store.read(&data.state, (key, value), *version);
+                if self.store.read(&data.state, (key, value), *version) {
+                    self.pace.on_arrival(&data.state);
+                }
             }
             Event::Advanced { copy, from, .. } => self.read_map(copy, *from),
             // Its first round must bring all records.
-            Event::Stranger => self.pack_strays(data),
-            Event::BrokenOff { .. } | Event::Returned | Event::Removed { .. } => {}
+            Event::Stranger
+                if !self.pace.is_busy(&data.state) && !visitors::has_prefix(data.state.id()) =>
+            {
+                self.pack_strays(data)
+            }
+            Event::Stranger | Event::BrokenOff { .. } | Event::Returned | Event::Removed { .. } => {
+            }
         }
     }
 
@@ -125,31 +134,32 @@ impl Totals {
         let Data { state, shared, .. } = data;
         let (now_ms, index) = (state.shared_now(), &mut self.store.index);
         index.review(now_ms, |start_ms, end_ms| shared.has_surely_passed(state, start_ms..end_ms));
-        index.strays.prune();
-        if state.elapsed_ms < self.upkeep_ms {
+        if !self.pace.take_upkeep(state) {
             return;
         }
-        let Range { start, end } = UPKEEP_MS;
-        let chance = keyed_hash(state.nonce, state.elapsed_ms, state.id());
-        self.upkeep_ms = state.elapsed_ms + start + chance % (end - start);
-        self.store.drop_expired(now_ms);
-        if !visitors::has_prefix(state.id()) {
-            // These writes fail if the host is full or cannot write. The next upkeep tries again.
-            let strays = self.store.index.strays.overdue();
-            if self.store.adopt(data, strays).is_ok() {
-                self.store.index.strays.on_packed();
-                self.old_keys.delete_due(data);
-            }
-            let _ = self.store.tidy(data);
+        self.store.drop_gone(state);
+        self.store.index.strays();
+        if visitors::has_prefix(state.id()) {
+            return;
         }
+        // These writes fail if the host is full or cannot write. The next upkeep tries again.
+        if self.pace.take_repair(state) {
+            let strays = self.store.index.strays().overdue();
+            if self.store.adopt(data, self.shelf(data), strays).is_ok() {
+                self.store.index.strays().on_packed();
+                if self.store.index.strays().all().is_empty() {
+                    self.old_keys.delete_due(data);
+                }
+            }
+        }
+        let _ = self.store.tidy(data, self.shelf(data), self.pace.patience_ms(&data.state));
     }
 
     /// Writes the records that are in no pack, without waiting for the upkeep.
     pub(crate) fn pack_strays(&mut self, data: &mut Data) {
-        let strays = self.store.index.strays.all();
-        if !strays.is_empty() && !visitors::has_prefix(data.state.id()) && !data.state.is_untimed()
-        {
-            let _ = self.store.adopt(data, strays);
+        let strays = self.store.index.strays().all();
+        if !strays.is_empty() && !data.state.is_untimed() {
+            let _ = self.store.adopt(data, self.shelf(data), strays);
         }
     }
 
@@ -199,6 +209,11 @@ impl Totals {
             }
         });
         let line = total.map_or(&[][..], |total| total.line(writer.slot, window));
+        if line.is_empty() {
+            // Further slots must not take the room of other keys either.
+            let [_, Room { limit, used, max }] = self.rooms(&data.state.config.limits);
+            limit.check(used + 1, 0, 2 * max)?;
+        }
         let shares = || line.iter().filter_map(|record| record.share().copied());
         let own = shares().find(|share| writer.owns(share));
         let share = own.or_else(|| writer.inherit(&Vec::from_iter(shares()), window, now_ms));
@@ -316,7 +331,7 @@ impl Totals {
     }
 }
 
-/// Makes a slot of a random number. It is never the common one.
+/// Makes a slot of a random number. All slots have the same number of digits.
 const fn slot_number(random: u64) -> u64 {
     (random | 1 << 63) >> PLACE_BITS
 }

@@ -148,3 +148,5 @@ def test_the_workers_of_a_directory_continue_its_slot_but_not_that_of_a_copy(clu
     assert [run("data") for _ in range(5)] == [(1, 1), (2, 2), (3, 2), (4, 2), (5, 2)]
     shutil.copytree(tmp_path / "data", tmp_path / "copy")
     assert run("copy") == (6, 3)
+    shutil.copytree(tmp_path / "copy", tmp_path / "data", dirs_exist_ok=True)
+    assert run("data") == (7, 4)

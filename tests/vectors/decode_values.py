@@ -169,7 +169,7 @@ def amount_of(line: list[Share]) -> int:
 def counting_windows(shares: list[Share], now: int) -> Iterator[Window]:
     ended = 0
     for window in sorted({share.window for share in shares if now < share.keep + GRACE}):
-        if window.stamp < ended:
+        if window.stamp < ended and all(it.turn for it in shares if it.window == window):
             continue
         if window.end <= now:
             ended = window.end

@@ -162,7 +162,7 @@ impl Inbox {
     }
 
     /// Whether the process of a map goes on under another id.
-    fn has_moved(&self, view: &View, short: ShortId) -> bool {
+    pub(super) fn has_moved(&self, view: &View, short: ShortId) -> bool {
         let origin = |short| view.message_sender(short).map(|sender| sender.origin);
         self.recent.get(&short).is_some_and(|former| {
             let mut later = self.recent.iter().filter(|(_, it)| it.generation > former.generation);

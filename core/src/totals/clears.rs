@@ -31,6 +31,11 @@ impl Clears {
         if reach == Reach::Name { &self.names } else { &self.prefixes }.get(name)?.clear()
     }
 
+    pub(super) fn owns(&self, record: &Arc<Record>, its_reach: Reach) -> bool {
+        let all = if its_reach == Reach::Name { &self.names } else { &self.prefixes };
+        all.get(&record.whole).is_some_and(|it| Arc::ptr_eq(it, record))
+    }
+
     /// Joins a clear with the known one of its name, and returns the result.
     pub(super) fn join(
         &mut self,

@@ -16,16 +16,20 @@ use crate::totals::share::Share;
 use crate::totals::strays::Strays;
 use crate::totals::total::{Tally, Total};
 
+/// A review looks this often at the records that have expired only by a doubtful clock.
+const RECHECK_MS: u64 = 10_000;
+
 #[derive(Debug)]
 pub(super) struct Index {
     totals: HashTable<Total>,
     hasher: KeyHasher,
     clears: Clears,
-    pub(super) strays: Strays,
+    strays: Strays,
     /// The weight of all shares.
     weight: usize,
     /// The number of totals that had ended at the last review, and are still kept.
     ended: usize,
+    ended_weight: usize,
     /// The time of the next review.
     due_ms: u64,
     /// Spare memory for a merge.
@@ -43,6 +47,7 @@ impl Index {
             strays,
             weight: 0,
             ended: 0,
+            ended_weight: 0,
             due_ms: u64::MAX,
             line,
             replaced,
@@ -54,9 +59,9 @@ impl Index {
         self.totals.len().saturating_sub(self.ended)
     }
 
-    /// The weight of all records.
+    /// Likewise, the weight of the records. A clear takes less room than a share.
     pub(super) const fn weight(&self) -> usize {
-        self.weight + self.clears.weight()
+        self.weight.saturating_sub(self.ended_weight) + self.clears.weight() / 2
     }
 
     pub(super) const fn clears(&self) -> &Clears {
@@ -65,6 +70,22 @@ impl Index {
 
     pub(super) fn get(&self, name: &[u8]) -> Option<&Total> {
         self.totals.find(self.hasher.hash_one(name), |total| total.name() == name)
+    }
+
+    /// Records that a pack with this record is gone.
+    pub(super) fn on_unpacked(&mut self, record: Arc<Record>) {
+        self.strays.note(record);
+    }
+
+    /// Brings the list of strays up to date, and returns it.
+    pub(super) fn strays(&mut self) -> &mut Strays {
+        let mut strays = core::mem::take(&mut self.strays);
+        strays.prune(|record| match record.fact {
+            Fact::Share(share) => self.get(&record.whole).is_some_and(|it| it.owns(record, &share)),
+            Fact::Clear(clear) => self.clears.owns(record, clear.reach),
+        });
+        self.strays = strays;
+        &mut self.strays
     }
 
     /// The totals that start with a prefix.
@@ -79,6 +100,9 @@ impl Index {
         fact: Fact,
         pack: Option<&mut Vec<Weak<Record>>>,
     ) {
+        if self.strays.is_full() {
+            self.strays();
+        }
         let records = match (self.clear_of(name, fact), fact) {
             (Some((whole, prefix_len, clear)), _) => slice::from_ref(self.clears.join(
                 Name { whole: &whole, prefix_len },
@@ -165,11 +189,12 @@ impl Index {
         let mut is_gone = |start_ms, end_ms, expiry_ms| {
             let is_gone = expiry_ms <= now_ms && has_expired(start_ms, expiry_ms);
             if !is_gone {
-                due_ms = due_ms.min(if now_ms < end_ms { end_ms } else { expiry_ms });
+                let next_ms = [end_ms, expiry_ms].into_iter().find(|at| now_ms < *at);
+                due_ms = due_ms.min(next_ms.unwrap_or(now_ms + RECHECK_MS));
             }
             is_gone
         };
-        self.ended = 0;
+        (self.ended, self.ended_weight) = (0, 0);
         self.totals.retain(|total| {
             let dropped = total
                 .drop_windows(|it| is_gone(it.window.start_ms, it.window.end_ms, it.expiry_ms()));
@@ -178,7 +203,10 @@ impl Index {
                 prolonged.extend(total.prolonged(now_ms));
             }
             let last = total.tallies().last();
-            self.ended += usize::from(last.is_some_and(|it| it.window.end_ms <= now_ms));
+            if last.is_some_and(|it| it.window.end_ms <= now_ms) {
+                self.ended += 1;
+                self.ended_weight += total.shares().len() * weight(total.name());
+            }
             last.is_some()
         });
         self.clears

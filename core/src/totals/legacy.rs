@@ -13,7 +13,7 @@ use crate::wire::entry::{Entry, Op};
 
 pub(super) const PACK: &[u8] = b"\"shares ";
 
-/// A host keeps an own key of this format for this long. Its share is in a pack by then.
+/// A host keeps an own key of this format for at least this long.
 const KEPT_MS: u64 = 60_000;
 
 /// Passes on each well-formed share of a pack.

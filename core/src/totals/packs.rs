@@ -6,8 +6,10 @@ use alloc::sync::{Arc, Weak};
 use alloc::vec::Vec;
 use core::hash::BuildHasher as _;
 
+use crate::shared::key::Withheld;
 use crate::state::view::View;
 use crate::totals::index::Index;
+use crate::totals::pace::IDLE_MS;
 use crate::totals::record::{Fact, Name, Record};
 use crate::totals::{legacy, text};
 
@@ -69,7 +71,7 @@ impl Pack {
     /// Tells the index that this pack is gone.
     fn release(self, index: &mut Index) {
         let records = self.records.into_iter().filter_map(|record| record.upgrade());
-        records.for_each(|record| index.strays.note(record));
+        records.for_each(|record| index.on_unpacked(record));
     }
 }
 
@@ -93,20 +95,20 @@ impl Packs {
     }
 
     /// Takes in a write of a shared key. One that has lost to another has no `version`, and still
-    /// brings its records.
+    /// brings its records. Returns whether the write is new.
     pub(super) fn read(
         &mut self,
         index: &mut Index,
         view: &View,
         (key, value): (&[u8], &[u8]),
         version: Option<u64>,
-    ) {
-        let Some((prefix, number)) = text::split_key(key) else { return };
+    ) -> bool {
+        let Some((prefix, number)) = text::split_key(key) else { return false };
         let hash = view.hasher.hash_one(value);
         let held = self.prefixes.get(prefix).and_then(|packs| packs.get(&number));
         // A host reads its own writes at once, and hears of them again when they are stored.
         if held.is_some_and(|held| Some(held.version) == version && held.hash == hash) {
-            return;
+            return false;
         }
         let version = version.filter(|it| held.is_none_or(|held| held.version <= *it));
         let mut pack = Pack {
@@ -133,12 +135,23 @@ impl Packs {
             None => self.prefixes.entry(prefix.into()).or_default().insert(number, pack),
         };
         old.into_iter().for_each(|old| old.release(index));
+        true
     }
 
-    /// Forgets the packs that have expired by `now_ms`, and whose records the index has dropped.
-    pub(super) fn drop_expired(&mut self, now_ms: u64) {
-        self.prefixes.retain(|_, packs| {
-            packs.retain(|_, pack| now_ms < pack.expiries_ms.1 || !pack.is_free());
+    /// Forgets the packs that have expired with all their records, and those that other keys with
+    /// a TTL have pushed out of the gossip.
+    pub(super) fn drop_gone(&mut self, index: &mut Index, view: &View) {
+        let now_ms = view.shared_now();
+        self.prefixes.retain(|prefix, packs| {
+            let is_gone = |number: &u64, pack: &mut Pack| match view
+                .shared_key(&text::key(prefix, *number))
+            {
+                _ if pack.expiries_ms.1 <= now_ms => pack.is_free(),
+                Some(held) => held.withheld == Some(Withheld::Displaced),
+                // A write shows only when a state file has it.
+                None => pack.since_ms + IDLE_MS <= view.elapsed_ms,
+            };
+            packs.extract_if(.., is_gone).for_each(|(_, pack)| pack.release(index));
             !packs.is_empty()
         });
     }

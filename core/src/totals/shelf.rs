@@ -14,7 +14,7 @@ use crate::shared::Precedence;
 use crate::totals::index::Index;
 use crate::totals::packs::{Pack, Packs};
 use crate::totals::record::{Fact, Record};
-use crate::totals::text::{self, PACK_OVERHEAD};
+use crate::totals::text;
 
 /// The number of a pack has its slot above these bits.
 pub(super) const PLACE_BITS: u32 = 16;
@@ -44,6 +44,18 @@ impl Draft {
         text::put(&mut self.value, name, fact);
         self.expiry_ms = self.expiry_ms.max(fact.expiry_ms());
     }
+
+    /// Adds a further record, if it fits.
+    fn add_within(&mut self, max_len: usize, name: &[u8], fact: &Fact) -> bool {
+        let (len, expiry_ms) = (self.value.len(), self.expiry_ms);
+        self.add(name, fact);
+        let fits = self.value.len() <= max_len;
+        if !fits {
+            self.value.truncate(len);
+            (self.value[len - 1], self.expiry_ms) = (b'"', expiry_ms);
+        }
+        fits
+    }
 }
 
 pub(super) struct Shelf<'a> {
@@ -55,7 +67,7 @@ pub(super) struct Shelf<'a> {
 }
 
 impl Shelf<'_> {
-    /// Writes a new fact. It takes the pack of the record that it `replaces`, if that is alone there.
+    /// Writes a new fact. It takes the pack of the record that it `replaces`, if that is alone.
     pub(super) fn put(
         &mut self,
         whole: &[u8],
@@ -123,11 +135,17 @@ impl Shelf<'_> {
 
     /// Merges packs if there are too many small ones. Returns the number for the next pack.
     fn make_room(&mut self) -> u64 {
-        let (next, small) = self.survey();
+        let ((mut next, mut small), half) = (self.survey(), self.half());
+        if small > MAX_SMALL_PACKS {
+            // A new process does not know which packs its predecessor has merged.
+            let mut packs = Vec::from_iter(self.packs().filter(|(_, it)| it.needed_len() < half));
+            packs.sort_unstable_by_key(|(number, it)| (it.count, *number));
+            packs.into_iter().for_each(|(_, pack)| pack.drop_duplicates());
+            (next, small) = self.survey();
+        }
         if small < MAX_SMALL_PACKS {
             return next;
         }
-        let half = self.half();
         let tier =
             |it: &Pack| it.needed_count().checked_ilog(TIER).filter(|_| it.needed_len() < half);
         let mut counts = [0; usize::BITS as usize];
@@ -164,10 +182,11 @@ impl Shelf<'_> {
         let (mut drafts, max_len) = (Vec::<Draft>::new(), 2 * self.half());
         for record in records {
             let name = &record.whole[self.prefix.len()..];
-            let fits = |it: &mut Draft| it.value.len() + 3 * name.len() + PACK_OVERHEAD <= max_len;
-            let mut draft = drafts.pop_if(fits).unwrap_or_default();
-            draft.add(name, &record.fact);
-            drafts.push(draft);
+            if !drafts.last_mut().is_some_and(|it| it.add_within(max_len, name, &record.fact)) {
+                let mut draft = Draft::default();
+                draft.add(name, &record.fact);
+                drafts.push(draft);
+            }
         }
         drafts.iter().try_for_each(|draft| {
             let number = self.survey().0;

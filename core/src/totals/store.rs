@@ -1,8 +1,8 @@
 //! Keeps each record in a pack, and the packs free of waste.
 //!
 //! A process writes its adds and clears to the [shelves](super::shelf) of its slot. Any host can do
-//! the upkeep, because the process of a slot may have gone for good. Hosts that do so at the same
-//! time write the same keys, so the state does not grow with their number.
+//! the upkeep, because the process of a slot may have gone for good. If several hosts adopt the
+//! same records, the next upkeep keeps only one copy.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -14,20 +14,15 @@ use crate::error::Error;
 use crate::shared::Precedence;
 use crate::state::view::View;
 use crate::totals::index::Index;
+use crate::totals::pace::IDLE_MS;
 use crate::totals::packs::{Pack, Packs};
 use crate::totals::record::{Fact, Name, Record};
 use crate::totals::shelf::{Draft, PLACE_BITS, Shelf, max_pack_len};
 use crate::totals::text::SUFFIX_LEN;
 use crate::wire::bounds::MAX_ID_BYTES;
 
-/// The slot to which all hosts move the records of others.
-const COMMON_SLOT: u64 = 0;
-
 /// A process has shelves for this many prefixes. Its further totals go to the empty prefix.
 const MAX_PREFIXES: usize = 16;
-
-/// The upkeep leaves a pack to its writer for this long.
-const IDLE_MS: u64 = 3_000;
 
 /// A pack up to this size is rewritten for a single expired record.
 const CHEAP_BYTES: usize = 8 << 10;
@@ -55,8 +50,13 @@ impl Store {
         }
     }
 
-    pub(super) fn read(&mut self, view: &View, write: (&[u8], &[u8]), version: Option<u64>) {
-        self.packs.read(&mut self.index, view, write, version);
+    pub(super) fn read(
+        &mut self,
+        view: &View,
+        write: (&[u8], &[u8]),
+        version: Option<u64>,
+    ) -> bool {
+        self.packs.read(&mut self.index, view, write, version)
     }
 
     pub(super) fn read_all(&mut self, view: &View) {
@@ -91,13 +91,14 @@ impl Store {
             draft.add(&record.whole[prefix.len()..], &record.fact);
         }
         draft.add(&name.whole[prefix.len()..], &clear);
-        Some(self.shelf(data, prefix, COMMON_SLOT).write(number, &draft, Precedence::Now))
+        Some(self.shelf(data, prefix, number >> PLACE_BITS).write(number, &draft, Precedence::Now))
     }
 
-    /// Writes records to the common shelves, unless they have expired.
+    /// Writes records to the shelves of `slot`, unless they have expired.
     pub(super) fn adopt(
         &mut self,
         data: &mut Data,
+        slot: u64,
         records: Vec<Arc<Record>>,
     ) -> Result<(), Error> {
         let (mut shelves, now_ms) = (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
@@ -107,21 +108,28 @@ impl Store {
         for record in records {
             shelves.entry(self.prefix_for(record.name()).into()).or_default().push(record);
         }
-        let put = |(prefix, all): (Box<_>, _)| self.shelf(data, &prefix, COMMON_SLOT).put_all(all);
+        let put = |(prefix, all): (Box<_>, _)| self.shelf(data, &prefix, slot).put_all(all);
         shelves.into_iter().try_for_each(put)
     }
 
-    pub(super) fn drop_expired(&mut self, now_ms: u64) {
-        self.packs.drop_expired(now_ms);
+    pub(super) fn drop_gone(&mut self, view: &View) {
+        self.packs.drop_gone(&mut self.index, view);
     }
 
-    /// Rewrites the packs that have much waste, and merges abandoned ones.
-    pub(super) fn tidy(&mut self, data: &mut Data) -> Result<(), Error> {
+    /// Rewrites the packs that have much waste, and moves abandoned ones to `slot`. Only an expired
+    /// record lets it touch a pack that is younger than `patience_ms`.
+    pub(super) fn tidy(
+        &mut self,
+        data: &mut Data,
+        slot: u64,
+        patience_ms: u64,
+    ) -> Result<(), Error> {
         let (now_ms, elapsed_ms) = (data.state.shared_now(), data.state.elapsed_ms);
         let half = max_pack_len(&data.state.config.limits) / 2;
         // An expired pack may be live by the clocks of the others.
         let mut idle = Vec::from_iter(self.packs.iter().filter(|(.., it)| {
-            !it.is_legacy && now_ms < it.expiries_ms.1 && it.since_ms + IDLE_MS <= elapsed_ms
+            let idle_ms = if it.expiries_ms.0 <= now_ms { IDLE_MS } else { patience_ms };
+            !it.is_legacy && now_ms < it.expiries_ms.1 && it.since_ms + idle_ms <= elapsed_ms
         }));
         idle.iter_mut().for_each(|(.., pack)| pack.prune());
         // All hosts keep a duplicate in the larger pack.
@@ -132,7 +140,7 @@ impl Store {
             if is_wasteful(pack, now_ms) {
                 pack.drop_duplicates();
                 wasteful.push((prefix.into(), number));
-            } else if is_old && pack.len < half && number >> PLACE_BITS != COMMON_SLOT {
+            } else if is_old && pack.len < half && number >> PLACE_BITS != slot {
                 abandoned.push((prefix.into(), number));
             }
         }
@@ -142,7 +150,7 @@ impl Store {
             for place in &abandoned {
                 records.extend(self.at(place).iter().flat_map(|pack| pack.records()));
             }
-            self.adopt(data, records)?;
+            self.adopt(data, slot, records)?;
             abandoned.iter().try_for_each(|place| self.rewrite(data, place))?;
         }
         Ok(())
@@ -154,7 +162,11 @@ impl Store {
         let (Some(pack), mut draft) = (self.at(place), Draft::default()) else { return Ok(()) };
         pack.drop_duplicates();
         pack.records().for_each(|it| draft.add(&it.whole[place.0.len()..], &it.fact));
-        self.shelf(data, &place.0, COMMON_SLOT).write(place.1, &draft, Precedence::Yielding)
+        self.shelf(data, &place.0, place.1 >> PLACE_BITS).write(
+            place.1,
+            &draft,
+            Precedence::Yielding,
+        )
     }
 
     fn at(&mut self, (prefix, number): &Place) -> Option<&mut Pack> {

@@ -8,26 +8,26 @@ use alloc::vec::Vec;
 
 use crate::totals::record::Record;
 
-/// Beside the index, only this type owns a record for long.
 #[derive(Debug, Default)]
 pub(super) struct Strays {
     /// Each record, and whether the last call of [`overdue`](Strays::overdue) has seen it.
     all: Vec<(Arc<Record>, bool)>,
-    /// The outdated records that a stray has replaced, since and before the last upkeep. Their packs
-    /// must stay until the stray is in one.
+    /// The outdated records that a stray has replaced, since and before the last repair. Their
+    /// packs must stay until the stray is in one.
     replaced: [Vec<Arc<Record>>; 2],
 }
 
 impl Strays {
-    /// Lists a record, unless it is in a pack or is listed already.
+    /// Lists a record, unless it is in a pack. It may be listed already.
     pub(super) fn note(&mut self, record: Arc<Record>) {
-        if is_stray(&record) {
-            if self.all.len() == self.all.capacity() {
-                self.prune();
-                self.all.reserve(self.all.len());
-            }
+        if Arc::weak_count(&record) == 0 {
             self.all.push((record, false));
         }
+    }
+
+    /// Whether the list should be pruned before it grows.
+    pub(super) const fn is_full(&self) -> bool {
+        self.all.len() == self.all.capacity() && !self.all.is_empty()
     }
 
     pub(super) fn keep_replaced(&mut self, records: impl Iterator<Item = Arc<Record>>) {
@@ -40,27 +40,21 @@ impl Strays {
     }
 
     /// Forgets the records that are outdated, or in a pack again.
-    pub(super) fn prune(&mut self) {
-        self.all.retain(|(record, _)| is_stray(record));
+    pub(super) fn prune(&mut self, is_newest: impl Fn(&Arc<Record>) -> bool) {
+        self.all.retain(|(record, _)| Arc::weak_count(record) == 0 && is_newest(record));
+        self.all.reserve(self.all.len());
         self.all.shrink_to(4 * self.all.len());
     }
 
-    pub(super) fn all(&mut self) -> Vec<Arc<Record>> {
-        self.prune();
+    pub(super) fn all(&self) -> Vec<Arc<Record>> {
         self.all.iter().map(|(record, _)| record.clone()).collect()
     }
 
     /// Returns the records that were strays at the last call too.
     pub(super) fn overdue(&mut self) -> Vec<Arc<Record>> {
-        self.prune();
         let old = |(it, is_old): &mut (Arc<Record>, bool)| {
             core::mem::replace(is_old, true).then(|| it.clone())
         };
         self.all.iter_mut().filter_map(old).collect()
     }
-}
-
-/// Whether the index and the caller own the record, and no pack points to it.
-fn is_stray(record: &Arc<Record>) -> bool {
-    Arc::strong_count(record) == 2 && Arc::weak_count(record) == 0
 }

@@ -10,9 +10,9 @@ use crate::totals::share::{Adds, Base, Share, Window};
 pub(super) const SUFFIX_LEN: usize = 17;
 
 /// An upper bound for the bytes of a pack with one record, beside three for each byte of its name.
-pub(super) const PACK_OVERHEAD: usize = 248;
+const PACK_OVERHEAD: usize = 248;
 
-pub(super) const PACK: &[u8] = b"\"totals ";
+const PACK: &[u8] = b"\"totals ";
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
 
 /// A quick test that the key of every pack passes.

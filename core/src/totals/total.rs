@@ -24,6 +24,8 @@ pub(super) struct Tally {
     pub(super) keep_ms: u64,
     amount: i128,
     lines: usize,
+    /// A writer of the first format cannot see newer windows, and goes on adding after their ends.
+    is_legacy: bool,
 }
 
 impl Tally {
@@ -63,6 +65,10 @@ impl Total {
         &self.shares[self.find((slot, Some(window)))]
     }
 
+    pub(super) fn owns(&self, record: &Arc<Record>, its_share: &Share) -> bool {
+        self.shares[self.find(its_share.line())].iter().any(|it| Arc::ptr_eq(it, record))
+    }
+
     fn find(&self, line: (u64, Option<Window>)) -> Range<usize> {
         let line_of = |it: &Record| it.share().map(Share::line);
         let start = self.shares.partition_point(|it| line_of(it) < Some(line));
@@ -73,9 +79,10 @@ impl Total {
     /// A window whose stamp is below the end of another has raced with that, and ends with it.
     pub(super) fn sum(&self, now_ms: u64) -> Sum {
         let (mut sum, mut ended_ms) = (Sum::default(), 0);
-        for Tally { window, amount, .. } in self.tallies.iter().filter(|it| now_ms < it.expiry_ms())
+        for Tally { window, amount, is_legacy, .. } in
+            self.tallies.iter().filter(|it| now_ms < it.expiry_ms())
         {
-            if window.stamp < ended_ms {
+            if window.stamp < ended_ms && !is_legacy {
                 sum.over_ms = window.end_ms;
             } else if window.end_ms <= now_ms {
                 (ended_ms, sum.over_ms) = (window.end_ms, window.end_ms);
@@ -93,6 +100,7 @@ impl Total {
         let mut firsts: Vec<(&Tally, u64)> = Vec::new();
         for tally in self.tallies.iter().filter(|it| now_ms < it.expiry_ms()) {
             match firsts.iter_mut().find(|(first, _)| tally.window.stamp < first.window.end_ms) {
+                Some(_) if tally.is_legacy => {}
                 Some((_, needed_ms)) => *needed_ms = tally.keep_ms.max(*needed_ms),
                 None => firsts.push((tally, 0)),
             }
@@ -149,10 +157,11 @@ impl Total {
     fn count(&mut self, old: Option<(Window, i128)>, line: &[Share]) {
         let (window, tallies) = (line[0].window, &mut self.tallies);
         let at = tallies.binary_search_by_key(&window, |it| it.window).unwrap_or_else(|at| {
-            tallies.insert(at, Tally { window, keep_ms: 0, amount: 0, lines: 0 });
+            tallies.insert(at, Tally { window, keep_ms: 0, amount: 0, lines: 0, is_legacy: false });
             at
         });
         let tally = &mut tallies[at];
+        tally.is_legacy |= line[0].turn == 0;
         tally.keep_ms = line.iter().map(|it| it.keep_ms).fold(tally.keep_ms, u64::max);
         (tally.amount, tally.lines) = (tally.amount + share::amount(line), tally.lines + 1);
         if let Some((window, amount)) = old

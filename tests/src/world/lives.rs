@@ -113,10 +113,10 @@ pub fn settle(world: &mut World, _: usize) {
     if world.machines[0].spec.gossiper_budget.is_some() {
         gossipers::converge(world);
     }
-    // The upkeep of totals waits for up to 16 seconds before it repairs anything.
+    // The upkeep of totals waits for up to 26 seconds before it repairs anything.
     for _ in (0..10).filter(|_| has_totals) {
         world.all_rounds(BUDGET);
-        world.advance(2_000);
+        world.advance(4_000);
     }
     for pass in 1.. {
         world.all().for_each(|at| detect_failures(world, at));

@@ -101,7 +101,8 @@ fn a_deleted_pack_is_written_again() {
     sync(&mut a, &mut b);
     let key = b.view().shared_entries()[0].key.to_vec();
     b.delete_shared(&key).expect("a host that can write");
-    assert_eq!(get(&newcomer("c", &mut b, 0)), 7);
+    wait(&mut b, 1..11);
+    assert_eq!(get(&newcomer("c", &mut b, 11)), 7);
 }
 
 #[test]
@@ -227,8 +228,10 @@ fn past_a_limit_only_new_totals_are_refused() {
         (0..140).for_each(|key| assert!(b.set(&[key], b"").is_ok(), "own keys have their room"));
         wait(&mut b, 1..63);
         assert_eq!(b.add_to_total(b"", b"new", 1, MINUTE), Ok(1));
+        a.clear_total(b"", &[0]).expect("a host that can write");
+        assert_eq!(a.add_to_total(b"", b"new", 1, MINUTE), Ok(1));
         a.clear_totals(b"").expect("a host that can write");
-        assert_eq!(a.room_of_totals().map(|it| it.used), [0, 1]);
+        assert_eq!(a.room_of_totals().map(|it| it.used), [0, 0]);
     }
     let mut a = host("a");
     assert_eq!(limit(a.add_to_total(b"", b"new", 1, Duration::from_micros(999))), Limit::Ttl);
@@ -321,7 +324,7 @@ fn a_survivor_frees_the_ended_and_the_cleared_totals_of_a_pack() {
     assert_eq!(past.total_names(b"hits/").len(), 1_500);
     past.clear_totals(b"hits/").expect("a host that can write");
     sync(&mut past, &mut b);
-    wait(&mut b, 75..90);
+    wait(&mut b, 75..95);
     assert!(pack_bytes(&b) < 100, "{}", pack_bytes(&b));
 }
 
@@ -387,19 +390,101 @@ fn a_newcomer_gets_all_that_the_survivors_have_counted() {
             hosts.iter_mut().for_each(|host| tick(host, second));
         }
         let counted = hosts.each_ref().map(|host| totals(host, NAMES));
+        let mut changes = 0;
         let [first, others @ ..] = &mut hosts;
-        for second in 60..120 {
+        for second in 60..180 {
             tick(first, second);
+            if second == 150 {
+                changes = first.shared_change_count();
+            }
             for other in &mut *others {
                 tick(other, second);
                 sync(first, other);
             }
         }
-        let new = totals(&newcomer("new", first, 120), NAMES);
+        assert_eq!(first.shared_change_count(), changes, "the hosts come to rest, seed {seed}");
+        let new = totals(&newcomer("new", first, 180), NAMES);
         assert!(hosts.iter().all(|host| totals(host, NAMES) == new), "seed {seed}");
         for (name, total) in new.into_iter().enumerate() {
             let seen = counted.iter().map(|it| it[name]).max().filter(|_| seed % 2 == 0);
             assert!((seen.unwrap_or(added[name])..=added[name]).contains(&total), "seed {seed}");
         }
     }
+}
+
+#[test]
+fn hosts_on_a_slow_link_write_little_more_than_their_adds() {
+    let mut rng = fastrand::Rng::with_seed(1);
+    let mut hosts = Vec::from_iter((0..10).map(|at| host(&format!("{at}"))));
+    for second in 0..150 {
+        for at in 0..10 {
+            tick(&mut hosts[at], second);
+            if second < 60 {
+                add_to(&mut hosts[at], rng.usize(..200), HOUR);
+            }
+            if let Ok([a, b]) = hosts.get_disjoint_mut([at, rng.usize(..10)]) {
+                gossip(a, b, 1200);
+            }
+        }
+    }
+    assert!(hosts.iter().all(|host| totals(host, 200).iter().sum::<i64>() == 600));
+    let writes: u64 = hosts.iter().map(Host::shared_write_count).sum();
+    assert!(writes < 1_200, "{writes}");
+}
+
+#[test]
+fn a_pack_that_other_keys_displace_is_written_again() {
+    let mut a = host("a");
+    add(&mut a, 7);
+    tick(&mut a, 1);
+    for key in 0..66_000_u32 {
+        a.set_shared(&key.to_be_bytes(), b"", Some(HOUR)).expect("room for a key");
+    }
+    wait(&mut a, 2..20);
+    assert_eq!(get(&newcomer("b", &mut a, 20)), 7);
+}
+
+#[test]
+fn further_slots_leave_room_for_other_keys_also_with_small_values() {
+    let limits = Limits { state_bytes: 512 * 512, value_bytes: 512, ..Limits::default() };
+    let mut a = start("a", 1, 0, limits);
+    for slot in 1..3 {
+        a.set_slot(slot << 32);
+        (0..512).for_each(|name| _ = add_to(&mut a, name, HOUR));
+    }
+    a.set_slot(3 << 32);
+    assert_eq!(limit(a.add_to_total(b"hits/", b"1", 1, HOUR)), Limit::Shares);
+    assert!(a.shared_write_count() < 2_000 && a.set_shared(b"key", &[0; 500], None).is_ok());
+}
+
+#[test]
+fn a_window_of_the_first_format_outlasts_an_earlier_one_that_its_writer_cannot_see() {
+    let (mut old, mut new, start_ms) = (host("a"), host("b"), (START + 30) * 1000);
+    add(&mut new, 1);
+    let value = share(&format!("5 {start_ms} 1 100 {} 0", start_ms + 60_000));
+    old.set(&share_key(b"hits/alice", 1), &value).expect("a short value");
+    sync(&mut new, &mut old);
+    wait(&mut new, 1..61);
+    assert_eq!(add(&mut new, 10), 110);
+}
+
+#[test]
+fn an_import_of_older_packs_takes_nothing_back_even_if_the_host_then_dies() {
+    let mut a = host("a");
+    add(&mut a, 100);
+    let backup = a.view().clone();
+    add(&mut a, 800);
+    for pack in backup.shared_entries() {
+        a.set_shared(pack.key, pack.value.unwrap_or_default(), Some(MINUTE)).expect("room");
+    }
+    let a = Host::restore(&a.snapshot(), process("a", 2), Config::default()).expect("a snapshot");
+    assert_eq!(get(&a), 900);
+}
+
+#[test]
+fn the_totals_that_have_ended_during_a_long_stop_count_towards_no_limit() {
+    let mut a = host("a");
+    add(&mut a, 1);
+    tick(&mut a, 86_400);
+    assert_eq!(a.room_of_totals().map(|it| it.used), [0, 0]);
 }

@@ -163,7 +163,7 @@ fn the_state_does_not_grow_with_the_survivors() {
     let key = world.view(1).shared_entries()[0].key.to_vec();
     world[1].delete_shared(&key).expect("a host that can write");
     world.all_rounds(1 << 16);
-    (0..20).for_each(|_| world.advance(1000));
+    (0..30).for_each(|_| world.advance(1000));
     lives::settle(world, 0);
     assert_eq!(world.view(1).shared_len(), 1);
 }

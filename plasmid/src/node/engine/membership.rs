@@ -34,6 +34,8 @@ pub(super) struct Membership {
     scan_at: Duration,
     /// The failed members on whose machines no member is up.
     cut_off: BTreeSet<Vec<u8>>,
+    /// Those that have stayed failed when their machine came back.
+    ended: BTreeSet<Vec<u8>>,
 }
 
 impl Membership {
@@ -59,6 +61,7 @@ impl Membership {
             scanned: 0,
             scan_at: Duration::ZERO,
             cut_off: BTreeSet::new(),
+            ended: BTreeSet::new(),
         };
         card.map_or(Ok(false), |card| this.update_card(card))?;
         Ok(this)
@@ -116,13 +119,16 @@ impl Membership {
     /// Reports a gap for each failed member whose machine is back. Behind a partition, it can have
     /// sent messages after its failure.
     fn follow_machines(&mut self) -> Result<(), Error> {
-        let Membership { roster, host, cut_off, .. } = self;
-        let before = std::mem::take(cut_off);
+        let Membership { roster, host, cut_off, ended, .. } = self;
+        let (before, ended_before) = (std::mem::take(cut_off), std::mem::take(ended));
         let up = LazyCell::new(|| BTreeSet::from_iter(roster.up().map(|it| it.card.place.machine)));
         for member in roster.members().iter().filter(|it| it.state == MemberState::Failed) {
-            if !member.is_sibling && !up.contains(&member.card.place.machine) {
+            if ended_before.contains(&member.id) {
+                ended.insert(member.id.clone());
+            } else if !member.is_sibling && !up.contains(&member.card.place.machine) {
                 cut_off.insert(member.id.clone());
             } else if before.contains(&member.id) {
+                ended.insert(member.id.clone());
                 host.lock().write(|host| host.report_gap(&member.id))?;
             }
         }

@@ -309,3 +309,20 @@ fn a_message_that_has_waited_for_a_paused_node_stays_old() {
     cluster.advance(15 * SECOND);
     assert_eq!([&mut first, &mut late].map(|it| read(it).iter().find_map(number)), [Some(0), None]);
 }
+
+#[test]
+fn a_dead_member_gives_no_gap_for_each_later_script_of_its_machine() {
+    let mut cluster = fleet(1);
+    (8..11).for_each(|at| _ = cluster.close_node(at));
+    cluster.exit(11);
+    let run_script = |cluster: &mut Cluster| {
+        cluster.advance(20 * SECOND);
+        cluster.start(8);
+        cluster.advance(2 * SECOND);
+        cluster.close_node(8);
+    };
+    run_script(&mut cluster);
+    let mut reader = subscribe(&cluster, 1);
+    run_script(&mut cluster);
+    assert_eq!(numbers(&cluster, &mut reader, &[]).len(), 0);
+}

@@ -41,12 +41,12 @@ impl Slot {
         Slot::lock(file, &path, host).or_else(|| fs::remove_file(path).ok().and(None))
     }
 
-    /// A copy of the file is another slot, because the copied directory can lack adds. So can the
+    /// A copied or restored file is another slot, because its directory can lack adds. So can the
     /// original after a power cut, and a cloned disk can run on many machines.
     fn lock(file: HeldFile, path: &Path, host: &Lock) -> Option<Slot> {
         file.try_lock().ok()?;
         let it = file.metadata().ok()?;
-        let facts = (path.file_name(), files::identity(&it), it.created().ok(), files::boot_id());
+        let facts = (path.file_name(), files::identity(&it), files::changed(&it), files::boot_id());
         host.write(|host| host.set_slot(cluster_hash(format!("{facts:?}").as_bytes()))).ok()?;
         Some(Slot { _file: file })
     }

@@ -152,6 +152,10 @@ pub(crate) const fn identity(_: &Metadata) -> Option<[u64; 2]> {
     None
 }
 
+pub(crate) fn changed(file: &Metadata) -> impl std::fmt::Debug {
+    (file.created().ok(), file.modified().ok())
+}
+
 pub(crate) const fn boot_id() -> Option<String> {
     None
 }

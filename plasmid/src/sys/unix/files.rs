@@ -217,6 +217,11 @@ pub(crate) fn identity(file: &Metadata) -> Option<[u64; 2]> {
     Some([file.dev(), file.ino()])
 }
 
+/// The time of the last change of a file, which a restore cannot set.
+pub(crate) fn changed(file: &Metadata) -> impl std::fmt::Debug {
+    (file.ctime(), file.ctime_nsec())
+}
+
 /// A text that changes each time the machine starts, if the system tells one.
 pub(crate) fn boot_id() -> Option<String> {
     std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()
