@@ -559,7 +559,8 @@ impl Host {
         amount: i64,
         ttl: Duration,
     ) -> Result<i64, Error> {
-        let result = self.totals.add(&mut self.data, prefix, name, amount, ttl);
+        let result =
+            self.totals.add(&mut self.data, (prefix, name), amount, ttl, self.is_searching);
         self.pass_on();
         result
     }

@@ -27,12 +27,14 @@ use crate::config::{Limits, millis};
 use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::maps::copy::Replica;
+use crate::maps::member_state::MemberState;
+use crate::maps::status::Status;
 use crate::state::events::Event;
 use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
 use crate::totals::pace::Pace;
 use crate::totals::record::{Clear, Fact, GRACE_MS, Name, Reach, Record};
-use crate::totals::share::{Window, Writer};
+use crate::totals::share::{Base, Share, Window, Writer};
 use crate::totals::shelf::PLACE_BITS;
 use crate::totals::store::Store;
 use crate::totals::text::SUFFIX_LEN;
@@ -182,10 +184,10 @@ impl Totals {
     pub(crate) fn add(
         &mut self,
         data: &mut Data,
-        prefix: &[u8],
-        name: &[u8],
+        (prefix, name): (&[u8], &[u8]),
         amount: i64,
         ttl: Duration,
+        is_searching: bool,
     ) -> Result<i64, Error> {
         Limit::Ttl.check(millis(ttl), 1, u64::MAX)?;
         if data.state.is_untimed() {
@@ -216,10 +218,17 @@ impl Totals {
         }
         let shares = || line.iter().filter_map(|record| record.share().copied());
         let own = shares().find(|share| writer.owns(share));
-        let share = own.or_else(|| writer.inherit(&Vec::from_iter(shares()), window, now_ms));
+        let inherit = || writer.inherit(&Vec::from_iter(shares()), window, now_ms);
+        let share = if line.len() > usize::from(own.is_some()) && is_up_to_date(data, is_searching)
+        {
+            inherit()
+        } else {
+            own.or_else(|| Some(Share { base: Base::default(), ..inherit()? }))
+        };
         let share = share.and_then(|share| share.plus(amount)).ok_or(Error::Overflow)?;
         let value = narrow(sum.value + i128::from(amount))?;
-        let replaces = if let [only] = line { Some(Arc::as_ptr(only)) } else { None };
+        let is_replaced = |it: &Share| it.turn == share.turn || it.turn < share.base.until;
+        let replaces = line.iter().rfind(|it| it.share().is_some_and(is_replaced)).map(Arc::as_ptr);
         let name = Name { whole: &whole, prefix_len: prefix.len() };
         self.store.put(data, self.shelf(data), (name, Fact::Share(share)), replaces).map(|()| value)
     }
@@ -329,6 +338,16 @@ impl Totals {
         Limit::KeyBytes.check((name.len() + SUFFIX_LEN) as u64, 0, limits.key_bytes)?;
         self.rooms(limits).iter().try_for_each(|it| it.limit.check(it.used + 1, 0, it.max))
     }
+}
+
+/// Whether no member can have adds of this slot that the host lacks. Only then may a share replace
+/// the earlier ones. A state file can be an old backup, which only its peers can tell.
+fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
+    let has_heard = || !is_searching && data.own.acks.all(&data.state).next().is_some();
+    let is_in_reach =
+        |it: &Replica| matches!(it.extras.member_state, MemberState::Alive | MemberState::Stopped);
+    let mut members = data.state.others().filter(|(_, it)| it.status == Status::Present);
+    data.sinks.storage() == Storage::None || members.all(|(_, it)| is_in_reach(it) && has_heard())
 }
 
 /// Makes a slot of a random number. All slots have the same number of digits.

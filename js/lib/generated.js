@@ -104,6 +104,10 @@
  * @property {number} ownKeys
  * @property {number} memberKeys
  * @property {number} sharedKeys
+ * @property {number} totals
+ * @property {number} shares
+ * @property {number} maxTotals
+ * @property {number} maxShares
  * @property {number} memoryBytes
  * @property {number} peers
  * @property {number} siblingsWithoutRing

@@ -19,7 +19,7 @@ from limits.util import parse
 
 import plasmid
 from plasmid._adapters.extras import OLDEST
-from plasmid.limits import PlasmidStorage
+from plasmid.limits import AsyncPlasmidStorage, PlasmidStorage
 
 PACKAGES = [(extra, *package) for extra in OLDEST for package in OLDEST[extra].items()]
 
@@ -132,9 +132,10 @@ def test_a_raised_signal_keeps_its_effect_and_closes_the_node_if_it_is_fatal(
 @pytest.mark.parametrize(
     "strategy", sorted({"fixed-window", "sliding-window-counter"} & set(ASYNC_STRATEGIES))
 )
-async def test_the_storage_has_an_async_form(cluster, strategy):
+async def test_the_storage_has_an_async_form(cluster: str, strategy: str) -> None:
     storage = storage_from_string(f"async+plasmid://{cluster}")
-    limiter, limit = ASYNC_STRATEGIES[strategy](storage), parse("2/year")
+    assert isinstance(storage, AsyncPlasmidStorage)
+    limiter, limit = ASYNC_STRATEGIES[strategy](storage), parse("2/year")  # type: ignore[abstract]
     assert [await limiter.hit(limit, "alice") for _ in range(3)] == [True, True, False]
     assert (await limiter.get_window_stats(limit, "alice")).remaining == 0
     await limiter.clear(limit, "alice")

@@ -115,7 +115,9 @@ def test_the_storage_refuses_what_it_cannot_do(storage: PlasmidStorage) -> None:
         storage.incr("key", 0)
 
 
-def test_at_the_limit_a_process_counts_new_clients_alone(cluster, caplog):
+def test_at_the_limit_a_process_counts_new_clients_alone(
+    cluster: str, caplog: pytest.LogCaptureFixture
+) -> None:
     storage = PlasmidStorage(f"plasmid://{cluster}", keys_per_participant=8)
     limiter, limit = FixedWindowRateLimiter(storage), parse("3/day")
     for _ in range(2):
@@ -130,7 +132,7 @@ def test_at_the_limit_a_process_counts_new_clients_alone(cluster, caplog):
     storage.close()
 
 
-def test_a_node_reports_totals_before_their_limit(cluster):
+def test_a_node_reports_totals_before_their_limit(cluster: str) -> None:
     with plasmid.Node(cluster, keys_per_participant=16) as node:
         for name in range(13):
             assert node.report()["problems"] == []
@@ -139,8 +141,10 @@ def test_a_node_reports_totals_before_their_limit(cluster):
         assert [node.stats()[it] for it in ("totals", "shares", "max_totals")] == [13, 13, 14]
 
 
-def test_the_workers_of_a_directory_continue_its_slot_but_not_that_of_a_copy(cluster, tmp_path):
-    def run(directory):
+def test_the_workers_of_a_directory_continue_its_slot_but_not_that_of_a_copy(
+    cluster: str, tmp_path: Path
+) -> None:
+    def run(directory: str) -> tuple[int, int]:
         with plasmid.Node(cluster, data_dir=tmp_path / directory) as node:
             return node.totals("hits/").add("alice", 1, DAY * 1000), node.stats()["shares"]
 

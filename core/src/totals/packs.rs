@@ -151,7 +151,10 @@ impl Packs {
                 // A write shows only when a state file has it.
                 None => pack.since_ms + IDLE_MS <= view.elapsed_ms,
             };
-            packs.extract_if(.., is_gone).for_each(|(_, pack)| pack.release(index));
+            let gone = Vec::from_iter(
+                packs.iter_mut().filter_map(|(at, it)| is_gone(at, it).then_some(*at)),
+            );
+            gone.iter().filter_map(|at| packs.remove(at)).for_each(|pack| pack.release(index));
             !packs.is_empty()
         });
     }

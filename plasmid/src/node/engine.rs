@@ -205,7 +205,8 @@ impl Engine {
         let card = Card { accepts_pushes: true, phase: Phase::Starting, ..card };
         let card =
             Card { named_ports: addresses.named_ports(), mapped: Some(Mapped::Nothing), ..card };
-        let slot = setup.place.slot(&card.addresses).filter(|_| !host.node_parts().has_data_dir());
+        let slot =
+            setup.place.slot(port, &card.addresses).filter(|_| !host.node_parts().has_data_dir());
         let membership = Membership::new(host.clone(), setup.place, is_member.then_some(card))?;
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;

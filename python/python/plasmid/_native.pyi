@@ -1548,6 +1548,8 @@ class Totals(Generic[T]):
         """Return the names of all totals, sorted."""
     def clear(self, name: _Key) -> None:
         """End a total now, on all members. An add that races with this may count or not."""
+    def clear_all(self) -> None:
+        """End all totals with this prefix. That takes one write, however many they are."""
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
 
 @final

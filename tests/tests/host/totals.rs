@@ -392,9 +392,9 @@ fn a_newcomer_gets_all_that_the_survivors_have_counted() {
         let counted = hosts.each_ref().map(|host| totals(host, NAMES));
         let mut changes = 0;
         let [first, others @ ..] = &mut hosts;
-        for second in 60..180 {
+        for second in 60..300 {
             tick(first, second);
-            if second == 150 {
+            if second == 240 {
                 changes = first.shared_change_count();
             }
             for other in &mut *others {
@@ -403,7 +403,7 @@ fn a_newcomer_gets_all_that_the_survivors_have_counted() {
             }
         }
         assert_eq!(first.shared_change_count(), changes, "the hosts come to rest, seed {seed}");
-        let new = totals(&newcomer("new", first, 180), NAMES);
+        let new = totals(&newcomer("new", first, 300), NAMES);
         assert!(hosts.iter().all(|host| totals(host, NAMES) == new), "seed {seed}");
         for (name, total) in new.into_iter().enumerate() {
             let seen = counted.iter().map(|it| it[name]).max().filter(|_| seed % 2 == 0);

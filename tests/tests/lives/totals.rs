@@ -7,7 +7,7 @@ use plasmid_tests::reader::Reader;
 use plasmid_tests::world::checkers::TotalRule::{Agreed, Clears, Ends, Freed, Lasts, Once, Small};
 use plasmid_tests::world::checkers::{TotalRule, Totals};
 use plasmid_tests::world::totals::{self, add_to};
-use plasmid_tests::world::{Call, Storage, World, lives};
+use plasmid_tests::world::{Call, Source, Storage, World, lives, steps};
 
 use super::cluster;
 use super::search::{
@@ -269,4 +269,25 @@ fn a_successor_whose_clock_is_a_little_behind_hands_its_adds_over() {
     add_to(world, 0, "alice", DAY);
     lives::replace(world, 0);
     lives::settle(world, 0);
+}
+
+#[test]
+fn an_old_file_takes_no_add_back_even_if_its_host_restarts_while_it_is_cut_off() {
+    let world = &mut cluster(Totals::new(TOTALS.rules), 2, |spec| spec.storage = Storage::Durable);
+    add_to(world, 0, "alice", DAY);
+    let backup = world.machines[0].disk.contents().expect("a file");
+    add_to(world, 0, "alice", DAY);
+    lives::settle(world, 0);
+    steps::crash(world, 0);
+    world.machines[0].disk.put(backup);
+    world.restart(0, Source::OlderFile);
+    for _ in 0..3 {
+        lives::reboot(world, 0);
+        add_to(world, 0, "alice", DAY);
+    }
+    lives::settle(world, 0);
+    add_to(world, 0, "alice", DAY);
+    let read =
+        |host: &plasmid_core::Host| (host.total(b"hits/", b"alice"), host.room_of_totals()[1].used);
+    assert_eq!(world.machines[0].host.read(read), (Ok(0b0101_0101_0101), 1));
 }

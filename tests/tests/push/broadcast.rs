@@ -69,6 +69,6 @@ fn a_share_counts_even_if_it_follows_a_gap() {
         writer.add_to_total(b"", name, 1, Duration::from_secs(60)).expect("room for a share");
         next(&mut broadcast, &mut writer).1
     });
-    assert!(apply(&mut reader, &first) && !apply(&mut reader, &last));
+    assert!(apply(&mut reader, &first) && apply(&mut reader, &last));
     assert_eq!(reader.total(b"", b"x"), Ok(2));
 }

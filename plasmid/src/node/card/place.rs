@@ -49,9 +49,9 @@ impl Place {
     }
 
     /// The slot of totals for a node that listens here. Only one process at a time can do so.
-    pub(crate) fn slot(&self, addresses: &[SocketAddr]) -> Option<u64> {
+    pub(crate) fn slot(&self, port: Option<u16>, addresses: &[SocketAddr]) -> Option<u64> {
         let machine = self.machine.filter(|_| !self.is_guessed)?;
-        Some(short_id(0, format!("{machine} {}", addresses.first()?).as_bytes()))
+        Some(short_id(0, format!("{machine} {} {:?}", port?, addresses.first()).as_bytes()))
     }
 
     /// The member's option `zone`.

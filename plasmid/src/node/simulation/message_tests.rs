@@ -313,8 +313,8 @@ fn a_message_that_has_waited_for_a_paused_node_stays_old() {
 #[test]
 fn a_dead_member_gives_no_gap_for_each_later_script_of_its_machine() {
     let mut cluster = fleet(1);
-    (8..11).for_each(|at| _ = cluster.close_node(at));
-    cluster.exit(11);
+    (8..10).for_each(|at| _ = cluster.close_node(at));
+    cluster.exit(10);
     let run_script = |cluster: &mut Cluster| {
         cluster.advance(20 * SECOND);
         cluster.start(8);

@@ -152,7 +152,7 @@ impl Oracle for Broadcasts {
     }
 }
 
-/// Every node counts every add.
+/// Every node counts every add, and none that is cleared.
 #[derive(Default)]
 pub(super) struct Adds(i64);
 
@@ -160,9 +160,16 @@ impl Oracle for Adds {
     fn write(&mut self, cluster: &mut Cluster, at: usize) {
         host(cluster, at).totals("hits/").add("a", 1, 3_000 * SECOND).expect("an open host");
         self.0 += 1;
+        let cleared = host(cluster, at).totals("cleared/");
+        cleared.add("a", 1, 3_000 * SECOND).expect("an open host");
+        if self.0 % 2 == 0 { cleared.clear("a") } else { cleared.clear_all() }
+            .expect("an open host");
     }
 
     fn problem(&mut self, cluster: &Cluster, at: usize) -> Option<String> {
+        if host(cluster, at).totals("cleared/").get("a") != Ok(0) {
+            return Some("a cleared total is back".into());
+        }
         let total = host(cluster, at).totals("hits/").get("a").expect("an open host");
         (total != self.0).then(|| format!("the total is {total}, not {}", self.0))
     }
