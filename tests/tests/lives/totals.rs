@@ -275,6 +275,7 @@ fn a_successor_whose_clock_is_a_little_behind_hands_its_adds_over() {
 fn an_old_file_takes_no_add_back_even_if_its_host_restarts_while_it_is_cut_off() {
     let world = &mut cluster(Totals::new(TOTALS.rules), 2, |spec| spec.storage = Storage::Durable);
     add_to(world, 0, "alice", DAY);
+    lives::settle(world, 0);
     let backup = world.machines[0].disk.contents().expect("a file");
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
