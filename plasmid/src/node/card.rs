@@ -84,6 +84,8 @@ pub(crate) struct Card {
     /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,
     pub(crate) place: Place,
+    /// The generation of the first of its siblings, which names their slots of totals.
+    pub(crate) founder: Option<u64>,
     pub(crate) liveness: Lines,
     pub(crate) phase: Phase,
     pub(crate) is_fetching: bool,
@@ -107,6 +109,7 @@ impl Card {
                     card.named_ports.extend(ports.iter().flat_map(|port| port.parse::<u16>()));
                 }
                 ["mapped", word] => card.mapped = Mapped::parse(word),
+                ["founder", generation] => card.founder = generation.parse().ok(),
                 ["push"] => card.accepts_pushes = true,
                 ["stopped"] => card.is_stopped = true,
                 ["limit", name, value] => {
@@ -155,6 +158,7 @@ impl Card {
             let _ = writeln!(text, "limit {name} {value}");
         }
         self.place.encode(&mut text);
+        text.extend(self.founder.map(|generation| format!("founder {generation}\n")));
         self.liveness.encode(&mut text, MAX_BYTES);
         text.into_bytes()
     }

@@ -205,12 +205,15 @@ impl Engine {
         let card = Card { accepts_pushes: true, phase: Phase::Starting, ..card };
         let card =
             Card { named_ports: addresses.named_ports(), mapped: Some(Mapped::Nothing), ..card };
-        let slot =
-            setup.place.slot(port, &card.addresses).filter(|_| !host.node_parts().has_data_dir());
-        let membership = Membership::new(host.clone(), setup.place, is_member.then_some(card))?;
+        let listener = setup
+            .place
+            .listener(port, &card.addresses)
+            .filter(|_| !host.node_parts().has_data_dir());
+        let membership =
+            Membership::new(host.clone(), setup.place, listener, is_member.then_some(card))?;
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
-        let search = Search::new(&host, slot)?;
+        let search = Search::new(&host)?;
         let mut status = Status { progress: search.progress(), ..Status::default() };
         (status.addresses, status.problems.data_dir) = (addresses.list(), setup.data_problems);
         let scan = (setup.local_ports, if is_member { port.unwrap_or(u16::MAX) } else { 0 });

@@ -48,8 +48,8 @@ impl Place {
         self.machine.map(|number| format!("{number:012x}"))
     }
 
-    /// The slot of totals for a node that listens here. Only one process at a time can do so.
-    pub(crate) fn slot(&self, port: Option<u16>, addresses: &[SocketAddr]) -> Option<u64> {
+    /// A number for a listener on this machine, which no other running process has.
+    pub(crate) fn listener(&self, port: Option<u16>, addresses: &[SocketAddr]) -> Option<u64> {
         let machine = self.machine.filter(|_| !self.is_guessed)?;
         Some(short_id(0, format!("{machine} {} {:?}", port?, addresses.first()).as_bytes()))
     }

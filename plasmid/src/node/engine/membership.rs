@@ -4,6 +4,7 @@
 pub(super) mod identity;
 pub(super) mod position;
 pub(super) mod roster;
+mod slot;
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -18,6 +19,7 @@ use crate::node::card::place::Place;
 use crate::node::engine::io::{Setback, ignore_nonfatal};
 use crate::node::engine::links::Links;
 use crate::node::engine::membership::roster::Roster;
+use crate::node::engine::membership::slot::Slot;
 use crate::node::engine::times::{GIVE_UP, scan_delay};
 use crate::node::limits;
 
@@ -26,6 +28,7 @@ pub(super) struct Membership {
     host: Host,
     roster: Roster,
     place: Place,
+    slot: Slot,
     /// The card that this node has published. A visitor has none, because a card would make it a
     /// member. A host with a file shows the card after the next sync.
     card: Option<Card>,
@@ -40,7 +43,12 @@ pub(super) struct Membership {
 
 impl Membership {
     /// Publishes the first `card`, if there is one.
-    pub(super) fn new(host: Host, place: Place, card: Option<Card>) -> Result<Self, Error> {
+    pub(super) fn new(
+        host: Host,
+        place: Place,
+        listener: Option<u64>,
+        card: Option<Card>,
+    ) -> Result<Self, Error> {
         // Rejoin if the file is from a node that left the cluster.
         let status = host.read(|host| host.participant(host.id()).map(|own| own.status()))?;
         if status != Some(plasmid_core::Status::Present) {
@@ -57,6 +65,7 @@ impl Membership {
             host,
             roster,
             place,
+            slot: Slot::new(listener),
             card: empty,
             scanned: 0,
             scan_at: Duration::ZERO,
@@ -162,6 +171,7 @@ impl Membership {
         // A node that takes no calls ranks last anyway.
         card.is_impaired &= !card.addresses.is_empty();
         self.learn_place(links);
+        card.founder = self.slot.follow(&self.host, &self.roster, links)?;
         ignore_nonfatal(self.update_card(card))
     }
 

@@ -173,3 +173,31 @@ fn restored(snapshot: &[u8], like: &crate::host::Host) -> plasmid_core::Host {
     let process = plasmid_core::Process { generation: 1, nonce: 1, seed: 1 };
     plasmid_core::Host::restore(snapshot, process, config).expect("a snapshot")
 }
+
+#[test]
+fn workers_that_have_all_ended_lose_no_adds_that_only_a_cut_off_machine_has() {
+    let mut cluster = Cluster::switched_off(3, 2, 1);
+    cluster.network.records = Some(vec![0, 1, 2]);
+    cluster.nodes.iter_mut().for_each(|node| node.disk = None);
+    (0..6).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    let add_and_wait = |cluster: &mut Cluster, amount| {
+        let total = add(cluster, 3, amount);
+        cluster.advance(5 * SECOND);
+        total
+    };
+    add_and_wait(&mut cluster, 1);
+    cluster.network.machines[2].partition = 1;
+    cluster.advance(60 * SECOND);
+    add_and_wait(&mut cluster, 2);
+    (2..4).for_each(|at| cluster.exit(at));
+    cluster.network.machines[1].partition = 1;
+    start_until_ready(&mut cluster, 2);
+    for (amount, total) in [(4, 5), (8, 13)] {
+        start_until_ready(&mut cluster, 3);
+        assert_eq!(add_and_wait(&mut cluster, amount), total);
+    }
+    cluster.network.heal();
+    cluster.advance(60 * SECOND);
+    assert_eq!([0, 3, 4].map(|at| totals(&mut cluster, at).get("a")), [const { Ok(15) }; 3]);
+}

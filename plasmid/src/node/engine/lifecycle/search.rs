@@ -49,18 +49,16 @@ pub(crate) struct Search {
     /// The settled members whose whole state this node has received, with their phases.
     synced: BTreeMap<Vec<u8>, Phase>,
     download: Option<LinkId>,
-    /// The slot of totals that the node takes when a sibling has brought it the state.
-    slot: Option<u64>,
     /// The last time at which a part of a large state has arrived, and the id of its sender.
     part: Option<(Duration, Vec<u8>)>,
 }
 
 impl Search {
-    pub(crate) fn new(host: &Host, slot: Option<u64>) -> Result<Self, Error> {
+    pub(crate) fn new(host: &Host) -> Result<Self, Error> {
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
         host.lock().write(|host| host.set_searching(true))?;
         let progress = Progress { has_state, ..Progress::default() };
-        Ok(Search { phase: Phase::Starting, progress, slot, ..Search::default() })
+        Ok(Search { phase: Phase::Starting, progress, ..Search::default() })
     }
 
     pub(crate) const fn phase(&self) -> Phase {
@@ -160,9 +158,6 @@ impl Search {
         // A visitor has no state of its own.
         let Some(peer) = link.member() else { return };
         self.progress.has_met_peer = true;
-        if let Some(slot) = self.slot.take_if(|_| link.ends.is_local()) {
-            let _ = cx.host.lock().write(|host| host.set_slot(slot));
-        }
         if link.is_outbound() && link.rounds() == 1 {
             self.part.take_if(|_| self.download == Some(link.id));
             // The scan of the ports then skips those of the members that this peer knows.
