@@ -188,7 +188,8 @@ fn workers_that_have_all_ended_lose_no_adds_that_only_a_cut_off_machine_has() {
     };
     add_and_wait(&mut cluster, 1);
     cluster.network.machines[2].partition = 1;
-    cluster.advance(60 * SECOND);
+    // No old connection may deliver the next add later.
+    (2..4).for_each(|at| start_until_ready(&mut cluster, at));
     add_and_wait(&mut cluster, 2);
     (2..4).for_each(|at| cluster.exit(at));
     cluster.network.machines[1].partition = 1;
