@@ -178,7 +178,6 @@ fn restored(snapshot: &[u8], like: &crate::host::Host) -> plasmid_core::Host {
 fn workers_that_have_all_ended_lose_no_adds_that_only_a_cut_off_machine_has() {
     let mut cluster = Cluster::switched_off(3, 2, 1);
     cluster.network.records = Some(vec![0, 1, 2]);
-    cluster.nodes.iter_mut().for_each(|node| node.disk = None);
     (0..6).for_each(|at| cluster.start(at));
     let mut cluster = cluster.settle();
     let add_and_wait = |cluster: &mut Cluster, amount| {
@@ -188,6 +187,7 @@ fn workers_that_have_all_ended_lose_no_adds_that_only_a_cut_off_machine_has() {
     };
     add_and_wait(&mut cluster, 1);
     cluster.network.machines[2].partition = 1;
+    (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
     // No old connection may deliver the next add later.
     (2..4).for_each(|at| start_until_ready(&mut cluster, at));
     add_and_wait(&mut cluster, 2);
