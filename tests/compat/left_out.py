@@ -21,9 +21,6 @@ PYTHON = {
         "does not wait for the thread of the log, so it sometimes fails with the release itself"
     ),
     "test_recordings.py": BYTES,
-    "test_totals.py::test_totals_convert_their_arguments_and_list_their_names": (
-        "pins that shares are own keys, which no backup has. Today's version checks the rest"
-    ),
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
     "test_host.py::test_hosts_without_a_seed_choose_at_random": BYTES + " (these have a sketch)",
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
