@@ -275,9 +275,9 @@ impl Totals {
             old.extend(legacy::cleared(record));
         }
         let Some(ended) = ended.map(Arc::as_ptr) else { return Ok(()) };
-        Limit::Version.check(clear.before.max(clear.keep_ms), 0, MAX_VERSION)?;
+        Limit::Version.check(clear.before, 0, MAX_VERSION)?;
         let known = self.store.index.clears().get(&whole, reach).unwrap_or(clear);
-        clear.keep_ms = clear.keep_ms.max(known.keep_ms);
+        clear.keep_ms = clear.keep_ms.max(known.keep_ms).min(MAX_VERSION);
         let new = (Name { whole: &whole, prefix_len: prefix.len() }, Fact::Clear(clear));
         match self.store.put(data, self.shelf(data), new, Some(ended)) {
             Err(full @ Error::Limit { .. }) => {
