@@ -28,6 +28,7 @@ func (h *Host) Initiate(buffer []byte) ([]byte, error) {
 //
 // If again is true, the peer has more updates, so start another round with it at once.
 func (h *Host) Receive(message, buffer []byte) (answer []byte, again bool, err error) {
+	defer h.logWarnings()
 	var length C.size_t
 	var more C.uint32_t
 	err = h.callAlone(func(host *C.plasmid_host) status {

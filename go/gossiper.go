@@ -104,6 +104,7 @@ func (g *Gossiper) callAt(
 	if ms < 0 {
 		return invalid("the time is before 1970: %v", now)
 	}
+	defer g.host.logWarnings()
 	return g.call(func(it *C.plasmid_gossiper) status { return function(it, C.uint64_t(ms)) })
 }
 
@@ -116,8 +117,8 @@ func (g *Gossiper) AddSeed(address string) error {
 
 // Receive handles a datagram from the address sender. Pass [time.Now], and call Transmit next.
 //
-// Anybody can send a datagram, so an invalid one is no error. The host counts it, and prints a
-// warning to standard error at most once a minute.
+// Anybody can send a datagram, so an invalid one is no error. The host counts it, and logs a
+// warning to [Options.Logger] at most once a minute.
 func (g *Gossiper) Receive(datagram []byte, sender string, now time.Time) error {
 	return g.callAt(now, func(gossiper *C.plasmid_gossiper, ms C.uint64_t) status {
 		return C.plasmid_gossiper_receive(

@@ -65,6 +65,7 @@ func createHost(
 		C.plasmid_host_free(handle)
 		return nil, err
 	}
+	C.plasmid_host_keep_warnings(handle)
 	return adopt(handle, nil, options.Logger), nil
 }
 
@@ -104,6 +105,7 @@ func (r *resources) close(isForgotten bool) (err error) {
 			err = r.node.close()
 		} else {
 			err = check(&r.host, C.plasmid_host_close(r.host))
+			r.logKeptWarnings()
 		}
 		r.watcher.stop()
 		if r.node != nil {
@@ -119,14 +121,6 @@ func (r *resources) free() {
 		r.warn("the garbage collector could not close a host: " + err.Error())
 	}
 	C.plasmid_host_free(r.host)
-}
-
-func (r *resources) warn(text string) {
-	logger := r.logger
-	if logger == nil {
-		logger = slog.Default()
-	}
-	logger.Warn("plasmid: "+text, "id", r.id())
 }
 
 // id is empty if a failed call has broken the host.
@@ -191,6 +185,7 @@ func (h *Host) Tick(now time.Time) error {
 	if ms < 0 {
 		return invalid("the time of a tick is before 1970: %v", now)
 	}
+	defer h.logWarnings()
 	return h.call(func(host *C.plasmid_host) status {
 		return C.plasmid_host_tick(host, C.uint64_t(ms))
 	})

@@ -66,8 +66,8 @@ type Options struct {
 	// fields above. An unknown name is an error.
 	More map[string]string
 
-	// Logger receives the events of a node as warnings. The default is [slog.Default]. Its handler
-	// must not close the node.
+	// Logger receives the warnings of a node or a host. The default is [slog.Default]. Its handler
+	// must not close that node or host.
 	Logger *slog.Logger
 }
 

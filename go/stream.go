@@ -137,6 +137,7 @@ func (s *Stream) Transmit(buffer []byte) (int, error) {
 // Receive processes bytes from the connection, in chunks of any size. After an error, close the
 // connection.
 func (s *Stream) Receive(chunk []byte) error {
+	defer s.host.logWarnings()
 	return s.call(func(stream *C.plasmid_stream) status {
 		return C.plasmid_stream_receive(stream, data(chunk), size(chunk))
 	}, func(exchange *C.plasmid_exchange) status {

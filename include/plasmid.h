@@ -2373,7 +2373,7 @@ plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
  * milliseconds. Call `plasmid_gossiper_transmit` next.
  *
  * Anybody can send a datagram, so an invalid one is no error. The host counts it among its refused
- * messages, and prints a warning to standard error at most once a minute.
+ * messages, and warns at most once a minute. See `plasmid_host_keep_warnings`.
  *
  * Errors:
  * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
@@ -3144,6 +3144,28 @@ plasmid_status plasmid_config_set_max_change_records(plasmid_config *config,
 /*
  * ---- Monitoring ---------------------------------------------------------------------------------
  */
+
+/**
+ * Make the host keep its warnings for `plasmid_host_take_warning`, instead of printing them to
+ * standard error. This includes the warnings of its gossiper, streams and exchanges. Call it right
+ * after you have created the host.
+ */
+PLASMID_API plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
+
+/**
+ * Take the next warning that the host has kept. A warning is about messages that the host has
+ * ignored, or about shared writes that a wrong time may have cost. Access `*text` with
+ * `plasmid_bytes_data`, and free it with `plasmid_bytes_free`, even on failure.
+ *
+ * Take all warnings about once a second, and after `plasmid_host_close`. They do not pile up: the
+ * host has at most one of each kind a minute.
+ *
+ * Errors:
+ * - `PLASMID_NOT_FOUND`: there is no warning. The host of a node never has one, because its
+ *   warnings go to `plasmid_node_event`.
+ * - `PLASMID_CONFLICT`: the host was inherited through a fork.
+ */
+PLASMID_API plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
 
 /**
  * Get the number of received messages that revealed another process using this host's id.

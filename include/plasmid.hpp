@@ -1809,6 +1809,22 @@ class Host {
   /// The generation of the host's own participant.
   [[nodiscard]] std::uint64_t generation() const { return number(plasmid_host_generation); }
 
+  /// Keep the host's warnings for take_warning(), instead of printing them to standard error.
+  void keep_warnings() { check(plasmid_host_keep_warnings(handle())); }
+
+  /// Take the next warning that the host has kept. Take all of them about once a second, and after
+  /// close(). The host of a node has none, because they go to Node::event.
+  [[nodiscard]] std::optional<std::string> take_warning() {
+    plasmid_bytes* made = nullptr;
+    const auto status = plasmid_host_take_warning(handle(), &made);
+    const detail::Owned<plasmid_bytes, plasmid_bytes_free> bytes(made);
+    if (status == PLASMID_NOT_FOUND) return std::nullopt;
+    check(status);
+    plasmid_slice text;
+    detail::check(plasmid_bytes_data(made, &text), made);
+    return detail::string(text);
+  }
+
   /// The number of received messages that revealed another process using this host's id.
   [[nodiscard]] std::uint64_t conflicts() const { return number(plasmid_host_conflicts); }
 
@@ -1999,7 +2015,7 @@ class Gossiper {
   }
 
   /// Handle a datagram from the address `sender`, and call transmit() next. An invalid datagram is
-  /// no error. The host counts it, and prints a warning at most once a minute.
+  /// no error. The host counts it, and warns at most once a minute. See Host::keep_warnings.
   void receive(Data datagram, View sender, Clock::time_point now = Clock::now()) {
     check(plasmid_gossiper_receive(handle(), datagram.data(), datagram.size(), sender.data(),
                                    sender.size(), detail::unix_ms(now)));

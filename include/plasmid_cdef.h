@@ -678,6 +678,8 @@ plasmid_status plasmid_config_set_max_shared_keys(plasmid_config *config,
                                                   uint64_t limit);
 plasmid_status plasmid_config_set_max_change_records(plasmid_config *config,
                                                      uint64_t limit);
+plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
+plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
 plasmid_status plasmid_host_conflicts(const plasmid_host *host, uint64_t *count);
 plasmid_status plasmid_host_skipped(const plasmid_host *host, uint64_t *count);
 plasmid_status plasmid_host_forgotten(const plasmid_host *host, uint64_t *count);

@@ -148,7 +148,7 @@ pub unsafe extern "C" fn plasmid_gossiper_add_seed(
 /// milliseconds. Call `plasmid_gossiper_transmit` next.
 ///
 /// Anybody can send a datagram, so an invalid one is no error. The host counts it among its refused
-/// messages, and prints a warning to standard error at most once a minute.
+/// messages, and warns at most once a minute. See `plasmid_host_keep_warnings`.
 ///
 /// Errors:
 /// - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.

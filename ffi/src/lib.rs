@@ -51,6 +51,7 @@ mod stream;
 mod sys;
 mod totals;
 mod version;
+mod warnings;
 mod write;
 
 pub use allocating::*;
@@ -87,4 +88,5 @@ pub use status::*;
 pub use stream::*;
 pub use totals::*;
 pub use version::*;
+pub use warnings::*;
 pub use write::*;

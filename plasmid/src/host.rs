@@ -46,7 +46,7 @@ struct Inner {
     is_closed: AtomicBool,
     /// Set while a node hands over its state, before it closes the host.
     refuses_writes: AtomicBool,
-    /// Whether a node or a language binding takes the host's warnings.
+    /// Whether a node or the program takes the host's warnings.
     keeps_warnings: AtomicBool,
     waiters: Waiters,
     receipts: Mutex<Receipts>,

@@ -222,6 +222,12 @@ static void check_files(void) {
   plasmid_config_free(config);
 }
 
+static void check_warnings(void) {
+  INVALID(plasmid_host_keep_warnings(NULL));
+  FAILS(bytes, plasmid_host_take_warning(NULL, &created));
+  INVALID(plasmid_host_take_warning(host, NULL));
+}
+
 int main(void) {
   OK(plasmid_host_new(BYTES("host"), NULL, &host));
   memset(out, 'x', sizeof out);
@@ -233,6 +239,7 @@ int main(void) {
   check_news();
   check_snapshots();
   check_files();
+  check_warnings();
 
   // No output was written, nothing has changed, and the host is still usable.
   CHECK(len == 77 && number == 77 && flag == 77);

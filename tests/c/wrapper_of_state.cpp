@@ -384,6 +384,15 @@ void totals() {
   CHECK(hits.get("alice") == 0);
 }
 
+void warnings() {
+  plasmid::Host host("a");
+  host.keep_warnings();
+  host.shared().set("sale", "on");
+  host.tick();
+  CHECK(host.take_warning().value_or("").find("before its first tick") != std::string::npos);
+  CHECK(!host.take_warning());
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -401,6 +410,7 @@ int main(int argc, char** argv) {
   live_views();
   messages();
   totals();
+  warnings();
   durable(argc > 1 ? argv[1] : ".");
   return 0;
 }

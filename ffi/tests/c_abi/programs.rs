@@ -15,7 +15,7 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 40] = [
+const PROGRAMS: [(&str, Language); 41] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -51,6 +51,7 @@ const PROGRAMS: [(&str, Language); 40] = [
     ("tests/c/stream.c", C99),
     ("tests/c/threads.c", C11),
     ("tests/c/uninterrupted.c", C99),
+    ("tests/c/warnings.c", C99),
     ("tests/c/writes.c", C99),
     ("tests/c/wrapper.cpp", CPP17),
     ("tests/c/wrapper_of_node.cpp", CPP17),

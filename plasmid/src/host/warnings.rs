@@ -1,15 +1,45 @@
-//! The warnings of a host about shared writes that it may have lost.
+//! The warnings of a host about ignored messages, and about shared writes that it may have lost.
 
 use std::sync::atomic::Ordering;
 
+use crate::error::Error;
 use crate::host::{Host, Inner};
 use crate::sys;
 
 impl Host {
-    /// Stops the host from reporting its warnings itself, because the caller will take them.
-    #[doc(hidden)]
+    /// Makes the host keep its warnings for [`take_warning`](Host::take_warning). Otherwise a host
+    /// without a node prints them to standard error. With the feature `node`, it prefers the crate
+    /// `log`, if a logger is set.
     pub fn keep_warnings(&self) {
         self.inner.keeps_warnings.store(true, Ordering::Relaxed);
+    }
+
+    /// Takes the next warning that the host has [kept](Host::keep_warnings). A warning is about
+    /// messages that the host has ignored, or about shared writes that a wrong time may have cost.
+    ///
+    /// Call this until it returns `None`, about once a second and after [`close`](Host::close).
+    /// Warnings do not pile up: the host has at most one of each kind a minute. The host of a node
+    /// has none, because they are the node's events.
+    ///
+    /// ```
+    /// # use plasmid::{Config, Host};
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let host = Host::new("a", Config::default())?;
+    /// host.keep_warnings();
+    /// host.shared().set("sale", "on")?; // a mistake, because the host has no time yet
+    /// host.tick()?;
+    /// assert!(host.take_warning()?.is_some_and(|text| text.contains("before its first tick")));
+    /// assert_eq!(host.take_warning()?, None);
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Forked`] and [`Error::Panicked`].
+    pub fn take_warning(&self) -> Result<Option<String>, Error> {
+        self.check_process()?;
+        self.lock().write(|host| if host.has_node() { None } else { host.take_lost_writes() })
     }
 
     /// Returns the new warning of a host without a node. It stays for the next call if the host is

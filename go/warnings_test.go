@@ -1,0 +1,41 @@
+package plasmid_test
+
+import (
+	"testing"
+	"time"
+
+	"plasmid"
+)
+
+func TestAHostLogsItsWarnings(t *testing.T) {
+	peer := newHost(t, "peer")
+	buffer := make([]byte, plasmid.DatagramBytes)
+	calls := map[string]func(*plasmid.Host) error{
+		"tick":  func(host *plasmid.Host) error { return host.Tick(time.Now()) },
+		"close": (*plasmid.Host).Close,
+		"datagram": func(host *plasmid.Host) error {
+			_, _, err := host.Receive(must(peer.Initiate(buffer)), buffer)
+			return err
+		},
+		"stream": func(host *plasmid.Host) error {
+			length := must(must(peer.NewStream(plasmid.SyncOptions{})).Transmit(buffer))
+			return must(host.NewExchange(plasmid.ServeOptions{})).Receive(buffer[:length])
+		},
+		"gossiper": func(host *plasmid.Host) error {
+			gossiper := must(host.NewGossiper(plasmid.GossiperOptions{Address: "here"}))
+			// The junk causes a second warning, which must not hide the first.
+			return gossiper.Receive([]byte("junk"), "there", time.Now())
+		},
+	}
+	for name, call := range calls {
+		t.Run(name, func(t *testing.T) {
+			var log journal
+			host := must(plasmid.NewHost(plasmid.Options{ID: "a", Logger: log.logger()}))
+			defer host.Close()
+			must(host.Shared().SetTTL("sale", []byte("on"), time.Minute))
+			succeeds(t, call(host))
+			equal(t, log.count("before its first tick"), 1)
+			equal(t, log.count("dropped a datagram") == 1, name == "gossiper")
+		})
+	}
+}

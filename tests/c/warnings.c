@@ -1,0 +1,97 @@
+// A host's warnings go either to standard error or to the program.
+
+#define _POSIX_C_SOURCE 200809L
+
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "arguments.h"
+#include "hosts.h"
+
+static uint64_t now;
+
+static void write_before_a_tick(plasmid_host *host) {
+  OK(plasmid_shared_set(host, BYTES("sale"), BYTES("on"), NULL));
+  OK(plasmid_host_tick(host, now));
+}
+
+static void close_without_a_tick(plasmid_host *host) {
+  OK(plasmid_shared_set_expiring(host, BYTES("sale"), BYTES("on"), 1000, NULL));
+  OK(plasmid_host_close(host));
+}
+
+static void gossip_without_a_tick(plasmid_host *host) {
+  plasmid_host *peer = host_of("b", NULL);
+  OK(plasmid_shared_set_expiring(host, BYTES("sale"), BYTES("on"), 1000, NULL));
+  exchange(host, peer);
+  plasmid_host_free(peer);
+}
+
+static void receive_junk(plasmid_host *host) {
+  plasmid_gossiper *gossiper = NULL;
+  OK(plasmid_gossiper_new(host, BYTES("here"), NULL, &gossiper));
+  OK(plasmid_gossiper_receive(gossiper, BYTES("junk"), BYTES("there"), now));
+  plasmid_gossiper_free(gossiper);
+}
+
+// Return what `mistake` writes to standard error.
+static const char *printed_by(void (*mistake)(plasmid_host *), plasmid_host *host) {
+  FILE *file = tmpfile();
+  const int original = dup(STDERR_FILENO);
+  CHECK(file && dup2(fileno(file), STDERR_FILENO) >= 0);
+  mistake(host);
+  CHECK(dup2(original, STDERR_FILENO) >= 0);
+  close(original);
+  rewind(file);
+  out[fread(out, 1, sizeof out - 1, file)] = 0;
+  fclose(file);
+  return out;
+}
+
+static const char *take(plasmid_host *host) {
+  plasmid_bytes *bytes = NULL;
+  plasmid_slice text;
+  OK(plasmid_host_take_warning(host, &bytes));
+  OK(plasmid_bytes_data(bytes, &text));
+  snprintf(out, sizeof out, "%.*s", (int)text.len, text.data);
+  plasmid_bytes_free(bytes);
+  return out;
+}
+
+static void warns(void (*mistake)(plasmid_host *), const char *words) {
+  plasmid_host *printing = host_of("a", NULL), *keeping = host_of("a", NULL);
+  CHECK(strstr(printed_by(mistake, printing), words));
+  FAILS_WITH(PLASMID_NOT_FOUND, bytes, plasmid_host_take_warning(printing, &created));
+
+  OK(plasmid_host_keep_warnings(keeping));
+  CHECK(strlen(printed_by(mistake, keeping)) == 0);
+  // A failed call does not use up the warning.
+  INVALID(plasmid_host_take_warning(keeping, NULL));
+  CHECK(strstr(take(keeping), words));
+  FAILS_WITH(PLASMID_NOT_FOUND, bytes, plasmid_host_take_warning(keeping, &created));
+  plasmid_host_free(printing);
+  plasmid_host_free(keeping);
+}
+
+static void a_child_takes_no_warning(void) {
+  plasmid_host *host = host_of("a", NULL);
+  int status;
+  if (fork() == 0) {
+    FAILS_WITH(PLASMID_CONFLICT, bytes, plasmid_host_take_warning(host, &created));
+    plasmid_host_free(host);
+    _exit(0);
+  }
+  CHECK(wait(&status) > 0 && status == 0);
+  plasmid_host_free(host);
+}
+
+int main(void) {
+  now = (uint64_t)time(NULL) * 1000;
+  warns(write_before_a_tick, "before its first tick");
+  warns(close_without_a_tick, "before its first tick");
+  warns(gossip_without_a_tick, "before its first tick");
+  warns(receive_junk, "dropped a datagram");
+  a_child_takes_no_warning();
+  return 0;
+}
