@@ -1,25 +1,25 @@
 // plasmid for C++17: header-only RAII wrappers around plasmid.h. This is a complete program:
 //
-//   // Publishes its load, and prints all writes in its cluster until SIGINT or SIGTERM.
-//   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
-//
-//   #include <csignal>
 //   #include <iostream>
 //   #include <plasmid.hpp>
 //
-//   int main(int argc, char** argv) {
-//     plasmid::Node node(argc > 1 ? argv[1] : "shop");  // its destructor leaves the cluster
-//     static auto changes = node.host().watch();
-//     for (int number : {SIGINT, SIGTERM}) std::signal(number, [](int) { changes.stop(); });
+//   int main() {
+//     plasmid::Host a("a"), b("b");
+//     a.set("color", "red");
+//     b.set("shape", "round");
 //
-//     node.host().set("load", "17");                            // only this node writes this key
-//     if (argc > 2) node.host().shared().set("sale", argv[2]);  // every node may write this key
+//     // One round: a starts, and the hosts answer each other until there is no answer. In a real
+//     // program, the messages cross a network.
+//     auto message = a.initiate();
+//     for (auto* to = &b; !message.empty(); to = to == &b ? &a : &b)
+//       message = to->receive(message).message;
 //
-//     for (const auto& change : changes)
-//       if (change.kind == plasmid::ChangeKind::set)
-//         std::cout << change.participant << ": " << change.key << " is " << change.value
-//                   << std::endl;
+//     std::cout << "a knows that b's shape is " << a.get_from("b", "shape").value() << '\n'
+//               << "b knows that a's color is " << b.get_from("a", "color").value() << '\n';
 //   }
+//
+// Start at the section "Hosts". A Gossiper picks the peers of a host for you, and a Node also does
+// the networking.
 //
 // Types
 // - Classes that own a handle can be moved, but not copied. Do not move or destroy an object while
@@ -42,6 +42,11 @@
 
 #ifndef PLASMID_HPP
 #define PLASMID_HPP
+
+// Generated from ffi/plasmid.hpp.in and the files in ffi/cpp. To update it:
+// `UPDATE=1 cargo test -p plasmid-ffi`
+
+// The headers that all topics use.
 
 #include <algorithm>
 #include <atomic>
@@ -70,19 +75,16 @@
 
 #include "plasmid.h"
 
-// Programs of the first release may ignore the result of Host::receive. That is deprecated.
-#ifdef PLASMID_WARN_DEPRECATED
-#define PLASMID_NODISCARD_ANSWER [[nodiscard]]
-#else
-#define PLASMID_NODISCARD_ANSWER
-#endif
-
 namespace plasmid {
 #ifndef __cpp_exceptions
 // A program can mix translation units built with and without exceptions. The inline functions
 // differ between the two, so they need distinct symbols to satisfy the one-definition rule.
 inline namespace without_exceptions {
 #endif
+
+// ---- Bytes --------------------------------------------------------------------------------------
+//
+// The types in which keys, values and messages are passed.
 
 /// An owned message, snapshot, or chunk of a byte stream.
 using Bytes = std::vector<std::uint8_t>;
@@ -131,7 +133,7 @@ class Data {
   /// The number of bytes.
   constexpr std::size_t size() const noexcept { return size_; }
 
-  // Deprecated members: see "Deprecated names" at the end of this file.
+  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
 
   /// Deprecated: pass `{view.data(), view.size()}`.
   template <typename V, std::enable_if_t<std::is_same_v<V, View>, int> = 0>
@@ -170,6 +172,10 @@ class View {
   std::size_t size_;
 };
 
+// ---- Errors and calls ---------------------------------------------------------------------------
+//
+// Calling plasmid.h: its errors become exceptions, and its handles, buffers and times C++ types.
+
 /// The exception for all plasmid errors. what() is the error text.
 class Error : public std::runtime_error {
  public:
@@ -183,196 +189,6 @@ class Error : public std::runtime_error {
  private:
   plasmid_status status_;
 };
-
-/// The order in which updates are sent when not all fit in a message.
-enum class Ordering : std::uint32_t {
-  /// One participant at a time, starting with the one that has the most pending updates.
-  depth = PLASMID_ORDERING_DEPTH,
-  /// The oldest pending update of every participant, then the second oldest, and so on.
-  breadth = PLASMID_ORDERING_BREADTH
-};
-
-/// The form in which a host summarises its state for peers.
-enum class Digests : std::uint32_t {
-  /// As a digest or as a sketch, whichever is smaller.
-  smallest = PLASMID_DIGESTS_SMALLEST,
-  /// Always as a digest, which grows with the number of participants.
-  plain = PLASMID_DIGESTS_PLAIN,
-  /// As a sketch whenever one fits in the message. For tests.
-  sketch = PLASMID_DIGESTS_SKETCH
-};
-
-/// The direction of sync on a stream.
-enum class Mode : std::uint32_t {
-  /// Only the initiator receives updates.
-  pull = PLASMID_PULL,
-  /// Both hosts receive updates.
-  push_pull = PLASMID_PUSH_PULL
-};
-
-/// The selection and order of the result of Host::entries.
-enum class Order : std::uint32_t {
-  /// The current value of each key, sorted by key.
-  by_key = PLASMID_BY_KEY,
-  /// All stored changes, including replaced values and deletions, oldest first.
-  by_version = PLASMID_BY_VERSION
-};
-
-/// Whether a participant is in the cluster. Future versions may add values: treat them as not
-/// present.
-enum class Presence : std::uint32_t {
-  /// The participant has neither left nor been evicted.
-  present = PLASMID_PARTICIPANT_PRESENT,
-  /// The participant has left.
-  left = PLASMID_PARTICIPANT_LEFT,
-  /// The participant was evicted.
-  evicted = PLASMID_PARTICIPANT_EVICTED
-};
-
-/// The kind of a change. Future versions may add kinds: ignore unknown ones.
-enum class ChangeKind : std::uint32_t {
-  /// A key has a new value.
-  set = PLASMID_CHANGE_SET,
-  /// A key was deleted.
-  delete_key = PLASMID_CHANGE_DELETE,
-  /// The host has discovered a participant, or a departed participant has returned. The
-  /// participant's keys follow as `set` changes.
-  join = PLASMID_CHANGE_JOIN,
-  /// A participant has left, and its keys are gone.
-  leave = PLASMID_CHANGE_LEAVE,
-  /// A participant was evicted, and its keys are gone.
-  evict = PLASMID_CHANGE_EVICT,
-  /// Discard all keys that you have read for this participant. Its current keys follow as `set`
-  /// changes.
-  replace = PLASMID_CHANGE_REPLACE,
-  /// Another process is writing, or has written, under this host's id.
-  conflict = PLASMID_CHANGE_CONFLICT,
-  /// Discard everything that you have read, including shared keys. The host's entire state follows.
-  /// This happens when the reader is so far behind that the host cannot determine which changes it
-  /// missed.
-  reset = PLASMID_CHANGE_RESET,
-  /// A program has marked the participant as doubtful. A node never does. After `join` or
-  /// `replace`, assume that a participant is alive unless the next change reports otherwise.
-  suspect = PLASMID_CHANGE_SUSPECT,
-  /// The participant does not answer. Its process has probably ended.
-  fail = PLASMID_CHANGE_FAIL,
-  /// The participant was shut down deliberately, and may restart later.
-  stop = PLASMID_CHANGE_STOP,
-  /// A participant that was reported as suspect, failed or stopped is alive.
-  recover = PLASMID_CHANGE_RECOVER
-};
-
-/// One participant, as returned by Host::participants.
-struct Participant {
-  /// The id of the participant.
-  std::string id;
-  /// Whether the participant is present.
-  Presence presence;
-  /// The time since the participant was last known to be alive, if known. See Host::last_heard.
-  std::optional<std::chrono::milliseconds> last_heard;
-
-  // Deprecated members: see "Deprecated names" at the end of this file.
-
-  /// Deprecated: use Participant::id.
-  PLASMID_DEPRECATED("use Participant::id") operator const std::string&() const noexcept;
-  /// Deprecated: use Participant::id.
-  PLASMID_DEPRECATED("use Participant::id") operator View() const noexcept;
-};
-
-/// One value of a key, or its deletion.
-struct Entry {
-  /// The key.
-  std::string key;
-  /// The value, or std::nullopt if the key was deleted.
-  std::optional<std::string> value;
-  /// The version of this change.
-  std::uint64_t version;
-};
-
-/// One change, returned by Changes.
-struct Change {
-  /// The kind of the change.
-  ChangeKind kind;
-  /// Whether a key of the shared map was set or deleted.
-  bool is_shared;
-  /// The id of the participant that changed or, for a shared key, of the writer.
-  std::string participant;
-  /// The key that was set or deleted. Empty for other kinds.
-  std::string key;
-  /// The value that was set. Empty for other kinds.
-  std::string value;
-  /// The version of the set or delete. For other kinds, the version of the host's copy of the
-  /// participant.
-  std::uint64_t version;
-  /// The generation of the participant, or 0 for a shared key.
-  std::uint64_t generation;
-};
-
-/// Whether a member is alive. Future versions may add values: treat them as `suspect`.
-enum class MemberState : std::uint32_t {
-  /// The member is running and reachable, as far as this node knows.
-  alive = PLASMID_MEMBER_ALIVE,
-  /// A program has marked the member as doubtful. A node never does.
-  suspect = PLASMID_MEMBER_SUSPECT,
-  /// The member does not answer. Its process has probably ended.
-  failed = PLASMID_MEMBER_FAILED,
-  /// The member was closed, but may restart from its file.
-  stopped = PLASMID_MEMBER_STOPPED
-};
-
-/// A member of a cluster.
-struct Member {
-  /// The id of the member. Host takes it as a `participant` argument.
-  std::string id;
-  /// Whether the member is alive.
-  MemberState state;
-  /// The address at which the member accepts connections, such as "10.0.0.7:7527", or std::nullopt
-  /// if it does not listen.
-  std::optional<std::string> address;
-};
-
-/// A log message of a node, usually about a problem and how to fix it.
-struct Event {
-  /// The sequence number. A node numbers its events consecutively from 1.
-  std::uint64_t number;
-  /// The message, as one English sentence.
-  std::string text;
-};
-
-/// The statistics of a node, as returned by Node::stats.
-using Stats = plasmid_stats;
-
-/// The result of Host::receive and Host::try_receive.
-struct Answer {
-  /// The message to send back to the peer. Empty if the round is over.
-  Bytes message;
-  /// Whether the peer has more updates than fit in its message. If so, start another round with
-  /// that peer immediately.
-  bool again = false;
-  /// PLASMID_OK, or the error of Host::try_receive, such as PLASMID_MALFORMED.
-  plasmid_status status = PLASMID_OK;
-
-  // Deprecated members: see "Deprecated names" at the end of this file.
-
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") operator Bytes() const;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t* data() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") std::size_t size() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") bool empty() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator begin() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator end() const noexcept;
-  /// Deprecated: use Answer::message.
-  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t& operator[](std::size_t at) const;
-};
-
-/// The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
-/// all hosts use this budget, it is also a sufficient size for receive buffers.
-constexpr std::size_t datagram_bytes = PLASMID_DATAGRAM_BYTES;
 
 namespace detail {
 
@@ -453,21 +269,6 @@ inline std::uint64_t number(const plasmid_host* host,
   return found;
 }
 
-/// Drain and free a new iterator of `host`, whose creation returned `status`. PLASMID_NOT_FOUND,
-/// for an unknown participant, gives an empty result.
-inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* made,
-                                  plasmid_status status) {
-  const Owned<plasmid_entries, plasmid_entries_free> iterator(made);
-  if (status != PLASMID_NOT_FOUND) check(status, host);
-  std::vector<Entry> entries;
-  plasmid_entry next;
-  while (plasmid_entries_next(made, &next) == PLASMID_OK) {
-    entries.push_back({string(next.key), std::nullopt, next.version});
-    if (next.value.data != nullptr) entries.back().value = string(next.value);
-  }
-  return entries;
-}
-
 /// Convert a duration to milliseconds for plasmid.h. Negative durations become 0.
 inline std::uint64_t ms(std::chrono::milliseconds time) {
   return time.count() < 0 ? 0 : static_cast<std::uint64_t>(time.count());
@@ -483,563 +284,28 @@ inline std::uint64_t ms(std::optional<std::chrono::milliseconds> timeout) {
   return timeout ? ms(*timeout) : UINT64_MAX;
 }
 
-/// One end of a connection: the common base of Stream and Exchange.
-template <typename Handle, void (*release)(Handle*),
-          plasmid_status (*receive_)(Handle*, const void*, std::size_t),
-          plasmid_status (*transmit_)(Handle*, void*, std::size_t, std::size_t*),
-          plasmid_status (*is_finished_)(const Handle*, std::uint32_t*),
-          plasmid_status (*rounds_)(const Handle*, std::uint64_t*)>
-class End {
- public:
-  /// Process bytes that were read from the connection. They can arrive in chunks of any size.
-  ///
-  /// If this throws, close the connection: from then on, receive() throws the same Error, and
-  /// transmit() returns no bytes.
-  void receive(Data data) { check(receive_(handle(), data.data(), data.size())); }
-
-  /// Return up to `max` pending bytes to write to the connection. Empty if nothing is pending.
-  [[nodiscard]] Bytes transmit(std::size_t max = SIZE_MAX) {
-    constexpr std::size_t chunk = 65536;
-    Bytes bytes;
-    std::size_t length = chunk;
-    while (length == chunk && bytes.size() < max) {
-      const std::size_t start = bytes.size();
-      bytes.resize(start + (max - start < chunk ? max - start : chunk));
-      const auto status = transmit_(handle(), bytes.data() + start, bytes.size() - start, &length);
-      bytes.resize(start + (status == PLASMID_OK ? length : 0));
-      check(status);
-    }
-    return bytes;
-  }
-
-  /// Whether a one-round connection has completed its round and has nothing left to transmit.
-  /// Always false if `one_round` was false: use rounds() instead.
-  [[nodiscard]] bool finished() const {
-    std::uint32_t flag = 0;
-    check(is_finished_(handle(), &flag));
-    return flag != 0;
-  }
-
-  /// The number of completed rounds.
-  [[nodiscard]] std::uint64_t rounds() const {
-    std::uint64_t rounds = 0;
-    check(rounds_(handle(), &rounds));
-    return rounds;
-  }
-
-  /// The underlying C handle. This object keeps ownership.
-  [[nodiscard]] Handle* handle() const noexcept { return handle_.get(); }
-
- protected:
-  explicit End(Handle* handle) noexcept : handle_(handle) {}
-
-  void check(plasmid_status status) const { detail::check(status, handle()); }
-
- private:
-  Owned<Handle, release> handle_;
-};
-
-/// The base of Stream.
-using StreamEnd =
-    End<plasmid_stream, plasmid_stream_free, plasmid_stream_receive, plasmid_stream_transmit,
-        plasmid_stream_is_finished, plasmid_stream_rounds>;
-/// The base of Exchange.
-using ExchangeEnd = End<plasmid_exchange, plasmid_exchange_free, plasmid_exchange_receive,
-                        plasmid_exchange_transmit, plasmid_exchange_is_finished,
-                        plasmid_exchange_rounds>;
-
-/// An input iterator that consumes the changes of a Changes or a Watch.
-template <typename Source>
-class ChangeIterator {
- public:
-  /// The iterator makes a single pass.
-  using iterator_category = std::input_iterator_tag;
-  /// The type of its items.
-  using value_type = Change;
-  /// The type of a number of items.
-  using difference_type = std::ptrdiff_t;
-  /// The result of `->`.
-  using pointer = const Change*;
-  /// The result of `*`.
-  using reference = const Change&;
-
-  /// Refer to the current change of `source`.
-  explicit ChangeIterator(Source* source) noexcept : source_(source) {}
-  /// The end.
-  ChangeIterator() noexcept = default;
-
-  /// The current change. It stays valid until the next increment.
-  const Change& operator*() const { return *source_->current(); }
-  /// The current change.
-  const Change* operator->() const { return source_->current(); }
-  /// Consume the current change.
-  ChangeIterator& operator++() {
-    source_->advance();
-    return *this;
-  }
-  /// Consume the current change.
-  void operator++(int) { source_->advance(); }
-  /// Two iterators are equal if both are at the end, or neither is.
-  friend bool operator==(const ChangeIterator& a, const ChangeIterator& b) {
-    return a.has_more() == b.has_more();
-  }
-  /// The opposite of `==`.
-  friend bool operator!=(const ChangeIterator& a, const ChangeIterator& b) { return !(a == b); }
-
- private:
-  bool has_more() const { return source_ != nullptr && source_->current() != nullptr; }
-
-  Source* source_ = nullptr;
-};
-
 }  // namespace detail
 
-/// The initiator's end of a connection, created by Host::create_stream. It can outlive its host.
-class Stream : public detail::StreamEnd {
- public:
-  /// Request a round. Only for streams that were created with `one_round` false.
-  void gossip() { check(plasmid_stream_gossip(handle())); }
+// ---- Configs ------------------------------------------------------------------------------------
+//
+// The options of a host or a node.
 
-  /// Let this end send and receive pushes, which deliver a write at once. Throws unless the stream
-  /// was created with `one_round` false. Pushes start after the next complete round, if the other
-  /// end has enabled them too. With Mode::pull, this end only receives them.
-  ///
-  /// transmit() then also returns the host's new own and shared writes, so call it after each
-  /// write. Keep requesting a round now and then, for the changes of other participants.
-  void enable_push() { check(plasmid_stream_enable_push(handle())); }
-
- private:
-  friend class Host;
-  explicit Stream(plasmid_stream* handle) noexcept : End(handle) {}
+/// The order in which updates are sent when not all fit in a message.
+enum class Ordering : std::uint32_t {
+  /// One participant at a time, starting with the one that has the most pending updates.
+  depth = PLASMID_ORDERING_DEPTH,
+  /// The oldest pending update of every participant, then the second oldest, and so on.
+  breadth = PLASMID_ORDERING_BREADTH
 };
 
-/// The responder's end of a connection, created by Host::exchange. It can outlive its host.
-class Exchange : public detail::ExchangeEnd {
- public:
-  /// Let this end send and receive pushes. See Stream::enable_push.
-  void enable_push() { check(plasmid_exchange_enable_push(handle())); }
-
- private:
-  friend class Host;
-  explicit Exchange(plasmid_exchange* handle) noexcept : End(handle) {}
-};
-
-/// A reader of a host's change feed, created by Host::changes. Iterate over it with
-/// `for (const auto& change : changes)`. The first loop yields the host's entire state, and each
-/// later loop resumes where the previous one stopped. So keep the reader, and loop again whenever
-/// the host may have changed. To wait for changes, use a Watch instead.
-///
-/// Only one thread at a time can use a reader. It can outlive its host.
-class Changes {
- public:
-  /// An input iterator that consumes changes from the reader.
-  using Iterator = detail::ChangeIterator<Changes>;
-
-  /// Consume the next unread change, and return an iterator to it.
-  [[nodiscard]] Iterator begin() {
-    advance();
-    return Iterator(this);
-  }
-
-  /// The end iterator, which is reached when the reader has caught up.
-  [[nodiscard]] Iterator end() noexcept { return Iterator(); }
-
-  /// The underlying C handle. This object keeps ownership.
-  [[nodiscard]] plasmid_changes* handle() const noexcept { return handle_.get(); }
-
- private:
-  friend class Host;
-  friend class Watch;
-  friend Iterator;
-  explicit Changes(plasmid_changes* handle) noexcept : handle_(handle) {}
-
-  const Change* current() const noexcept { return change_ ? &*change_ : nullptr; }
-
-  void advance() {
-    plasmid_change next;
-    const auto status = plasmid_changes_next(handle(), &next);
-    change_.reset();
-    if (status == PLASMID_NOT_FOUND) return;
-    detail::check(status, handle());
-    change_ = Change{static_cast<ChangeKind>(next.kind),
-                     next.is_shared != 0,
-                     detail::string(next.participant),
-                     detail::string(next.key),
-                     detail::string(next.value),
-                     next.version,
-                     next.generation};
-  }
-
-  detail::Owned<plasmid_changes, plasmid_changes_free> handle_;
-  std::optional<Change> change_;
-};
-
-/// A notifier for changes to a host, created by Host::news. Use it together with Changes:
-///
-/// `while (news.wait_uninterrupted()) for (const auto& change : changes) ...`
-///
-/// The first wait returns immediately. After that, reading Changes to the end rearms the notifier
-/// for the next change. Spurious wakeups are possible. Each waiting thread needs its own notifier.
-/// A notifier can outlive its host.
-class News {
- public:
-  /// Block until the host may have changed, and return true. Returns false if `timeout` expires.
-  /// Signals neither shorten nor extend the wait.
-  ///
-  /// After the host is closed, this returns true once more. Without a timeout, it then returns
-  /// false, which ends the loop above. Any other wait throws PLASMID_CLOSED.
-  [[nodiscard]] bool wait_uninterrupted(
-      std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
-    const auto status = plasmid_news_wait_uninterrupted(handle(), detail::ms(timeout));
-    // Only once, so that a loop which ignores the result still ends.
-    if (status == PLASMID_CLOSED && !timeout && !std::exchange(has_ended_, true)) return false;
-    return is_news(status);
-  }
-
-  /// Like wait_uninterrupted, but also return false when a signal handler has run in this thread.
-  [[nodiscard]] bool wait(std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
-    return is_news(plasmid_news_wait(handle(), detail::ms(timeout)));
-  }
-
-  /// Make the current or next wait return true. Any thread can call this, and so can a signal
-  /// handler. See plasmid_news_wake.
-  void wake() const noexcept { plasmid_news_wake(handle()); }
-
-  /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
-  /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
-  [[nodiscard]] int fd() const {
-    std::int32_t fd = -1;
-    detail::check(plasmid_news_fd(handle(), &fd), handle());
-    return fd;
-  }
-
-  /// The underlying C handle. This object keeps ownership.
-  [[nodiscard]] plasmid_news* handle() const noexcept { return handle_.get(); }
-
- private:
-  friend class Host;
-  explicit News(plasmid_news* handle) noexcept : handle_(handle) {}
-
-  bool is_news(plasmid_status status) const {
-    if (status == PLASMID_OK || status == PLASMID_TIMED_OUT) return status == PLASMID_OK;
-    // Programs of earlier releases look for the name of the status in the text.
-    const std::string text = detail::error_text(status, handle());
-    detail::fail(Error(status, text + " (" + plasmid_status_name(status) + ")"));
-  }
-
-  detail::Owned<plasmid_news, plasmid_news_free> handle_;
-  mutable bool has_ended_ = false;
-};
-
-/// A range of changes that waits for each one, created by Host::watch:
-///
-/// `for (const auto& change : node.host().watch()) ...`
-///
-/// It starts with the host's entire state. It ends after the last change of a closed host, or when
-/// it is stopped. It works with std::views. Only one thread at a time can iterate over it, and it
-/// can outlive its host.
-class Watch {
- public:
-  /// An input iterator. It waits for a change when it is compared or dereferenced.
-  using Iterator = detail::ChangeIterator<Watch>;
-
-  /// Return an iterator to the next unread change.
-  [[nodiscard]] Iterator begin() {
-    advance();
-    return Iterator(this);
-  }
-
-  /// The end iterator.
-  [[nodiscard]] Iterator end() noexcept { return Iterator(); }
-
-  /// End the range for good. Any thread can call this, and so can a signal handler.
-  void stop() noexcept {
-    if (state_) state_->stop();
-  }
-
- private:
-  friend class Host;
-  friend Iterator;
-
-  // The state does not move, because a stop callback points to it.
-  struct State {
-    void stop() noexcept {
-      is_stopped = true;
-      news.wake();
-    }
-
-    Changes changes;
-    News news;
-    std::atomic<bool> is_stopped{false};
-    bool is_read = false;
-    // The last member, so that no callback runs while the others are destroyed.
-    std::shared_ptr<void> stop_callback{};
-  };
-
-  Watch(Changes changes, News news) : state_(new State{std::move(changes), std::move(news)}) {}
-
-  void advance() {
-    if (!state_) detail::check(PLASMID_INVALID_ARGUMENT, nullptr);
-    state_->is_read = false;
-  }
-
-  const Change* current() {
-    if (!state_->is_read) read(state_->changes, state_->news.handle());
-    state_->is_read = true;
-    return state_->changes.current();
-  }
-
-  void read(Changes& changes, const plasmid_news* news) const {
-    changes.change_.reset();
-    while (!state_->is_stopped) {
-      changes.advance();
-      if (changes.current() != nullptr) return;
-      const auto status = plasmid_news_wait_uninterrupted(news, UINT64_MAX);
-      if (status == PLASMID_CLOSED) return;
-      detail::check(status, news);
-    }
-  }
-
-  std::unique_ptr<State> state_;
-};
-
-/// One key of a Live.
-struct LiveItem {
-  /// The id of the member. It is empty for a shared key.
-  std::string member;
-  /// The key, with its prefix.
-  std::string key;
-  /// The value. It is empty if a Diff removes the key.
-  std::string value;
-  /// The earlier value, if a Diff changes or removes the key.
-  std::string old_value;
-};
-
-/// The difference between two states of a Live. It is never empty.
-struct Diff {
-  /// The keys that are new, that have another value, and that are gone.
-  std::vector<LiveItem> added, changed, removed;
-};
-
-namespace detail {
-
-/// Read and free the items of a call that has returned `status`. Plain entries count as added.
-inline Diff diff(plasmid_status status, plasmid_items* const& items) {
-  const Owned<plasmid_items, plasmid_items_free> owned(items);
-  check(status, items);
-  Diff all;
-  for (plasmid_item it; plasmid_items_next(items, &it) == PLASMID_OK;) {
-    auto& list = !it.old_value.data ? all.added : it.value.data ? all.changed : all.removed;
-    list.push_back({string(it.member), string(it.key), string(it.value), string(it.old_value)});
-  }
-  return all;
-}
-
-}  // namespace detail
-
-/// A reader of the differences of a Live, for one thread: `while (auto diff = diffs.next()) ...`
-class Diffs {
- public:
-  /// Wait for the next difference, which covers everything since the last one. An event loop calls
-  /// `next(0ms)` after each signal of a News. Returns std::nullopt if `timeout` expires.
-  ///
-  /// After the last difference of a closed host, a wait without a timeout returns std::nullopt. Any
-  /// other wait throws PLASMID_CLOSED.
-  [[nodiscard]] std::optional<Diff> next(
-      std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
-    plasmid_items* items = nullptr;
-    const auto status = plasmid_diffs_next(handle_.get(), detail::ms(timeout), &items);
-    const bool is_over = status == PLASMID_TIMED_OUT || (status == PLASMID_CLOSED && !timeout);
-    if (!is_over) return detail::diff(status, items);
-    plasmid_items_free(items);
-    return std::nullopt;
-  }
-
- private:
-  friend class Live;
-  explicit Diffs(plasmid_diffs* handle) noexcept : handle_(handle) {}
-
-  detail::Owned<plasmid_diffs, plasmid_diffs_free> handle_;
-};
-
-/// The current keys with a prefix, created by Host::live and Shared::live. Each call sees the host
-/// at one moment, so a batch appears at once. A view is thread-safe, and can outlive its host.
-class Live {
- public:
-  /// All keys, sorted by member and then by key.
-  [[nodiscard]] std::vector<LiveItem> entries() const {
-    plasmid_items* items = nullptr;
-    return detail::diff(plasmid_live_entries(handle(), &items), items).added;
-  }
-
-  /// The member that owns `key`, which is any name. This is no lock: see plasmid_live_owner.
-  [[nodiscard]] std::optional<std::string> owner(View key) const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_live_owner(handle(), key.data(), key.size(), out, capacity, length);
-    });
-  }
-
-  /// Up to `count` members, with the owner first.
-  [[nodiscard]] std::vector<std::string> owners(View key, std::size_t count) const {
-    plasmid_items* items = nullptr;
-    const auto status = plasmid_live_owners(handle(), key.data(), key.size(), count, &items);
-    std::vector<std::string> ids;
-    for (const auto& item : detail::diff(status, items).added) ids.push_back(item.member);
-    return ids;
-  }
-
-  /// Create a reader of the differences. Its first one adds all keys.
-  [[nodiscard]] Diffs diffs() const {
-    plasmid_diffs* made = nullptr;
-    const auto status = plasmid_live_diffs(handle(), &made);
-    Diffs reader(made);
-    detail::check(status, handle());
-    return reader;
-  }
-
-  /// The underlying C handle. This object keeps ownership.
-  [[nodiscard]] plasmid_live* handle() const noexcept { return handle_.get(); }
-
- private:
-  friend class Host;
-  friend class Shared;
-  Live(decltype(&plasmid_host_live) create, const plasmid_host* host, View prefix) {
-    plasmid_live* made = nullptr;
-    const auto status = create(host, prefix.data(), prefix.size(), &made);
-    handle_.reset(made);
-    detail::check(status, host);
-  }
-
-  detail::Owned<plasmid_live, plasmid_live_free> handle_;
-};
-
-/// A message from a member, or a gap in its messages.
-struct Message {
-  /// Whether messages of the sender may be missing here, of any topic.
-  bool is_gap;
-  /// The id of the sender, the topic and the value. A gap has only a sender.
-  std::string sender, topic, value;
-};
-
-/// A reader of messages, for one thread: `while (auto message = messages.next()) ...`
-class Messages {
- public:
-  /// Wait for the next message or gap. It ends like Diffs::next. After each signal of a News, an
-  /// event loop calls `next(0ms)` until that returns std::nullopt.
-  [[nodiscard]] std::optional<Message> next(
-      std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
-    plasmid_message it;
-    const auto status = plasmid_messages_next(handle_.get(), detail::ms(timeout), &it);
-    if (status == PLASMID_TIMED_OUT || (status == PLASMID_CLOSED && !timeout)) return std::nullopt;
-    detail::check(status, handle_.get());
-    using detail::string;
-    return Message{it.kind == PLASMID_GAP, string(it.sender), string(it.topic), string(it.value)};
-  }
-
- private:
-  friend class Host;
-  explicit Messages(plasmid_messages* handle) noexcept : handle_(handle) {}
-
-  detail::Owned<plasmid_messages, plasmid_messages_free> handle_;
-};
-
-/// Named sums to which every member can add, returned by Host::totals. An amount stays when its
-/// process closes, is killed or is replaced.
-///
-/// This object is a view. It stays valid when its Host or Node moves, until that is destroyed.
-class Totals {
- public:
-  /// Add `amount` to a total, and return the total that this host knows. This never waits for a
-  /// peer. The total ends `ttl` after its first add, and the `ttl` of later adds is unused.
-  ///
-  /// Throws PLASMID_LIMIT for an overflow, and for a new total that finds no room.
-  std::int64_t add(View name, std::int64_t amount, std::chrono::milliseconds ttl) {
-    std::int64_t total = 0;
-    detail::check(plasmid_total_add(host_, prefix_.data(), prefix_.size(), name.data(), name.size(),
-                                    amount, detail::ms(ttl), &total),
-                  host_);
-    return total;
-  }
-
-  /// A total, or 0 if there is none.
-  [[nodiscard]] std::int64_t get(View name) const { return read(name, nullptr); }
-
-  /// The time until a total ends, or 0 if there is none.
-  [[nodiscard]] std::chrono::milliseconds ttl(View name) const {
-    std::uint64_t ttl_ms = 0;
-    read(name, &ttl_ms);
-    return std::chrono::milliseconds(ttl_ms);
-  }
-
-  /// End a total now, at all hosts. An add that races with this may count or not.
-  void clear(View name) {
-    const auto status =
-        plasmid_total_clear(host_, prefix_.data(), prefix_.size(), name.data(), name.size());
-    detail::check(status, host_);
-  }
-
-  /// End all totals with this prefix. That takes one write, however many they are.
-  void clear_all() {
-    detail::check(plasmid_total_clear_all(host_, prefix_.data(), prefix_.size()), host_);
-  }
-
- private:
-  friend class Host;
-  Totals(plasmid_host* host, View prefix)
-      : host_(host), prefix_(static_cast<const char*>(prefix.data()), prefix.size()) {}
-
-  std::int64_t read(View name, std::uint64_t* ttl_ms) const {
-    std::int64_t total = 0;
-    detail::check(plasmid_total_get(host_, prefix_.data(), prefix_.size(), name.data(), name.size(),
-                                    &total, ttl_ms),
-                  host_);
-    return total;
-  }
-
-  plasmid_host* host_;
-  std::string prefix_;
-};
-
-/// A set of changes that are committed atomically, so readers see either all of them or none:
-/// `host.batch().set("x", "1").delete_key("y").commit();`
-///
-/// A batch can outlive its host. Destroying a batch discards its uncommitted changes.
-class Batch {
- public:
-  /// Add a write of `key`, replacing any earlier change to that key in the batch.
-  Batch& set(View key, View value) & {
-    check(plasmid_batch_set(handle(), key.data(), key.size(), value.data(), value.size()));
-    return *this;
-  }
-  [[nodiscard]] Batch set(View key, View value) && { return std::move(set(key, value)); }
-
-  /// Add a deletion of `key`, replacing any earlier change to that key in the batch.
-  Batch& delete_key(View key) & {
-    check(plasmid_batch_delete(handle(), key.data(), key.size()));
-    return *this;
-  }
-  [[nodiscard]] Batch delete_key(View key) && { return std::move(delete_key(key)); }
-
-  /// Apply all changes atomically, and empty the batch for reuse. Returns the version of the batch,
-  /// or the map's current version if the batch changed nothing.
-  ///
-  /// Throws like Host::set, leaving the batch unchanged.
-  std::uint64_t commit() {
-    std::uint64_t version = 0;
-    check(plasmid_batch_commit(handle(), &version));
-    return version;
-  }
-
-  /// The underlying C handle. This object keeps ownership.
-  [[nodiscard]] plasmid_batch* handle() const noexcept { return handle_.get(); }
-
- private:
-  friend class Host;
-  explicit Batch(plasmid_batch* handle) noexcept : handle_(handle) {}
-
-  void check(plasmid_status status) const { detail::check(status, handle()); }
-
-  detail::Owned<plasmid_batch, plasmid_batch_free> handle_;
+/// The form in which a host summarises its state for peers.
+enum class Digests : std::uint32_t {
+  /// As a digest or as a sketch, whichever is smaller.
+  smallest = PLASMID_DIGESTS_SMALLEST,
+  /// Always as a digest, which grows with the number of participants.
+  plain = PLASMID_DIGESTS_PLAIN,
+  /// As a sketch whenever one fits in the message. For tests.
+  sketch = PLASMID_DIGESTS_SKETCH
 };
 
 /// Generate a random secret for Config::add_secret, as hexadecimal digits. Generate one secret per
@@ -1282,7 +548,7 @@ class Config {
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_config* handle() const noexcept { return handle_.get(); }
 
-  // Deprecated members: see "Deprecated names" at the end of this file.
+  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
 
 #define PLASMID_OLD_SETTER(name, Type, advice)           \
   PLASMID_DEPRECATED(advice) Config& name(Type value) &; \
@@ -1329,11 +595,163 @@ class Config {
   detail::Owned<plasmid_config, plasmid_config_free> handle_;
 };
 
-/// The shared map, returned by Host::shared.
-class Shared;
+// ---- Arguments and results of hosts -------------------------------------------------------------
+//
+// The plain values that the functions of Host take and return.
 
-/// Deprecated: see "Deprecated names" at the end of this file.
+/// The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
+/// all hosts use this budget, it is also a sufficient size for receive buffers.
+constexpr std::size_t datagram_bytes = PLASMID_DATAGRAM_BYTES;
+
+/// The result of Host::receive and Host::try_receive.
+struct Answer {
+  /// The message to send back to the peer. Empty if the round is over.
+  Bytes message;
+  /// Whether the peer has more updates than fit in its message. If so, start another round with
+  /// that peer immediately.
+  bool again = false;
+  /// PLASMID_OK, or the error of Host::try_receive, such as PLASMID_MALFORMED.
+  plasmid_status status = PLASMID_OK;
+
+  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
+
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") operator Bytes() const;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t* data() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") std::size_t size() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") bool empty() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator begin() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator end() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t& operator[](std::size_t at) const;
+};
+
+/// The direction of sync on a stream.
+enum class Mode : std::uint32_t {
+  /// Only the initiator receives updates.
+  pull = PLASMID_PULL,
+  /// Both hosts receive updates.
+  push_pull = PLASMID_PUSH_PULL
+};
+
+/// The selection and order of the result of Host::entries.
+enum class Order : std::uint32_t {
+  /// The current value of each key, sorted by key.
+  by_key = PLASMID_BY_KEY,
+  /// All stored changes, including replaced values and deletions, oldest first.
+  by_version = PLASMID_BY_VERSION
+};
+
+/// Whether a participant is in the cluster. Future versions may add values: treat them as not
+/// present.
+enum class Presence : std::uint32_t {
+  /// The participant has neither left nor been evicted.
+  present = PLASMID_PARTICIPANT_PRESENT,
+  /// The participant has left.
+  left = PLASMID_PARTICIPANT_LEFT,
+  /// The participant was evicted.
+  evicted = PLASMID_PARTICIPANT_EVICTED
+};
+
+/// Whether a member is alive. Future versions may add values: treat them as `suspect`.
+enum class MemberState : std::uint32_t {
+  /// The member is running and reachable, as far as this node knows.
+  alive = PLASMID_MEMBER_ALIVE,
+  /// A program has marked the member as doubtful. A node never does.
+  suspect = PLASMID_MEMBER_SUSPECT,
+  /// The member does not answer. Its process has probably ended.
+  failed = PLASMID_MEMBER_FAILED,
+  /// The member was closed, but may restart from its file.
+  stopped = PLASMID_MEMBER_STOPPED
+};
+
+/// One participant, as returned by Host::participants.
+struct Participant {
+  /// The id of the participant.
+  std::string id;
+  /// Whether the participant is present.
+  Presence presence;
+  /// The time since the participant was last known to be alive, if known. See Host::last_heard.
+  std::optional<std::chrono::milliseconds> last_heard;
+
+  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
+
+  /// Deprecated: use Participant::id.
+  PLASMID_DEPRECATED("use Participant::id") operator const std::string&() const noexcept;
+  /// Deprecated: use Participant::id.
+  PLASMID_DEPRECATED("use Participant::id") operator View() const noexcept;
+};
+
+/// One value of a key, or its deletion.
+struct Entry {
+  /// The key.
+  std::string key;
+  /// The value, or std::nullopt if the key was deleted.
+  std::optional<std::string> value;
+  /// The version of this change.
+  std::uint64_t version;
+};
+
+namespace detail {
+
+/// Drain and free a new iterator of `host`, whose creation returned `status`. PLASMID_NOT_FOUND,
+/// for an unknown participant, gives an empty result.
+inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* made,
+                                  plasmid_status status) {
+  const Owned<plasmid_entries, plasmid_entries_free> iterator(made);
+  if (status != PLASMID_NOT_FOUND) check(status, host);
+  std::vector<Entry> entries;
+  plasmid_entry next;
+  while (plasmid_entries_next(made, &next) == PLASMID_OK) {
+    entries.push_back({string(next.key), std::nullopt, next.version});
+    if (next.value.data != nullptr) entries.back().value = string(next.value);
+  }
+  return entries;
+}
+
+}  // namespace detail
+
+// ---- Hosts --------------------------------------------------------------------------------------
+//
+// A host stores the maps, and exchanges byte buffers with its peers.
+
+// Host creates objects of these classes. Each is defined with its topic, and so is the function of
+// Host that creates it.
+
+/// The initiator's end of a connection.
+class Stream;
+/// The responder's end of a connection.
+class Exchange;
+/// Changes that are committed atomically.
+class Batch;
+/// A reader of the change feed.
+class Changes;
+/// A notifier for changes.
+class News;
+/// A range that waits for changes.
+class Watch;
+/// A live view of the keys with a prefix.
+class Live;
+/// The shared map.
+class Shared;
+/// A reader of messages.
+class Messages;
+/// Named sums to which every member can add.
+class Totals;
+/// Deprecated: see "Deprecated names" at the end of plasmid.hpp.
 struct ChangesPage;
+
+// Ignoring the result of Host::receive is deprecated.
+#ifdef PLASMID_WARN_DEPRECATED
+#define PLASMID_NODISCARD_ANSWER [[nodiscard]]
+#else
+#define PLASMID_NODISCARD_ANSWER
+#endif
 
 /// The state of one participant: its own map, which only this host can write, copies of the maps of
 /// all other participants, and the shared map. A host is thread-safe.
@@ -1350,41 +768,6 @@ class Host {
   /// - PLASMID_IN_USE, PLASMID_STORE, PLASMID_FOREIGN, PLASMID_MALFORMED: the file from
   ///   Config::set_path cannot be used. The file is unchanged.
   Host(View id, const Config& config) : Host(plasmid_host_new, id, config) {}
-
-  /// Take ownership of a C handle, such as one from plasmid_host_new or plasmid_host_restore.
-  [[nodiscard]] static Host adopt(plasmid_host* handle) noexcept { return Host(handle); }
-
-  /// Create a host from the output of snapshot(). The host has the id and the maps from the
-  /// snapshot, and starts a new generation.
-  ///
-  /// Throws:
-  /// - PLASMID_MALFORMED: `data` is not a complete, valid snapshot.
-  /// - PLASMID_FOREIGN: the snapshot belongs to another cluster.
-  /// - PLASMID_LIMIT: an option is out of range.
-  /// - PLASMID_INVALID_ARGUMENT: the config has a path.
-  [[nodiscard]] static Host restore(Data data, const Config& config = Config()) {
-    return Host(plasmid_host_restore, data, config);
-  }
-
-  /// Close the host. If it has a file, sync all state to the file and release it for other hosts.
-  /// The destructor also closes the host, but ignores errors.
-  ///
-  /// A closed host is read-only: functions that change it, or that produce or receive messages,
-  /// fail with PLASMID_CLOSED.
-  ///
-  /// Throws PLASMID_STORE if the file cannot be written. The host is closed even then.
-  void close() { check(plasmid_host_close(handle())); }
-
-  /// Serialise the host's entire state for restore().
-  [[nodiscard]] Bytes snapshot() const {
-    plasmid_bytes* made = nullptr;
-    const auto status = plasmid_host_snapshot(handle(), &made);
-    const detail::Owned<plasmid_bytes, plasmid_bytes_free> bytes(made);
-    check(status);
-    plasmid_slice all;
-    detail::check(plasmid_bytes_data(made, &all), made);
-    return Bytes(all.data, all.data + all.len);
-  }
 
   /// Set a key in the host's own map. Returns the version of this change.
   ///
@@ -1414,91 +797,6 @@ class Host {
     std::uint64_t version = 0;
     check(plasmid_host_delete(handle(), key.data(), key.size(), &version));
     return version;
-  }
-
-  /// The shared map, which every host can write: `host.shared().set("flag", "on")`.
-  [[nodiscard]] Shared shared() noexcept;
-  /// The shared map, read-only.
-  [[nodiscard]] const Shared shared() const noexcept;
-
-  /// Create an empty batch for this host.
-  [[nodiscard]] Batch batch() {
-    plasmid_batch* made = nullptr;
-    const auto status = plasmid_batch_new(handle(), &made);
-    Batch batch(made);
-    check(status);
-    return batch;
-  }
-
-  /// Remove replaced values and tombstones from the host's own map, up to version `up_to` or, by
-  /// default, all of them. Other hosts then compact their copies too. Returns the version up to
-  /// which the map is now compacted.
-  ///
-  /// Throws PLASMID_LIMIT if `up_to` exceeds the map's current version.
-  std::uint64_t compact(std::optional<std::uint64_t> up_to = std::nullopt) {
-    std::uint64_t version = 0;
-    check(plasmid_host_compact(handle(), up_to.value_or(PLASMID_ALL), &version));
-    return version;
-  }
-
-  /// Replace all secrets of a running host. From then on, the host refuses unsealed messages.
-  ///
-  /// To rotate a secret, call this three times on every host: with {old, new}, then {new, old},
-  /// then {new}. Finish each step on all hosts before you start the next.
-  void set_secrets(const std::vector<std::string>& secrets) {
-    std::vector<plasmid_slice> slices;
-    for (const auto& secret : secrets) slices.push_back({secret.data(), secret.size()});
-    check(plasmid_host_set_secrets(handle(), slices.data(), slices.size()));
-  }
-
-  /// Leave the cluster. This empties the host's own map, and refuses writes to it until renew().
-  ///
-  /// Returns the version of the departure, also on repeated calls. Keep gossiping for a few
-  /// seconds, until `acked_by(version) > 0` shows that a peer has received the departure.
-  std::uint64_t leave() {
-    std::uint64_t version = 0;
-    check(plasmid_host_leave(handle(), &version));
-    return version;
-  }
-
-  /// Start a new generation, and return it. This clears PLASMID_CONFLICT and PLASMID_LEFT, so the
-  /// host accepts writes again. After a conflict, call this once the other process has stopped.
-  std::uint64_t renew() {
-    std::uint64_t generation = 0;
-    check(plasmid_host_renew(handle(), &generation));
-    return generation;
-  }
-
-  /// Evict a participant that is permanently gone. All hosts drop its map within a minute. An
-  /// eviction counts as a change to this host's own map. Returns the version of that change.
-  ///
-  /// Throws:
-  /// - PLASMID_NOT_FOUND: the participant is unknown.
-  /// - PLASMID_INVALID_ARGUMENT: `participant` is the host's own id.
-  std::uint64_t evict(View participant) {
-    std::uint64_t version = 0;
-    check(plasmid_host_evict(handle(), participant.data(), participant.size(), &version));
-    return version;
-  }
-
-  /// Set the state of another member, for programs with a failure detector of their own. Live views
-  /// and changes follow the state. It is neither gossiped nor stored. This does nothing for a
-  /// participant that is not present, and throws PLASMID_INVALID_ARGUMENT for the host of a node.
-  void mark(View member, MemberState state) {
-    const auto constant = static_cast<std::uint32_t>(state);
-    check(plasmid_host_mark(handle(), member.data(), member.size(), constant));
-  }
-
-  /// Set the host's clock, and run periodic maintenance: expiry, compaction and eviction. Without a
-  /// node, call this about once a second. If the host has a file, the call can block on disk I/O.
-  void tick(std::chrono::system_clock::time_point now = std::chrono::system_clock::now()) {
-    check(plasmid_host_tick(handle(), detail::unix_ms(now)));
-  }
-
-  /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
-  /// the last tick(), and is zero without the option "writes_per_minute". No write is refused.
-  [[nodiscard]] std::chrono::milliseconds write_delay() const {
-    return std::chrono::milliseconds(static_cast<std::int64_t>(number(plasmid_host_write_delay)));
   }
 
   /// The value of a key in the host's own map.
@@ -1564,35 +862,130 @@ class Host {
     return answer;
   }
 
-  /// Create the initiator's end of a connection. If `one_round` is true, it runs a single round
-  /// automatically. Otherwise, request each round with Stream::gossip.
-  [[nodiscard]] Stream create_stream(bool one_round = true, Mode mode = Mode::pull) {
-    plasmid_stream* made = nullptr;
-    const auto status = plasmid_stream_new(handle(), one_round ? 1 : 0, &made);
-    Stream stream(made);
-    check(status);
-    stream.check(plasmid_stream_set_mode(made, static_cast<std::uint32_t>(mode)));
-    return stream;
+  /// Set the host's clock, and run periodic maintenance: expiry, compaction and eviction. Without a
+  /// node, call this about once a second. If the host has a file, the call can block on disk I/O.
+  void tick(std::chrono::system_clock::time_point now = std::chrono::system_clock::now()) {
+    check(plasmid_host_tick(handle(), detail::unix_ms(now)));
   }
 
-  /// Create the responder's end of a connection. `one_round` must match the initiator's.
-  [[nodiscard]] Exchange exchange(bool one_round = true) {
-    plasmid_exchange* made = nullptr;
-    const auto status = plasmid_exchange_new(handle(), one_round ? 1 : 0, &made);
-    Exchange exchange(made);
-    check(status);
-    return exchange;
+  /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
+  /// the last tick(), and is zero without the option "writes_per_minute". No write is refused.
+  [[nodiscard]] std::chrono::milliseconds write_delay() const {
+    return std::chrono::milliseconds(static_cast<std::int64_t>(number(plasmid_host_write_delay)));
   }
+
+  /// Take ownership of a C handle, such as one from plasmid_host_new or plasmid_host_restore.
+  [[nodiscard]] static Host adopt(plasmid_host* handle) noexcept { return Host(handle); }
+
+  /// Create a host from the output of snapshot(). The host has the id and the maps from the
+  /// snapshot, and starts a new generation.
+  ///
+  /// Throws:
+  /// - PLASMID_MALFORMED: `data` is not a complete, valid snapshot.
+  /// - PLASMID_FOREIGN: the snapshot belongs to another cluster.
+  /// - PLASMID_LIMIT: an option is out of range.
+  /// - PLASMID_INVALID_ARGUMENT: the config has a path.
+  [[nodiscard]] static Host restore(Data data, const Config& config = Config()) {
+    return Host(plasmid_host_restore, data, config);
+  }
+
+  /// Close the host. If it has a file, sync all state to the file and release it for other hosts.
+  /// The destructor also closes the host, but ignores errors.
+  ///
+  /// A closed host is read-only: functions that change it, or that produce or receive messages,
+  /// fail with PLASMID_CLOSED.
+  ///
+  /// Throws PLASMID_STORE if the file cannot be written. The host is closed even then.
+  void close() { check(plasmid_host_close(handle())); }
+
+  /// Serialise the host's entire state for restore().
+  [[nodiscard]] Bytes snapshot() const {
+    plasmid_bytes* made = nullptr;
+    const auto status = plasmid_host_snapshot(handle(), &made);
+    const detail::Owned<plasmid_bytes, plasmid_bytes_free> bytes(made);
+    check(status);
+    plasmid_slice all;
+    detail::check(plasmid_bytes_data(made, &all), made);
+    return Bytes(all.data, all.data + all.len);
+  }
+
+  /// The shared map, which every host can write: `host.shared().set("flag", "on")`.
+  [[nodiscard]] Shared shared() noexcept;
+  /// The shared map, read-only.
+  [[nodiscard]] const Shared shared() const noexcept;
+
+  /// Create an empty batch for this host.
+  [[nodiscard]] Batch batch();
+
+  /// Remove replaced values and tombstones from the host's own map, up to version `up_to` or, by
+  /// default, all of them. Other hosts then compact their copies too. Returns the version up to
+  /// which the map is now compacted.
+  ///
+  /// Throws PLASMID_LIMIT if `up_to` exceeds the map's current version.
+  std::uint64_t compact(std::optional<std::uint64_t> up_to = std::nullopt) {
+    std::uint64_t version = 0;
+    check(plasmid_host_compact(handle(), up_to.value_or(PLASMID_ALL), &version));
+    return version;
+  }
+
+  /// Replace all secrets of a running host. From then on, the host refuses unsealed messages.
+  ///
+  /// To rotate a secret, call this three times on every host: with {old, new}, then {new, old},
+  /// then {new}. Finish each step on all hosts before you start the next.
+  void set_secrets(const std::vector<std::string>& secrets) {
+    std::vector<plasmid_slice> slices;
+    for (const auto& secret : secrets) slices.push_back({secret.data(), secret.size()});
+    check(plasmid_host_set_secrets(handle(), slices.data(), slices.size()));
+  }
+
+  /// Leave the cluster. This empties the host's own map, and refuses writes to it until renew().
+  ///
+  /// Returns the version of the departure, also on repeated calls. Keep gossiping for a few
+  /// seconds, until `acked_by(version) > 0` shows that a peer has received the departure.
+  std::uint64_t leave() {
+    std::uint64_t version = 0;
+    check(plasmid_host_leave(handle(), &version));
+    return version;
+  }
+
+  /// Start a new generation, and return it. This clears PLASMID_CONFLICT and PLASMID_LEFT, so the
+  /// host accepts writes again. After a conflict, call this once the other process has stopped.
+  std::uint64_t renew() {
+    std::uint64_t generation = 0;
+    check(plasmid_host_renew(handle(), &generation));
+    return generation;
+  }
+
+  /// Evict a participant that is permanently gone. All hosts drop its map within a minute. An
+  /// eviction counts as a change to this host's own map. Returns the version of that change.
+  ///
+  /// Throws:
+  /// - PLASMID_NOT_FOUND: the participant is unknown.
+  /// - PLASMID_INVALID_ARGUMENT: `participant` is the host's own id.
+  std::uint64_t evict(View participant) {
+    std::uint64_t version = 0;
+    check(plasmid_host_evict(handle(), participant.data(), participant.size(), &version));
+    return version;
+  }
+
+  /// Set the state of another member, for programs with a failure detector of their own. Live views
+  /// and changes follow the state. It is neither gossiped nor stored. This does nothing for a
+  /// participant that is not present, and throws PLASMID_INVALID_ARGUMENT for the host of a node.
+  void mark(View member, MemberState state) {
+    const auto constant = static_cast<std::uint32_t>(state);
+    check(plasmid_host_mark(handle(), member.data(), member.size(), constant));
+  }
+
+  /// Create the initiator's end of a connection. If `one_round` is true, it runs a single round
+  /// automatically. Otherwise, request each round with Stream::gossip.
+  [[nodiscard]] Stream create_stream(bool one_round = true, Mode mode = Mode::pull);
+
+  /// Create the responder's end of a connection. `one_round` must match the initiator's.
+  [[nodiscard]] Exchange exchange(bool one_round = true);
 
   /// Like exchange(), for an initiator that may read the whole state but is not trusted. None of
   /// its messages changes the host's data, generation, participants or acknowledgements.
-  [[nodiscard]] Exchange read_only_exchange(bool one_round = true) {
-    plasmid_exchange* made = nullptr;
-    const auto status = plasmid_exchange_new_read_only(handle(), one_round ? 1 : 0, &made);
-    Exchange exchange(made);
-    check(status);
-    return exchange;
-  }
+  [[nodiscard]] Exchange read_only_exchange(bool one_round = true);
 
   /// The participants with the given presence, including the host's own, sorted by id. Pass
   /// std::nullopt for all. A host discovers another participant only after that participant's first
@@ -1635,35 +1028,19 @@ class Host {
 
   /// Create a reader of this host's change feed, restricted to keys that start with `prefix` and to
   /// one `participant`. An empty argument means no restriction.
-  [[nodiscard]] Changes changes(View prefix = View("", 0), View participant = View("", 0)) const {
-    plasmid_changes_options options{};
-    options.prefix = {static_cast<const char*>(prefix.data()), prefix.size()};
-    options.participant = {static_cast<const char*>(participant.data()), participant.size()};
-    plasmid_changes* made = nullptr;
-    const auto status = plasmid_host_changes(handle(), &options, &made);
-    Changes changes(made);
-    check(status);
-    return changes;
-  }
+  [[nodiscard]] Changes changes(View prefix = View("", 0), View participant = View("", 0)) const;
 
   /// Create a range that waits for the changes of this host. The arguments are those of changes().
-  [[nodiscard]] Watch watch(View prefix = View("", 0), View participant = View("", 0)) const {
-    return Watch(changes(prefix, participant), news());
-  }
+  [[nodiscard]] Watch watch(View prefix = View("", 0), View participant = View("", 0)) const;
 
 #ifdef __cpp_lib_jthread
   /// Like watch(), but the range also ends when a stop is requested, as by a std::jthread.
   [[nodiscard]] Watch watch(const std::stop_token& token, View prefix = View("", 0),
-                            View participant = View("", 0)) const {
-    Watch made = watch(prefix, participant);
-    auto stop = [state = made.state_.get()] { state->stop(); };
-    made.state_->stop_callback = std::make_shared<std::stop_callback<decltype(stop)>>(token, stop);
-    return made;
-  }
+                            View participant = View("", 0)) const;
 #endif
 
   /// Create a view of the own keys with a prefix, of all members that are alive.
-  [[nodiscard]] Live live(View prefix) const { return Live(plasmid_host_live, handle(), prefix); }
+  [[nodiscard]] Live live(View prefix) const;
 
   /// Send a message to the readers of all members, including this one. This never waits for a
   /// peer. The topic, the value and 192 more bytes must fit into the limit `value_bytes`.
@@ -1679,25 +1056,13 @@ class Host {
   }
 
   /// Create a reader of the messages that are sent from now on, and whose topics have a prefix.
-  [[nodiscard]] Messages messages(View prefix) const {
-    plasmid_messages* made = nullptr;
-    const auto status = plasmid_host_messages(handle(), prefix.data(), prefix.size(), &made);
-    Messages reader(made);
-    check(status);
-    return reader;
-  }
+  [[nodiscard]] Messages messages(View prefix) const;
 
   /// The totals whose keys start with `prefix`.
-  [[nodiscard]] Totals totals(View prefix) { return Totals(handle(), prefix); }
+  [[nodiscard]] Totals totals(View prefix);
 
   /// Create a notifier, to wait for changes to this host without polling.
-  [[nodiscard]] News news() const {
-    plasmid_news* made = nullptr;
-    const auto status = plasmid_news_new(handle(), &made);
-    News news(made);
-    check(status);
-    return news;
-  }
+  [[nodiscard]] News news() const;
 
   /// The latest version in the host's copy of a participant's map, or std::nullopt if the
   /// participant is unknown.
@@ -1860,7 +1225,7 @@ class Host {
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_host* handle() const noexcept { return handle_.get(); }
 
-  // Deprecated members: see "Deprecated names" at the end of this file.
+  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
 
   /// Deprecated: use key_count.
   PLASMID_DEPRECATED("use key_count") std::size_t len(View participant) const;
@@ -1961,6 +1326,12 @@ class Host {
   detail::Owned<plasmid_host, plasmid_host_free> handle_;
 };
 
+#undef PLASMID_NODISCARD_ANSWER
+
+// ---- The gossiper -------------------------------------------------------------------------------
+//
+// A whole cluster over the program's own datagrams.
+
 /// The options of a Gossiper. A time of zero selects the default of plasmid_gossiper_options.
 struct GossiperOptions {
   /// Addresses at which members may be found. One is enough, and it may be the own address.
@@ -2059,6 +1430,632 @@ class Gossiper {
 
   detail::Owned<plasmid_gossiper, plasmid_gossiper_free> handle_;
 };
+
+// ---- Streams ------------------------------------------------------------------------------------
+//
+// Rounds on a byte stream, such as a TCP connection.
+
+namespace detail {
+
+/// One end of a connection: the common base of Stream and Exchange.
+template <typename Handle, void (*release)(Handle*),
+          plasmid_status (*receive_)(Handle*, const void*, std::size_t),
+          plasmid_status (*transmit_)(Handle*, void*, std::size_t, std::size_t*),
+          plasmid_status (*is_finished_)(const Handle*, std::uint32_t*),
+          plasmid_status (*rounds_)(const Handle*, std::uint64_t*)>
+class End {
+ public:
+  /// Process bytes that were read from the connection. They can arrive in chunks of any size.
+  ///
+  /// If this throws, close the connection: from then on, receive() throws the same Error, and
+  /// transmit() returns no bytes.
+  void receive(Data data) { check(receive_(handle(), data.data(), data.size())); }
+
+  /// Return up to `max` pending bytes to write to the connection. Empty if nothing is pending.
+  [[nodiscard]] Bytes transmit(std::size_t max = SIZE_MAX) {
+    constexpr std::size_t chunk = 65536;
+    Bytes bytes;
+    std::size_t length = chunk;
+    while (length == chunk && bytes.size() < max) {
+      const std::size_t start = bytes.size();
+      bytes.resize(start + (max - start < chunk ? max - start : chunk));
+      const auto status = transmit_(handle(), bytes.data() + start, bytes.size() - start, &length);
+      bytes.resize(start + (status == PLASMID_OK ? length : 0));
+      check(status);
+    }
+    return bytes;
+  }
+
+  /// Whether a one-round connection has completed its round and has nothing left to transmit.
+  /// Always false if `one_round` was false: use rounds() instead.
+  [[nodiscard]] bool finished() const {
+    std::uint32_t flag = 0;
+    check(is_finished_(handle(), &flag));
+    return flag != 0;
+  }
+
+  /// The number of completed rounds.
+  [[nodiscard]] std::uint64_t rounds() const {
+    std::uint64_t rounds = 0;
+    check(rounds_(handle(), &rounds));
+    return rounds;
+  }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] Handle* handle() const noexcept { return handle_.get(); }
+
+ protected:
+  explicit End(Handle* handle) noexcept : handle_(handle) {}
+
+  void check(plasmid_status status) const { detail::check(status, handle()); }
+
+ private:
+  Owned<Handle, release> handle_;
+};
+
+/// The base of Stream.
+using StreamEnd =
+    End<plasmid_stream, plasmid_stream_free, plasmid_stream_receive, plasmid_stream_transmit,
+        plasmid_stream_is_finished, plasmid_stream_rounds>;
+/// The base of Exchange.
+using ExchangeEnd = End<plasmid_exchange, plasmid_exchange_free, plasmid_exchange_receive,
+                        plasmid_exchange_transmit, plasmid_exchange_is_finished,
+                        plasmid_exchange_rounds>;
+
+}  // namespace detail
+
+/// The initiator's end of a connection, created by Host::create_stream. It can outlive its host.
+class Stream : public detail::StreamEnd {
+ public:
+  /// Request a round. Only for streams that were created with `one_round` false.
+  void gossip() { check(plasmid_stream_gossip(handle())); }
+
+  /// Let this end send and receive pushes, which deliver a write at once. Throws unless the stream
+  /// was created with `one_round` false. Pushes start after the next complete round, if the other
+  /// end has enabled them too. With Mode::pull, this end only receives them.
+  ///
+  /// transmit() then also returns the host's new own and shared writes, so call it after each
+  /// write. Keep requesting a round now and then, for the changes of other participants.
+  void enable_push() { check(plasmid_stream_enable_push(handle())); }
+
+ private:
+  friend class Host;
+  explicit Stream(plasmid_stream* handle) noexcept : End(handle) {}
+};
+
+/// The responder's end of a connection, created by Host::exchange. It can outlive its host.
+class Exchange : public detail::ExchangeEnd {
+ public:
+  /// Let this end send and receive pushes. See Stream::enable_push.
+  void enable_push() { check(plasmid_exchange_enable_push(handle())); }
+
+ private:
+  friend class Host;
+  explicit Exchange(plasmid_exchange* handle) noexcept : End(handle) {}
+};
+
+/// Create the initiator's end.
+inline Stream Host::create_stream(bool one_round, Mode mode) {
+  plasmid_stream* made = nullptr;
+  const auto status = plasmid_stream_new(handle(), one_round ? 1 : 0, &made);
+  Stream stream(made);
+  check(status);
+  stream.check(plasmid_stream_set_mode(made, static_cast<std::uint32_t>(mode)));
+  return stream;
+}
+
+/// Create the responder's end.
+inline Exchange Host::exchange(bool one_round) {
+  plasmid_exchange* made = nullptr;
+  const auto status = plasmid_exchange_new(handle(), one_round ? 1 : 0, &made);
+  Exchange exchange(made);
+  check(status);
+  return exchange;
+}
+
+/// Create a responder's end that changes nothing.
+inline Exchange Host::read_only_exchange(bool one_round) {
+  plasmid_exchange* made = nullptr;
+  const auto status = plasmid_exchange_new_read_only(handle(), one_round ? 1 : 0, &made);
+  Exchange exchange(made);
+  check(status);
+  return exchange;
+}
+
+// ---- Batches ------------------------------------------------------------------------------------
+//
+// Changing several keys of a host's own map at once.
+
+/// A set of changes that are committed atomically, so readers see either all of them or none:
+/// `host.batch().set("x", "1").delete_key("y").commit();`
+///
+/// A batch can outlive its host. Destroying a batch discards its uncommitted changes.
+class Batch {
+ public:
+  /// Add a write of `key`, replacing any earlier change to that key in the batch.
+  Batch& set(View key, View value) & {
+    check(plasmid_batch_set(handle(), key.data(), key.size(), value.data(), value.size()));
+    return *this;
+  }
+  [[nodiscard]] Batch set(View key, View value) && { return std::move(set(key, value)); }
+
+  /// Add a deletion of `key`, replacing any earlier change to that key in the batch.
+  Batch& delete_key(View key) & {
+    check(plasmid_batch_delete(handle(), key.data(), key.size()));
+    return *this;
+  }
+  [[nodiscard]] Batch delete_key(View key) && { return std::move(delete_key(key)); }
+
+  /// Apply all changes atomically, and empty the batch for reuse. Returns the version of the batch,
+  /// or the map's current version if the batch changed nothing.
+  ///
+  /// Throws like Host::set, leaving the batch unchanged.
+  std::uint64_t commit() {
+    std::uint64_t version = 0;
+    check(plasmid_batch_commit(handle(), &version));
+    return version;
+  }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_batch* handle() const noexcept { return handle_.get(); }
+
+ private:
+  friend class Host;
+  explicit Batch(plasmid_batch* handle) noexcept : handle_(handle) {}
+
+  void check(plasmid_status status) const { detail::check(status, handle()); }
+
+  detail::Owned<plasmid_batch, plasmid_batch_free> handle_;
+};
+
+/// Create an empty batch.
+inline Batch Host::batch() {
+  plasmid_batch* made = nullptr;
+  const auto status = plasmid_batch_new(handle(), &made);
+  Batch batch(made);
+  check(status);
+  return batch;
+}
+
+// ---- Following changes --------------------------------------------------------------------------
+//
+// Reading a host's changes, and waiting for new ones.
+
+/// The kind of a change. Future versions may add kinds: ignore unknown ones.
+enum class ChangeKind : std::uint32_t {
+  /// A key has a new value.
+  set = PLASMID_CHANGE_SET,
+  /// A key was deleted.
+  delete_key = PLASMID_CHANGE_DELETE,
+  /// The host has discovered a participant, or a departed participant has returned. The
+  /// participant's keys follow as `set` changes.
+  join = PLASMID_CHANGE_JOIN,
+  /// A participant has left, and its keys are gone.
+  leave = PLASMID_CHANGE_LEAVE,
+  /// A participant was evicted, and its keys are gone.
+  evict = PLASMID_CHANGE_EVICT,
+  /// Discard all keys that you have read for this participant. Its current keys follow as `set`
+  /// changes.
+  replace = PLASMID_CHANGE_REPLACE,
+  /// Another process is writing, or has written, under this host's id.
+  conflict = PLASMID_CHANGE_CONFLICT,
+  /// Discard everything that you have read, including shared keys. The host's entire state follows.
+  /// This happens when the reader is so far behind that the host cannot determine which changes it
+  /// missed.
+  reset = PLASMID_CHANGE_RESET,
+  /// A program has marked the participant as doubtful. A node never does. After `join` or
+  /// `replace`, assume that a participant is alive unless the next change reports otherwise.
+  suspect = PLASMID_CHANGE_SUSPECT,
+  /// The participant does not answer. Its process has probably ended.
+  fail = PLASMID_CHANGE_FAIL,
+  /// The participant was shut down deliberately, and may restart later.
+  stop = PLASMID_CHANGE_STOP,
+  /// A participant that was reported as suspect, failed or stopped is alive.
+  recover = PLASMID_CHANGE_RECOVER
+};
+
+/// One change, returned by Changes.
+struct Change {
+  /// The kind of the change.
+  ChangeKind kind;
+  /// Whether a key of the shared map was set or deleted.
+  bool is_shared;
+  /// The id of the participant that changed or, for a shared key, of the writer.
+  std::string participant;
+  /// The key that was set or deleted. Empty for other kinds.
+  std::string key;
+  /// The value that was set. Empty for other kinds.
+  std::string value;
+  /// The version of the set or delete. For other kinds, the version of the host's copy of the
+  /// participant.
+  std::uint64_t version;
+  /// The generation of the participant, or 0 for a shared key.
+  std::uint64_t generation;
+};
+
+namespace detail {
+
+/// An input iterator that consumes the changes of a Changes or a Watch.
+template <typename Source>
+class ChangeIterator {
+ public:
+  /// The iterator makes a single pass.
+  using iterator_category = std::input_iterator_tag;
+  /// The type of its items.
+  using value_type = Change;
+  /// The type of a number of items.
+  using difference_type = std::ptrdiff_t;
+  /// The result of `->`.
+  using pointer = const Change*;
+  /// The result of `*`.
+  using reference = const Change&;
+
+  /// Refer to the current change of `source`.
+  explicit ChangeIterator(Source* source) noexcept : source_(source) {}
+  /// The end.
+  ChangeIterator() noexcept = default;
+
+  /// The current change. It stays valid until the next increment.
+  const Change& operator*() const { return *source_->current(); }
+  /// The current change.
+  const Change* operator->() const { return source_->current(); }
+  /// Consume the current change.
+  ChangeIterator& operator++() {
+    source_->advance();
+    return *this;
+  }
+  /// Consume the current change.
+  void operator++(int) { source_->advance(); }
+  /// Two iterators are equal if both are at the end, or neither is.
+  friend bool operator==(const ChangeIterator& a, const ChangeIterator& b) {
+    return a.has_more() == b.has_more();
+  }
+  /// The opposite of `==`.
+  friend bool operator!=(const ChangeIterator& a, const ChangeIterator& b) { return !(a == b); }
+
+ private:
+  bool has_more() const { return source_ != nullptr && source_->current() != nullptr; }
+
+  Source* source_ = nullptr;
+};
+
+}  // namespace detail
+
+/// A reader of a host's change feed, created by Host::changes. Iterate over it with
+/// `for (const auto& change : changes)`. The first loop yields the host's entire state, and each
+/// later loop resumes where the previous one stopped. So keep the reader, and loop again whenever
+/// the host may have changed. To wait for changes, use a Watch instead.
+///
+/// Only one thread at a time can use a reader. It can outlive its host.
+class Changes {
+ public:
+  /// An input iterator that consumes changes from the reader.
+  using Iterator = detail::ChangeIterator<Changes>;
+
+  /// Consume the next unread change, and return an iterator to it.
+  [[nodiscard]] Iterator begin() {
+    advance();
+    return Iterator(this);
+  }
+
+  /// The end iterator, which is reached when the reader has caught up.
+  [[nodiscard]] Iterator end() noexcept { return Iterator(); }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_changes* handle() const noexcept { return handle_.get(); }
+
+ private:
+  friend class Host;
+  friend class Watch;
+  friend Iterator;
+  explicit Changes(plasmid_changes* handle) noexcept : handle_(handle) {}
+
+  const Change* current() const noexcept { return change_ ? &*change_ : nullptr; }
+
+  void advance() {
+    plasmid_change next;
+    const auto status = plasmid_changes_next(handle(), &next);
+    change_.reset();
+    if (status == PLASMID_NOT_FOUND) return;
+    detail::check(status, handle());
+    change_ = Change{static_cast<ChangeKind>(next.kind),
+                     next.is_shared != 0,
+                     detail::string(next.participant),
+                     detail::string(next.key),
+                     detail::string(next.value),
+                     next.version,
+                     next.generation};
+  }
+
+  detail::Owned<plasmid_changes, plasmid_changes_free> handle_;
+  std::optional<Change> change_;
+};
+
+/// A notifier for changes to a host, created by Host::news. Use it together with Changes:
+///
+/// `while (news.wait_uninterrupted()) for (const auto& change : changes) ...`
+///
+/// The first wait returns immediately. After that, reading Changes to the end rearms the notifier
+/// for the next change. Spurious wakeups are possible. Each waiting thread needs its own notifier.
+/// A notifier can outlive its host.
+class News {
+ public:
+  /// Block until the host may have changed, and return true. Returns false if `timeout` expires.
+  /// Signals neither shorten nor extend the wait.
+  ///
+  /// After the host is closed, this returns true once more. Without a timeout, it then returns
+  /// false, which ends the loop above. Any other wait throws PLASMID_CLOSED.
+  [[nodiscard]] bool wait_uninterrupted(
+      std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
+    const auto status = plasmid_news_wait_uninterrupted(handle(), detail::ms(timeout));
+    // Only once, so that a loop which ignores the result still ends.
+    if (status == PLASMID_CLOSED && !timeout && !std::exchange(has_ended_, true)) return false;
+    return is_news(status);
+  }
+
+  /// Like wait_uninterrupted, but also return false when a signal handler has run in this thread.
+  [[nodiscard]] bool wait(std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
+    return is_news(plasmid_news_wait(handle(), detail::ms(timeout)));
+  }
+
+  /// Make the current or next wait return true. Any thread can call this, and so can a signal
+  /// handler. See plasmid_news_wake.
+  void wake() const noexcept { plasmid_news_wake(handle()); }
+
+  /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
+  /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
+  [[nodiscard]] int fd() const {
+    std::int32_t fd = -1;
+    detail::check(plasmid_news_fd(handle(), &fd), handle());
+    return fd;
+  }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_news* handle() const noexcept { return handle_.get(); }
+
+ private:
+  friend class Host;
+  explicit News(plasmid_news* handle) noexcept : handle_(handle) {}
+
+  bool is_news(plasmid_status status) const {
+    if (status == PLASMID_OK || status == PLASMID_TIMED_OUT) return status == PLASMID_OK;
+    // Programs may look for the name of the status in the text.
+    const std::string text = detail::error_text(status, handle());
+    detail::fail(Error(status, text + " (" + plasmid_status_name(status) + ")"));
+  }
+
+  detail::Owned<plasmid_news, plasmid_news_free> handle_;
+  mutable bool has_ended_ = false;
+};
+
+/// A range of changes that waits for each one, created by Host::watch:
+///
+/// `for (const auto& change : node.host().watch()) ...`
+///
+/// It starts with the host's entire state. It ends after the last change of a closed host, or when
+/// it is stopped. It works with std::views. Only one thread at a time can iterate over it, and it
+/// can outlive its host.
+class Watch {
+ public:
+  /// An input iterator. It waits for a change when it is compared or dereferenced.
+  using Iterator = detail::ChangeIterator<Watch>;
+
+  /// Return an iterator to the next unread change.
+  [[nodiscard]] Iterator begin() {
+    advance();
+    return Iterator(this);
+  }
+
+  /// The end iterator.
+  [[nodiscard]] Iterator end() noexcept { return Iterator(); }
+
+  /// End the range for good. Any thread can call this, and so can a signal handler.
+  void stop() noexcept {
+    if (state_) state_->stop();
+  }
+
+ private:
+  friend class Host;
+  friend Iterator;
+
+  // The state does not move, because a stop callback points to it.
+  struct State {
+    void stop() noexcept {
+      is_stopped = true;
+      news.wake();
+    }
+
+    Changes changes;
+    News news;
+    std::atomic<bool> is_stopped{false};
+    bool is_read = false;
+    // The last member, so that no callback runs while the others are destroyed.
+    std::shared_ptr<void> stop_callback{};
+  };
+
+  Watch(Changes changes, News news) : state_(new State{std::move(changes), std::move(news)}) {}
+
+  void advance() {
+    if (!state_) detail::check(PLASMID_INVALID_ARGUMENT, nullptr);
+    state_->is_read = false;
+  }
+
+  const Change* current() {
+    if (!state_->is_read) read(state_->changes, state_->news.handle());
+    state_->is_read = true;
+    return state_->changes.current();
+  }
+
+  void read(Changes& changes, const plasmid_news* news) const {
+    changes.change_.reset();
+    while (!state_->is_stopped) {
+      changes.advance();
+      if (changes.current() != nullptr) return;
+      const auto status = plasmid_news_wait_uninterrupted(news, UINT64_MAX);
+      if (status == PLASMID_CLOSED) return;
+      detail::check(status, news);
+    }
+  }
+
+  std::unique_ptr<State> state_;
+};
+
+/// Create a reader of the change feed.
+inline Changes Host::changes(View prefix, View participant) const {
+  plasmid_changes_options options{};
+  options.prefix = {static_cast<const char*>(prefix.data()), prefix.size()};
+  options.participant = {static_cast<const char*>(participant.data()), participant.size()};
+  plasmid_changes* made = nullptr;
+  const auto status = plasmid_host_changes(handle(), &options, &made);
+  Changes changes(made);
+  check(status);
+  return changes;
+}
+
+/// Create a notifier.
+inline News Host::news() const {
+  plasmid_news* made = nullptr;
+  const auto status = plasmid_news_new(handle(), &made);
+  News news(made);
+  check(status);
+  return news;
+}
+
+/// Create a range that waits for changes.
+inline Watch Host::watch(View prefix, View participant) const {
+  return Watch(changes(prefix, participant), news());
+}
+
+#ifdef __cpp_lib_jthread
+/// Create a range that waits for changes until a stop is requested.
+inline Watch Host::watch(const std::stop_token& token, View prefix, View participant) const {
+  Watch made = watch(prefix, participant);
+  auto stop = [state = made.state_.get()] { state->stop(); };
+  made.state_->stop_callback = std::make_shared<std::stop_callback<decltype(stop)>>(token, stop);
+  return made;
+}
+#endif
+
+// ---- Live views ---------------------------------------------------------------------------------
+//
+// The current keys with a prefix, their differences, and the member that owns a name.
+
+/// One key of a Live.
+struct LiveItem {
+  /// The id of the member. It is empty for a shared key.
+  std::string member;
+  /// The key, with its prefix.
+  std::string key;
+  /// The value. It is empty if a Diff removes the key.
+  std::string value;
+  /// The earlier value, if a Diff changes or removes the key.
+  std::string old_value;
+};
+
+/// The difference between two states of a Live. It is never empty.
+struct Diff {
+  /// The keys that are new, that have another value, and that are gone.
+  std::vector<LiveItem> added, changed, removed;
+};
+
+namespace detail {
+
+/// Read and free the items of a call that has returned `status`. Plain entries count as added.
+inline Diff diff(plasmid_status status, plasmid_items* const& items) {
+  const Owned<plasmid_items, plasmid_items_free> owned(items);
+  check(status, items);
+  Diff all;
+  for (plasmid_item it; plasmid_items_next(items, &it) == PLASMID_OK;) {
+    auto& list = !it.old_value.data ? all.added : it.value.data ? all.changed : all.removed;
+    list.push_back({string(it.member), string(it.key), string(it.value), string(it.old_value)});
+  }
+  return all;
+}
+
+}  // namespace detail
+
+/// A reader of the differences of a Live, for one thread: `while (auto diff = diffs.next()) ...`
+class Diffs {
+ public:
+  /// Wait for the next difference, which covers everything since the last one. An event loop calls
+  /// `next(0ms)` after each signal of a News. Returns std::nullopt if `timeout` expires.
+  ///
+  /// After the last difference of a closed host, a wait without a timeout returns std::nullopt. Any
+  /// other wait throws PLASMID_CLOSED.
+  [[nodiscard]] std::optional<Diff> next(
+      std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    plasmid_items* items = nullptr;
+    const auto status = plasmid_diffs_next(handle_.get(), detail::ms(timeout), &items);
+    const bool is_over = status == PLASMID_TIMED_OUT || (status == PLASMID_CLOSED && !timeout);
+    if (!is_over) return detail::diff(status, items);
+    plasmid_items_free(items);
+    return std::nullopt;
+  }
+
+ private:
+  friend class Live;
+  explicit Diffs(plasmid_diffs* handle) noexcept : handle_(handle) {}
+
+  detail::Owned<plasmid_diffs, plasmid_diffs_free> handle_;
+};
+
+/// The current keys with a prefix, created by Host::live and Shared::live. Each call sees the host
+/// at one moment, so a batch appears at once. A view is thread-safe, and can outlive its host.
+class Live {
+ public:
+  /// All keys, sorted by member and then by key.
+  [[nodiscard]] std::vector<LiveItem> entries() const {
+    plasmid_items* items = nullptr;
+    return detail::diff(plasmid_live_entries(handle(), &items), items).added;
+  }
+
+  /// The member that owns `key`, which is any name. This is no lock: see plasmid_live_owner.
+  [[nodiscard]] std::optional<std::string> owner(View key) const {
+    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
+      return plasmid_live_owner(handle(), key.data(), key.size(), out, capacity, length);
+    });
+  }
+
+  /// Up to `count` members, with the owner first.
+  [[nodiscard]] std::vector<std::string> owners(View key, std::size_t count) const {
+    plasmid_items* items = nullptr;
+    const auto status = plasmid_live_owners(handle(), key.data(), key.size(), count, &items);
+    std::vector<std::string> ids;
+    for (const auto& item : detail::diff(status, items).added) ids.push_back(item.member);
+    return ids;
+  }
+
+  /// Create a reader of the differences. Its first one adds all keys.
+  [[nodiscard]] Diffs diffs() const {
+    plasmid_diffs* made = nullptr;
+    const auto status = plasmid_live_diffs(handle(), &made);
+    Diffs reader(made);
+    detail::check(status, handle());
+    return reader;
+  }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_live* handle() const noexcept { return handle_.get(); }
+
+ private:
+  friend class Host;
+  friend class Shared;
+  Live(decltype(&plasmid_host_live) create, const plasmid_host* host, View prefix) {
+    plasmid_live* made = nullptr;
+    const auto status = create(host, prefix.data(), prefix.size(), &made);
+    handle_.reset(made);
+    detail::check(status, host);
+  }
+
+  detail::Owned<plasmid_live, plasmid_live_free> handle_;
+};
+
+/// Create a view of the own keys of the members.
+inline Live Host::live(View prefix) const { return Live(plasmid_host_live, handle(), prefix); }
+
+// ---- The shared map -----------------------------------------------------------------------------
+//
+// The keys that every host can write.
 
 /// The shared map. Every host can write every key, and a value remains after its writer leaves.
 ///
@@ -2159,10 +2156,166 @@ class Shared {
   plasmid_host* host_;
 };
 
-/// Defined here because Shared must be a complete type.
+/// Create a view of the shared map.
 inline Shared Host::shared() noexcept { return Shared(handle()); }
 /// The const overload of Host::shared.
 inline const Shared Host::shared() const noexcept { return Shared(handle()); }
+
+// ---- Messages -----------------------------------------------------------------------------------
+//
+// Reading what members send with Host::broadcast and Host::send.
+
+/// A message from a member, or a gap in its messages.
+struct Message {
+  /// Whether messages of the sender may be missing here, of any topic.
+  bool is_gap;
+  /// The id of the sender, the topic and the value. A gap has only a sender.
+  std::string sender, topic, value;
+};
+
+/// A reader of messages, for one thread: `while (auto message = messages.next()) ...`
+class Messages {
+ public:
+  /// Wait for the next message or gap. It ends like Diffs::next. After each signal of a News, an
+  /// event loop calls `next(0ms)` until that returns std::nullopt.
+  [[nodiscard]] std::optional<Message> next(
+      std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    plasmid_message it;
+    const auto status = plasmid_messages_next(handle_.get(), detail::ms(timeout), &it);
+    if (status == PLASMID_TIMED_OUT || (status == PLASMID_CLOSED && !timeout)) return std::nullopt;
+    detail::check(status, handle_.get());
+    using detail::string;
+    return Message{it.kind == PLASMID_GAP, string(it.sender), string(it.topic), string(it.value)};
+  }
+
+ private:
+  friend class Host;
+  explicit Messages(plasmid_messages* handle) noexcept : handle_(handle) {}
+
+  detail::Owned<plasmid_messages, plasmid_messages_free> handle_;
+};
+
+/// Create a reader of messages.
+inline Messages Host::messages(View prefix) const {
+  plasmid_messages* made = nullptr;
+  const auto status = plasmid_host_messages(handle(), prefix.data(), prefix.size(), &made);
+  Messages reader(made);
+  check(status);
+  return reader;
+}
+
+// ---- Totals -------------------------------------------------------------------------------------
+//
+// Sums that outlive their writers, for rate limits and quotas.
+
+/// Named sums to which every member can add, returned by Host::totals. An amount stays when its
+/// process closes, is killed or is replaced.
+///
+/// This object is a view. It stays valid when its Host or Node moves, until that is destroyed.
+class Totals {
+ public:
+  /// Add `amount` to a total, and return the total that this host knows. This never waits for a
+  /// peer. The total ends `ttl` after its first add, and the `ttl` of later adds is unused.
+  ///
+  /// Throws PLASMID_LIMIT for an overflow, and for a new total that finds no room.
+  std::int64_t add(View name, std::int64_t amount, std::chrono::milliseconds ttl) {
+    std::int64_t total = 0;
+    detail::check(plasmid_total_add(host_, prefix_.data(), prefix_.size(), name.data(), name.size(),
+                                    amount, detail::ms(ttl), &total),
+                  host_);
+    return total;
+  }
+
+  /// A total, or 0 if there is none.
+  [[nodiscard]] std::int64_t get(View name) const { return read(name, nullptr); }
+
+  /// The time until a total ends, or 0 if there is none.
+  [[nodiscard]] std::chrono::milliseconds ttl(View name) const {
+    std::uint64_t ttl_ms = 0;
+    read(name, &ttl_ms);
+    return std::chrono::milliseconds(ttl_ms);
+  }
+
+  /// End a total now, at all hosts. An add that races with this may count or not.
+  void clear(View name) {
+    const auto status =
+        plasmid_total_clear(host_, prefix_.data(), prefix_.size(), name.data(), name.size());
+    detail::check(status, host_);
+  }
+
+  /// End all totals with this prefix. That takes one write, however many they are.
+  void clear_all() {
+    detail::check(plasmid_total_clear_all(host_, prefix_.data(), prefix_.size()), host_);
+  }
+
+ private:
+  friend class Host;
+  Totals(plasmid_host* host, View prefix)
+      : host_(host), prefix_(static_cast<const char*>(prefix.data()), prefix.size()) {}
+
+  std::int64_t read(View name, std::uint64_t* ttl_ms) const {
+    std::int64_t total = 0;
+    detail::check(plasmid_total_get(host_, prefix_.data(), prefix_.size(), name.data(), name.size(),
+                                    &total, ttl_ms),
+                  host_);
+    return total;
+  }
+
+  plasmid_host* host_;
+  std::string prefix_;
+};
+
+/// Create a view of the totals with a prefix.
+inline Totals Host::totals(View prefix) { return Totals(handle(), prefix); }
+
+// ---- Nodes --------------------------------------------------------------------------------------
+//
+// This is a complete program with a node:
+//
+//   // Publishes its load, and prints all writes in its cluster until SIGINT or SIGTERM.
+//   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
+//
+//   #include <csignal>
+//   #include <iostream>
+//   #include <plasmid.hpp>
+//
+//   int main(int argc, char** argv) {
+//     plasmid::Node node(argc > 1 ? argv[1] : "shop");  // its destructor leaves the cluster
+//     static auto changes = node.host().watch();
+//     for (int number : {SIGINT, SIGTERM}) std::signal(number, [](int) { changes.stop(); });
+//
+//     node.host().set("load", "17");                            // only this node writes this key
+//     if (argc > 2) node.host().shared().set("sale", argv[2]);  // every node may write this key
+//
+//     for (const auto& change : changes)
+//       if (change.kind == plasmid::ChangeKind::set)
+//         std::cout << change.participant << ": " << change.key << " is " << change.value
+//                   << std::endl;
+//   }
+//
+// A node is a host with a background thread that does the networking.
+
+/// A member of a cluster.
+struct Member {
+  /// The id of the member. Host takes it as a `participant` argument.
+  std::string id;
+  /// Whether the member is alive.
+  MemberState state;
+  /// The address at which the member accepts connections, such as "10.0.0.7:7527", or std::nullopt
+  /// if it does not listen.
+  std::optional<std::string> address;
+};
+
+/// A log message of a node, usually about a problem and how to fix it.
+struct Event {
+  /// The sequence number. A node numbers its events consecutively from 1.
+  std::uint64_t number;
+  /// The message, as one English sentence.
+  std::string text;
+};
+
+/// The statistics of a node, as returned by Node::stats.
+using Stats = plasmid_stats;
 
 /// A running member of a cluster. Its background thread discovers the other members and stays in
 /// sync with them. A node is thread-safe.
@@ -2558,7 +2711,6 @@ inline ChangesPage Host::changes(View cursor, std::size_t limit, View prefix,
 #if defined(__GNUC__)
 #pragma GCC diagnostic pop
 #endif
-#undef PLASMID_NODISCARD_ANSWER
 
 #ifndef __cpp_exceptions
 }  // namespace without_exceptions

@@ -10,6 +10,7 @@
 )]
 
 mod cdef;
+mod cpp_header;
 mod deprecated;
 mod embed;
 mod generate;

@@ -1,0 +1,108 @@
+// A whole cluster over the program's own datagrams.
+
+#pragma once
+
+#include "host.hpp"
+
+namespace plasmid {
+
+/// The options of a Gossiper. A time of zero selects the default of plasmid_gossiper_options.
+struct GossiperOptions {
+  /// Addresses at which members may be found. One is enough, and it may be the own address.
+  std::vector<std::string> seeds{};
+  /// The maximum size of a datagram. It must be the same for all members.
+  std::size_t budget = datagram_bytes;
+  /// The time between two rounds that this member starts.
+  std::chrono::milliseconds interval{};
+  /// The most that this member sends on average. 0 is no limit.
+  std::uint64_t bytes_per_second = 0;
+  /// For how long this member can be silent before the others show it as failed.
+  std::chrono::milliseconds failure_timeout{};
+  /// Stands in for the host's option, if the host has none. A negative time evicts nobody.
+  std::chrono::milliseconds evict_after{};
+};
+
+/// What a Gossiper wants the program to send.
+struct Datagram {
+  /// The address comes from a peer or a seed. Drop the datagram if you cannot send there.
+  std::string address;
+  /// The bytes to send.
+  Bytes data;
+};
+
+/// Runs a whole cluster over your own transport of datagrams. It finds the peers of a host, ticks
+/// it, keeps it up to date, and notices which members have failed. It has no thread and no socket.
+///
+/// A gossiper is thread-safe, and can outlive its host.
+class Gossiper {
+ public:
+  /// The clock with which the gossiper ticks its host.
+  using Clock = std::chrono::system_clock;
+
+  /// Start to gossip for a host that has no node and no other gossiper. The other members reach it
+  /// at `address`, which has 1 to 255 bytes. Throws the errors of plasmid_gossiper_new.
+  Gossiper(Host& host, View address, const GossiperOptions& options = {}) {
+    const plasmid_gossiper_options numbers = {
+        options.budget, detail::ms(options.interval), options.bytes_per_second,
+        detail::ms(options.failure_timeout),
+        options.evict_after.count() < 0 ? UINT64_MAX : detail::ms(options.evict_after)};
+    plasmid_gossiper* made = nullptr;
+    const auto status =
+        plasmid_gossiper_new(host.handle(), address.data(), address.size(), &numbers, &made);
+    handle_.reset(made);
+    detail::check(status, host.handle());
+    for (const auto& seed : options.seeds) add_seed(seed);
+  }
+
+  /// Add an address at which a member may be found. The next transmit() calls it.
+  void add_seed(View address) {
+    check(plasmid_gossiper_add_seed(handle(), address.data(), address.size()));
+  }
+
+  /// Handle a datagram from the address `sender`, and call transmit() next. An invalid datagram is
+  /// no error. The host counts it, and warns at most once a minute. See Host::keep_warnings.
+  void receive(Data datagram, View sender, Clock::time_point now = Clock::now()) {
+    check(plasmid_gossiper_receive(handle(), datagram.data(), datagram.size(), sender.data(),
+                                   sender.size(), detail::unix_ms(now)));
+  }
+
+  /// The datagrams to send now. Call this after receive(), after a write, and at the timeout.
+  [[nodiscard]] std::vector<Datagram> transmit(Clock::time_point now = Clock::now()) {
+    for (std::vector<Datagram> all;;) {
+      char address[PLASMID_MAX_ADDRESS_BYTES];
+      std::size_t address_length = 0;
+      Bytes data;
+      check(detail::read(data, [&](void* out, std::size_t capacity, std::size_t* length) {
+        return plasmid_gossiper_transmit(handle(), out, capacity, length, address, sizeof address,
+                                         &address_length, detail::unix_ms(now));
+      }));
+      if (data.empty()) return all;
+      all.push_back({std::string(address, address_length), std::move(data)});
+    }
+  }
+
+  /// The time from the last call until transmit() has work, if nothing arrives and nothing is
+  /// written. It is at most a second.
+  [[nodiscard]] std::chrono::milliseconds timeout() const {
+    std::uint64_t ms = 0;
+    check(plasmid_gossiper_timeout(handle(), &ms));
+    return std::chrono::milliseconds(ms);
+  }
+
+  /// Whether the program can stop after Host::leave. See plasmid_gossiper_has_left.
+  [[nodiscard]] bool has_left() const {
+    std::uint32_t flag = 0;
+    check(plasmid_gossiper_has_left(handle(), &flag));
+    return flag != 0;
+  }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_gossiper* handle() const noexcept { return handle_.get(); }
+
+ private:
+  void check(plasmid_status status) const { detail::check(status, handle()); }
+
+  detail::Owned<plasmid_gossiper, plasmid_gossiper_free> handle_;
+};
+
+}  // namespace plasmid

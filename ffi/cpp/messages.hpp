@@ -1,0 +1,48 @@
+// Reading what members send with Host::broadcast and Host::send.
+
+#pragma once
+
+#include "host.hpp"
+
+namespace plasmid {
+
+/// A message from a member, or a gap in its messages.
+struct Message {
+  /// Whether messages of the sender may be missing here, of any topic.
+  bool is_gap;
+  /// The id of the sender, the topic and the value. A gap has only a sender.
+  std::string sender, topic, value;
+};
+
+/// A reader of messages, for one thread: `while (auto message = messages.next()) ...`
+class Messages {
+ public:
+  /// Wait for the next message or gap. It ends like Diffs::next. After each signal of a News, an
+  /// event loop calls `next(0ms)` until that returns std::nullopt.
+  [[nodiscard]] std::optional<Message> next(
+      std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    plasmid_message it;
+    const auto status = plasmid_messages_next(handle_.get(), detail::ms(timeout), &it);
+    if (status == PLASMID_TIMED_OUT || (status == PLASMID_CLOSED && !timeout)) return std::nullopt;
+    detail::check(status, handle_.get());
+    using detail::string;
+    return Message{it.kind == PLASMID_GAP, string(it.sender), string(it.topic), string(it.value)};
+  }
+
+ private:
+  friend class Host;
+  explicit Messages(plasmid_messages* handle) noexcept : handle_(handle) {}
+
+  detail::Owned<plasmid_messages, plasmid_messages_free> handle_;
+};
+
+/// Create a reader of messages.
+inline Messages Host::messages(View prefix) const {
+  plasmid_messages* made = nullptr;
+  const auto status = plasmid_host_messages(handle(), prefix.data(), prefix.size(), &made);
+  Messages reader(made);
+  check(status);
+  return reader;
+}
+
+}  // namespace plasmid

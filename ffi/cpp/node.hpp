@@ -1,0 +1,245 @@
+// A node is a host with a background thread that does the networking.
+
+#pragma once
+
+#include "host.hpp"
+
+namespace plasmid {
+
+/// A member of a cluster.
+struct Member {
+  /// The id of the member. Host takes it as a `participant` argument.
+  std::string id;
+  /// Whether the member is alive.
+  MemberState state;
+  /// The address at which the member accepts connections, such as "10.0.0.7:7527", or std::nullopt
+  /// if it does not listen.
+  std::optional<std::string> address;
+};
+
+/// A log message of a node, usually about a problem and how to fix it.
+struct Event {
+  /// The sequence number. A node numbers its events consecutively from 1.
+  std::uint64_t number;
+  /// The message, as one English sentence.
+  std::string text;
+};
+
+/// The statistics of a node, as returned by Node::stats.
+using Stats = plasmid_stats;
+
+/// A running member of a cluster. Its background thread discovers the other members and stays in
+/// sync with them. A node is thread-safe.
+class Node {
+ public:
+  /// Start a node with the default options. Nodes on the same machine with the same cluster name
+  /// find each other automatically.
+  explicit Node(View cluster) : Node(Config().set_cluster(cluster)) {}
+
+  /// Start a node, without waiting for other nodes. `config` must have a cluster name. `id` must be
+  /// unique in the cluster. It defaults to the option `id`, or else the id stored in the node's
+  /// file, or else the hostname and port.
+  ///
+  /// Throws PLASMID_ADDRESS if the node cannot listen on its address or cannot use a seed. Other
+  /// errors: as for the constructor of Host.
+  explicit Node(const Config& config, View id = View("", 0)) : Node(make(config, id)) {}
+
+  /// Start a node with the options of the environment variables: PLASMID_CLUSTER, PLASMID_SEEDS,
+  /// PLASMID_SECRETS and so on. They override `defaults`. Throws like Config::read_env and like the
+  /// constructor.
+  [[nodiscard]] static Node from_env(const Config& defaults = Config()) {
+    plasmid_node* made = nullptr;
+    const auto status = plasmid_node_from_env(handle_of(defaults), &made);
+    return Node(own(status, made));
+  }
+
+  /// The node's host, for reading and writing the cluster's state. The node calls Host::tick
+  /// automatically.
+  [[nodiscard]] Host& host() noexcept { return host_; }
+  /// The node's host, read-only.
+  [[nodiscard]] const Host& host() const noexcept { return host_; }
+
+  /// Block until the node has the state of its cluster, and return true. Return false as soon as it
+  /// is clear that nobody has any. By default, there is no timeout.
+  ///
+  /// Throws PLASMID_TIMED_OUT if `timeout` expires. The error text gives the reason.
+  bool wait_ready(std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    uint32_t has_state = 0;
+    check(plasmid_node_wait_ready(handle(), detail::ms(timeout), &has_state));
+    return has_state != 0;
+  }
+
+  /// Block until the node has found another node and received that node's entire state. By default,
+  /// there is no timeout.
+  ///
+  /// Throws PLASMID_TIMED_OUT if `timeout` expires. The error text gives the reason.
+  void wait_joined(std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    check(plasmid_node_wait_joined(handle(), detail::ms(timeout)));
+  }
+
+  /// Shut down the node. It first sends its state to three other nodes, or to all if there are
+  /// fewer. This takes at most two seconds, or ten if a large state delays shared writes. A node
+  /// without a file leaves the cluster, and its keys disappear. The destructor also closes the
+  /// node, but ignores errors.
+  ///
+  /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
+  void close() { check(plasmid_node_close(handle())); }
+
+  /// Start close(), without blocking.
+  void begin_close() { check(plasmid_node_begin_close(handle())); }
+
+  /// Wait for the end of begin_close(). Returns false if the node still runs after `timeout`. An
+  /// event loop can call this with a timeout of zero whenever the host's News is signalled.
+  ///
+  /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
+  bool wait_closed(std::chrono::milliseconds timeout) {
+    const plasmid_status status = plasmid_node_wait_closed(handle(), detail::ms(timeout));
+    if (status != PLASMID_TIMED_OUT) check(status);
+    return status == PLASMID_OK;
+  }
+
+  /// Leave the cluster, and close the node. Only a node with a file needs this: a node without one
+  /// leaves when it is closed.
+  ///
+  /// A node that is later started with the same file rejoins with an empty map.
+  ///
+  /// Throws PLASMID_TIMED_OUT unless three other nodes, or all if there are fewer, confirm the
+  /// departure within `timeout`. The node is closed even then.
+  void leave(std::chrono::milliseconds timeout) {
+    check(plasmid_node_leave(handle(), detail::ms(timeout)));
+  }
+
+  /// Add a seed to the running node, without waiting for a connection. See Config::add_seed.
+  void join(View address) {
+    check(plasmid_node_join(handle(), address.data(), address.size()));
+  }
+
+  /// The address at which this node accepts connections, such as "10.0.0.7:7527". Returns
+  /// std::nullopt if the node does not listen, or has yet to learn its address from a connection.
+  [[nodiscard]] std::optional<std::string> address() const {
+    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
+      return plasmid_node_address(handle(), out, capacity, length);
+    });
+  }
+
+  /// All members that have not left or been evicted, including this node.
+  [[nodiscard]] std::vector<Member> members() const {
+    plasmid_members* made = nullptr;
+    const auto status = plasmid_node_members(handle(), &made);
+    const detail::Owned<plasmid_members, plasmid_members_free> iterator(made);
+    check(status);
+    std::vector<Member> members;
+    plasmid_member next;
+    while (plasmid_members_next(made, &next) == PLASMID_OK) {
+      members.push_back(
+          {detail::string(next.id), static_cast<MemberState>(next.state), std::nullopt});
+      if (next.address.data != nullptr) members.back().address = detail::string(next.address);
+    }
+    return members;
+  }
+
+  /// Wait for the first event whose number is greater than `after`. Returns std::nullopt if
+  /// `timeout` expires or the node is closed. By default, there is no timeout.
+  [[nodiscard]] std::optional<Event> event(
+      std::uint64_t after, std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
+    Event event{};
+    const auto status =
+        detail::read(event.text, [&](void* out, std::size_t capacity, std::size_t* length) {
+          return plasmid_node_event(handle(), after, detail::ms(timeout), out, capacity, length,
+                                    &event.number);
+        });
+    if (status == PLASMID_NOT_FOUND) return std::nullopt;
+    check(status);
+    return event;
+  }
+
+  /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
+  [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
+    plasmid_counters* made = nullptr;
+    const auto status = plasmid_node_counters(handle(), &made);
+    const detail::Owned<plasmid_counters, plasmid_counters_free> iterator(made);
+    check(status);
+    std::map<std::string, std::uint64_t> counters;
+    plasmid_counter next;
+    while (plasmid_counters_next(made, &next) == PLASMID_OK) {
+      counters.emplace(detail::string(next.name), next.value);
+    }
+    return counters;
+  }
+
+  /// The counters in the text format of Prometheus.
+  [[nodiscard]] std::string metrics() const { return text(plasmid_node_metrics); }
+
+  /// A message for each current problem. See plasmid_node_problems.
+  [[nodiscard]] std::vector<std::string> problems() const {
+    const std::string lines = text(plasmid_node_problems);
+    std::vector<std::string> problems;
+    for (std::size_t at = 0; at < lines.size(); at += problems.back().size() + 1) {
+      problems.push_back(lines.substr(at, lines.find('\n', at) - at));
+    }
+    return problems;
+  }
+
+  /// The four counters about the node's traffic.
+  [[nodiscard]] Stats stats() const {
+    Stats stats{};
+    check(plasmid_node_stats(handle(), &stats, sizeof stats));
+    return stats;
+  }
+
+  /// A diagnostic report about the node, as JSON. See plasmid_node_report.
+  [[nodiscard]] std::string report() const { return text(plasmid_node_report); }
+
+  /// The underlying C handle. This object keeps ownership.
+  [[nodiscard]] plasmid_node* handle() const noexcept { return node_.get(); }
+
+ private:
+  using Handle = detail::Owned<plasmid_node, plasmid_node_free>;
+
+  explicit Node(Handle node) : node_(std::move(node)), host_(make_host(node_.get())) {}
+
+  static const plasmid_config* handle_of(const Config& config) {
+    // A moved-from config has a null handle, which the C API would treat as the default options.
+    if (config.handle() == nullptr) {
+      detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
+    }
+    return config.handle();
+  }
+
+  static Handle own(plasmid_status status, plasmid_node* made) {
+    Handle node(made);
+    detail::check(status, made);
+    return node;
+  }
+
+  static Handle make(const Config& config, View id) {
+    plasmid_node* made = nullptr;
+    const auto status = plasmid_node_new(id.data(), id.size(), handle_of(config), &made);
+    return own(status, made);
+  }
+
+  /// Return the text that `copy` writes to a buffer.
+  template <typename Copy>
+  std::string text(Copy copy) const {
+    std::string text;
+    check(detail::read(text, [&](void* out, std::size_t capacity, std::size_t* length) {
+      return copy(handle(), out, capacity, length);
+    }));
+    return text;
+  }
+
+  static Host make_host(const plasmid_node* node) {
+    plasmid_host* made = nullptr;
+    const auto status = plasmid_node_host(node, &made);
+    Host host = Host::adopt(made);
+    detail::check(status, node);
+    return host;
+  }
+
+  void check(plasmid_status status) const { detail::check(status, handle()); }
+
+  Handle node_;
+  Host host_;
+};
+
+}  // namespace plasmid

@@ -1,0 +1,127 @@
+// The plain values that the functions of Host take and return.
+
+#pragma once
+
+#include "bytes.hpp"
+#include "calls.hpp"
+
+namespace plasmid {
+
+/// The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
+/// all hosts use this budget, it is also a sufficient size for receive buffers.
+constexpr std::size_t datagram_bytes = PLASMID_DATAGRAM_BYTES;
+
+/// The result of Host::receive and Host::try_receive.
+struct Answer {
+  /// The message to send back to the peer. Empty if the round is over.
+  Bytes message;
+  /// Whether the peer has more updates than fit in its message. If so, start another round with
+  /// that peer immediately.
+  bool again = false;
+  /// PLASMID_OK, or the error of Host::try_receive, such as PLASMID_MALFORMED.
+  plasmid_status status = PLASMID_OK;
+
+  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
+
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") operator Bytes() const;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t* data() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") std::size_t size() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") bool empty() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator begin() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") Bytes::const_iterator end() const noexcept;
+  /// Deprecated: use Answer::message.
+  PLASMID_DEPRECATED("use Answer::message") const std::uint8_t& operator[](std::size_t at) const;
+};
+
+/// The direction of sync on a stream.
+enum class Mode : std::uint32_t {
+  /// Only the initiator receives updates.
+  pull = PLASMID_PULL,
+  /// Both hosts receive updates.
+  push_pull = PLASMID_PUSH_PULL
+};
+
+/// The selection and order of the result of Host::entries.
+enum class Order : std::uint32_t {
+  /// The current value of each key, sorted by key.
+  by_key = PLASMID_BY_KEY,
+  /// All stored changes, including replaced values and deletions, oldest first.
+  by_version = PLASMID_BY_VERSION
+};
+
+/// Whether a participant is in the cluster. Future versions may add values: treat them as not
+/// present.
+enum class Presence : std::uint32_t {
+  /// The participant has neither left nor been evicted.
+  present = PLASMID_PARTICIPANT_PRESENT,
+  /// The participant has left.
+  left = PLASMID_PARTICIPANT_LEFT,
+  /// The participant was evicted.
+  evicted = PLASMID_PARTICIPANT_EVICTED
+};
+
+/// Whether a member is alive. Future versions may add values: treat them as `suspect`.
+enum class MemberState : std::uint32_t {
+  /// The member is running and reachable, as far as this node knows.
+  alive = PLASMID_MEMBER_ALIVE,
+  /// A program has marked the member as doubtful. A node never does.
+  suspect = PLASMID_MEMBER_SUSPECT,
+  /// The member does not answer. Its process has probably ended.
+  failed = PLASMID_MEMBER_FAILED,
+  /// The member was closed, but may restart from its file.
+  stopped = PLASMID_MEMBER_STOPPED
+};
+
+/// One participant, as returned by Host::participants.
+struct Participant {
+  /// The id of the participant.
+  std::string id;
+  /// Whether the participant is present.
+  Presence presence;
+  /// The time since the participant was last known to be alive, if known. See Host::last_heard.
+  std::optional<std::chrono::milliseconds> last_heard;
+
+  // Deprecated members: see "Deprecated names" at the end of plasmid.hpp.
+
+  /// Deprecated: use Participant::id.
+  PLASMID_DEPRECATED("use Participant::id") operator const std::string&() const noexcept;
+  /// Deprecated: use Participant::id.
+  PLASMID_DEPRECATED("use Participant::id") operator View() const noexcept;
+};
+
+/// One value of a key, or its deletion.
+struct Entry {
+  /// The key.
+  std::string key;
+  /// The value, or std::nullopt if the key was deleted.
+  std::optional<std::string> value;
+  /// The version of this change.
+  std::uint64_t version;
+};
+
+namespace detail {
+
+/// Drain and free a new iterator of `host`, whose creation returned `status`. PLASMID_NOT_FOUND,
+/// for an unknown participant, gives an empty result.
+inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* made,
+                                  plasmid_status status) {
+  const Owned<plasmid_entries, plasmid_entries_free> iterator(made);
+  if (status != PLASMID_NOT_FOUND) check(status, host);
+  std::vector<Entry> entries;
+  plasmid_entry next;
+  while (plasmid_entries_next(made, &next) == PLASMID_OK) {
+    entries.push_back({string(next.key), std::nullopt, next.version});
+    if (next.value.data != nullptr) entries.back().value = string(next.value);
+  }
+  return entries;
+}
+
+}  // namespace detail
+
+}  // namespace plasmid
