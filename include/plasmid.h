@@ -1,82 +1,16 @@
 /*
  * plasmid lets every process of a fleet share small, fast-changing state, without a server. This
- * header is for C99 and later, and for C++. `plasmid.hpp` is a wrapper for C++17. This is a
- * complete program:
+ * header is for C99 and later, and for C++. `plasmid.hpp` is a wrapper for C++17.
  *
- *   // Publishes its load, and prints all writes in its cluster until SIGINT or SIGTERM.
- *   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
+ * Each process is a participant: it has a unique id, and owns a key-value map that only it can
+ * write. Its host stores that map, copies of all other maps, and one shared map that everybody can
+ * write. Hosts keep each other up to date by exchanging byte buffers. Choose how these travel:
  *
- *   #include <plasmid.h>
- *   #include <signal.h>
- *   #include <stdio.h>
+ * - "Rounds in buffers" and "Streams": your program picks the peers, and carries the bytes.
+ * - "The gossiper": the library picks the peers, and your program carries the bytes.
+ * - "Nodes": a background thread of the library does all the networking.
  *
- *   static plasmid_news *news;
- *   static volatile sig_atomic_t must_stop;
- *
- *   static void stop(int number) {
- *     must_stop = number;
- *     plasmid_news_wake(news);
- *   }
- *
- *   int main(int argc, char **argv) {
- *     plasmid_config *config;
- *     plasmid_node *node;
- *     plasmid_host *host;
- *     plasmid_changes *changes;
- *     plasmid_change change;
- *     setvbuf(stdout, NULL, _IONBF, 0);
- *     plasmid_config_new(&config);
- *     plasmid_config_set_cluster(config, PLASMID_TEXT(argc > 1 ? argv[1] : "shop"));
- *     plasmid_node_new(NULL, 0, config, &node);
- *     plasmid_node_host(node, &host);
- *     plasmid_host_changes(host, NULL, &changes);
- *     // If the node has not started, this call returns the same error.
- *     plasmid_status status = plasmid_news_new(host, &news);
- *     signal(SIGINT, stop);
- *     signal(SIGTERM, stop);
- *
- *     if (!status) status = plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
- *     if (!status && argc > 2)
- *       status = plasmid_shared_set(host, PLASMID_TEXT("sale"), PLASMID_TEXT(argv[2]), NULL);
- *     while (!status && !must_stop && !plasmid_news_wait_uninterrupted(news, UINT64_MAX))
- *       while (!must_stop && plasmid_changes_next(changes, &change) == PLASMID_OK)
- *         if (change.kind == PLASMID_CHANGE_SET)
- *           printf("%.*s: %.*s is %.*s\n", (int)change.participant.len, change.participant.data,
- *                  (int)change.key.len, change.key.data, (int)change.value.len, change.value.data);
- *     plasmid_perror("member", host, status);
- *
- *     signal(SIGINT, SIG_DFL);
- *     signal(SIGTERM, SIG_DFL);
- *     // Closing hands the last writes to other nodes, and leaves the cluster.
- *     if (!status) {
- *       status = plasmid_node_close(node);
- *       plasmid_perror("closing", node, status);
- *     }
- *     plasmid_news_free(news);
- *     plasmid_changes_free(changes);
- *     plasmid_host_free(host);
- *     plasmid_node_free(node);
- *     plasmid_config_free(config);
- *     return status != PLASMID_OK;
- *   }
- *
- * Each process runs a node, and owns a key-value map that only it can write. Nodes discover each
- * other and gossip, so every node soon has a copy of every map. There is also one shared map, which
- * every node can write.
- *
- * Terms:
- * - participant: the owner of a map, identified by a unique id.
- * - host: the object that stores one participant's map, copies of all other maps, and the shared
- *   map.
- * - node: a host with a background thread that does the networking.
- * - round: one exchange of messages between a host and another host, its peer.
- * - version: the sequence number of a change to a map.
- * - generation: a number that increases when a participant starts over, for example after losing
- *   its state. A map with a newer generation replaces all older copies.
- *
- * docs/c.md is the manual. In this header, most programs need only the section "Start here". It is
- * followed by "Status codes", "Rules for all functions", and the remaining functions by subject. To
- * use hosts without nodes and deliver their messages yourself, see "Your own transport".
+ * See "Rules for all functions" for buffers, errors, threads and forks. docs/c.md is the manual.
  */
 
 #ifndef PLASMID_H
@@ -122,41 +56,14 @@ extern "C" {
 typedef int32_t plasmid_status;
 
 /**
- * Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
- * static and NUL-terminated.
- */
-PLASMID_API const char *plasmid_status_name(plasmid_status status);
-
-/**
- * Print the error of a failed call to standard error, as one line: `PREFIX: TEXT (STATUS)`. Pass
- * the handle of any type, and the status that the call has returned. `PLASMID_OK` prints nothing.
+ * The state of one participant: its own map, copies of the maps of all other participants, and the
+ * shared map. Only this host can write its own map. Every host can write the shared map.
  *
- * `prefix` is a NUL-terminated string. Both `prefix` and `handle` may be NULL.
+ * A host is thread-safe. Reads run concurrently, except for `plasmid_changes_next`. An incoming
+ * message locks the host only while its updates are applied. Handles that were created from a
+ * host, such as streams, can outlive it.
  */
-PLASMID_API void plasmid_perror(const char *prefix, const void *handle, plasmid_status status);
-
-/**
- * A borrowed byte string. It is not NUL-terminated, so print it with
- * `printf("%.*s", (int)slice.len, slice.data)`.
- *
- * The library owns the bytes of every slice that it returns. Do not modify or free them.
- */
-typedef struct {
-  /** A pointer to the first byte. In results, NULL means "absent", which differs from "empty". */
-  const char *data;
-  /** The number of bytes. */
-  size_t len;
-} plasmid_slice;
-
-/**
- * Expand a NUL-terminated string into two arguments, its pointer and its length. `text` is
- * evaluated twice. For example:
- *
- * `plasmid_host_set(host, PLASMID_TEXT("color"), PLASMID_TEXT("red"), NULL)`
- */
-#define PLASMID_TEXT(text) (text), strlen(text)
-
-/* Configuring a node. */
+typedef struct plasmid_host plasmid_host;
 
 /**
  * The options for a node, or for a host without a node. A config is thread-safe.
@@ -168,214 +75,30 @@ typedef struct {
  */
 typedef struct plasmid_config plasmid_config;
 
-/** Create a config with the default options. Free `*config` with `plasmid_config_free`. */
-PLASMID_API plasmid_status plasmid_config_new(plasmid_config **config);
-
-/** Free a config. NULL is allowed. */
-PLASMID_API void plasmid_config_free(plasmid_config *config);
-
 /**
- * Set the cluster name, which can contain any bytes. Nodes that have the same cluster name and can
- * reach each other form one cluster. A host refuses messages from other clusters with
- * `PLASMID_FOREIGN`.
+ * Create a host without a node.
  *
- * Default: empty. A node requires a name. A host without a node does not.
+ * `id` identifies the host's participant. It must be 1 to `PLASMID_MAX_ID_BYTES` bytes long, and
+ * unique in the cluster. `config` may be NULL, which selects the default options. If the config
+ * has the path of an existing file (`plasmid_config_set_path`), this call reads the whole file and
+ * resumes the host stored in it.
+ *
+ * Free `*host` with `plasmid_host_free`, even on failure. `plasmid_host_error` has the error text.
+ *
+ * Errors, none of which changes the file:
+ * - The error of the first setter that failed on `config`, if any.
+ * - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes, other than their addresses.
+ * - `PLASMID_LIMIT`: the id or an option is out of range.
+ * - `PLASMID_IN_USE`: another host has the file open.
+ * - `PLASMID_STORE`: the file cannot be read or written.
+ * - `PLASMID_FOREIGN`: the file belongs to another cluster or participant.
+ * - `PLASMID_MALFORMED`: the file is corrupt, has a newer format, or is not a plasmid file.
  */
 PLASMID_API
-plasmid_status plasmid_config_set_cluster(plasmid_config *config,
-                                          const void *name,
-                                          size_t name_len);
-
-/**
- * Add a seed: an address at which the node looks for its cluster. Default: none.
- *
- * Nodes on the same machine find each other without seeds. To reach other machines, one seed is
- * enough, and the node at that address need not be running yet. Without a port, a seed names a
- * machine, on which the node tries the default ports from 7527.
- *
- * `address` is one of:
- * - An IP address, such as `10.0.0.7:7527`.
- * - A DNS name, such as `plasmid.default.svc`. All of its addresses are used.
- * - A file with one address or name per line, such as `file:/etc/plasmid/seeds`.
- */
-PLASMID_API
-plasmid_status plasmid_config_add_seed(plasmid_config *config,
-                                       const void *address,
-                                       size_t address_len);
-
-/**
- * Add a secret that all hosts of the cluster share: 32 random bytes, either raw or as 64
- * hexadecimal digits (see `plasmid_new_secret`). Default: none.
- *
- * The host seals (encrypts and authenticates) its messages with the first secret, and accepts
- * messages sealed with any of its secrets. It refuses all other messages with `PLASMID_UNSEALED`
- * or `PLASMID_UNKNOWN_SECRET`, and never answers them. Sealing raises the minimum budget of a
- * message to 545 bytes.
- *
- * Returns `PLASMID_INVALID_ARGUMENT` if `secret` is not a valid secret.
- */
-PLASMID_API
-plasmid_status plasmid_config_add_secret(plasmid_config *config,
-                                         const void *secret,
-                                         size_t secret_len);
-
-/**
- * Set the file in which the host stores its state. Default: empty, which keeps the state in memory
- * only.
- *
- * If the file does not exist, it is created with the node or host. Otherwise the host resumes from
- * the file, in the same generation. The stored copies of other participants' maps can be a few
- * seconds out of date. The file may also contain a snapshot from `plasmid_host_snapshot`.
- *
- * A change is synced to disk before the writing function returns, and before readers or peers see
- * it. Concurrent changes from several threads share one disk write.
- *
- * Only one host at a time can use a file. Next to it, the host creates a lock file with the suffix
- * `.plasmid-lock`, and sometimes a temporary file with the suffix `.plasmid-new`. So the directory
- * must be writable, and `path` must not end in either suffix.
- *
- * Returns `PLASMID_INVALID_ARGUMENT` if the path contains a NUL byte or, on systems other than
- * Unix, is not UTF-8.
- */
-PLASMID_API
-plasmid_status plasmid_config_set_path(plasmid_config *config,
-                                       const void *path,
-                                       size_t path_len);
-
-/**
- * Set the directory in which a node keeps the shared keys. Default: none. Any number of processes
- * on one machine can use the same directory. It is created if necessary.
- *
- * The node starts with the saved keys. A shared write that has returned survives the end of all
- * processes, even by `kill -9`. It survives a power cut after about a second.
- *
- * Returns `PLASMID_INVALID_ARGUMENT` if the path is empty, and otherwise as
- * `plasmid_config_set_path` does.
- */
-PLASMID_API
-plasmid_status plasmid_config_set_data_dir(plasmid_config *config,
-                                           const void *path,
-                                           size_t path_len);
-
-/* Starting and stopping a node. */
-
-/**
- * A running member of a cluster. Its background thread discovers the other members and stays in
- * sync with them. Use `plasmid_node_host` to read and write its state. A node is thread-safe.
- */
-typedef struct plasmid_node plasmid_node;
-
-/**
- * Start a node. `config` must have a cluster name. The call does not wait for other nodes, so it
- * succeeds even if there are none. Free `*node` with `plasmid_node_free`, even on failure.
- *
- * `id` must be unique in the cluster, and at most `PLASMID_MAX_ID_BYTES` long. Pass (NULL, 0) for
- * the default: the option `id`, or else the id stored in the node's file, or else the hostname and
- * port, as in `web-1:7527`.
- *
- * By default, a node communicates only with nodes on the same machine. To include other machines,
- * give it a secret (`plasmid_config_add_secret`) or a listen address
- * (`plasmid_config_set_listen`). With `plasmid_config_set_accept_unsealed` enabled, only a listen
- * address has this effect.
- *
- * Errors:
- * - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.
- * - `PLASMID_INVALID_ARGUMENT`: the config has no cluster name, or has an option that is not
- *   allowed for nodes.
- * - The errors of `plasmid_host_new`.
- */
-PLASMID_API
-plasmid_status plasmid_node_new(const void *id,
+plasmid_status plasmid_host_new(const void *id,
                                 size_t id_len,
                                 const plasmid_config *config,
-                                plasmid_node **node);
-
-/**
- * Start a node with the options of the environment variables: `PLASMID_CLUSTER`, `PLASMID_SEEDS`,
- * `PLASMID_SECRETS` and so on. They override the options in `defaults`, which may be NULL, and is
- * not changed. Free `*node` with `plasmid_node_free`, even on failure.
- *
- * The rules and errors are those of `plasmid_config_read_env` and `plasmid_node_new`.
- */
-PLASMID_API
-plasmid_status plasmid_node_from_env(const plasmid_config *defaults,
-                                     plasmid_node **node);
-
-/**
- * Free a node. NULL is allowed. If the node is still running, this closes it like
- * `plasmid_node_close`, but ignores errors. See also `plasmid_node_owning_host`.
- */
-PLASMID_API void plasmid_node_free(plasmid_node *node);
-
-/** Copy the node's latest error text for `status` to `out`. See `plasmid_host_error`. */
-PLASMID_API
-plasmid_status plasmid_node_error(const plasmid_node *node,
-                                  plasmid_status status,
-                                  void *out,
-                                  size_t out_cap,
-                                  size_t *out_len);
-
-/**
- * Block until the node has the state of its cluster, and set `*has_state` to 1. As soon as it is
- * clear that nobody has any state, set it to 0 instead. `has_state` may be NULL. A `timeout_ms` of
- * `UINT64_MAX` means no timeout.
- *
- * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
- *
- * Errors:
- * - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as a seed that
- *   stays silent. The node keeps trying in the background.
- * - `PLASMID_CLOSED`: the node is closed.
- */
-PLASMID_API
-plasmid_status plasmid_node_wait_ready(plasmid_node *node,
-                                       uint64_t timeout_ms,
-                                       uint32_t *has_state);
-
-/**
- * Block until the node has found another node and received that node's entire state, for at most
- * `timeout_ms`. `UINT64_MAX` means no timeout. Most programs need `plasmid_node_wait_ready`
- * instead.
- *
- * Errors:
- * - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as an
- *   unreachable seed. The node keeps trying in the background.
- * - `PLASMID_CLOSED`: the node is closed.
- */
-PLASMID_API plasmid_status plasmid_node_wait_joined(plasmid_node *node, uint64_t timeout_ms);
-
-/**
- * Shut down a node. The node first sends its state to three other nodes, or to all if there are
- * fewer. This takes at most two seconds, or ten if a large state delays shared writes. Closing it
- * again does nothing. An event loop calls `plasmid_node_begin_close` instead.
- *
- * A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
- * file. A node without a file leaves the cluster, and its keys disappear.
- *
- * Returns `PLASMID_STORE` if the file cannot be written. The node is closed even then.
- */
-PLASMID_API PLASMID_NODISCARD plasmid_status plasmid_node_close(plasmid_node *node);
-
-/* Reading and writing this process's own map. */
-
-/**
- * The state of one participant: its own map, copies of the maps of all other participants, and the
- * shared map. Only this host can write its own map. Every host can write the shared map.
- *
- * A host is thread-safe. Reads run concurrently, except for `plasmid_changes_next`. An incoming
- * message locks the host only while its updates are applied. Handles that were created from a
- * host, such as streams, can outlive it.
- */
-typedef struct plasmid_host plasmid_host;
-
-/**
- * Create a handle to the node's host, for reading and writing the cluster's state. It works with
- * every function that takes a host. The node calls `plasmid_host_tick` automatically.
- *
- * Free `*host` with `plasmid_host_free`. The host can outlive the node, but becomes read-only when
- * the node is closed.
- */
-PLASMID_API plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_host **host);
+                                plasmid_host **host);
 
 /**
  * Free a host. NULL is allowed.
@@ -387,23 +110,14 @@ PLASMID_API plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_h
 PLASMID_API void plasmid_host_free(plasmid_host *host);
 
 /**
- * Copy the host's latest error text for `status` to `out`. Pass the status that the failed call
- * returned.
+ * Expand a NUL-terminated string into two arguments, its pointer and its length. `text` is
+ * evaluated twice. For example:
  *
- * The text is one English sentence, and is not NUL-terminated. It is truncated if it does not fit;
- * 512 bytes are enough for most texts. It is empty if no call on this handle has returned
- * `status`.
- *
- * The handle stores one text per status, so an error with a different status in another thread
- * does not overwrite it. Configs, nodes, batches, streams and exchanges have their own `_error`
- * functions.
+ * `plasmid_host_set(host, PLASMID_TEXT("color"), PLASMID_TEXT("red"), NULL)`
  */
-PLASMID_API
-plasmid_status plasmid_host_error(const plasmid_host *host,
-                                  plasmid_status status,
-                                  void *out,
-                                  size_t out_cap,
-                                  size_t *out_len);
+#define PLASMID_TEXT(text) (text), strlen(text)
+
+/* Writing and reading keys. A version is the sequence number of a change to a map. */
 
 /**
  * Set a key in the host's own map.
@@ -431,25 +145,6 @@ plasmid_status plasmid_host_set(plasmid_host *host,
                                 const void *value,
                                 size_t value_len,
                                 uint64_t *version);
-
-/**
- * Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
- * later change to the key cancels the expiry. Only this host's clock is used.
- *
- * Without a node, the key is deleted by the first `plasmid_host_tick` after the deadline. If there
- * has been no tick yet, the TTL counts from the first tick.
- *
- * `version` and errors: as for `plasmid_host_set`.
- */
-PLASMID_API
-PLASMID_NODISCARD
-plasmid_status plasmid_host_set_expiring(plasmid_host *host,
-                                         const void *key,
-                                         size_t key_len,
-                                         const void *value,
-                                         size_t value_len,
-                                         uint64_t ttl_ms,
-                                         uint64_t *version);
 
 /**
  * Delete a key from the host's own map. The deletion spreads to all hosts. If the key has no
@@ -480,7 +175,1050 @@ plasmid_status plasmid_host_get(const plasmid_host *host,
                                 size_t out_cap,
                                 size_t *out_len);
 
-/* Reading and writing the shared map. */
+/**
+ * Copy the value of a participant's key to `out`. This reads the host's local copy, which can lag
+ * behind the owner. `participant` may be the host's own id. For values of unknown length, see
+ * `plasmid_host_get_bytes_from`.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown, or if the key has no value.
+ */
+PLASMID_API
+plasmid_status plasmid_host_get_from(const plasmid_host *host,
+                                     const void *participant,
+                                     size_t participant_len,
+                                     const void *key,
+                                     size_t key_len,
+                                     void *out,
+                                     size_t out_cap,
+                                     size_t *out_len);
+
+/*
+ * ---- Rounds in buffers --------------------------------------------------------------------------
+ *
+ * A host without a node opens no connections and starts no threads. It only produces and consumes
+ * messages, which your program delivers. A round is one exchange of messages between a host and
+ * another host, its peer. This is a complete program:
+ *
+ *   #include <plasmid.h>
+ *   #include <stdio.h>
+ *
+ *   int main(void) {
+ *     plasmid_host *a, *b;
+ *     char message[PLASMID_DATAGRAM_BYTES], text[64];
+ *     size_t len = 0;
+ *
+ *     // If a host cannot be created, the next call on it returns the same error.
+ *     plasmid_host_new(PLASMID_TEXT("a"), NULL, &a);
+ *     plasmid_host_new(PLASMID_TEXT("b"), NULL, &b);
+ *     plasmid_status status = plasmid_host_set(a, PLASMID_TEXT("color"), PLASMID_TEXT("red"), NULL);
+ *     if (!status) status = plasmid_host_set(b, PLASMID_TEXT("shape"), PLASMID_TEXT("round"), NULL);
+ *
+ *     // One round: a starts, and the hosts answer each other until there is no answer. In a real
+ *     // program, the messages cross a network.
+ *     if (!status) status = plasmid_host_initiate(a, message, sizeof message, &len);
+ *     for (plasmid_host *to = b; !status && len > 0; to = to == b ? a : b)
+ *       status = plasmid_host_receive(to, message, len, message, sizeof message, &len, NULL);
+ *
+ *     if (!status)
+ *       status = plasmid_host_get_from(a, PLASMID_TEXT("b"), PLASMID_TEXT("shape"), text, sizeof text,
+ *                                      &len);
+ *     if (!status) printf("a knows that b's shape is %.*s\n", (int)len, text);
+ *     if (!status)
+ *       status = plasmid_host_get_from(b, PLASMID_TEXT("a"), PLASMID_TEXT("color"), text, sizeof text,
+ *                                      &len);
+ *     if (!status) printf("b knows that a's color is %.*s\n", (int)len, text);
+ *
+ *     if (status) fprintf(stderr, "%s\n", plasmid_status_name(status));
+ *     plasmid_host_free(a);
+ *     plasmid_host_free(b);
+ *     return status != PLASMID_OK;
+ *   }
+ */
+
+/**
+ * The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
+ * all hosts use this budget, it is also a sufficient size for receive buffers.
+ */
+#define PLASMID_DATAGRAM_BYTES 1200
+
+/** The minimum budget (size limit) of a message, in bytes. A host with secrets needs 33 more. */
+#define PLASMID_MIN_BUDGET 512
+
+/**
+ * Start a round by writing its first message to `out`. Send the message to any peer, which passes
+ * it to `plasmid_host_receive` and sends the answer back. The host does not track the message, so
+ * losing it is harmless.
+ *
+ * `out_cap` is the budget: the maximum length of the message. Use `PLASMID_DATAGRAM_BYTES` for
+ * datagrams. An update that exceeds the budget is sent in fragments over several rounds. For byte
+ * streams such as TCP, use `plasmid_stream_new` instead.
+ *
+ * Start a round with a random peer about once a second. To spread changes faster, also start
+ * rounds with three random peers after every local or received change (`plasmid_host_changes`
+ * reports both).
+ *
+ * Errors:
+ * - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_host_initiate(plasmid_host *host,
+                                     void *out,
+                                     size_t out_cap,
+                                     size_t *out_len);
+
+/**
+ * Process a message from a peer, and write the answer to `out`. If `*out_len` > 0, send the answer
+ * back to that peer. Otherwise the round is over. A round has two to five messages, which may be
+ * delayed, duplicated or reordered.
+ *
+ * `out_cap` is the budget of the answer, as in `plasmid_host_initiate`. If it is 0, the host
+ * applies the message without answering. `out` may overlap `data`. An empty message is ignored and
+ * has no answer, so you can pass on every answer without checking its length.
+ *
+ * `again` may be NULL. It receives 1 if the peer has more updates than fit in its message, and 0
+ * otherwise. If it is 1, start another round with that peer immediately, and retry that round if
+ * no answer arrives within a few milliseconds.
+ *
+ * Errors, none of which changes the host's state:
+ * - `PLASMID_MALFORMED`: `data` is not a valid message.
+ * - `PLASMID_FOREIGN`: the message belongs to another cluster.
+ * - `PLASMID_UNSEALED`, `PLASMID_UNKNOWN_SECRET`: the sender's secrets do not match.
+ * - `PLASMID_LIMIT`: the message exceeds `plasmid_config_set_max_message_bytes`.
+ * - `PLASMID_BUFFER_TOO_SHORT`: the budget is not 0, but below `PLASMID_MIN_BUDGET`.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_host_receive(plasmid_host *host,
+                                    const void *data,
+                                    size_t data_len,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len,
+                                    uint32_t *again);
+
+/**
+ * Set the host's clock to `now_ms`, the Unix time in milliseconds, and run periodic maintenance.
+ * Call this about once a second. A host without a node has no other source of time.
+ *
+ * Maintenance deletes expired keys, compacts the map, and evicts silent participants. A host with
+ * a file also saves its copies of other maps periodically.
+ *
+ * Use wall-clock time. With the time since boot, the host would refuse the generations of all
+ * other hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps
+ * backwards, the host's clock continues from its previous value.
+ *
+ * If the host has a file, the call can block on disk I/O, often for a few milliseconds. A relaxed
+ * host blocks whenever it has changed since the last tick. If your program must not block, tick
+ * from a separate thread.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
+ * - `PLASMID_STORE`: this or an earlier write to the file failed. The clock is still set.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms);
+
+/*
+ * ---- The gossiper -------------------------------------------------------------------------------
+ *
+ * With datagrams, a `plasmid_gossiper` runs a whole cluster. It starts the rounds and ticks the
+ * host for you. Repeat these steps, as examples/c/udp.c does:
+ *
+ * 1. Call `plasmid_gossiper_transmit` until it has no more datagrams, and send them.
+ * 2. Wait for a datagram until `plasmid_gossiper_timeout`. Pass it to `plasmid_gossiper_receive`.
+ *
+ * `plasmid_perror` and `plasmid_error_text` have the texts of a gossiper's errors.
+ */
+
+/** The maximum length of a gossiper's address, in bytes. */
+#define PLASMID_MAX_ADDRESS_BYTES 255
+
+/**
+ * Finds the peers of a host, keeps it up to date, and notices which members have failed. It has no
+ * thread and no socket. An address is any bytes that your program can send to.
+ *
+ * A gossiper is thread-safe, so a thread that has written a key can transmit at once.
+ */
+typedef struct plasmid_gossiper plasmid_gossiper;
+
+/** The options of `plasmid_gossiper_new`. A field that is 0 selects its default. */
+typedef struct {
+  /**
+   * The maximum size of a datagram, the same for all members. Default: `PLASMID_DATAGRAM_BYTES`.
+   */
+  size_t budget;
+  /**
+   * The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
+   */
+  uint64_t interval_ms;
+  /** The most that this member sends on average. Default: no limit. */
+  uint64_t bytes_per_second;
+  /**
+   * For how long this member can be silent before the others show it as failed. By default, that
+   * is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
+   */
+  uint64_t failure_timeout_ms;
+  /**
+   * Stands in for `plasmid_config_set_evict_after_ms` if the host has none. `UINT64_MAX` evicts
+   * nobody. The default is 360 failure timeouts, and at least an hour.
+   */
+  uint64_t evict_after_ms;
+} plasmid_gossiper_options;
+
+/**
+ * Start to gossip for a host, which must have no other gossiper. The other members reach it at
+ * `address`, which has 1 to `PLASMID_MAX_ADDRESS_BYTES` bytes. `options` may be NULL.
+ *
+ * Free `*gossiper` with `plasmid_gossiper_free`. A gossiper can outlive its host.
+ *
+ * Errors:
+ * - `PLASMID_LIMIT`: the address or a time is out of range.
+ * - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
+ * - `PLASMID_INVALID_ARGUMENT`: the host belongs to a node.
+ * - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_new(plasmid_host *host,
+                                    const void *address,
+                                    size_t address_len,
+                                    const plasmid_gossiper_options *options,
+                                    plasmid_gossiper **gossiper);
+
+/** Free a gossiper. NULL is allowed. The host does not leave: see `plasmid_gossiper_has_left`. */
+PLASMID_API void plasmid_gossiper_free(plasmid_gossiper *gossiper);
+
+/**
+ * Add an address at which a member may be found. One seed is enough, and it may be the own
+ * address. The next `plasmid_gossiper_transmit` calls it.
+ *
+ * Returns `PLASMID_LIMIT` if the address is empty or too long, or if there are 1,024 seeds.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
+                                         const void *address,
+                                         size_t address_len);
+
+/**
+ * Handle a datagram from the address `sender`, and tick the host with `now_ms`, the Unix time in
+ * milliseconds. Call `plasmid_gossiper_transmit` next.
+ *
+ * Anybody can send a datagram, so an invalid one is no error. The host counts it among its refused
+ * messages, and warns at most once a minute. See `plasmid_host_keep_warnings`.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
+                                        const void *data,
+                                        size_t data_len,
+                                        const void *sender,
+                                        size_t sender_len,
+                                        uint64_t now_ms);
+
+/**
+ * Copy the next datagram to `out`, and the address to which you must send it to `address`. Both
+ * lengths are 0 if there is none. Call this until then: after `plasmid_gossiper_receive`, after a
+ * write, and at the timeout. It ticks the host with `now_ms`, so a host with a file can block.
+ *
+ * `PLASMID_MAX_ADDRESS_BYTES` and the budget are always enough for the two buffers. Addresses come
+ * from peers, so drop a datagram whose address you cannot use.
+ *
+ * Errors:
+ * - `PLASMID_BUFFER_TOO_SHORT`: one of the buffers is too short. Both lengths receive the required
+ *   capacities, and the datagram stays for the next call.
+ * - The errors of `plasmid_gossiper_receive`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
+                                         void *out,
+                                         size_t out_cap,
+                                         size_t *out_len,
+                                         void *address,
+                                         size_t address_cap,
+                                         size_t *address_len,
+                                         uint64_t now_ms);
+
+/**
+ * Get the milliseconds from the last call until `plasmid_gossiper_transmit` has work, if nothing
+ * arrives and nothing is written. They are at most 1,000.
+ */
+PLASMID_API plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
+
+/**
+ * Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
+ * stop when a member that stays has confirmed the host's whole state, or when nobody is left to
+ * tell. Set a deadline.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
+                                         uint32_t *flag);
+
+/*
+ * ---- Rules for all functions --------------------------------------------------------------------
+ *
+ * Handles
+ * - A function that creates a handle sets it even on failure. A failed handle holds only the error:
+ *   its `_error` function returns the text, and other functions return the original status. So you
+ *   can create a chain of handles, each from the previous one, and check only the last status.
+ * - A new handle is NULL only if there was no memory for it.
+ * - Free every handle exactly once, in any order. Freeing NULL does nothing.
+ *
+ * Arguments
+ * - Pointers must be valid for the duration of the call, and must not be NULL unless documented.
+ *   The library does not retain them.
+ * - (NULL, 0) is a valid empty byte string.
+ * - Input strings need no terminating NUL, and output strings have none. Only `plasmid_version` and
+ *   `plasmid_status_name` return NUL-terminated strings.
+ *
+ * Output buffers
+ * - The caller provides the buffer `out`, with a capacity of `out_cap` bytes. The function sets
+ *   `*out_len` to the number of bytes written.
+ * - If the buffer is too short, the function only sets `*out_len` to the required capacity, and
+ *   returns `PLASMID_BUFFER_TOO_SHORT`. So you can pass (NULL, 0) to query the length. Retry in a
+ *   loop, because another thread can make the value longer between two calls. The getters under
+ *   "Bindings for other languages" need no such loop.
+ * - There are three exceptions. `plasmid_host_initiate` and `plasmid_host_receive` size their
+ *   message to fit the buffer. Streams and exchanges keep excess bytes for the next call. The
+ *   `_error` functions truncate their text.
+ *
+ * Iterators
+ * - The `_next` functions write the next item to a struct, or return `PLASMID_NOT_FOUND` at the
+ *   end.
+ * - The slices in an item stay valid until the next call on that iterator.
+ *
+ * Errors
+ * - Unless documented otherwise, a failed call changes nothing. It writes no outputs, except for
+ *   new handles and `*out_len` as described above.
+ * - The `_error` functions return the latest error text for a status. `plasmid_error_text` does so
+ *   for a handle of any type. If creating a handle fails, both the new handle and the one from
+ *   which it was created have the text. `plasmid_perror` prints it.
+ *
+ * Threads and signals
+ * - Any thread can call any function. Nodes, hosts, gossipers, views and configs can be used
+ *   concurrently. Readers see each update or batch atomically.
+ * - Only one thread at a time can use a stream, exchange, batch, receipt or iterator. A concurrent
+ *   call returns `PLASMID_BUSY`.
+ * - Do not free a handle while another thread is using it.
+ * - Only `plasmid_news_wake`, `plasmid_version`, `plasmid_abi_version` and `plasmid_status_name`
+ *   are async-signal-safe. The threads of a node never run the program's signal handlers.
+ * - A signal ends only `plasmid_news_wait` and `plasmid_host_wait_seen` early. It neither shortens
+ *   nor extends any other wait.
+ *
+ * Blocking
+ * - Calls take a few microseconds unless documented otherwise.
+ * - If a host has a file and is not relaxed, every function that changes it blocks on disk I/O.
+ *
+ * Forks
+ * - In the child, inherited nodes do not run, and their connections are closed. They have no
+ *   events, and their statistics are zero.
+ * - Inherited hosts are read-only, because two processes must not write under one id. Functions
+ *   that change them, or that produce or receive messages, return `PLASMID_CONFLICT`. Create a new
+ *   node or host with a different id instead.
+ * - The child should free inherited nodes and hosts, and all handles created from them. It
+ *   does not keep their files locked.
+ * - If another thread was using a handle during the fork, the child must neither use nor free it.
+ * - The library detects only fork(), not vfork(), _Fork() or clone().
+ *
+ * Plugins
+ * - Once a node has started, the shared object that contains this library stays loaded. A plugin
+ *   that must be unloaded or reloaded links the shared library, and not the static one.
+ *
+ * Windows
+ * - Paths and option texts are UTF-8. There are no forks, and `plasmid_news_fd` has no descriptor.
+ * - Define `PLASMID_STATIC` if you link the static library.
+ *
+ * Panics and memory exhaustion
+ * - If a bug makes the library panic, it prints a line to standard error, and the call returns
+ *   `PLASMID_INTERNAL`. If the panic interrupted a change, so does every later call on that handle
+ *   and on its host, except `_error` and `_free`.
+ * - If memory runs out, the process aborts. The options under "Limits" bound the memory that peers
+ *   can make a host use.
+ */
+
+/*
+ * ---- Status codes -------------------------------------------------------------------------------
+ */
+
+/** Success. */
+#define PLASMID_OK 0
+
+/** There is no such key or participant, or an iterator has reached its end. */
+#define PLASMID_NOT_FOUND 1
+
+/**
+ * The output buffer is too short. `*out_len` is set to the required capacity. The call has no
+ * other effect.
+ */
+#define PLASMID_BUFFER_TOO_SHORT 2
+
+/** An argument is not valid, for example a NULL pointer or an unknown option. */
+#define PLASMID_INVALID_ARGUMENT 3
+
+/**
+ * A message, snapshot or file is corrupt, or is not in plasmid's format. The host and the file are
+ * unchanged. If a stream or an exchange returns this status, close the connection.
+ */
+#define PLASMID_MALFORMED 4
+
+/**
+ * A limit would be exceeded. The error text names the limit. Nothing has changed, unless it is a
+ * peer that refuses a write.
+ */
+#define PLASMID_LIMIT 5
+
+/**
+ * Another thread is using this stream, exchange, batch, receipt or iterator. Nothing has changed.
+ * Try again.
+ */
+#define PLASMID_BUSY 6
+
+/**
+ * The message, snapshot or file belongs to another cluster, or the file belongs to another
+ * participant. Nothing has changed.
+ */
+#define PLASMID_FOREIGN 7
+
+/**
+ * The host refuses writes because another process is using its id. Nothing has changed.
+ *
+ * This is a configuration error: stop one of the two processes. The host accepts writes again once
+ * the other process has been silent for a minute, or immediately after `plasmid_host_renew`.
+ *
+ * A host that was inherited through fork() also returns this status. In the child, create a new
+ * host with a different id.
+ */
+#define PLASMID_CONFLICT 8
+
+/**
+ * The library has a bug (a Rust panic), or the operating system could not provide random numbers,
+ * memory, a thread or a file descriptor.
+ *
+ * If a panic interrupted a change, every later call on the handle and on its host also returns
+ * this status. Read the error text, and free the handle.
+ */
+#define PLASMID_INTERNAL 9
+
+/**
+ * An I/O error occurred on the host's file. The error text includes the operating system's error.
+ *
+ * A host that was already open refuses writes. After a shortage of space or descriptors, it writes
+ * again by itself. After any other error, free the host and open the file again.
+ */
+#define PLASMID_STORE 10
+
+/**
+ * The host has left the cluster (`plasmid_host_leave`), so it refuses writes to its own map.
+ * Nothing has changed. Call `plasmid_host_renew` to rejoin.
+ */
+#define PLASMID_LEFT 11
+
+/** The host or its node has been closed, so the host is read-only. Nothing has changed. */
+#define PLASMID_CLOSED 12
+
+/** Another host has the file open, in this process or in another one. Nothing has changed. */
+#define PLASMID_IN_USE 13
+
+/**
+ * The message is not sealed, but this host has secrets (`plasmid_config_add_secret`). Nothing has
+ * changed. If the sender belongs to this cluster, it needs the same secrets.
+ */
+#define PLASMID_UNSEALED 14
+
+/**
+ * The message is sealed with a secret that this host does not have. Nothing has changed. If the
+ * sender belongs to this cluster, check that both hosts have the same secrets.
+ */
+#define PLASMID_UNKNOWN_SECRET 15
+
+/** The timeout of a blocking call expired. */
+#define PLASMID_TIMED_OUT 16
+
+/**
+ * A node cannot listen on an address, or cannot use it as a seed. The error text gives the reason.
+ * Nothing has changed.
+ */
+#define PLASMID_ADDRESS 17
+
+/**
+ * Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
+ * static and NUL-terminated.
+ */
+PLASMID_API const char *plasmid_status_name(plasmid_status status);
+
+/**
+ * Print the error of a failed call to standard error, as one line: `PREFIX: TEXT (STATUS)`. Pass
+ * the handle of any type, and the status that the call has returned. `PLASMID_OK` prints nothing.
+ *
+ * `prefix` is a NUL-terminated string. Both `prefix` and `handle` may be NULL.
+ */
+PLASMID_API void plasmid_perror(const char *prefix, const void *handle, plasmid_status status);
+
+/**
+ * Copy the host's latest error text for `status` to `out`. Pass the status that the failed call
+ * returned.
+ *
+ * The text is one English sentence, and is not NUL-terminated. It is truncated if it does not fit;
+ * 512 bytes are enough for most texts. It is empty if no call on this handle has returned
+ * `status`.
+ *
+ * The handle stores one text per status, so an error with a different status in another thread
+ * does not overwrite it. Configs, nodes, batches, streams and exchanges have their own `_error`
+ * functions.
+ */
+PLASMID_API
+plasmid_status plasmid_host_error(const plasmid_host *host,
+                                  plasmid_status status,
+                                  void *out,
+                                  size_t out_cap,
+                                  size_t *out_len);
+
+/*
+ * ---- Bytes that the library returns -------------------------------------------------------------
+ */
+
+/**
+ * A borrowed byte string. It is not NUL-terminated, so print it with
+ * `printf("%.*s", (int)slice.len, slice.data)`.
+ *
+ * The library owns the bytes of every slice that it returns. Do not modify or free them.
+ */
+typedef struct {
+  /** A pointer to the first byte. In results, NULL means "absent", which differs from "empty". */
+  const char *data;
+  /** The number of bytes. */
+  size_t len;
+} plasmid_slice;
+
+/** An immutable byte buffer that the library has allocated. It is thread-safe. */
+typedef struct plasmid_bytes plasmid_bytes;
+
+/** Get the contents of a buffer. The slice stays valid until `plasmid_bytes_free`. */
+PLASMID_API plasmid_status plasmid_bytes_data(const plasmid_bytes *bytes, plasmid_slice *data);
+
+/** Free a buffer. NULL is allowed. */
+PLASMID_API void plasmid_bytes_free(plasmid_bytes *bytes);
+
+/*
+ * ---- The warnings of a host ---------------------------------------------------------------------
+ */
+
+/**
+ * Make the host keep its warnings for `plasmid_host_take_warning`, instead of printing them to
+ * standard error. This includes the warnings of its gossiper, streams and exchanges. Call it right
+ * after you have created the host.
+ */
+PLASMID_API plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
+
+/**
+ * Take the next warning that the host has kept. A warning is about messages that the host has
+ * ignored, or about shared writes that a wrong time may have cost. Access `*text` with
+ * `plasmid_bytes_data`, and free it with `plasmid_bytes_free`, even on failure.
+ *
+ * Take all warnings about once a second, and after `plasmid_host_close`. They do not pile up: the
+ * host has at most one of each kind a minute.
+ *
+ * Errors:
+ * - `PLASMID_NOT_FOUND`: there is no warning. The host of a node never has one, because its
+ *   warnings go to `plasmid_node_event`.
+ * - `PLASMID_CONFLICT`: the host was inherited through a fork.
+ */
+PLASMID_API plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
+
+/*
+ * ---- Configs ------------------------------------------------------------------------------------
+ *
+ * More setters are under "Files", "Secrets", "Nodes", "Options by name", "More options" and
+ * "Limits".
+ */
+
+/** Create a config with the default options. Free `*config` with `plasmid_config_free`. */
+PLASMID_API plasmid_status plasmid_config_new(plasmid_config **config);
+
+/** Free a config. NULL is allowed. */
+PLASMID_API void plasmid_config_free(plasmid_config *config);
+
+/** Copy the config's latest error text for `status` to `out`. See `plasmid_host_error`. */
+PLASMID_API
+plasmid_status plasmid_config_error(const plasmid_config *config,
+                                    plasmid_status status,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+
+/**
+ * Set the cluster name, which can contain any bytes. Nodes that have the same cluster name and can
+ * reach each other form one cluster. A host refuses messages from other clusters with
+ * `PLASMID_FOREIGN`.
+ *
+ * Default: empty. A node requires a name. A host without a node does not.
+ */
+PLASMID_API
+plasmid_status plasmid_config_set_cluster(plasmid_config *config,
+                                          const void *name,
+                                          size_t name_len);
+
+/*
+ * ---- Streams ------------------------------------------------------------------------------------
+ *
+ * On a byte stream, such as a TCP connection, one round transfers all missing updates, regardless
+ * of their size. The initiator uses a `plasmid_stream`, and the responder uses a
+ * `plasmid_exchange`. Each end repeats these steps until `_is_finished` reports 1:
+ *
+ * 1. Call `_transmit` until it produces no more bytes, and write them to the connection.
+ * 2. Read bytes from the connection, and pass them to `_receive`.
+ */
+
+/**
+ * The initiator's end of a connection, such as a TCP connection. The other end is a
+ * `plasmid_exchange`.
+ *
+ * A round on a stream continues until the initiator has received all state that the responder had
+ * when the round started. With `PLASMID_PUSH_PULL`, this applies in both directions.
+ *
+ * A stream does no I/O. Write the output of `plasmid_stream_transmit` to the connection, and pass
+ * incoming bytes to `plasmid_stream_receive`. Each connection needs its own stream. Only one
+ * thread at a time can use a stream. A concurrent call returns `PLASMID_BUSY`.
+ */
+typedef struct plasmid_stream plasmid_stream;
+
+/**
+ * Create the initiator's end of a connection. If `one_round` is 1, the stream runs a single round,
+ * which starts automatically. If it is 0, request each round with `plasmid_stream_gossip`. The
+ * responder must pass the same value to `plasmid_exchange_new`.
+ *
+ * Free `*stream` with `plasmid_stream_free`. A stream can outlive its host.
+ */
+PLASMID_API
+plasmid_status plasmid_stream_new(plasmid_host *host,
+                                  uint32_t one_round,
+                                  plasmid_stream **stream);
+
+/** Free a stream. NULL is allowed. */
+PLASMID_API void plasmid_stream_free(plasmid_stream *stream);
+
+/** Copy the stream's latest error text for `status` to `out`. See `plasmid_host_error`. */
+PLASMID_API
+plasmid_status plasmid_stream_error(const plasmid_stream *stream,
+                                    plasmid_status status,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+
+/** One-way sync: only the initiator receives updates. */
+#define PLASMID_PULL 0
+
+/** Two-way sync: both hosts receive updates. */
+#define PLASMID_PUSH_PULL 1
+
+/**
+ * Set the direction of sync: `PLASMID_PULL` (default) or `PLASMID_PUSH_PULL`. Call this before any
+ * other function on the stream.
+ *
+ * Returns `PLASMID_INVALID_ARGUMENT` if the mode is unknown, or if the stream has already been
+ * used.
+ */
+PLASMID_API plasmid_status plasmid_stream_set_mode(plasmid_stream *stream, uint32_t mode);
+
+/**
+ * Copy pending outgoing bytes to `out`, for you to write to the connection. `*out_len` is 0 if
+ * nothing is pending. The buffer can have any capacity: if it is filled, call again for the rest.
+ *
+ * Returns `PLASMID_CLOSED` if the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_stream_transmit(plasmid_stream *stream,
+                                       void *out,
+                                       size_t out_cap,
+                                       size_t *out_len);
+
+/**
+ * Process bytes that were read from the connection. They can arrive in chunks of any size.
+ *
+ * Errors:
+ * - `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED`,
+ *   `PLASMID_UNKNOWN_SECRET`: the host refused a message, and applied none of it. Close the
+ *   connection: from now on, this function returns the same error, and `plasmid_stream_transmit`
+ *   produces no more bytes.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_stream_receive(plasmid_stream *stream,
+                                      const void *data,
+                                      size_t data_len);
+
+/**
+ * Set `*flag` to 1 if a one-round stream has completed its round and has nothing left to transmit,
+ * and to 0 otherwise. A stream with `one_round` 0 never finishes: use `plasmid_stream_rounds`
+ * instead.
+ */
+PLASMID_API plasmid_status plasmid_stream_is_finished(const plasmid_stream *stream, uint32_t *flag);
+
+/**
+ * Request a round. It starts at the next `plasmid_stream_transmit`, or after the current round if
+ * one is in progress. A one-round stream does not need this call.
+ */
+PLASMID_API plasmid_status plasmid_stream_gossip(plasmid_stream *stream);
+
+/** Get the number of rounds that the stream has completed. */
+PLASMID_API plasmid_status plasmid_stream_rounds(const plasmid_stream *stream, uint64_t *rounds);
+
+/**
+ * Let this end send and receive pushes: messages that deliver a write at once, without a round.
+ * Pushes start after the next complete round, if the other end has enabled them too. With
+ * `PLASMID_PULL`, the initiator only receives them.
+ *
+ * `plasmid_stream_transmit` then also produces the host's new own and shared writes. So call it
+ * after each write and each `plasmid_host_tick`, or whenever you have read the changes that a
+ * `plasmid_news` announced. While the connection is busy, do not call it, but keep receiving. The
+ * writes then wait in the host's state, and need no extra memory.
+ *
+ * Keep requesting a round now and then, because only rounds carry the changes of other
+ * participants.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: the stream was created with `one_round` 1.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API plasmid_status plasmid_stream_enable_push(plasmid_stream *stream);
+
+/**
+ * The responder's end of a connection. The other end is a `plasmid_stream`.
+ *
+ * Each connection needs its own exchange. Only one thread at a time can use an exchange. A
+ * concurrent call returns `PLASMID_BUSY`.
+ */
+typedef struct plasmid_exchange plasmid_exchange;
+
+/**
+ * Create the responder's end of a connection. If `one_round` is 1, the exchange answers a single
+ * round. If it is 0, the exchange answers any number of rounds. The initiator must pass the same
+ * value to `plasmid_stream_new`.
+ *
+ * Free `*exchange` with `plasmid_exchange_free`. An exchange can outlive its host.
+ */
+PLASMID_API
+plasmid_status plasmid_exchange_new(plasmid_host *host,
+                                    uint32_t one_round,
+                                    plasmid_exchange **exchange);
+
+/**
+ * Like `plasmid_exchange_new`, for an initiator that may read the whole state but is not trusted.
+ * None of its messages changes the host's data, generation, participants or acknowledgements, or
+ * records a conflict. Its updates are dropped, and its stream changes to `PLASMID_PULL`.
+ *
+ * A short request can fetch the whole state, so limit the rate of the initiator's messages.
+ */
+PLASMID_API
+plasmid_status plasmid_exchange_new_read_only(plasmid_host *host,
+                                              uint32_t one_round,
+                                              plasmid_exchange **exchange);
+
+/** Free an exchange. NULL is allowed. */
+PLASMID_API void plasmid_exchange_free(plasmid_exchange *exchange);
+
+/** Copy the exchange's latest error text for `status` to `out`. See `plasmid_host_error`. */
+PLASMID_API
+plasmid_status plasmid_exchange_error(const plasmid_exchange *exchange,
+                                      plasmid_status status,
+                                      void *out,
+                                      size_t out_cap,
+                                      size_t *out_len);
+
+/** Copy pending outgoing bytes to `out`. See `plasmid_stream_transmit`. */
+PLASMID_API
+plasmid_status plasmid_exchange_transmit(plasmid_exchange *exchange,
+                                         void *out,
+                                         size_t out_cap,
+                                         size_t *out_len);
+
+/**
+ * Process bytes that were read from the connection. They can arrive in chunks of any size.
+ *
+ * Errors: as for `plasmid_stream_receive`. The call also fails if the initiator is another process
+ * with this host's id. In that case, the host records a conflict: see `plasmid_host_conflicts`.
+ */
+PLASMID_API
+plasmid_status plasmid_exchange_receive(plasmid_exchange *exchange,
+                                        const void *data,
+                                        size_t data_len);
+
+/**
+ * Set `*flag` to 1 if a one-round exchange has completed its round and has nothing left to
+ * transmit, and to 0 otherwise. An exchange with `one_round` 0 never finishes: use
+ * `plasmid_exchange_rounds` instead.
+ */
+PLASMID_API
+plasmid_status plasmid_exchange_is_finished(const plasmid_exchange *exchange,
+                                            uint32_t *flag);
+
+/** Get the number of rounds that the exchange has completed. */
+PLASMID_API
+plasmid_status plasmid_exchange_rounds(const plasmid_exchange *exchange,
+                                       uint64_t *rounds);
+
+/** Let this end send and receive pushes. See `plasmid_stream_enable_push`, also for the errors. */
+PLASMID_API plasmid_status plasmid_exchange_enable_push(plasmid_exchange *exchange);
+
+/*
+ * ---- Reading ------------------------------------------------------------------------------------
+ */
+
+/**
+ * Copy the id of the host's own participant to `out`.
+ *
+ * A node's default id can gain a suffix until `plasmid_node_wait_ready` returns. Later, it changes
+ * only if a running member turns out to have the same one.
+ */
+PLASMID_API
+plasmid_status plasmid_host_id(const plasmid_host *host,
+                               void *out,
+                               size_t out_cap,
+                               size_t *out_len);
+
+/**
+ * Like `plasmid_host_get_from`, but copy the value to a buffer that the library allocates, so that
+ * you need not know its length in advance.
+ *
+ * Access `*value` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_host_get_bytes_from(const plasmid_host *host,
+                                           const void *participant,
+                                           size_t participant_len,
+                                           const void *key,
+                                           size_t key_len,
+                                           plasmid_bytes **value);
+
+/**
+ * An iterator over entries of one participant or of the shared map. Later changes to the host do
+ * not affect it.
+ */
+typedef struct plasmid_entries plasmid_entries;
+
+/** One value or deletion of a key, as returned by `plasmid_entries_next`. */
+typedef struct {
+  /** The key. */
+  plasmid_slice key;
+  /** The value. If the key was deleted, `value.data` is NULL. */
+  plasmid_slice value;
+  /** The version of this change. */
+  uint64_t version;
+} plasmid_entry;
+
+/** For `plasmid_host_entries`: the current value of each key, sorted by key. */
+#define PLASMID_BY_KEY 0
+
+/**
+ * For `plasmid_host_entries`: all stored changes, including replaced values and deletions, oldest
+ * first. The changes of a batch share one version, and are sorted by key.
+ */
+#define PLASMID_BY_VERSION 1
+
+/**
+ * Create an iterator over a participant's entries. `order` is `PLASMID_BY_KEY` or
+ * `PLASMID_BY_VERSION`. Free `*entries` with `plasmid_entries_free`.
+ *
+ * This copies the entries, which takes about a millisecond per 10,000 keys but does not block
+ * other threads. To read only the changed keys, use `plasmid_host_changes`.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
+ */
+PLASMID_API
+plasmid_status plasmid_host_entries(const plasmid_host *host,
+                                    const void *participant,
+                                    size_t participant_len,
+                                    uint32_t order,
+                                    plasmid_entries **entries);
+
+/**
+ * Create an iterator over all stored values and deletions of a participant's key, newest first.
+ * The iterator is empty if there are none. Free `*entries` with `plasmid_entries_free`.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
+ */
+PLASMID_API
+plasmid_status plasmid_host_history(const plasmid_host *host,
+                                    const void *participant,
+                                    size_t participant_len,
+                                    const void *key,
+                                    size_t key_len,
+                                    plasmid_entries **entries);
+
+/**
+ * Get the next entry. Its bytes stay valid until the next call on this iterator.
+ *
+ * Returns `PLASMID_NOT_FOUND` at the end.
+ */
+PLASMID_API plasmid_status plasmid_entries_next(plasmid_entries *entries, plasmid_entry *entry);
+
+/** Free an iterator over entries. NULL is allowed. */
+PLASMID_API void plasmid_entries_free(plasmid_entries *entries);
+
+/**
+ * An iterator over each participant's value for one key. Later changes to the host do not affect
+ * it.
+ */
+typedef struct plasmid_values plasmid_values;
+
+/** One participant's value for a key, as returned by `plasmid_values_next`. */
+typedef struct {
+  /** The id of the participant. */
+  plasmid_slice participant;
+  /** The value. */
+  plasmid_slice value;
+} plasmid_value;
+
+/**
+ * Create an iterator over the current value of `key` in every participant's map, sorted by
+ * participant id. Participants without the key are skipped. The host's own map is included. So are
+ * the maps of failed participants, until they are evicted (`plasmid_config_set_evict_after_ms`).
+ *
+ * Free `*values` with `plasmid_values_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_host_get_from_all(const plasmid_host *host,
+                                         const void *key,
+                                         size_t key_len,
+                                         plasmid_values **values);
+
+/** Like `plasmid_host_get_from_all`, but skip the members that are suspect, failed or stopped. */
+PLASMID_API
+plasmid_status plasmid_host_get_from_alive(const plasmid_host *host,
+                                           const void *key,
+                                           size_t key_len,
+                                           plasmid_values **values);
+
+/**
+ * Get the next value, and the id of its participant. Both stay valid until the next call on this
+ * iterator.
+ *
+ * Returns `PLASMID_NOT_FOUND` at the end.
+ */
+PLASMID_API plasmid_status plasmid_values_next(plasmid_values *values, plasmid_value *value);
+
+/** Free an iterator over values. NULL is allowed. */
+PLASMID_API void plasmid_values_free(plasmid_values *values);
+
+/*
+ * ---- Writing ------------------------------------------------------------------------------------
+ */
+
+/**
+ * Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
+ * later change to the key cancels the expiry. Only this host's clock is used.
+ *
+ * Without a node, the key is deleted by the first `plasmid_host_tick` after the deadline. If there
+ * has been no tick yet, the TTL counts from the first tick.
+ *
+ * `version` and errors: as for `plasmid_host_set`.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_host_set_expiring(plasmid_host *host,
+                                         const void *key,
+                                         size_t key_len,
+                                         const void *value,
+                                         size_t value_len,
+                                         uint64_t ttl_ms,
+                                         uint64_t *version);
+
+/**
+ * Get the milliseconds to wait before the next write, so that rounds in datagrams keep up. They
+ * count from the last `plasmid_host_tick`. This is only advice: the host refuses no write.
+ *
+ * The result is 0 unless the option `writes_per_minute` has turned on flow control.
+ */
+PLASMID_API plasmid_status plasmid_host_write_delay(const plasmid_host *host, uint64_t *ms);
+
+/** For `plasmid_host_compact`: compact up to the latest version. */
+#define PLASMID_ALL UINT64_MAX
+
+/**
+ * Remove replaced values and tombstones (records of deleted keys) from the host's own map, up to
+ * version `up_to`. Pass `PLASMID_ALL` to remove them all. Other hosts then compact their copies
+ * too. Compaction is automatic unless `plasmid_config_set_auto_compact` is disabled.
+ *
+ * `version` may be NULL. It receives the version up to which the map is now compacted. This can be
+ * lower than `up_to`, because a batch is kept whole while any of its values is still current. With
+ * `PLASMID_ALL`, the host first rewrites such values under new versions, so that their batches can
+ * be removed.
+ *
+ * Returns `PLASMID_LIMIT` if `up_to` exceeds the map's current version. Other errors: as for
+ * `plasmid_host_set`.
+ */
+PLASMID_API
+plasmid_status plasmid_host_compact(plasmid_host *host,
+                                    uint64_t up_to,
+                                    uint64_t *version);
+
+/**
+ * A set of changes to the host's own map that are committed atomically, under one version. Readers
+ * at every host see either all of the changes or none.
+ *
+ * Only one thread at a time can use a batch. A concurrent call returns `PLASMID_BUSY`.
+ */
+typedef struct plasmid_batch plasmid_batch;
+
+/**
+ * Create an empty batch for `host`. The host does not change until `plasmid_batch_commit`.
+ *
+ * Free `*batch` with `plasmid_batch_free`. A batch can outlive its host.
+ */
+PLASMID_API plasmid_status plasmid_batch_new(plasmid_host *host, plasmid_batch **batch);
+
+/** Free a batch and discard its uncommitted changes. NULL is allowed. */
+PLASMID_API void plasmid_batch_free(plasmid_batch *batch);
+
+/** Copy the batch's latest error text for `status` to `out`. See `plasmid_host_error`. */
+PLASMID_API
+plasmid_status plasmid_batch_error(const plasmid_batch *batch,
+                                   plasmid_status status,
+                                   void *out,
+                                   size_t out_cap,
+                                   size_t *out_len);
+
+/**
+ * Add a write of `key` to the batch, replacing any earlier change to that key in the batch. Limits
+ * are not checked until `plasmid_batch_commit`.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_batch_set(plasmid_batch *batch,
+                                 const void *key,
+                                 size_t key_len,
+                                 const void *value,
+                                 size_t value_len);
+
+/**
+ * Add a deletion of `key` to the batch, replacing any earlier change to that key in the batch. The
+ * deletion has no effect if the key has no value at the time of the commit.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_batch_delete(plasmid_batch *batch,
+                                    const void *key,
+                                    size_t key_len);
+
+/**
+ * Apply all changes in the batch atomically. On success, the batch is empty and can be reused.
+ *
+ * `version` may be NULL. It receives the version of the batch, or the map's current version if the
+ * batch changed nothing.
+ *
+ * Errors: as for `plasmid_host_set`, with the whole batch counting as one update. After an error,
+ * the host and the batch are unchanged, and `plasmid_batch_error` has the error text.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_batch_commit(plasmid_batch *batch,
+                                    uint64_t *version);
+
+/*
+ * ---- The shared map -----------------------------------------------------------------------------
+ */
 
 /**
  * Set a key in the shared map. Every host can write every shared key, and a value remains after
@@ -567,71 +1305,48 @@ plasmid_status plasmid_shared_get(const plasmid_host *host,
                                   size_t out_cap,
                                   size_t *out_len);
 
-/* Reading the maps of other participants. */
-
 /**
- * Copy the value of a participant's key to `out`. This reads the host's local copy, which can lag
- * behind the owner. `participant` may be the host's own id. For values of unknown length, see
- * `plasmid_host_get_bytes_from`.
+ * Create an iterator over the keys and values of the shared map, sorted by key.
  *
- * Returns `PLASMID_NOT_FOUND` if the participant is unknown, or if the key has no value.
+ * Like `plasmid_host_entries`, this copies the entries. Read them with `plasmid_entries_next`, and
+ * free `*entries` with `plasmid_entries_free`.
  */
 PLASMID_API
-plasmid_status plasmid_host_get_from(const plasmid_host *host,
-                                     const void *participant,
-                                     size_t participant_len,
-                                     const void *key,
-                                     size_t key_len,
-                                     void *out,
-                                     size_t out_cap,
-                                     size_t *out_len);
+plasmid_status plasmid_shared_entries(const plasmid_host *host,
+                                      plasmid_entries **entries);
+
+/** Get the number of keys in the shared map, not counting deleted or expired keys. */
+PLASMID_API plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
 
 /**
- * An iterator over each participant's value for one key. Later changes to the host do not affect
- * it.
+ * Get the number of shared keys that this host has dropped from its gossip before they expired,
+ * because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get
+ * it. A host that has it keeps it until it expires, up to 65,536 such keys.
  */
-typedef struct plasmid_values plasmid_values;
-
-/** One participant's value for a key, as returned by `plasmid_values_next`. */
-typedef struct {
-  /** The id of the participant. */
-  plasmid_slice participant;
-  /** The value. */
-  plasmid_slice value;
-} plasmid_value;
+PLASMID_API plasmid_status plasmid_shared_dropped(const plasmid_host *host, uint64_t *count);
 
 /**
- * Create an iterator over the current value of `key` in every participant's map, sorted by
- * participant id. Participants without the key are skipped. The host's own map is included. So are
- * the maps of failed participants, until they are evicted (`plasmid_config_set_evict_after_ms`).
+ * Get the number of times that a write to the shared map was refused because the writer's clock
+ * was too far ahead. This counts both writes that this host refused and writes of this host that a
+ * peer refused. One write can be counted several times.
+ */
+PLASMID_API plasmid_status plasmid_shared_refusals(const plasmid_host *host, uint64_t *count);
+
+/**
+ * Copy a description of the latest refused write to `out` (see `plasmid_shared_refusals`). It
+ * names the writer whose clock is wrong, and explains how to fix the problem.
  *
- * Free `*values` with `plasmid_values_free`.
+ * Returns `PLASMID_NOT_FOUND` if no write has been refused.
  */
 PLASMID_API
-plasmid_status plasmid_host_get_from_all(const plasmid_host *host,
-                                         const void *key,
-                                         size_t key_len,
-                                         plasmid_values **values);
+plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
+                                           void *out,
+                                           size_t out_cap,
+                                           size_t *out_len);
 
-/** Like `plasmid_host_get_from_all`, but skip the members that are suspect, failed or stopped. */
-PLASMID_API
-plasmid_status plasmid_host_get_from_alive(const plasmid_host *host,
-                                           const void *key,
-                                           size_t key_len,
-                                           plasmid_values **values);
-
-/**
- * Get the next value, and the id of its participant. Both stay valid until the next call on this
- * iterator.
- *
- * Returns `PLASMID_NOT_FOUND` at the end.
+/*
+ * ---- Following changes --------------------------------------------------------------------------
  */
-PLASMID_API plasmid_status plasmid_values_next(plasmid_values *values, plasmid_value *value);
-
-/** Free an iterator over values. NULL is allowed. */
-PLASMID_API void plasmid_values_free(plasmid_values *values);
-
-/* Following changes. */
 
 /**
  * A reader of a host's change feed. It tracks its own position in the feed.
@@ -771,6 +1486,23 @@ plasmid_status plasmid_host_changes(const plasmid_host *host,
  */
 PLASMID_API plasmid_status plasmid_changes_next(plasmid_changes *changes, plasmid_change *change);
 
+/** The maximum length of a cursor, in bytes. */
+#define PLASMID_MAX_CURSOR_BYTES 128
+
+/**
+ * Copy the reader's position to `out`, as an opaque cursor of at most `PLASMID_MAX_CURSOR_BYTES`.
+ * The cursor is empty at the start of the feed.
+ *
+ * To resume from this position, pass the cursor in `plasmid_changes_options` to a new reader of
+ * the same host. The new reader may repeat some of the latest changes. A cursor does not survive a
+ * restart of the process. Most programs keep their reader instead, and need no cursor.
+ */
+PLASMID_API
+plasmid_status plasmid_changes_cursor(const plasmid_changes *changes,
+                                      void *out,
+                                      size_t out_cap,
+                                      size_t *out_len);
+
 /** Free a reader of changes. NULL is allowed. */
 PLASMID_API void plasmid_changes_free(plasmid_changes *changes);
 
@@ -834,719 +1566,6 @@ PLASMID_API plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd
 
 /** Free a notifier. NULL is allowed. */
 PLASMID_API void plasmid_news_free(plasmid_news *news);
-
-/* Listing the members of the cluster. */
-
-/** An iterator over the members of a cluster. Later changes do not affect it. */
-typedef struct plasmid_members plasmid_members;
-
-/** One member of a cluster, as returned by `plasmid_members_next`. */
-typedef struct {
-  /** The id of the member. Host functions take it as their `participant` argument. */
-  plasmid_slice id;
-  /**
-   * One of the `PLASMID_MEMBER_*` constants. Treat an unknown value as `PLASMID_MEMBER_SUSPECT`.
-   */
-  uint32_t state;
-  /**
-   * The address at which the member accepts connections, such as `10.0.0.7:7527`. `address.data`
-   * is NULL if the member does not listen.
-   */
-  plasmid_slice address;
-} plasmid_member;
-
-/** The member is running and reachable, as far as this node knows. */
-#define PLASMID_MEMBER_ALIVE 1
-
-/** A program has marked the member as doubtful. A node never does. */
-#define PLASMID_MEMBER_SUSPECT 2
-
-/** The member does not answer. Its process has probably ended. */
-#define PLASMID_MEMBER_FAILED 3
-
-/** The member was closed, but may restart from its file. */
-#define PLASMID_MEMBER_STOPPED 4
-
-/**
- * Create an iterator over all members that have not left or been evicted, including this node.
- * Free `*members` with `plasmid_members_free`.
- */
-PLASMID_API
-plasmid_status plasmid_node_members(const plasmid_node *node,
-                                    plasmid_members **members);
-
-/**
- * Get the next member. Its id and its address stay valid until the next call on this iterator.
- *
- * Returns `PLASMID_NOT_FOUND` at the end.
- */
-PLASMID_API plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
-
-/** Free an iterator over members. NULL is allowed. */
-PLASMID_API void plasmid_members_free(plasmid_members *members);
-
-/*
- * ---- Status codes -------------------------------------------------------------------------------
- */
-
-/** Success. */
-#define PLASMID_OK 0
-
-/** There is no such key or participant, or an iterator has reached its end. */
-#define PLASMID_NOT_FOUND 1
-
-/**
- * The output buffer is too short. `*out_len` is set to the required capacity. The call has no
- * other effect.
- */
-#define PLASMID_BUFFER_TOO_SHORT 2
-
-/** An argument is not valid, for example a NULL pointer or an unknown option. */
-#define PLASMID_INVALID_ARGUMENT 3
-
-/**
- * A message, snapshot or file is corrupt, or is not in plasmid's format. The host and the file are
- * unchanged. If a stream or an exchange returns this status, close the connection.
- */
-#define PLASMID_MALFORMED 4
-
-/**
- * A limit would be exceeded. The error text names the limit. Nothing has changed, unless it is a
- * peer that refuses a write.
- */
-#define PLASMID_LIMIT 5
-
-/**
- * Another thread is using this stream, exchange, batch, receipt or iterator. Nothing has changed.
- * Try again.
- */
-#define PLASMID_BUSY 6
-
-/**
- * The message, snapshot or file belongs to another cluster, or the file belongs to another
- * participant. Nothing has changed.
- */
-#define PLASMID_FOREIGN 7
-
-/**
- * The host refuses writes because another process is using its id. Nothing has changed.
- *
- * This is a configuration error: stop one of the two processes. The host accepts writes again once
- * the other process has been silent for a minute, or immediately after `plasmid_host_renew`.
- *
- * A host that was inherited through fork() also returns this status. In the child, create a new
- * host with a different id.
- */
-#define PLASMID_CONFLICT 8
-
-/**
- * The library has a bug (a Rust panic), or the operating system could not provide random numbers,
- * memory, a thread or a file descriptor.
- *
- * If a panic interrupted a change, every later call on the handle and on its host also returns
- * this status. Read the error text, and free the handle.
- */
-#define PLASMID_INTERNAL 9
-
-/**
- * An I/O error occurred on the host's file. The error text includes the operating system's error.
- *
- * A host that was already open refuses writes. After a shortage of space or descriptors, it writes
- * again by itself. After any other error, free the host and open the file again.
- */
-#define PLASMID_STORE 10
-
-/**
- * The host has left the cluster (`plasmid_host_leave`), so it refuses writes to its own map.
- * Nothing has changed. Call `plasmid_host_renew` to rejoin.
- */
-#define PLASMID_LEFT 11
-
-/** The host or its node has been closed, so the host is read-only. Nothing has changed. */
-#define PLASMID_CLOSED 12
-
-/** Another host has the file open, in this process or in another one. Nothing has changed. */
-#define PLASMID_IN_USE 13
-
-/**
- * The message is not sealed, but this host has secrets (`plasmid_config_add_secret`). Nothing has
- * changed. If the sender belongs to this cluster, it needs the same secrets.
- */
-#define PLASMID_UNSEALED 14
-
-/**
- * The message is sealed with a secret that this host does not have. Nothing has changed. If the
- * sender belongs to this cluster, check that both hosts have the same secrets.
- */
-#define PLASMID_UNKNOWN_SECRET 15
-
-/** The timeout of a blocking call expired. */
-#define PLASMID_TIMED_OUT 16
-
-/**
- * A node cannot listen on an address, or cannot use it as a seed. The error text gives the reason.
- * Nothing has changed.
- */
-#define PLASMID_ADDRESS 17
-
-/*
- * ---- Rules for all functions --------------------------------------------------------------------
- *
- * Handles
- * - A function that creates a handle sets it even on failure. A failed handle holds only the error:
- *   its `_error` function returns the text, and other functions return the original status. So you
- *   can create a chain of handles, each from the previous one, and check only the last status.
- * - A new handle is NULL only if there was no memory for it.
- * - Free every handle exactly once, in any order. Freeing NULL does nothing.
- *
- * Arguments
- * - Pointers must be valid for the duration of the call, and must not be NULL unless documented.
- *   The library does not retain them.
- * - (NULL, 0) is a valid empty byte string.
- * - Input strings need no terminating NUL, and output strings have none. Only `plasmid_version` and
- *   `plasmid_status_name` return NUL-terminated strings.
- *
- * Output buffers
- * - The caller provides the buffer `out`, with a capacity of `out_cap` bytes. The function sets
- *   `*out_len` to the number of bytes written.
- * - If the buffer is too short, the function only sets `*out_len` to the required capacity, and
- *   returns `PLASMID_BUFFER_TOO_SHORT`. So you can pass (NULL, 0) to query the length. Retry in a
- *   loop, because another thread can make the value longer between two calls. The getters under
- *   "Bindings for other languages" need no such loop.
- * - There are three exceptions. `plasmid_host_initiate` and `plasmid_host_receive` size their
- *   message to fit the buffer. Streams and exchanges keep excess bytes for the next call. The
- *   `_error` functions truncate their text.
- *
- * Iterators
- * - The `_next` functions write the next item to a struct, or return `PLASMID_NOT_FOUND` at the
- *   end.
- * - The slices in an item stay valid until the next call on that iterator.
- *
- * Errors
- * - Unless documented otherwise, a failed call changes nothing. It writes no outputs, except for
- *   new handles and `*out_len` as described above.
- * - The `_error` functions return the latest error text for a status. `plasmid_error_text` does so
- *   for a handle of any type. If creating a handle fails, both the new handle and the one from
- *   which it was created have the text. `plasmid_perror` prints it.
- *
- * Threads and signals
- * - Any thread can call any function. Nodes, hosts, gossipers, views and configs can be used
- *   concurrently. Readers see each update or batch atomically.
- * - Only one thread at a time can use a stream, exchange, batch, receipt or iterator. A concurrent
- *   call returns `PLASMID_BUSY`.
- * - Do not free a handle while another thread is using it.
- * - Only `plasmid_news_wake`, `plasmid_version`, `plasmid_abi_version` and `plasmid_status_name`
- *   are async-signal-safe. The threads of a node never run the program's signal handlers.
- * - A signal ends only `plasmid_news_wait` and `plasmid_host_wait_seen` early. It neither shortens
- *   nor extends any other wait.
- *
- * Blocking
- * - Calls take a few microseconds unless documented otherwise.
- * - If a host has a file and is not relaxed, every function that changes it blocks on disk I/O.
- *
- * Forks
- * - In the child, inherited nodes do not run, and their connections are closed. They have no
- *   events, and their statistics are zero.
- * - Inherited hosts are read-only, because two processes must not write under one id. Functions
- *   that change them, or that produce or receive messages, return `PLASMID_CONFLICT`. Create a new
- *   node or host with a different id instead.
- * - The child should free inherited nodes and hosts, and all handles created from them. It
- *   does not keep their files locked.
- * - If another thread was using a handle during the fork, the child must neither use nor free it.
- * - The library detects only fork(), not vfork(), _Fork() or clone().
- *
- * Plugins
- * - Once a node has started, the shared object that contains this library stays loaded. A plugin
- *   that must be unloaded or reloaded links the shared library, and not the static one.
- *
- * Windows
- * - Paths and option texts are UTF-8. There are no forks, and `plasmid_news_fd` has no descriptor.
- * - Define `PLASMID_STATIC` if you link the static library.
- *
- * Panics and memory exhaustion
- * - If a bug makes the library panic, it prints a line to standard error, and the call returns
- *   `PLASMID_INTERNAL`. If the panic interrupted a change, so does every later call on that handle
- *   and on its host, except `_error` and `_free`.
- * - If memory runs out, the process aborts. The options under "Limits" bound the memory that peers
- *   can make a host use.
- */
-
-/*
- * ---- Nodes --------------------------------------------------------------------------------------
- *
- * A node reports problems as events. To log them, run this loop in a dedicated thread:
- *
- *   char *text = NULL;
- *   size_t cap = 0, len;
- *   uint64_t last = 0;
- *   for (;;) {
- *     plasmid_status status = plasmid_node_event(node, last, UINT64_MAX, text, cap, &len, &last);
- *     if (status == PLASMID_OK) {
- *       fprintf(stderr, "%.*s\n", (int)len, text);
- *     } else if (status == PLASMID_BUFFER_TOO_SHORT) {
- *       cap = len;
- *       text = realloc(text, cap);
- *       if (!text) abort();
- *     } else {
- *       break;
- *     }
- *   }
- *   free(text);
- */
-
-/**
- * Wait for the node's next event, and copy its text to `out` and its sequence number to `*number`.
- * An event is a log message, usually about a problem and how to fix it.
- *
- * Events are numbered consecutively from 1. `after` is the number of the last event that you have
- * read, or 0 at first. A node keeps its latest 256 events.
- *
- * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
- *
- * Returns `PLASMID_NOT_FOUND` if no event occurs within `timeout_ms`, or if the node is closed.
- */
-PLASMID_API
-plasmid_status plasmid_node_event(const plasmid_node *node,
-                                  uint64_t after,
-                                  uint64_t timeout_ms,
-                                  void *out,
-                                  size_t out_cap,
-                                  size_t *out_len,
-                                  uint64_t *number);
-
-/**
- * Copy the node's current problems to `out`, each as one line that ends in a newline. The text is
- * empty if there are none. A problem is a seed that fails, a file that cannot be written, or a
- * mismatch of the cluster name, the secrets or the limits.
- */
-PLASMID_API
-plasmid_status plasmid_node_problems(const plasmid_node *node,
-                                     void *out,
-                                     size_t out_cap,
-                                     size_t *out_len);
-
-/**
- * Copy a diagnostic report to `out`, as JSON. It contains the node's id, addresses, statistics,
- * members, current problems and latest events.
- */
-PLASMID_API
-plasmid_status plasmid_node_report(const plasmid_node *node,
-                                   void *out,
-                                   size_t out_cap,
-                                   size_t *out_len);
-
-/**
- * Copy the node's counters to `out`, in the text format of Prometheus. Serve the text with the
- * content type `text/plain; version=0.0.4`.
- */
-PLASMID_API
-plasmid_status plasmid_node_metrics(const plasmid_node *node,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
-
-/**
- * Get one counter by name, such as `"members_alive"`. To read several, use
- * `plasmid_node_counters`, because each call visits all members.
- *
- * Returns `PLASMID_NOT_FOUND` if the name is unknown. The error text lists all names.
- */
-PLASMID_API
-plasmid_status plasmid_node_counter(const plasmid_node *node,
-                                    const void *name,
-                                    size_t name_len,
-                                    uint64_t *value);
-
-/** An iterator over the counters of a node. Later changes do not affect it. */
-typedef struct plasmid_counters plasmid_counters;
-
-/** One number for monitoring, as returned by `plasmid_counters_next`. */
-typedef struct {
-  /** The name, such as `members_alive` or `bytes_in`. It is the same in every language. */
-  plasmid_slice name;
-  /** The value. */
-  uint64_t value;
-} plasmid_counter;
-
-/**
- * Create an iterator over all counters of the node: members by state, keys, memory, traffic,
- * refusals and errors. Future versions may add names. Free `*counters` with
- * `plasmid_counters_free`.
- */
-PLASMID_API
-plasmid_status plasmid_node_counters(const plasmid_node *node,
-                                     plasmid_counters **counters);
-
-/**
- * Get the next counter. Its name stays valid until the next call on this iterator.
- *
- * Returns `PLASMID_NOT_FOUND` at the end.
- */
-PLASMID_API
-plasmid_status plasmid_counters_next(plasmid_counters *counters,
-                                     plasmid_counter *counter);
-
-/** Free an iterator over counters. NULL is allowed. */
-PLASMID_API void plasmid_counters_free(plasmid_counters *counters);
-
-/**
- * The statistics of a node. All fields except `peers` are cumulative counters. Zero the struct
- * before use: `plasmid_stats stats = {0};`.
- */
-typedef struct {
-  /** The number of peers with which the node has a working connection. */
-  uint64_t peers;
-  /** The number of completed rounds. */
-  uint64_t rounds;
-  /** The number of bytes that the node has received. */
-  uint64_t bytes_in;
-  /** The number of bytes that the node has sent. */
-  uint64_t bytes_out;
-} plasmid_stats;
-
-/**
- * Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
- * to the struct, and the library writes at most `size` bytes.
- *
- * `plasmid_node_counters` has these numbers and many more.
- */
-PLASMID_API
-plasmid_status plasmid_node_stats(const plasmid_node *node,
-                                  plasmid_stats *stats,
-                                  size_t size);
-
-/**
- * Copy the address at which this node accepts connections, such as `10.0.0.7:7527`, to `out`.
- *
- * Returns `PLASMID_NOT_FOUND` if the node does not listen, or does not know its address yet. A
- * node that listens on all interfaces learns its address from its first connection.
- */
-PLASMID_API
-plasmid_status plasmid_node_address(const plasmid_node *node,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
-
-/**
- * Add a seed to a running node, without waiting for a connection. See `plasmid_config_add_seed`
- * for the format of `address`.
- *
- * Returns `PLASMID_ADDRESS` if the node cannot use the seed.
- */
-PLASMID_API
-plasmid_status plasmid_node_join(plasmid_node *node,
-                                 const void *address,
-                                 size_t address_len);
-
-/**
- * Leave the cluster, and close the node. This blocks until three other nodes, or all if there are
- * fewer, have confirmed the departure. Only a node with a file needs this function: a node without
- * one leaves when it is closed.
- *
- * A node that is later started with the same file rejoins with an empty map.
- *
- * Returns `PLASMID_TIMED_OUT` if too few nodes confirm within `timeout_ms`. The node is closed
- * even then.
- */
-PLASMID_API plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
-
-/**
- * Make `exit` close the node, unless it is closed or freed before. Use this where the program has
- * no hook for the end of its process, as in PHP-FPM. It does not cover `_exit` or fatal signals.
- *
- * Returns `PLASMID_NOT_FOUND` on Windows, which stops the node's thread before such a hook.
- */
-PLASMID_API plasmid_status plasmid_node_close_at_exit(plasmid_node *node);
-
-/** Start `plasmid_node_close`, without blocking. Later writes return `PLASMID_CLOSED`. */
-PLASMID_API plasmid_status plasmid_node_begin_close(plasmid_node *node);
-
-/**
- * Block until the node is closed, for at most `timeout_ms`. Freeing it does not block afterwards.
- * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
- *
- * Errors:
- * - `PLASMID_TIMED_OUT`: the node still runs.
- * - `PLASMID_STORE`: the file cannot be written. The node is closed even then.
- */
-PLASMID_API
-PLASMID_NODISCARD
-plasmid_status plasmid_node_wait_closed(plasmid_node *node,
-                                        uint64_t timeout_ms);
-
-/**
- * Set the address on which a node listens, such as `0.0.0.0` or `10.0.0.7:7527`. Without a port,
- * the node uses the first free port from 7527 upwards. With an empty address, the node does not
- * listen, and only opens outbound connections.
- *
- * By default, a node with secrets listens on all interfaces. A node without secrets, or with
- * `plasmid_config_set_accept_unsealed` enabled, accepts connections only from its own machine.
- */
-PLASMID_API
-plasmid_status plasmid_config_set_listen(plasmid_config *config,
-                                         const void *address,
-                                         size_t address_len);
-
-/**
- * Set the address that other nodes use to connect to this node, such as `203.0.113.7:7527`.
- * Default: empty, which detects the address automatically. Set it only where detection cannot
- * work, for example behind a router with port forwarding.
- */
-PLASMID_API
-plasmid_status plasmid_config_set_advertise(plasmid_config *config,
-                                            const void *address,
-                                            size_t address_len);
-
-/*
- * ---- Reading ------------------------------------------------------------------------------------
- */
-
-/**
- * Copy the id of the host's own participant to `out`.
- *
- * A node's default id can gain a suffix until `plasmid_node_wait_ready` returns. Later, it changes
- * only if a running member turns out to have the same one.
- */
-PLASMID_API
-plasmid_status plasmid_host_id(const plasmid_host *host,
-                               void *out,
-                               size_t out_cap,
-                               size_t *out_len);
-
-/** An immutable byte buffer that the library has allocated. It is thread-safe. */
-typedef struct plasmid_bytes plasmid_bytes;
-
-/**
- * Like `plasmid_host_get_from`, but copy the value to a buffer that the library allocates, so that
- * you need not know its length in advance.
- *
- * Access `*value` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
- */
-PLASMID_API
-plasmid_status plasmid_host_get_bytes_from(const plasmid_host *host,
-                                           const void *participant,
-                                           size_t participant_len,
-                                           const void *key,
-                                           size_t key_len,
-                                           plasmid_bytes **value);
-
-/** Get the contents of a buffer. The slice stays valid until `plasmid_bytes_free`. */
-PLASMID_API plasmid_status plasmid_bytes_data(const plasmid_bytes *bytes, plasmid_slice *data);
-
-/** Free a buffer. NULL is allowed. */
-PLASMID_API void plasmid_bytes_free(plasmid_bytes *bytes);
-
-/**
- * An iterator over entries of one participant or of the shared map. Later changes to the host do
- * not affect it.
- */
-typedef struct plasmid_entries plasmid_entries;
-
-/** One value or deletion of a key, as returned by `plasmid_entries_next`. */
-typedef struct {
-  /** The key. */
-  plasmid_slice key;
-  /** The value. If the key was deleted, `value.data` is NULL. */
-  plasmid_slice value;
-  /** The version of this change. */
-  uint64_t version;
-} plasmid_entry;
-
-/** For `plasmid_host_entries`: the current value of each key, sorted by key. */
-#define PLASMID_BY_KEY 0
-
-/**
- * For `plasmid_host_entries`: all stored changes, including replaced values and deletions, oldest
- * first. The changes of a batch share one version, and are sorted by key.
- */
-#define PLASMID_BY_VERSION 1
-
-/**
- * Create an iterator over a participant's entries. `order` is `PLASMID_BY_KEY` or
- * `PLASMID_BY_VERSION`. Free `*entries` with `plasmid_entries_free`.
- *
- * This copies the entries, which takes about a millisecond per 10,000 keys but does not block
- * other threads. To read only the changed keys, use `plasmid_host_changes`.
- *
- * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
- */
-PLASMID_API
-plasmid_status plasmid_host_entries(const plasmid_host *host,
-                                    const void *participant,
-                                    size_t participant_len,
-                                    uint32_t order,
-                                    plasmid_entries **entries);
-
-/**
- * Create an iterator over all stored values and deletions of a participant's key, newest first.
- * The iterator is empty if there are none. Free `*entries` with `plasmid_entries_free`.
- *
- * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
- */
-PLASMID_API
-plasmid_status plasmid_host_history(const plasmid_host *host,
-                                    const void *participant,
-                                    size_t participant_len,
-                                    const void *key,
-                                    size_t key_len,
-                                    plasmid_entries **entries);
-
-/**
- * Get the next entry. Its bytes stay valid until the next call on this iterator.
- *
- * Returns `PLASMID_NOT_FOUND` at the end.
- */
-PLASMID_API plasmid_status plasmid_entries_next(plasmid_entries *entries, plasmid_entry *entry);
-
-/** Free an iterator over entries. NULL is allowed. */
-PLASMID_API void plasmid_entries_free(plasmid_entries *entries);
-
-/** The maximum length of a cursor, in bytes. */
-#define PLASMID_MAX_CURSOR_BYTES 128
-
-/**
- * Copy the reader's position to `out`, as an opaque cursor of at most `PLASMID_MAX_CURSOR_BYTES`.
- * The cursor is empty at the start of the feed.
- *
- * To resume from this position, pass the cursor in `plasmid_changes_options` to a new reader of
- * the same host. The new reader may repeat some of the latest changes. A cursor does not survive a
- * restart of the process. Most programs keep their reader instead, and need no cursor.
- */
-PLASMID_API
-plasmid_status plasmid_changes_cursor(const plasmid_changes *changes,
-                                      void *out,
-                                      size_t out_cap,
-                                      size_t *out_len);
-
-/*
- * ---- Writing ------------------------------------------------------------------------------------
- */
-
-/** For `plasmid_host_compact`: compact up to the latest version. */
-#define PLASMID_ALL UINT64_MAX
-
-/**
- * Remove replaced values and tombstones (records of deleted keys) from the host's own map, up to
- * version `up_to`. Pass `PLASMID_ALL` to remove them all. Other hosts then compact their copies
- * too. Compaction is automatic unless `plasmid_config_set_auto_compact` is disabled.
- *
- * `version` may be NULL. It receives the version up to which the map is now compacted. This can be
- * lower than `up_to`, because a batch is kept whole while any of its values is still current. With
- * `PLASMID_ALL`, the host first rewrites such values under new versions, so that their batches can
- * be removed.
- *
- * Returns `PLASMID_LIMIT` if `up_to` exceeds the map's current version. Other errors: as for
- * `plasmid_host_set`.
- */
-PLASMID_API
-plasmid_status plasmid_host_compact(plasmid_host *host,
-                                    uint64_t up_to,
-                                    uint64_t *version);
-
-/**
- * A set of changes to the host's own map that are committed atomically, under one version. Readers
- * at every host see either all of the changes or none.
- *
- * Only one thread at a time can use a batch. A concurrent call returns `PLASMID_BUSY`.
- */
-typedef struct plasmid_batch plasmid_batch;
-
-/**
- * Create an empty batch for `host`. The host does not change until `plasmid_batch_commit`.
- *
- * Free `*batch` with `plasmid_batch_free`. A batch can outlive its host.
- */
-PLASMID_API plasmid_status plasmid_batch_new(plasmid_host *host, plasmid_batch **batch);
-
-/** Free a batch and discard its uncommitted changes. NULL is allowed. */
-PLASMID_API void plasmid_batch_free(plasmid_batch *batch);
-
-/** Copy the batch's latest error text for `status` to `out`. See `plasmid_host_error`. */
-PLASMID_API
-plasmid_status plasmid_batch_error(const plasmid_batch *batch,
-                                   plasmid_status status,
-                                   void *out,
-                                   size_t out_cap,
-                                   size_t *out_len);
-
-/**
- * Add a write of `key` to the batch, replacing any earlier change to that key in the batch. Limits
- * are not checked until `plasmid_batch_commit`.
- */
-PLASMID_API
-PLASMID_NODISCARD
-plasmid_status plasmid_batch_set(plasmid_batch *batch,
-                                 const void *key,
-                                 size_t key_len,
-                                 const void *value,
-                                 size_t value_len);
-
-/**
- * Add a deletion of `key` to the batch, replacing any earlier change to that key in the batch. The
- * deletion has no effect if the key has no value at the time of the commit.
- */
-PLASMID_API
-PLASMID_NODISCARD
-plasmid_status plasmid_batch_delete(plasmid_batch *batch,
-                                    const void *key,
-                                    size_t key_len);
-
-/**
- * Apply all changes in the batch atomically. On success, the batch is empty and can be reused.
- *
- * `version` may be NULL. It receives the version of the batch, or the map's current version if the
- * batch changed nothing.
- *
- * Errors: as for `plasmid_host_set`, with the whole batch counting as one update. After an error,
- * the host and the batch are unchanged, and `plasmid_batch_error` has the error text.
- */
-PLASMID_API
-PLASMID_NODISCARD
-plasmid_status plasmid_batch_commit(plasmid_batch *batch,
-                                    uint64_t *version);
-
-/*
- * ---- The shared map -----------------------------------------------------------------------------
- */
-
-/**
- * Create an iterator over the keys and values of the shared map, sorted by key.
- *
- * Like `plasmid_host_entries`, this copies the entries. Read them with `plasmid_entries_next`, and
- * free `*entries` with `plasmid_entries_free`.
- */
-PLASMID_API
-plasmid_status plasmid_shared_entries(const plasmid_host *host,
-                                      plasmid_entries **entries);
-
-/** Get the number of keys in the shared map, not counting deleted or expired keys. */
-PLASMID_API plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
-
-/**
- * Get the number of shared keys that this host has dropped from its gossip before they expired,
- * because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get
- * it. A host that has it keeps it until it expires, up to 65,536 such keys.
- */
-PLASMID_API plasmid_status plasmid_shared_dropped(const plasmid_host *host, uint64_t *count);
-
-/**
- * Get the number of times that a write to the shared map was refused because the writer's clock
- * was too far ahead. This counts both writes that this host refused and writes of this host that a
- * peer refused. One write can be counted several times.
- */
-PLASMID_API plasmid_status plasmid_shared_refusals(const plasmid_host *host, uint64_t *count);
-
-/**
- * Copy a description of the latest refused write to `out` (see `plasmid_shared_refusals`). It
- * names the writer whose clock is wrong, and explains how to fix the problem.
- *
- * Returns `PLASMID_NOT_FOUND` if no write has been refused.
- */
-PLASMID_API
-plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
-                                           void *out,
-                                           size_t out_cap,
-                                           size_t *out_len);
 
 /*
  * ---- Live views ---------------------------------------------------------------------------------
@@ -1814,6 +1833,9 @@ plasmid_status plasmid_total_clear_all(plasmid_host *host,
  * ---- Participants -------------------------------------------------------------------------------
  *
  * Functions that query a participant also accept the host's own id.
+ *
+ * A generation is a number that increases when a participant starts over, for example after losing
+ * its state. A map with a newer generation replaces all older copies.
  */
 
 /** The maximum length of a participant's id, in bytes. */
@@ -1934,6 +1956,18 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
                                           const void *peer,
                                           size_t peer_len,
                                           uint64_t *version);
+
+/**
+ * Get the number of peers that have acknowledged this host's own map up to at least `version`,
+ * such as a version from `plasmid_host_set` or `plasmid_host_leave`.
+ *
+ * Acknowledgements travel in the peers' messages to this host, so they lag one round behind the
+ * change. Peers that have left or were evicted do not count.
+ */
+PLASMID_API
+plasmid_status plasmid_host_acked_by(const plasmid_host *host,
+                                     uint64_t version,
+                                     uint64_t *count);
 
 /**
  * Block until this host's state has been replicated to other hosts, so that it survives the exit
@@ -2077,6 +2111,22 @@ plasmid_status plasmid_host_generation_of(const plasmid_host *host,
 PLASMID_API plasmid_status plasmid_host_generation(const plasmid_host *host, uint64_t *generation);
 
 /**
+ * Leave the cluster. This empties the host's own map, and refuses writes to it until
+ * `plasmid_host_renew`. The shared map is not affected.
+ *
+ * `version` may be NULL. It receives the version of the departure. Other hosts learn of the
+ * departure through gossip, so keep gossiping for a few seconds, until `plasmid_host_acked_by`
+ * shows that some peers have this version.
+ *
+ * Without a node, the departure persists across restarts. So do not leave if another process will
+ * resume from this host's file.
+ *
+ * A repeated call changes nothing, and succeeds with the same version. Other errors: as for
+ * `plasmid_host_set`.
+ */
+PLASMID_API plasmid_status plasmid_host_leave(plasmid_host *host, uint64_t *version);
+
+/**
  * Start a new generation, higher than any that the host has seen for its id. The host keeps its
  * entries and their versions.
  *
@@ -2111,6 +2161,18 @@ plasmid_status plasmid_host_evict(plasmid_host *host,
                                   size_t participant_len,
                                   uint64_t *version);
 
+/** The member is running and reachable, as far as this node knows. */
+#define PLASMID_MEMBER_ALIVE 1
+
+/** A program has marked the member as doubtful. A node never does. */
+#define PLASMID_MEMBER_SUSPECT 2
+
+/** The member does not answer. Its process has probably ended. */
+#define PLASMID_MEMBER_FAILED 3
+
+/** The member was closed, but may restart from its file. */
+#define PLASMID_MEMBER_STOPPED 4
+
 /**
  * Get the state of a member, as a `PLASMID_MEMBER_*` constant. It comes from the host's node or
  * gossiper, or from `plasmid_host_mark`.
@@ -2142,492 +2204,31 @@ plasmid_status plasmid_host_mark(plasmid_host *host,
                                  uint32_t state);
 
 /*
- * ---- Your own transport -------------------------------------------------------------------------
- *
- * A host without a node opens no connections and starts no threads. It only produces and consumes
- * messages, which your program delivers. See examples/two_hosts.c.
- */
-
-/**
- * Create a host without a node.
- *
- * `id` identifies the host's participant. It must be 1 to `PLASMID_MAX_ID_BYTES` bytes long, and
- * unique in the cluster. `config` may be NULL, which selects the default options. If the config
- * has the path of an existing file (`plasmid_config_set_path`), this call reads the whole file and
- * resumes the host stored in it.
- *
- * Free `*host` with `plasmid_host_free`, even on failure. `plasmid_host_error` has the error text.
- *
- * Errors, none of which changes the file:
- * - The error of the first setter that failed on `config`, if any.
- * - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes, other than their addresses.
- * - `PLASMID_LIMIT`: the id or an option is out of range.
- * - `PLASMID_IN_USE`: another host has the file open.
- * - `PLASMID_STORE`: the file cannot be read or written.
- * - `PLASMID_FOREIGN`: the file belongs to another cluster or participant.
- * - `PLASMID_MALFORMED`: the file is corrupt, has a newer format, or is not a plasmid file.
- */
-PLASMID_API
-plasmid_status plasmid_host_new(const void *id,
-                                size_t id_len,
-                                const plasmid_config *config,
-                                plasmid_host **host);
-
-/**
- * The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
- * all hosts use this budget, it is also a sufficient size for receive buffers.
- */
-#define PLASMID_DATAGRAM_BYTES 1200
-
-/**
- * Start a round by writing its first message to `out`. Send the message to any peer, which passes
- * it to `plasmid_host_receive` and sends the answer back. The host does not track the message, so
- * losing it is harmless.
- *
- * `out_cap` is the budget: the maximum length of the message. Use `PLASMID_DATAGRAM_BYTES` for
- * datagrams. An update that exceeds the budget is sent in fragments over several rounds. For byte
- * streams such as TCP, use `plasmid_stream_new` instead.
- *
- * Start a round with a random peer about once a second. To spread changes faster, also start
- * rounds with three random peers after every local or received change (`plasmid_host_changes`
- * reports both).
- *
- * Errors:
- * - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
- * - `PLASMID_CLOSED`: the host is closed.
- */
-PLASMID_API
-plasmid_status plasmid_host_initiate(plasmid_host *host,
-                                     void *out,
-                                     size_t out_cap,
-                                     size_t *out_len);
-
-/**
- * Process a message from a peer, and write the answer to `out`. If `*out_len` > 0, send the answer
- * back to that peer. Otherwise the round is over. A round has two to five messages, which may be
- * delayed, duplicated or reordered.
- *
- * `out_cap` is the budget of the answer, as in `plasmid_host_initiate`. If it is 0, the host
- * applies the message without answering. `out` may overlap `data`. An empty message is ignored and
- * has no answer, so you can pass on every answer without checking its length.
- *
- * `again` may be NULL. It receives 1 if the peer has more updates than fit in its message, and 0
- * otherwise. If it is 1, start another round with that peer immediately, and retry that round if
- * no answer arrives within a few milliseconds.
- *
- * Errors, none of which changes the host's state:
- * - `PLASMID_MALFORMED`: `data` is not a valid message.
- * - `PLASMID_FOREIGN`: the message belongs to another cluster.
- * - `PLASMID_UNSEALED`, `PLASMID_UNKNOWN_SECRET`: the sender's secrets do not match.
- * - `PLASMID_LIMIT`: the message exceeds `plasmid_config_set_max_message_bytes`.
- * - `PLASMID_BUFFER_TOO_SHORT`: the budget is not 0, but below `PLASMID_MIN_BUDGET`.
- * - `PLASMID_CLOSED`: the host is closed.
- */
-PLASMID_API
-plasmid_status plasmid_host_receive(plasmid_host *host,
-                                    const void *data,
-                                    size_t data_len,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len,
-                                    uint32_t *again);
-
-/**
- * Set the host's clock to `now_ms`, the Unix time in milliseconds, and run periodic maintenance.
- * Call this about once a second. A host without a node has no other source of time.
- *
- * Maintenance deletes expired keys, compacts the map, and evicts silent participants. A host with
- * a file also saves its copies of other maps periodically.
- *
- * Use wall-clock time. With the time since boot, the host would refuse the generations of all
- * other hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps
- * backwards, the host's clock continues from its previous value.
- *
- * If the host has a file, the call can block on disk I/O, often for a few milliseconds. A relaxed
- * host blocks whenever it has changed since the last tick. If your program must not block, tick
- * from a separate thread.
- *
- * Errors:
- * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
- * - `PLASMID_STORE`: this or an earlier write to the file failed. The clock is still set.
- * - `PLASMID_CLOSED`: the host is closed.
- */
-PLASMID_API plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms);
-
-/**
- * Get the milliseconds to wait before the next write, so that rounds in datagrams keep up. They
- * count from the last `plasmid_host_tick`. This is only advice: the host refuses no write.
- *
- * The result is 0 unless the option `writes_per_minute` has turned on flow control.
- */
-PLASMID_API plasmid_status plasmid_host_write_delay(const plasmid_host *host, uint64_t *ms);
-
-/**
- * Leave the cluster. This empties the host's own map, and refuses writes to it until
- * `plasmid_host_renew`. The shared map is not affected.
- *
- * `version` may be NULL. It receives the version of the departure. Other hosts learn of the
- * departure through gossip, so keep gossiping for a few seconds, until `plasmid_host_acked_by`
- * shows that some peers have this version.
- *
- * Without a node, the departure persists across restarts. So do not leave if another process will
- * resume from this host's file.
- *
- * A repeated call changes nothing, and succeeds with the same version. Other errors: as for
- * `plasmid_host_set`.
- */
-PLASMID_API plasmid_status plasmid_host_leave(plasmid_host *host, uint64_t *version);
-
-/**
- * Get the number of peers that have acknowledged this host's own map up to at least `version`,
- * such as a version from `plasmid_host_set` or `plasmid_host_leave`.
- *
- * Acknowledgements travel in the peers' messages to this host, so they lag one round behind the
- * change. Peers that have left or were evicted do not count.
- */
-PLASMID_API
-plasmid_status plasmid_host_acked_by(const plasmid_host *host,
-                                     uint64_t version,
-                                     uint64_t *count);
-
-/*
- * With datagrams, a `plasmid_gossiper` runs a whole cluster. It starts the rounds and ticks the
- * host for you. Repeat these steps, as examples/c/udp.c does:
- *
- * 1. Call `plasmid_gossiper_transmit` until it has no more datagrams, and send them.
- * 2. Wait for a datagram until `plasmid_gossiper_timeout`. Pass it to `plasmid_gossiper_receive`.
- *
- * `plasmid_perror` and `plasmid_error_text` have the texts of a gossiper's errors.
- */
-
-/** The maximum length of a gossiper's address, in bytes. */
-#define PLASMID_MAX_ADDRESS_BYTES 255
-
-/**
- * Finds the peers of a host, keeps it up to date, and notices which members have failed. It has no
- * thread and no socket. An address is any bytes that your program can send to.
- *
- * A gossiper is thread-safe, so a thread that has written a key can transmit at once.
- */
-typedef struct plasmid_gossiper plasmid_gossiper;
-
-/** The options of `plasmid_gossiper_new`. A field that is 0 selects its default. */
-typedef struct {
-  /**
-   * The maximum size of a datagram, the same for all members. Default: `PLASMID_DATAGRAM_BYTES`.
-   */
-  size_t budget;
-  /**
-   * The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
-   */
-  uint64_t interval_ms;
-  /** The most that this member sends on average. Default: no limit. */
-  uint64_t bytes_per_second;
-  /**
-   * For how long this member can be silent before the others show it as failed. By default, that
-   * is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
-   */
-  uint64_t failure_timeout_ms;
-  /**
-   * Stands in for `plasmid_config_set_evict_after_ms` if the host has none. `UINT64_MAX` evicts
-   * nobody. The default is 360 failure timeouts, and at least an hour.
-   */
-  uint64_t evict_after_ms;
-} plasmid_gossiper_options;
-
-/**
- * Start to gossip for a host, which must have no other gossiper. The other members reach it at
- * `address`, which has 1 to `PLASMID_MAX_ADDRESS_BYTES` bytes. `options` may be NULL.
- *
- * Free `*gossiper` with `plasmid_gossiper_free`. A gossiper can outlive its host.
- *
- * Errors:
- * - `PLASMID_LIMIT`: the address or a time is out of range.
- * - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
- * - `PLASMID_INVALID_ARGUMENT`: the host belongs to a node.
- * - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
- */
-PLASMID_API
-plasmid_status plasmid_gossiper_new(plasmid_host *host,
-                                    const void *address,
-                                    size_t address_len,
-                                    const plasmid_gossiper_options *options,
-                                    plasmid_gossiper **gossiper);
-
-/** Free a gossiper. NULL is allowed. The host does not leave: see `plasmid_gossiper_has_left`. */
-PLASMID_API void plasmid_gossiper_free(plasmid_gossiper *gossiper);
-
-/**
- * Add an address at which a member may be found. One seed is enough, and it may be the own
- * address. The next `plasmid_gossiper_transmit` calls it.
- *
- * Returns `PLASMID_LIMIT` if the address is empty or too long, or if there are 1,024 seeds.
- */
-PLASMID_API
-plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
-                                         const void *address,
-                                         size_t address_len);
-
-/**
- * Handle a datagram from the address `sender`, and tick the host with `now_ms`, the Unix time in
- * milliseconds. Call `plasmid_gossiper_transmit` next.
- *
- * Anybody can send a datagram, so an invalid one is no error. The host counts it among its refused
- * messages, and warns at most once a minute. See `plasmid_host_keep_warnings`.
- *
- * Errors:
- * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
- * - `PLASMID_CLOSED`: the host is closed.
- */
-PLASMID_API
-plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
-                                        const void *data,
-                                        size_t data_len,
-                                        const void *sender,
-                                        size_t sender_len,
-                                        uint64_t now_ms);
-
-/**
- * Copy the next datagram to `out`, and the address to which you must send it to `address`. Both
- * lengths are 0 if there is none. Call this until then: after `plasmid_gossiper_receive`, after a
- * write, and at the timeout. It ticks the host with `now_ms`, so a host with a file can block.
- *
- * `PLASMID_MAX_ADDRESS_BYTES` and the budget are always enough for the two buffers. Addresses come
- * from peers, so drop a datagram whose address you cannot use.
- *
- * Errors:
- * - `PLASMID_BUFFER_TOO_SHORT`: one of the buffers is too short. Both lengths receive the required
- *   capacities, and the datagram stays for the next call.
- * - The errors of `plasmid_gossiper_receive`.
- */
-PLASMID_API
-plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
-                                         void *out,
-                                         size_t out_cap,
-                                         size_t *out_len,
-                                         void *address,
-                                         size_t address_cap,
-                                         size_t *address_len,
-                                         uint64_t now_ms);
-
-/**
- * Get the milliseconds from the last call until `plasmid_gossiper_transmit` has work, if nothing
- * arrives and nothing is written. They are at most 1,000.
- */
-PLASMID_API plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
-
-/**
- * Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
- * stop when a member that stays has confirmed the host's whole state, or when nobody is left to
- * tell. Set a deadline.
- */
-PLASMID_API
-plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
-                                         uint32_t *flag);
-
-/*
- * On a byte stream, such as a TCP connection, one round transfers all missing updates, regardless
- * of their size. The initiator uses a `plasmid_stream`, and the responder uses a
- * `plasmid_exchange`. Each end repeats these steps until `_is_finished` reports 1:
- *
- * 1. Call `_transmit` until it produces no more bytes, and write them to the connection.
- * 2. Read bytes from the connection, and pass them to `_receive`.
- */
-
-/**
- * The initiator's end of a connection, such as a TCP connection. The other end is a
- * `plasmid_exchange`.
- *
- * A round on a stream continues until the initiator has received all state that the responder had
- * when the round started. With `PLASMID_PUSH_PULL`, this applies in both directions.
- *
- * A stream does no I/O. Write the output of `plasmid_stream_transmit` to the connection, and pass
- * incoming bytes to `plasmid_stream_receive`. Each connection needs its own stream. Only one
- * thread at a time can use a stream. A concurrent call returns `PLASMID_BUSY`.
- */
-typedef struct plasmid_stream plasmid_stream;
-
-/**
- * Create the initiator's end of a connection. If `one_round` is 1, the stream runs a single round,
- * which starts automatically. If it is 0, request each round with `plasmid_stream_gossip`. The
- * responder must pass the same value to `plasmid_exchange_new`.
- *
- * Free `*stream` with `plasmid_stream_free`. A stream can outlive its host.
- */
-PLASMID_API
-plasmid_status plasmid_stream_new(plasmid_host *host,
-                                  uint32_t one_round,
-                                  plasmid_stream **stream);
-
-/** Free a stream. NULL is allowed. */
-PLASMID_API void plasmid_stream_free(plasmid_stream *stream);
-
-/** Copy the stream's latest error text for `status` to `out`. See `plasmid_host_error`. */
-PLASMID_API
-plasmid_status plasmid_stream_error(const plasmid_stream *stream,
-                                    plasmid_status status,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
-
-/** One-way sync: only the initiator receives updates. */
-#define PLASMID_PULL 0
-
-/** Two-way sync: both hosts receive updates. */
-#define PLASMID_PUSH_PULL 1
-
-/**
- * Set the direction of sync: `PLASMID_PULL` (default) or `PLASMID_PUSH_PULL`. Call this before any
- * other function on the stream.
- *
- * Returns `PLASMID_INVALID_ARGUMENT` if the mode is unknown, or if the stream has already been
- * used.
- */
-PLASMID_API plasmid_status plasmid_stream_set_mode(plasmid_stream *stream, uint32_t mode);
-
-/**
- * Copy pending outgoing bytes to `out`, for you to write to the connection. `*out_len` is 0 if
- * nothing is pending. The buffer can have any capacity: if it is filled, call again for the rest.
- *
- * Returns `PLASMID_CLOSED` if the host is closed.
- */
-PLASMID_API
-plasmid_status plasmid_stream_transmit(plasmid_stream *stream,
-                                       void *out,
-                                       size_t out_cap,
-                                       size_t *out_len);
-
-/**
- * Process bytes that were read from the connection. They can arrive in chunks of any size.
- *
- * Errors:
- * - `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED`,
- *   `PLASMID_UNKNOWN_SECRET`: the host refused a message, and applied none of it. Close the
- *   connection: from now on, this function returns the same error, and `plasmid_stream_transmit`
- *   produces no more bytes.
- * - `PLASMID_CLOSED`: the host is closed.
- */
-PLASMID_API
-plasmid_status plasmid_stream_receive(plasmid_stream *stream,
-                                      const void *data,
-                                      size_t data_len);
-
-/**
- * Set `*flag` to 1 if a one-round stream has completed its round and has nothing left to transmit,
- * and to 0 otherwise. A stream with `one_round` 0 never finishes: use `plasmid_stream_rounds`
- * instead.
- */
-PLASMID_API plasmid_status plasmid_stream_is_finished(const plasmid_stream *stream, uint32_t *flag);
-
-/**
- * Request a round. It starts at the next `plasmid_stream_transmit`, or after the current round if
- * one is in progress. A one-round stream does not need this call.
- */
-PLASMID_API plasmid_status plasmid_stream_gossip(plasmid_stream *stream);
-
-/** Get the number of rounds that the stream has completed. */
-PLASMID_API plasmid_status plasmid_stream_rounds(const plasmid_stream *stream, uint64_t *rounds);
-
-/**
- * Let this end send and receive pushes: messages that deliver a write at once, without a round.
- * Pushes start after the next complete round, if the other end has enabled them too. With
- * `PLASMID_PULL`, the initiator only receives them.
- *
- * `plasmid_stream_transmit` then also produces the host's new own and shared writes. So call it
- * after each write and each `plasmid_host_tick`, or whenever you have read the changes that a
- * `plasmid_news` announced. While the connection is busy, do not call it, but keep receiving. The
- * writes then wait in the host's state, and need no extra memory.
- *
- * Keep requesting a round now and then, because only rounds carry the changes of other
- * participants.
- *
- * Errors:
- * - `PLASMID_INVALID_ARGUMENT`: the stream was created with `one_round` 1.
- * - `PLASMID_CLOSED`: the host is closed.
- */
-PLASMID_API plasmid_status plasmid_stream_enable_push(plasmid_stream *stream);
-
-/**
- * The responder's end of a connection. The other end is a `plasmid_stream`.
- *
- * Each connection needs its own exchange. Only one thread at a time can use an exchange. A
- * concurrent call returns `PLASMID_BUSY`.
- */
-typedef struct plasmid_exchange plasmid_exchange;
-
-/**
- * Create the responder's end of a connection. If `one_round` is 1, the exchange answers a single
- * round. If it is 0, the exchange answers any number of rounds. The initiator must pass the same
- * value to `plasmid_stream_new`.
- *
- * Free `*exchange` with `plasmid_exchange_free`. An exchange can outlive its host.
- */
-PLASMID_API
-plasmid_status plasmid_exchange_new(plasmid_host *host,
-                                    uint32_t one_round,
-                                    plasmid_exchange **exchange);
-
-/**
- * Like `plasmid_exchange_new`, for an initiator that may read the whole state but is not trusted.
- * None of its messages changes the host's data, generation, participants or acknowledgements, or
- * records a conflict. Its updates are dropped, and its stream changes to `PLASMID_PULL`.
- *
- * A short request can fetch the whole state, so limit the rate of the initiator's messages.
- */
-PLASMID_API
-plasmid_status plasmid_exchange_new_read_only(plasmid_host *host,
-                                              uint32_t one_round,
-                                              plasmid_exchange **exchange);
-
-/** Free an exchange. NULL is allowed. */
-PLASMID_API void plasmid_exchange_free(plasmid_exchange *exchange);
-
-/** Copy the exchange's latest error text for `status` to `out`. See `plasmid_host_error`. */
-PLASMID_API
-plasmid_status plasmid_exchange_error(const plasmid_exchange *exchange,
-                                      plasmid_status status,
-                                      void *out,
-                                      size_t out_cap,
-                                      size_t *out_len);
-
-/** Copy pending outgoing bytes to `out`. See `plasmid_stream_transmit`. */
-PLASMID_API
-plasmid_status plasmid_exchange_transmit(plasmid_exchange *exchange,
-                                         void *out,
-                                         size_t out_cap,
-                                         size_t *out_len);
-
-/**
- * Process bytes that were read from the connection. They can arrive in chunks of any size.
- *
- * Errors: as for `plasmid_stream_receive`. The call also fails if the initiator is another process
- * with this host's id. In that case, the host records a conflict: see `plasmid_host_conflicts`.
- */
-PLASMID_API
-plasmid_status plasmid_exchange_receive(plasmid_exchange *exchange,
-                                        const void *data,
-                                        size_t data_len);
-
-/**
- * Set `*flag` to 1 if a one-round exchange has completed its round and has nothing left to
- * transmit, and to 0 otherwise. An exchange with `one_round` 0 never finishes: use
- * `plasmid_exchange_rounds` instead.
- */
-PLASMID_API
-plasmid_status plasmid_exchange_is_finished(const plasmid_exchange *exchange,
-                                            uint32_t *flag);
-
-/** Get the number of rounds that the exchange has completed. */
-PLASMID_API
-plasmid_status plasmid_exchange_rounds(const plasmid_exchange *exchange,
-                                       uint64_t *rounds);
-
-/** Let this end send and receive pushes. See `plasmid_stream_enable_push`, also for the errors. */
-PLASMID_API plasmid_status plasmid_exchange_enable_push(plasmid_exchange *exchange);
-
-/*
  * ---- Files --------------------------------------------------------------------------------------
  */
+
+/**
+ * Set the file in which the host stores its state. Default: empty, which keeps the state in memory
+ * only.
+ *
+ * If the file does not exist, it is created with the node or host. Otherwise the host resumes from
+ * the file, in the same generation. The stored copies of other participants' maps can be a few
+ * seconds out of date. The file may also contain a snapshot from `plasmid_host_snapshot`.
+ *
+ * A change is synced to disk before the writing function returns, and before readers or peers see
+ * it. Concurrent changes from several threads share one disk write.
+ *
+ * Only one host at a time can use a file. Next to it, the host creates a lock file with the suffix
+ * `.plasmid-lock`, and sometimes a temporary file with the suffix `.plasmid-new`. So the directory
+ * must be writable, and `path` must not end in either suffix.
+ *
+ * Returns `PLASMID_INVALID_ARGUMENT` if the path contains a NUL byte or, on systems other than
+ * Unix, is not UTF-8.
+ */
+PLASMID_API
+plasmid_status plasmid_config_set_path(plasmid_config *config,
+                                       const void *path,
+                                       size_t path_len);
 
 /**
  * Enable (1) or disable (0) relaxed durability. Default: 0. This has no effect without
@@ -2707,6 +2308,22 @@ plasmid_status plasmid_new_secret(void *out,
                                   size_t *out_len);
 
 /**
+ * Add a secret that all hosts of the cluster share: 32 random bytes, either raw or as 64
+ * hexadecimal digits (see `plasmid_new_secret`). Default: none.
+ *
+ * The host seals (encrypts and authenticates) its messages with the first secret, and accepts
+ * messages sealed with any of its secrets. It refuses all other messages with `PLASMID_UNSEALED`
+ * or `PLASMID_UNKNOWN_SECRET`, and never answers them. Sealing raises the minimum budget of a
+ * message to 545 bytes.
+ *
+ * Returns `PLASMID_INVALID_ARGUMENT` if `secret` is not a valid secret.
+ */
+PLASMID_API
+plasmid_status plasmid_config_add_secret(plasmid_config *config,
+                                         const void *secret,
+                                         size_t secret_len);
+
+/**
  * Replace all secrets of a running host with the `count` secrets in the array `secrets`. From then
  * on, the host refuses unsealed messages.
  *
@@ -2732,6 +2349,524 @@ plasmid_status plasmid_host_set_secrets(plasmid_host *host,
 PLASMID_API
 plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
                                                   uint32_t accept_unsealed);
+
+/*
+ * ---- Monitoring a host --------------------------------------------------------------------------
+ */
+
+/**
+ * Get the number of received messages that revealed another process using this host's id.
+ *
+ * A few can be caused by an earlier process with the same id. If the count keeps growing, two
+ * running processes share the id, and writes fail with `PLASMID_CONFLICT` in one of them.
+ */
+PLASMID_API plasmid_status plasmid_host_conflicts(const plasmid_host *host, uint64_t *count);
+
+/**
+ * Get the number of times that the host could not apply received updates, of a participant or of
+ * the shared map, because earlier updates were missing or a limit was reached. The host requests
+ * skipped updates again.
+ */
+PLASMID_API plasmid_status plasmid_host_skipped(const plasmid_host *host, uint64_t *count);
+
+/**
+ * Get the number of departed (left or evicted) participants that the host has forgotten to stay
+ * within `plasmid_config_set_max_departed`.
+ */
+PLASMID_API plasmid_status plasmid_host_forgotten(const plasmid_host *host, uint64_t *count);
+
+/**
+ * Get the number of messages that the host has refused with `status`, which must be
+ * `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED` or
+ * `PLASMID_UNKNOWN_SECRET`.
+ */
+PLASMID_API
+plasmid_status plasmid_host_refused_messages(const plasmid_host *host,
+                                             plasmid_status status,
+                                             uint64_t *count);
+
+/**
+ * Get the maximum length of a message, in bytes (`plasmid_config_set_max_message_bytes`). Larger
+ * budgets are capped to this length.
+ */
+PLASMID_API
+plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
+                                              uint64_t *bytes);
+
+/**
+ * Get the budget that the host's latest answer would have needed to carry its largest update
+ * whole, or 0 if no update exceeded the budget. An update that exceeds the budget is sent in
+ * fragments over several rounds.
+ */
+PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
+
+/*
+ * ---- Nodes --------------------------------------------------------------------------------------
+ *
+ * A node is a host with a background thread that does the networking. Nodes discover each other and
+ * gossip, so every node soon has a copy of every map. This is a complete program:
+ *
+ *   // Publishes its load, and prints all writes in its cluster until SIGINT or SIGTERM.
+ *   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
+ *
+ *   #include <plasmid.h>
+ *   #include <signal.h>
+ *   #include <stdio.h>
+ *
+ *   static plasmid_news *news;
+ *   static volatile sig_atomic_t must_stop;
+ *
+ *   static void stop(int number) {
+ *     must_stop = number;
+ *     plasmid_news_wake(news);
+ *   }
+ *
+ *   int main(int argc, char **argv) {
+ *     plasmid_config *config;
+ *     plasmid_node *node;
+ *     plasmid_host *host;
+ *     plasmid_changes *changes;
+ *     plasmid_change change;
+ *     setvbuf(stdout, NULL, _IONBF, 0);
+ *     plasmid_config_new(&config);
+ *     plasmid_config_set_cluster(config, PLASMID_TEXT(argc > 1 ? argv[1] : "shop"));
+ *     plasmid_node_new(NULL, 0, config, &node);
+ *     plasmid_node_host(node, &host);
+ *     plasmid_host_changes(host, NULL, &changes);
+ *     // If the node has not started, this call returns the same error.
+ *     plasmid_status status = plasmid_news_new(host, &news);
+ *     signal(SIGINT, stop);
+ *     signal(SIGTERM, stop);
+ *
+ *     if (!status) status = plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
+ *     if (!status && argc > 2)
+ *       status = plasmid_shared_set(host, PLASMID_TEXT("sale"), PLASMID_TEXT(argv[2]), NULL);
+ *     while (!status && !must_stop && !plasmid_news_wait_uninterrupted(news, UINT64_MAX))
+ *       while (!must_stop && plasmid_changes_next(changes, &change) == PLASMID_OK)
+ *         if (change.kind == PLASMID_CHANGE_SET)
+ *           printf("%.*s: %.*s is %.*s\n", (int)change.participant.len, change.participant.data,
+ *                  (int)change.key.len, change.key.data, (int)change.value.len, change.value.data);
+ *     plasmid_perror("member", host, status);
+ *
+ *     signal(SIGINT, SIG_DFL);
+ *     signal(SIGTERM, SIG_DFL);
+ *     // Closing hands the last writes to other nodes, and leaves the cluster.
+ *     if (!status) {
+ *       status = plasmid_node_close(node);
+ *       plasmid_perror("closing", node, status);
+ *     }
+ *     plasmid_news_free(news);
+ *     plasmid_changes_free(changes);
+ *     plasmid_host_free(host);
+ *     plasmid_node_free(node);
+ *     plasmid_config_free(config);
+ *     return status != PLASMID_OK;
+ *   }
+ */
+
+/**
+ * A running member of a cluster. Its background thread discovers the other members and stays in
+ * sync with them. Use `plasmid_node_host` to read and write its state. A node is thread-safe.
+ */
+typedef struct plasmid_node plasmid_node;
+
+/**
+ * Start a node. `config` must have a cluster name. The call does not wait for other nodes, so it
+ * succeeds even if there are none. Free `*node` with `plasmid_node_free`, even on failure.
+ *
+ * `id` must be unique in the cluster, and at most `PLASMID_MAX_ID_BYTES` long. Pass (NULL, 0) for
+ * the default: the option `id`, or else the id stored in the node's file, or else the hostname and
+ * port, as in `web-1:7527`.
+ *
+ * By default, a node communicates only with nodes on the same machine. To include other machines,
+ * give it a secret (`plasmid_config_add_secret`) or a listen address
+ * (`plasmid_config_set_listen`). With `plasmid_config_set_accept_unsealed` enabled, only a listen
+ * address has this effect.
+ *
+ * Errors:
+ * - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.
+ * - `PLASMID_INVALID_ARGUMENT`: the config has no cluster name, or has an option that is not
+ *   allowed for nodes.
+ * - The errors of `plasmid_host_new`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_new(const void *id,
+                                size_t id_len,
+                                const plasmid_config *config,
+                                plasmid_node **node);
+
+/**
+ * Start a node with the options of the environment variables: `PLASMID_CLUSTER`, `PLASMID_SEEDS`,
+ * `PLASMID_SECRETS` and so on. They override the options in `defaults`, which may be NULL, and is
+ * not changed. Free `*node` with `plasmid_node_free`, even on failure.
+ *
+ * The rules and errors are those of `plasmid_config_read_env` and `plasmid_node_new`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_from_env(const plasmid_config *defaults,
+                                     plasmid_node **node);
+
+/**
+ * Create a handle to the node's host, for reading and writing the cluster's state. It works with
+ * every function that takes a host. The node calls `plasmid_host_tick` automatically.
+ *
+ * Free `*host` with `plasmid_host_free`. The host can outlive the node, but becomes read-only when
+ * the node is closed.
+ */
+PLASMID_API plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_host **host);
+
+/**
+ * Free a node. NULL is allowed. If the node is still running, this closes it like
+ * `plasmid_node_close`, but ignores errors. See also `plasmid_node_owning_host`.
+ */
+PLASMID_API void plasmid_node_free(plasmid_node *node);
+
+/** Copy the node's latest error text for `status` to `out`. See `plasmid_host_error`. */
+PLASMID_API
+plasmid_status plasmid_node_error(const plasmid_node *node,
+                                  plasmid_status status,
+                                  void *out,
+                                  size_t out_cap,
+                                  size_t *out_len);
+
+/**
+ * Block until the node has the state of its cluster, and set `*has_state` to 1. As soon as it is
+ * clear that nobody has any state, set it to 0 instead. `has_state` may be NULL. A `timeout_ms` of
+ * `UINT64_MAX` means no timeout.
+ *
+ * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+ *
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as a seed that
+ *   stays silent. The node keeps trying in the background.
+ * - `PLASMID_CLOSED`: the node is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_node_wait_ready(plasmid_node *node,
+                                       uint64_t timeout_ms,
+                                       uint32_t *has_state);
+
+/**
+ * Block until the node has found another node and received that node's entire state, for at most
+ * `timeout_ms`. `UINT64_MAX` means no timeout. Most programs need `plasmid_node_wait_ready`
+ * instead.
+ *
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as an
+ *   unreachable seed. The node keeps trying in the background.
+ * - `PLASMID_CLOSED`: the node is closed.
+ */
+PLASMID_API plasmid_status plasmid_node_wait_joined(plasmid_node *node, uint64_t timeout_ms);
+
+/**
+ * Add a seed to a running node, without waiting for a connection. See `plasmid_config_add_seed`
+ * for the format of `address`.
+ *
+ * Returns `PLASMID_ADDRESS` if the node cannot use the seed.
+ */
+PLASMID_API
+plasmid_status plasmid_node_join(plasmid_node *node,
+                                 const void *address,
+                                 size_t address_len);
+
+/**
+ * Shut down a node. The node first sends its state to three other nodes, or to all if there are
+ * fewer. This takes at most two seconds, or ten if a large state delays shared writes. Closing it
+ * again does nothing. An event loop calls `plasmid_node_begin_close` instead.
+ *
+ * A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
+ * file. A node without a file leaves the cluster, and its keys disappear.
+ *
+ * Returns `PLASMID_STORE` if the file cannot be written. The node is closed even then.
+ */
+PLASMID_API PLASMID_NODISCARD plasmid_status plasmid_node_close(plasmid_node *node);
+
+/**
+ * Make `exit` close the node, unless it is closed or freed before. Use this where the program has
+ * no hook for the end of its process, as in PHP-FPM. It does not cover `_exit` or fatal signals.
+ *
+ * Returns `PLASMID_NOT_FOUND` on Windows, which stops the node's thread before such a hook.
+ */
+PLASMID_API plasmid_status plasmid_node_close_at_exit(plasmid_node *node);
+
+/** Start `plasmid_node_close`, without blocking. Later writes return `PLASMID_CLOSED`. */
+PLASMID_API plasmid_status plasmid_node_begin_close(plasmid_node *node);
+
+/**
+ * Block until the node is closed, for at most `timeout_ms`. Freeing it does not block afterwards.
+ * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+ *
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the node still runs.
+ * - `PLASMID_STORE`: the file cannot be written. The node is closed even then.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_node_wait_closed(plasmid_node *node,
+                                        uint64_t timeout_ms);
+
+/**
+ * Leave the cluster, and close the node. This blocks until three other nodes, or all if there are
+ * fewer, have confirmed the departure. Only a node with a file needs this function: a node without
+ * one leaves when it is closed.
+ *
+ * A node that is later started with the same file rejoins with an empty map.
+ *
+ * Returns `PLASMID_TIMED_OUT` if too few nodes confirm within `timeout_ms`. The node is closed
+ * even then.
+ */
+PLASMID_API plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
+
+/* The options that only nodes use. */
+
+/**
+ * Add a seed: an address at which the node looks for its cluster. Default: none.
+ *
+ * Nodes on the same machine find each other without seeds. To reach other machines, one seed is
+ * enough, and the node at that address need not be running yet. Without a port, a seed names a
+ * machine, on which the node tries the default ports from 7527.
+ *
+ * `address` is one of:
+ * - An IP address, such as `10.0.0.7:7527`.
+ * - A DNS name, such as `plasmid.default.svc`. All of its addresses are used.
+ * - A file with one address or name per line, such as `file:/etc/plasmid/seeds`.
+ */
+PLASMID_API
+plasmid_status plasmid_config_add_seed(plasmid_config *config,
+                                       const void *address,
+                                       size_t address_len);
+
+/**
+ * Set the address on which a node listens, such as `0.0.0.0` or `10.0.0.7:7527`. Without a port,
+ * the node uses the first free port from 7527 upwards. With an empty address, the node does not
+ * listen, and only opens outbound connections.
+ *
+ * By default, a node with secrets listens on all interfaces. A node without secrets, or with
+ * `plasmid_config_set_accept_unsealed` enabled, accepts connections only from its own machine.
+ */
+PLASMID_API
+plasmid_status plasmid_config_set_listen(plasmid_config *config,
+                                         const void *address,
+                                         size_t address_len);
+
+/**
+ * Set the address that other nodes use to connect to this node, such as `203.0.113.7:7527`.
+ * Default: empty, which detects the address automatically. Set it only where detection cannot
+ * work, for example behind a router with port forwarding.
+ */
+PLASMID_API
+plasmid_status plasmid_config_set_advertise(plasmid_config *config,
+                                            const void *address,
+                                            size_t address_len);
+
+/**
+ * Set the directory in which a node keeps the shared keys. Default: none. Any number of processes
+ * on one machine can use the same directory. It is created if necessary.
+ *
+ * The node starts with the saved keys. A shared write that has returned survives the end of all
+ * processes, even by `kill -9`. It survives a power cut after about a second.
+ *
+ * Returns `PLASMID_INVALID_ARGUMENT` if the path is empty, and otherwise as
+ * `plasmid_config_set_path` does.
+ */
+PLASMID_API
+plasmid_status plasmid_config_set_data_dir(plasmid_config *config,
+                                           const void *path,
+                                           size_t path_len);
+
+/* Listing the members of the cluster. */
+
+/** An iterator over the members of a cluster. Later changes do not affect it. */
+typedef struct plasmid_members plasmid_members;
+
+/** One member of a cluster, as returned by `plasmid_members_next`. */
+typedef struct {
+  /** The id of the member. Host functions take it as their `participant` argument. */
+  plasmid_slice id;
+  /**
+   * One of the `PLASMID_MEMBER_*` constants. Treat an unknown value as `PLASMID_MEMBER_SUSPECT`.
+   */
+  uint32_t state;
+  /**
+   * The address at which the member accepts connections, such as `10.0.0.7:7527`. `address.data`
+   * is NULL if the member does not listen.
+   */
+  plasmid_slice address;
+} plasmid_member;
+
+/**
+ * Create an iterator over all members that have not left or been evicted, including this node.
+ * Free `*members` with `plasmid_members_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_members(const plasmid_node *node,
+                                    plasmid_members **members);
+
+/**
+ * Get the next member. Its id and its address stay valid until the next call on this iterator.
+ *
+ * Returns `PLASMID_NOT_FOUND` at the end.
+ */
+PLASMID_API plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
+
+/** Free an iterator over members. NULL is allowed. */
+PLASMID_API void plasmid_members_free(plasmid_members *members);
+
+/*
+ * ---- Monitoring a node --------------------------------------------------------------------------
+ *
+ * A node reports problems as events. To log them, run this loop in a dedicated thread:
+ *
+ *   char *text = NULL;
+ *   size_t cap = 0, len;
+ *   uint64_t last = 0;
+ *   for (;;) {
+ *     plasmid_status status = plasmid_node_event(node, last, UINT64_MAX, text, cap, &len, &last);
+ *     if (status == PLASMID_OK) {
+ *       fprintf(stderr, "%.*s\n", (int)len, text);
+ *     } else if (status == PLASMID_BUFFER_TOO_SHORT) {
+ *       cap = len;
+ *       text = realloc(text, cap);
+ *       if (!text) abort();
+ *     } else {
+ *       break;
+ *     }
+ *   }
+ *   free(text);
+ */
+
+/**
+ * Wait for the node's next event, and copy its text to `out` and its sequence number to `*number`.
+ * An event is a log message, usually about a problem and how to fix it.
+ *
+ * Events are numbered consecutively from 1. `after` is the number of the last event that you have
+ * read, or 0 at first. A node keeps its latest 256 events.
+ *
+ * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+ *
+ * Returns `PLASMID_NOT_FOUND` if no event occurs within `timeout_ms`, or if the node is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_node_event(const plasmid_node *node,
+                                  uint64_t after,
+                                  uint64_t timeout_ms,
+                                  void *out,
+                                  size_t out_cap,
+                                  size_t *out_len,
+                                  uint64_t *number);
+
+/**
+ * Copy the node's current problems to `out`, each as one line that ends in a newline. The text is
+ * empty if there are none. A problem is a seed that fails, a file that cannot be written, or a
+ * mismatch of the cluster name, the secrets or the limits.
+ */
+PLASMID_API
+plasmid_status plasmid_node_problems(const plasmid_node *node,
+                                     void *out,
+                                     size_t out_cap,
+                                     size_t *out_len);
+
+/**
+ * Copy a diagnostic report to `out`, as JSON. It contains the node's id, addresses, statistics,
+ * members, current problems and latest events.
+ */
+PLASMID_API
+plasmid_status plasmid_node_report(const plasmid_node *node,
+                                   void *out,
+                                   size_t out_cap,
+                                   size_t *out_len);
+
+/**
+ * Copy the node's counters to `out`, in the text format of Prometheus. Serve the text with the
+ * content type `text/plain; version=0.0.4`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_metrics(const plasmid_node *node,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+
+/**
+ * Get one counter by name, such as `"members_alive"`. To read several, use
+ * `plasmid_node_counters`, because each call visits all members.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the name is unknown. The error text lists all names.
+ */
+PLASMID_API
+plasmid_status plasmid_node_counter(const plasmid_node *node,
+                                    const void *name,
+                                    size_t name_len,
+                                    uint64_t *value);
+
+/** An iterator over the counters of a node. Later changes do not affect it. */
+typedef struct plasmid_counters plasmid_counters;
+
+/** One number for monitoring, as returned by `plasmid_counters_next`. */
+typedef struct {
+  /** The name, such as `members_alive` or `bytes_in`. It is the same in every language. */
+  plasmid_slice name;
+  /** The value. */
+  uint64_t value;
+} plasmid_counter;
+
+/**
+ * Create an iterator over all counters of the node: members by state, keys, memory, traffic,
+ * refusals and errors. Future versions may add names. Free `*counters` with
+ * `plasmid_counters_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_counters(const plasmid_node *node,
+                                     plasmid_counters **counters);
+
+/**
+ * Get the next counter. Its name stays valid until the next call on this iterator.
+ *
+ * Returns `PLASMID_NOT_FOUND` at the end.
+ */
+PLASMID_API
+plasmid_status plasmid_counters_next(plasmid_counters *counters,
+                                     plasmid_counter *counter);
+
+/** Free an iterator over counters. NULL is allowed. */
+PLASMID_API void plasmid_counters_free(plasmid_counters *counters);
+
+/**
+ * The statistics of a node. All fields except `peers` are cumulative counters. Zero the struct
+ * before use: `plasmid_stats stats = {0};`.
+ */
+typedef struct {
+  /** The number of peers with which the node has a working connection. */
+  uint64_t peers;
+  /** The number of completed rounds. */
+  uint64_t rounds;
+  /** The number of bytes that the node has received. */
+  uint64_t bytes_in;
+  /** The number of bytes that the node has sent. */
+  uint64_t bytes_out;
+} plasmid_stats;
+
+/**
+ * Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
+ * to the struct, and the library writes at most `size` bytes.
+ *
+ * `plasmid_node_counters` has these numbers and many more.
+ */
+PLASMID_API
+plasmid_status plasmid_node_stats(const plasmid_node *node,
+                                  plasmid_stats *stats,
+                                  size_t size);
+
+/**
+ * Copy the address at which this node accepts connections, such as `10.0.0.7:7527`, to `out`.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the node does not listen, or does not know its address yet. A
+ * node that listens on all interfaces learns its address from its first connection.
+ */
+PLASMID_API
+plasmid_status plasmid_node_address(const plasmid_node *node,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
 
 /*
  * ---- Options by name ----------------------------------------------------------------------------
@@ -2860,14 +2995,6 @@ plasmid_status plasmid_config_set(plasmid_config *config,
  * Returns `PLASMID_INVALID_ARGUMENT` if a variable is invalid. The error text names it.
  */
 PLASMID_API plasmid_status plasmid_config_read_env(plasmid_config *config);
-
-/** Copy the config's latest error text for `status` to `out`. See `plasmid_host_error`. */
-PLASMID_API
-plasmid_status plasmid_config_error(const plasmid_config *config,
-                                    plasmid_status status,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
 
 /*
  * ---- More options -------------------------------------------------------------------------------
@@ -3140,81 +3267,6 @@ plasmid_status plasmid_config_set_max_shared_keys(plasmid_config *config,
 PLASMID_API
 plasmid_status plasmid_config_set_max_change_records(plasmid_config *config,
                                                      uint64_t limit);
-
-/*
- * ---- Monitoring ---------------------------------------------------------------------------------
- */
-
-/**
- * Make the host keep its warnings for `plasmid_host_take_warning`, instead of printing them to
- * standard error. This includes the warnings of its gossiper, streams and exchanges. Call it right
- * after you have created the host.
- */
-PLASMID_API plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
-
-/**
- * Take the next warning that the host has kept. A warning is about messages that the host has
- * ignored, or about shared writes that a wrong time may have cost. Access `*text` with
- * `plasmid_bytes_data`, and free it with `plasmid_bytes_free`, even on failure.
- *
- * Take all warnings about once a second, and after `plasmid_host_close`. They do not pile up: the
- * host has at most one of each kind a minute.
- *
- * Errors:
- * - `PLASMID_NOT_FOUND`: there is no warning. The host of a node never has one, because its
- *   warnings go to `plasmid_node_event`.
- * - `PLASMID_CONFLICT`: the host was inherited through a fork.
- */
-PLASMID_API plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
-
-/**
- * Get the number of received messages that revealed another process using this host's id.
- *
- * A few can be caused by an earlier process with the same id. If the count keeps growing, two
- * running processes share the id, and writes fail with `PLASMID_CONFLICT` in one of them.
- */
-PLASMID_API plasmid_status plasmid_host_conflicts(const plasmid_host *host, uint64_t *count);
-
-/**
- * Get the number of times that the host could not apply received updates, of a participant or of
- * the shared map, because earlier updates were missing or a limit was reached. The host requests
- * skipped updates again.
- */
-PLASMID_API plasmid_status plasmid_host_skipped(const plasmid_host *host, uint64_t *count);
-
-/**
- * Get the number of departed (left or evicted) participants that the host has forgotten to stay
- * within `plasmid_config_set_max_departed`.
- */
-PLASMID_API plasmid_status plasmid_host_forgotten(const plasmid_host *host, uint64_t *count);
-
-/**
- * Get the number of messages that the host has refused with `status`, which must be
- * `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED` or
- * `PLASMID_UNKNOWN_SECRET`.
- */
-PLASMID_API
-plasmid_status plasmid_host_refused_messages(const plasmid_host *host,
-                                             plasmid_status status,
-                                             uint64_t *count);
-
-/** The minimum budget (size limit) of a message, in bytes. A host with secrets needs 33 more. */
-#define PLASMID_MIN_BUDGET 512
-
-/**
- * Get the maximum length of a message, in bytes (`plasmid_config_set_max_message_bytes`). Larger
- * budgets are capped to this length.
- */
-PLASMID_API
-plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
-                                              uint64_t *bytes);
-
-/**
- * Get the budget that the host's latest answer would have needed to carry its largest update
- * whole, or 0 if no update exceeded the budget. An update that exceeds the budget is sent in
- * fragments over several rounds.
- */
-PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
 
 /*
  * ---- Bindings for other languages ---------------------------------------------------------------

@@ -8,69 +8,19 @@
  */
 
 typedef int32_t plasmid_status;
-const char *plasmid_status_name(plasmid_status status);
-void plasmid_perror(const char *prefix, const void *handle, plasmid_status status);
-typedef struct {
-  const char *data;
-  size_t len;
-} plasmid_slice;
+typedef struct plasmid_host plasmid_host;
 typedef struct plasmid_config plasmid_config;
-plasmid_status plasmid_config_new(plasmid_config **config);
-void plasmid_config_free(plasmid_config *config);
-plasmid_status plasmid_config_set_cluster(plasmid_config *config,
-                                          const void *name,
-                                          size_t name_len);
-plasmid_status plasmid_config_add_seed(plasmid_config *config,
-                                       const void *address,
-                                       size_t address_len);
-plasmid_status plasmid_config_add_secret(plasmid_config *config,
-                                         const void *secret,
-                                         size_t secret_len);
-plasmid_status plasmid_config_set_path(plasmid_config *config,
-                                       const void *path,
-                                       size_t path_len);
-plasmid_status plasmid_config_set_data_dir(plasmid_config *config,
-                                           const void *path,
-                                           size_t path_len);
-typedef struct plasmid_node plasmid_node;
-plasmid_status plasmid_node_new(const void *id,
+plasmid_status plasmid_host_new(const void *id,
                                 size_t id_len,
                                 const plasmid_config *config,
-                                plasmid_node **node);
-plasmid_status plasmid_node_from_env(const plasmid_config *defaults,
-                                     plasmid_node **node);
-void plasmid_node_free(plasmid_node *node);
-plasmid_status plasmid_node_error(const plasmid_node *node,
-                                  plasmid_status status,
-                                  void *out,
-                                  size_t out_cap,
-                                  size_t *out_len);
-plasmid_status plasmid_node_wait_ready(plasmid_node *node,
-                                       uint64_t timeout_ms,
-                                       uint32_t *has_state);
-plasmid_status plasmid_node_wait_joined(plasmid_node *node, uint64_t timeout_ms);
-plasmid_status plasmid_node_close(plasmid_node *node);
-typedef struct plasmid_host plasmid_host;
-plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_host **host);
+                                plasmid_host **host);
 void plasmid_host_free(plasmid_host *host);
-plasmid_status plasmid_host_error(const plasmid_host *host,
-                                  plasmid_status status,
-                                  void *out,
-                                  size_t out_cap,
-                                  size_t *out_len);
 plasmid_status plasmid_host_set(plasmid_host *host,
                                 const void *key,
                                 size_t key_len,
                                 const void *value,
                                 size_t value_len,
                                 uint64_t *version);
-plasmid_status plasmid_host_set_expiring(plasmid_host *host,
-                                         const void *key,
-                                         size_t key_len,
-                                         const void *value,
-                                         size_t value_len,
-                                         uint64_t ttl_ms,
-                                         uint64_t *version);
 plasmid_status plasmid_host_delete(plasmid_host *host,
                                    const void *key,
                                    size_t key_len,
@@ -81,6 +31,231 @@ plasmid_status plasmid_host_get(const plasmid_host *host,
                                 void *out,
                                 size_t out_cap,
                                 size_t *out_len);
+plasmid_status plasmid_host_get_from(const plasmid_host *host,
+                                     const void *participant,
+                                     size_t participant_len,
+                                     const void *key,
+                                     size_t key_len,
+                                     void *out,
+                                     size_t out_cap,
+                                     size_t *out_len);
+enum { PLASMID_DATAGRAM_BYTES = 1200 };
+enum { PLASMID_MIN_BUDGET = 512 };
+plasmid_status plasmid_host_initiate(plasmid_host *host,
+                                     void *out,
+                                     size_t out_cap,
+                                     size_t *out_len);
+plasmid_status plasmid_host_receive(plasmid_host *host,
+                                    const void *data,
+                                    size_t data_len,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len,
+                                    uint32_t *again);
+plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms);
+enum { PLASMID_MAX_ADDRESS_BYTES = 255 };
+typedef struct plasmid_gossiper plasmid_gossiper;
+typedef struct {
+  size_t budget;
+  uint64_t interval_ms;
+  uint64_t bytes_per_second;
+  uint64_t failure_timeout_ms;
+  uint64_t evict_after_ms;
+} plasmid_gossiper_options;
+plasmid_status plasmid_gossiper_new(plasmid_host *host,
+                                    const void *address,
+                                    size_t address_len,
+                                    const plasmid_gossiper_options *options,
+                                    plasmid_gossiper **gossiper);
+void plasmid_gossiper_free(plasmid_gossiper *gossiper);
+plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
+                                         const void *address,
+                                         size_t address_len);
+plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
+                                        const void *data,
+                                        size_t data_len,
+                                        const void *sender,
+                                        size_t sender_len,
+                                        uint64_t now_ms);
+plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
+                                         void *out,
+                                         size_t out_cap,
+                                         size_t *out_len,
+                                         void *address,
+                                         size_t address_cap,
+                                         size_t *address_len,
+                                         uint64_t now_ms);
+plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
+plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
+                                         uint32_t *flag);
+enum { PLASMID_OK = 0 };
+enum { PLASMID_NOT_FOUND = 1 };
+enum { PLASMID_BUFFER_TOO_SHORT = 2 };
+enum { PLASMID_INVALID_ARGUMENT = 3 };
+enum { PLASMID_MALFORMED = 4 };
+enum { PLASMID_LIMIT = 5 };
+enum { PLASMID_BUSY = 6 };
+enum { PLASMID_FOREIGN = 7 };
+enum { PLASMID_CONFLICT = 8 };
+enum { PLASMID_INTERNAL = 9 };
+enum { PLASMID_STORE = 10 };
+enum { PLASMID_LEFT = 11 };
+enum { PLASMID_CLOSED = 12 };
+enum { PLASMID_IN_USE = 13 };
+enum { PLASMID_UNSEALED = 14 };
+enum { PLASMID_UNKNOWN_SECRET = 15 };
+enum { PLASMID_TIMED_OUT = 16 };
+enum { PLASMID_ADDRESS = 17 };
+const char *plasmid_status_name(plasmid_status status);
+void plasmid_perror(const char *prefix, const void *handle, plasmid_status status);
+plasmid_status plasmid_host_error(const plasmid_host *host,
+                                  plasmid_status status,
+                                  void *out,
+                                  size_t out_cap,
+                                  size_t *out_len);
+typedef struct {
+  const char *data;
+  size_t len;
+} plasmid_slice;
+typedef struct plasmid_bytes plasmid_bytes;
+plasmid_status plasmid_bytes_data(const plasmid_bytes *bytes, plasmid_slice *data);
+void plasmid_bytes_free(plasmid_bytes *bytes);
+plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
+plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
+plasmid_status plasmid_config_new(plasmid_config **config);
+void plasmid_config_free(plasmid_config *config);
+plasmid_status plasmid_config_error(const plasmid_config *config,
+                                    plasmid_status status,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+plasmid_status plasmid_config_set_cluster(plasmid_config *config,
+                                          const void *name,
+                                          size_t name_len);
+typedef struct plasmid_stream plasmid_stream;
+plasmid_status plasmid_stream_new(plasmid_host *host,
+                                  uint32_t one_round,
+                                  plasmid_stream **stream);
+void plasmid_stream_free(plasmid_stream *stream);
+plasmid_status plasmid_stream_error(const plasmid_stream *stream,
+                                    plasmid_status status,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+enum { PLASMID_PULL = 0 };
+enum { PLASMID_PUSH_PULL = 1 };
+plasmid_status plasmid_stream_set_mode(plasmid_stream *stream, uint32_t mode);
+plasmid_status plasmid_stream_transmit(plasmid_stream *stream,
+                                       void *out,
+                                       size_t out_cap,
+                                       size_t *out_len);
+plasmid_status plasmid_stream_receive(plasmid_stream *stream,
+                                      const void *data,
+                                      size_t data_len);
+plasmid_status plasmid_stream_is_finished(const plasmid_stream *stream, uint32_t *flag);
+plasmid_status plasmid_stream_gossip(plasmid_stream *stream);
+plasmid_status plasmid_stream_rounds(const plasmid_stream *stream, uint64_t *rounds);
+plasmid_status plasmid_stream_enable_push(plasmid_stream *stream);
+typedef struct plasmid_exchange plasmid_exchange;
+plasmid_status plasmid_exchange_new(plasmid_host *host,
+                                    uint32_t one_round,
+                                    plasmid_exchange **exchange);
+plasmid_status plasmid_exchange_new_read_only(plasmid_host *host,
+                                              uint32_t one_round,
+                                              plasmid_exchange **exchange);
+void plasmid_exchange_free(plasmid_exchange *exchange);
+plasmid_status plasmid_exchange_error(const plasmid_exchange *exchange,
+                                      plasmid_status status,
+                                      void *out,
+                                      size_t out_cap,
+                                      size_t *out_len);
+plasmid_status plasmid_exchange_transmit(plasmid_exchange *exchange,
+                                         void *out,
+                                         size_t out_cap,
+                                         size_t *out_len);
+plasmid_status plasmid_exchange_receive(plasmid_exchange *exchange,
+                                        const void *data,
+                                        size_t data_len);
+plasmid_status plasmid_exchange_is_finished(const plasmid_exchange *exchange,
+                                            uint32_t *flag);
+plasmid_status plasmid_exchange_rounds(const plasmid_exchange *exchange,
+                                       uint64_t *rounds);
+plasmid_status plasmid_exchange_enable_push(plasmid_exchange *exchange);
+plasmid_status plasmid_host_id(const plasmid_host *host,
+                               void *out,
+                               size_t out_cap,
+                               size_t *out_len);
+plasmid_status plasmid_host_get_bytes_from(const plasmid_host *host,
+                                           const void *participant,
+                                           size_t participant_len,
+                                           const void *key,
+                                           size_t key_len,
+                                           plasmid_bytes **value);
+typedef struct plasmid_entries plasmid_entries;
+typedef struct {
+  plasmid_slice key;
+  plasmid_slice value;
+  uint64_t version;
+} plasmid_entry;
+enum { PLASMID_BY_KEY = 0 };
+enum { PLASMID_BY_VERSION = 1 };
+plasmid_status plasmid_host_entries(const plasmid_host *host,
+                                    const void *participant,
+                                    size_t participant_len,
+                                    uint32_t order,
+                                    plasmid_entries **entries);
+plasmid_status plasmid_host_history(const plasmid_host *host,
+                                    const void *participant,
+                                    size_t participant_len,
+                                    const void *key,
+                                    size_t key_len,
+                                    plasmid_entries **entries);
+plasmid_status plasmid_entries_next(plasmid_entries *entries, plasmid_entry *entry);
+void plasmid_entries_free(plasmid_entries *entries);
+typedef struct plasmid_values plasmid_values;
+typedef struct {
+  plasmid_slice participant;
+  plasmid_slice value;
+} plasmid_value;
+plasmid_status plasmid_host_get_from_all(const plasmid_host *host,
+                                         const void *key,
+                                         size_t key_len,
+                                         plasmid_values **values);
+plasmid_status plasmid_host_get_from_alive(const plasmid_host *host,
+                                           const void *key,
+                                           size_t key_len,
+                                           plasmid_values **values);
+plasmid_status plasmid_values_next(plasmid_values *values, plasmid_value *value);
+void plasmid_values_free(plasmid_values *values);
+plasmid_status plasmid_host_set_expiring(plasmid_host *host,
+                                         const void *key,
+                                         size_t key_len,
+                                         const void *value,
+                                         size_t value_len,
+                                         uint64_t ttl_ms,
+                                         uint64_t *version);
+plasmid_status plasmid_host_write_delay(const plasmid_host *host, uint64_t *ms);
+plasmid_status plasmid_host_compact(plasmid_host *host,
+                                    uint64_t up_to,
+                                    uint64_t *version);
+typedef struct plasmid_batch plasmid_batch;
+plasmid_status plasmid_batch_new(plasmid_host *host, plasmid_batch **batch);
+void plasmid_batch_free(plasmid_batch *batch);
+plasmid_status plasmid_batch_error(const plasmid_batch *batch,
+                                   plasmid_status status,
+                                   void *out,
+                                   size_t out_cap,
+                                   size_t *out_len);
+plasmid_status plasmid_batch_set(plasmid_batch *batch,
+                                 const void *key,
+                                 size_t key_len,
+                                 const void *value,
+                                 size_t value_len);
+plasmid_status plasmid_batch_delete(plasmid_batch *batch,
+                                    const void *key,
+                                    size_t key_len);
+plasmid_status plasmid_batch_commit(plasmid_batch *batch,
+                                    uint64_t *version);
 plasmid_status plasmid_shared_set(plasmid_host *host,
                                   const void *key,
                                   size_t key_len,
@@ -104,29 +279,15 @@ plasmid_status plasmid_shared_get(const plasmid_host *host,
                                   void *out,
                                   size_t out_cap,
                                   size_t *out_len);
-plasmid_status plasmid_host_get_from(const plasmid_host *host,
-                                     const void *participant,
-                                     size_t participant_len,
-                                     const void *key,
-                                     size_t key_len,
-                                     void *out,
-                                     size_t out_cap,
-                                     size_t *out_len);
-typedef struct plasmid_values plasmid_values;
-typedef struct {
-  plasmid_slice participant;
-  plasmid_slice value;
-} plasmid_value;
-plasmid_status plasmid_host_get_from_all(const plasmid_host *host,
-                                         const void *key,
-                                         size_t key_len,
-                                         plasmid_values **values);
-plasmid_status plasmid_host_get_from_alive(const plasmid_host *host,
-                                           const void *key,
-                                           size_t key_len,
-                                           plasmid_values **values);
-plasmid_status plasmid_values_next(plasmid_values *values, plasmid_value *value);
-void plasmid_values_free(plasmid_values *values);
+plasmid_status plasmid_shared_entries(const plasmid_host *host,
+                                      plasmid_entries **entries);
+plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
+plasmid_status plasmid_shared_dropped(const plasmid_host *host, uint64_t *count);
+plasmid_status plasmid_shared_refusals(const plasmid_host *host, uint64_t *count);
+plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
+                                           void *out,
+                                           size_t out_cap,
+                                           size_t *out_len);
 typedef struct plasmid_changes plasmid_changes;
 typedef struct {
   plasmid_slice prefix;
@@ -159,6 +320,11 @@ plasmid_status plasmid_host_changes(const plasmid_host *host,
                                     const plasmid_changes_options *options,
                                     plasmid_changes **changes);
 plasmid_status plasmid_changes_next(plasmid_changes *changes, plasmid_change *change);
+enum { PLASMID_MAX_CURSOR_BYTES = 128 };
+plasmid_status plasmid_changes_cursor(const plasmid_changes *changes,
+                                      void *out,
+                                      size_t out_cap,
+                                      size_t *out_len);
 void plasmid_changes_free(plasmid_changes *changes);
 typedef struct plasmid_news plasmid_news;
 plasmid_status plasmid_news_new(const plasmid_host *host, plasmid_news **news);
@@ -168,167 +334,6 @@ plasmid_status plasmid_news_wait(const plasmid_news *news, uint64_t timeout_ms);
 plasmid_status plasmid_news_wake(const plasmid_news *news);
 plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd);
 void plasmid_news_free(plasmid_news *news);
-typedef struct plasmid_members plasmid_members;
-typedef struct {
-  plasmid_slice id;
-  uint32_t state;
-  plasmid_slice address;
-} plasmid_member;
-enum { PLASMID_MEMBER_ALIVE = 1 };
-enum { PLASMID_MEMBER_SUSPECT = 2 };
-enum { PLASMID_MEMBER_FAILED = 3 };
-enum { PLASMID_MEMBER_STOPPED = 4 };
-plasmid_status plasmid_node_members(const plasmid_node *node,
-                                    plasmid_members **members);
-plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
-void plasmid_members_free(plasmid_members *members);
-enum { PLASMID_OK = 0 };
-enum { PLASMID_NOT_FOUND = 1 };
-enum { PLASMID_BUFFER_TOO_SHORT = 2 };
-enum { PLASMID_INVALID_ARGUMENT = 3 };
-enum { PLASMID_MALFORMED = 4 };
-enum { PLASMID_LIMIT = 5 };
-enum { PLASMID_BUSY = 6 };
-enum { PLASMID_FOREIGN = 7 };
-enum { PLASMID_CONFLICT = 8 };
-enum { PLASMID_INTERNAL = 9 };
-enum { PLASMID_STORE = 10 };
-enum { PLASMID_LEFT = 11 };
-enum { PLASMID_CLOSED = 12 };
-enum { PLASMID_IN_USE = 13 };
-enum { PLASMID_UNSEALED = 14 };
-enum { PLASMID_UNKNOWN_SECRET = 15 };
-enum { PLASMID_TIMED_OUT = 16 };
-enum { PLASMID_ADDRESS = 17 };
-plasmid_status plasmid_node_event(const plasmid_node *node,
-                                  uint64_t after,
-                                  uint64_t timeout_ms,
-                                  void *out,
-                                  size_t out_cap,
-                                  size_t *out_len,
-                                  uint64_t *number);
-plasmid_status plasmid_node_problems(const plasmid_node *node,
-                                     void *out,
-                                     size_t out_cap,
-                                     size_t *out_len);
-plasmid_status plasmid_node_report(const plasmid_node *node,
-                                   void *out,
-                                   size_t out_cap,
-                                   size_t *out_len);
-plasmid_status plasmid_node_metrics(const plasmid_node *node,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
-plasmid_status plasmid_node_counter(const plasmid_node *node,
-                                    const void *name,
-                                    size_t name_len,
-                                    uint64_t *value);
-typedef struct plasmid_counters plasmid_counters;
-typedef struct {
-  plasmid_slice name;
-  uint64_t value;
-} plasmid_counter;
-plasmid_status plasmid_node_counters(const plasmid_node *node,
-                                     plasmid_counters **counters);
-plasmid_status plasmid_counters_next(plasmid_counters *counters,
-                                     plasmid_counter *counter);
-void plasmid_counters_free(plasmid_counters *counters);
-typedef struct {
-  uint64_t peers;
-  uint64_t rounds;
-  uint64_t bytes_in;
-  uint64_t bytes_out;
-} plasmid_stats;
-plasmid_status plasmid_node_stats(const plasmid_node *node,
-                                  plasmid_stats *stats,
-                                  size_t size);
-plasmid_status plasmid_node_address(const plasmid_node *node,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
-plasmid_status plasmid_node_join(plasmid_node *node,
-                                 const void *address,
-                                 size_t address_len);
-plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
-plasmid_status plasmid_node_close_at_exit(plasmid_node *node);
-plasmid_status plasmid_node_begin_close(plasmid_node *node);
-plasmid_status plasmid_node_wait_closed(plasmid_node *node,
-                                        uint64_t timeout_ms);
-plasmid_status plasmid_config_set_listen(plasmid_config *config,
-                                         const void *address,
-                                         size_t address_len);
-plasmid_status plasmid_config_set_advertise(plasmid_config *config,
-                                            const void *address,
-                                            size_t address_len);
-plasmid_status plasmid_host_id(const plasmid_host *host,
-                               void *out,
-                               size_t out_cap,
-                               size_t *out_len);
-typedef struct plasmid_bytes plasmid_bytes;
-plasmid_status plasmid_host_get_bytes_from(const plasmid_host *host,
-                                           const void *participant,
-                                           size_t participant_len,
-                                           const void *key,
-                                           size_t key_len,
-                                           plasmid_bytes **value);
-plasmid_status plasmid_bytes_data(const plasmid_bytes *bytes, plasmid_slice *data);
-void plasmid_bytes_free(plasmid_bytes *bytes);
-typedef struct plasmid_entries plasmid_entries;
-typedef struct {
-  plasmid_slice key;
-  plasmid_slice value;
-  uint64_t version;
-} plasmid_entry;
-enum { PLASMID_BY_KEY = 0 };
-enum { PLASMID_BY_VERSION = 1 };
-plasmid_status plasmid_host_entries(const plasmid_host *host,
-                                    const void *participant,
-                                    size_t participant_len,
-                                    uint32_t order,
-                                    plasmid_entries **entries);
-plasmid_status plasmid_host_history(const plasmid_host *host,
-                                    const void *participant,
-                                    size_t participant_len,
-                                    const void *key,
-                                    size_t key_len,
-                                    plasmid_entries **entries);
-plasmid_status plasmid_entries_next(plasmid_entries *entries, plasmid_entry *entry);
-void plasmid_entries_free(plasmid_entries *entries);
-enum { PLASMID_MAX_CURSOR_BYTES = 128 };
-plasmid_status plasmid_changes_cursor(const plasmid_changes *changes,
-                                      void *out,
-                                      size_t out_cap,
-                                      size_t *out_len);
-plasmid_status plasmid_host_compact(plasmid_host *host,
-                                    uint64_t up_to,
-                                    uint64_t *version);
-typedef struct plasmid_batch plasmid_batch;
-plasmid_status plasmid_batch_new(plasmid_host *host, plasmid_batch **batch);
-void plasmid_batch_free(plasmid_batch *batch);
-plasmid_status plasmid_batch_error(const plasmid_batch *batch,
-                                   plasmid_status status,
-                                   void *out,
-                                   size_t out_cap,
-                                   size_t *out_len);
-plasmid_status plasmid_batch_set(plasmid_batch *batch,
-                                 const void *key,
-                                 size_t key_len,
-                                 const void *value,
-                                 size_t value_len);
-plasmid_status plasmid_batch_delete(plasmid_batch *batch,
-                                    const void *key,
-                                    size_t key_len);
-plasmid_status plasmid_batch_commit(plasmid_batch *batch,
-                                    uint64_t *version);
-plasmid_status plasmid_shared_entries(const plasmid_host *host,
-                                      plasmid_entries **entries);
-plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
-plasmid_status plasmid_shared_dropped(const plasmid_host *host, uint64_t *count);
-plasmid_status plasmid_shared_refusals(const plasmid_host *host, uint64_t *count);
-plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
-                                           void *out,
-                                           size_t out_cap,
-                                           size_t *out_len);
 typedef struct plasmid_live plasmid_live;
 typedef struct plasmid_diffs plasmid_diffs;
 typedef struct plasmid_items plasmid_items;
@@ -451,6 +456,9 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
                                           const void *peer,
                                           size_t peer_len,
                                           uint64_t *version);
+plasmid_status plasmid_host_acked_by(const plasmid_host *host,
+                                     uint64_t version,
+                                     uint64_t *count);
 plasmid_status plasmid_host_wait_seen(const plasmid_host *host,
                                       uint64_t version,
                                       uint64_t peers,
@@ -484,11 +492,16 @@ plasmid_status plasmid_host_generation_of(const plasmid_host *host,
                                           size_t participant_len,
                                           uint64_t *generation);
 plasmid_status plasmid_host_generation(const plasmid_host *host, uint64_t *generation);
+plasmid_status plasmid_host_leave(plasmid_host *host, uint64_t *version);
 plasmid_status plasmid_host_renew(plasmid_host *host, uint64_t *generation);
 plasmid_status plasmid_host_evict(plasmid_host *host,
                                   const void *participant,
                                   size_t participant_len,
                                   uint64_t *version);
+enum { PLASMID_MEMBER_ALIVE = 1 };
+enum { PLASMID_MEMBER_SUSPECT = 2 };
+enum { PLASMID_MEMBER_FAILED = 3 };
+enum { PLASMID_MEMBER_STOPPED = 4 };
 plasmid_status plasmid_host_member_state(const plasmid_host *host,
                                          const void *participant,
                                          size_t participant_len,
@@ -497,112 +510,9 @@ plasmid_status plasmid_host_mark(plasmid_host *host,
                                  const void *participant,
                                  size_t participant_len,
                                  uint32_t state);
-plasmid_status plasmid_host_new(const void *id,
-                                size_t id_len,
-                                const plasmid_config *config,
-                                plasmid_host **host);
-enum { PLASMID_DATAGRAM_BYTES = 1200 };
-plasmid_status plasmid_host_initiate(plasmid_host *host,
-                                     void *out,
-                                     size_t out_cap,
-                                     size_t *out_len);
-plasmid_status plasmid_host_receive(plasmid_host *host,
-                                    const void *data,
-                                    size_t data_len,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len,
-                                    uint32_t *again);
-plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms);
-plasmid_status plasmid_host_write_delay(const plasmid_host *host, uint64_t *ms);
-plasmid_status plasmid_host_leave(plasmid_host *host, uint64_t *version);
-plasmid_status plasmid_host_acked_by(const plasmid_host *host,
-                                     uint64_t version,
-                                     uint64_t *count);
-enum { PLASMID_MAX_ADDRESS_BYTES = 255 };
-typedef struct plasmid_gossiper plasmid_gossiper;
-typedef struct {
-  size_t budget;
-  uint64_t interval_ms;
-  uint64_t bytes_per_second;
-  uint64_t failure_timeout_ms;
-  uint64_t evict_after_ms;
-} plasmid_gossiper_options;
-plasmid_status plasmid_gossiper_new(plasmid_host *host,
-                                    const void *address,
-                                    size_t address_len,
-                                    const plasmid_gossiper_options *options,
-                                    plasmid_gossiper **gossiper);
-void plasmid_gossiper_free(plasmid_gossiper *gossiper);
-plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
-                                         const void *address,
-                                         size_t address_len);
-plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
-                                        const void *data,
-                                        size_t data_len,
-                                        const void *sender,
-                                        size_t sender_len,
-                                        uint64_t now_ms);
-plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
-                                         void *out,
-                                         size_t out_cap,
-                                         size_t *out_len,
-                                         void *address,
-                                         size_t address_cap,
-                                         size_t *address_len,
-                                         uint64_t now_ms);
-plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
-plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
-                                         uint32_t *flag);
-typedef struct plasmid_stream plasmid_stream;
-plasmid_status plasmid_stream_new(plasmid_host *host,
-                                  uint32_t one_round,
-                                  plasmid_stream **stream);
-void plasmid_stream_free(plasmid_stream *stream);
-plasmid_status plasmid_stream_error(const plasmid_stream *stream,
-                                    plasmid_status status,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
-enum { PLASMID_PULL = 0 };
-enum { PLASMID_PUSH_PULL = 1 };
-plasmid_status plasmid_stream_set_mode(plasmid_stream *stream, uint32_t mode);
-plasmid_status plasmid_stream_transmit(plasmid_stream *stream,
-                                       void *out,
-                                       size_t out_cap,
-                                       size_t *out_len);
-plasmid_status plasmid_stream_receive(plasmid_stream *stream,
-                                      const void *data,
-                                      size_t data_len);
-plasmid_status plasmid_stream_is_finished(const plasmid_stream *stream, uint32_t *flag);
-plasmid_status plasmid_stream_gossip(plasmid_stream *stream);
-plasmid_status plasmid_stream_rounds(const plasmid_stream *stream, uint64_t *rounds);
-plasmid_status plasmid_stream_enable_push(plasmid_stream *stream);
-typedef struct plasmid_exchange plasmid_exchange;
-plasmid_status plasmid_exchange_new(plasmid_host *host,
-                                    uint32_t one_round,
-                                    plasmid_exchange **exchange);
-plasmid_status plasmid_exchange_new_read_only(plasmid_host *host,
-                                              uint32_t one_round,
-                                              plasmid_exchange **exchange);
-void plasmid_exchange_free(plasmid_exchange *exchange);
-plasmid_status plasmid_exchange_error(const plasmid_exchange *exchange,
-                                      plasmid_status status,
-                                      void *out,
-                                      size_t out_cap,
-                                      size_t *out_len);
-plasmid_status plasmid_exchange_transmit(plasmid_exchange *exchange,
-                                         void *out,
-                                         size_t out_cap,
-                                         size_t *out_len);
-plasmid_status plasmid_exchange_receive(plasmid_exchange *exchange,
-                                        const void *data,
-                                        size_t data_len);
-plasmid_status plasmid_exchange_is_finished(const plasmid_exchange *exchange,
-                                            uint32_t *flag);
-plasmid_status plasmid_exchange_rounds(const plasmid_exchange *exchange,
-                                       uint64_t *rounds);
-plasmid_status plasmid_exchange_enable_push(plasmid_exchange *exchange);
+plasmid_status plasmid_config_set_path(plasmid_config *config,
+                                       const void *path,
+                                       size_t path_len);
 plasmid_status plasmid_config_set_relaxed(plasmid_config *config, uint32_t relaxed);
 plasmid_status plasmid_host_close(plasmid_host *host);
 plasmid_status plasmid_host_snapshot(const plasmid_host *host, plasmid_bytes **bytes);
@@ -614,11 +524,118 @@ enum { PLASMID_SECRET_CHARS = 64 };
 plasmid_status plasmid_new_secret(void *out,
                                   size_t out_cap,
                                   size_t *out_len);
+plasmid_status plasmid_config_add_secret(plasmid_config *config,
+                                         const void *secret,
+                                         size_t secret_len);
 plasmid_status plasmid_host_set_secrets(plasmid_host *host,
                                         const plasmid_slice *secrets,
                                         size_t count);
 plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
                                                   uint32_t accept_unsealed);
+plasmid_status plasmid_host_conflicts(const plasmid_host *host, uint64_t *count);
+plasmid_status plasmid_host_skipped(const plasmid_host *host, uint64_t *count);
+plasmid_status plasmid_host_forgotten(const plasmid_host *host, uint64_t *count);
+plasmid_status plasmid_host_refused_messages(const plasmid_host *host,
+                                             plasmid_status status,
+                                             uint64_t *count);
+plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
+                                              uint64_t *bytes);
+plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
+typedef struct plasmid_node plasmid_node;
+plasmid_status plasmid_node_new(const void *id,
+                                size_t id_len,
+                                const plasmid_config *config,
+                                plasmid_node **node);
+plasmid_status plasmid_node_from_env(const plasmid_config *defaults,
+                                     plasmid_node **node);
+plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_host **host);
+void plasmid_node_free(plasmid_node *node);
+plasmid_status plasmid_node_error(const plasmid_node *node,
+                                  plasmid_status status,
+                                  void *out,
+                                  size_t out_cap,
+                                  size_t *out_len);
+plasmid_status plasmid_node_wait_ready(plasmid_node *node,
+                                       uint64_t timeout_ms,
+                                       uint32_t *has_state);
+plasmid_status plasmid_node_wait_joined(plasmid_node *node, uint64_t timeout_ms);
+plasmid_status plasmid_node_join(plasmid_node *node,
+                                 const void *address,
+                                 size_t address_len);
+plasmid_status plasmid_node_close(plasmid_node *node);
+plasmid_status plasmid_node_close_at_exit(plasmid_node *node);
+plasmid_status plasmid_node_begin_close(plasmid_node *node);
+plasmid_status plasmid_node_wait_closed(plasmid_node *node,
+                                        uint64_t timeout_ms);
+plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
+plasmid_status plasmid_config_add_seed(plasmid_config *config,
+                                       const void *address,
+                                       size_t address_len);
+plasmid_status plasmid_config_set_listen(plasmid_config *config,
+                                         const void *address,
+                                         size_t address_len);
+plasmid_status plasmid_config_set_advertise(plasmid_config *config,
+                                            const void *address,
+                                            size_t address_len);
+plasmid_status plasmid_config_set_data_dir(plasmid_config *config,
+                                           const void *path,
+                                           size_t path_len);
+typedef struct plasmid_members plasmid_members;
+typedef struct {
+  plasmid_slice id;
+  uint32_t state;
+  plasmid_slice address;
+} plasmid_member;
+plasmid_status plasmid_node_members(const plasmid_node *node,
+                                    plasmid_members **members);
+plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
+void plasmid_members_free(plasmid_members *members);
+plasmid_status plasmid_node_event(const plasmid_node *node,
+                                  uint64_t after,
+                                  uint64_t timeout_ms,
+                                  void *out,
+                                  size_t out_cap,
+                                  size_t *out_len,
+                                  uint64_t *number);
+plasmid_status plasmid_node_problems(const plasmid_node *node,
+                                     void *out,
+                                     size_t out_cap,
+                                     size_t *out_len);
+plasmid_status plasmid_node_report(const plasmid_node *node,
+                                   void *out,
+                                   size_t out_cap,
+                                   size_t *out_len);
+plasmid_status plasmid_node_metrics(const plasmid_node *node,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+plasmid_status plasmid_node_counter(const plasmid_node *node,
+                                    const void *name,
+                                    size_t name_len,
+                                    uint64_t *value);
+typedef struct plasmid_counters plasmid_counters;
+typedef struct {
+  plasmid_slice name;
+  uint64_t value;
+} plasmid_counter;
+plasmid_status plasmid_node_counters(const plasmid_node *node,
+                                     plasmid_counters **counters);
+plasmid_status plasmid_counters_next(plasmid_counters *counters,
+                                     plasmid_counter *counter);
+void plasmid_counters_free(plasmid_counters *counters);
+typedef struct {
+  uint64_t peers;
+  uint64_t rounds;
+  uint64_t bytes_in;
+  uint64_t bytes_out;
+} plasmid_stats;
+plasmid_status plasmid_node_stats(const plasmid_node *node,
+                                  plasmid_stats *stats,
+                                  size_t size);
+plasmid_status plasmid_node_address(const plasmid_node *node,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
 plasmid_status plasmid_config_set_text(plasmid_config *config,
                                        const void *name,
                                        size_t name_len,
@@ -629,11 +646,6 @@ plasmid_status plasmid_config_set(plasmid_config *config,
                                   size_t name_len,
                                   uint64_t value);
 plasmid_status plasmid_config_read_env(plasmid_config *config);
-plasmid_status plasmid_config_error(const plasmid_config *config,
-                                    plasmid_status status,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
 plasmid_status plasmid_config_set_history(plasmid_config *config, uint32_t history);
 plasmid_status plasmid_config_set_evict_after_ms(plasmid_config *config,
                                                  uint64_t silence_ms);
@@ -678,18 +690,6 @@ plasmid_status plasmid_config_set_max_shared_keys(plasmid_config *config,
                                                   uint64_t limit);
 plasmid_status plasmid_config_set_max_change_records(plasmid_config *config,
                                                      uint64_t limit);
-plasmid_status plasmid_host_keep_warnings(plasmid_host *host);
-plasmid_status plasmid_host_take_warning(plasmid_host *host, plasmid_bytes **text);
-plasmid_status plasmid_host_conflicts(const plasmid_host *host, uint64_t *count);
-plasmid_status plasmid_host_skipped(const plasmid_host *host, uint64_t *count);
-plasmid_status plasmid_host_forgotten(const plasmid_host *host, uint64_t *count);
-plasmid_status plasmid_host_refused_messages(const plasmid_host *host,
-                                             plasmid_status status,
-                                             uint64_t *count);
-enum { PLASMID_MIN_BUDGET = 512 };
-plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
-                                              uint64_t *bytes);
-plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
 plasmid_status plasmid_node_owning_host(const plasmid_node *node, plasmid_host **host);
 plasmid_status plasmid_error_text(const void *handle,
                                   plasmid_status status,
