@@ -12,8 +12,8 @@ const { argumentError } = require('./errors.js')
 
 /**
  * The representation of values in JavaScript: strings, buffers, or any JSON value. Bytes that are
- * not valid UTF-8 are always returned as a `Buffer`.
- * @typedef {'utf8' | 'buffer' | 'json'} Encoding
+ * not valid UTF-8 are always returned as a `Buffer`. `'bytes'` and `'buffer'` are the same.
+ * @typedef {'utf8' | 'bytes' | 'buffer' | 'json'} Encoding
  */
 
 /**
@@ -21,14 +21,15 @@ const { argumentError } = require('./errors.js')
  * is not valid UTF-8 is escaped as a lone surrogate from U+DC80 to U+DCFF. All methods convert
  * these escapes back to the original bytes.
  * @template {Encoding} E
- * @typedef {E extends 'buffer' ? Buffer : string} Name
+ * @typedef {E extends 'bytes' | 'buffer' ? Buffer : string} Name
  */
 
 /**
  * The type of the values that a host with encoding `E` returns. With `'utf8'`, a value that is not
  * valid UTF-8 is a `Buffer`.
  * @template {Encoding} E
- * @typedef {E extends 'json' ? any : E extends 'buffer' ? Buffer : string | Buffer} Value
+ * @typedef {E extends 'json' ? any :
+ *   E extends 'bytes' | 'buffer' ? Buffer : string | Buffer} Value
  */
 
 /**
@@ -111,13 +112,14 @@ function encode(given, encoding) {
  */
 
 /**
- * Check the option `encoding`, which defaults to `'utf8'`.
+ * Check the option `encoding`, which defaults to `'utf8'`. `'bytes'` becomes `'buffer'`.
  * @param {unknown} given
  * @returns {Encoding}
  */
 function checkEncoding(given) {
   if (given === undefined) return 'utf8'
   if (given === 'utf8' || given === 'buffer' || given === 'json') return given
+  if (given === 'bytes') return 'buffer'
   throw argumentError(
     RangeError,
     `encoding must be 'utf8', 'buffer' or 'json', not ${String(given)}`,

@@ -24,6 +24,7 @@ const { SharedMap } = require('./shared.js')
 const { Exchange, GossipStream } = require('./streams.js')
 const { Totals } = require('./totals.js')
 const { waitUntil } = require('./wait.js')
+const { forwardWarnings } = require('./warnings.js')
 
 const STREAM_OPTIONS = ['end', 'push', 'signal', 'highWaterMark']
 const FEED_OPTIONS = ['cursor', 'prefix', 'participant']
@@ -71,6 +72,7 @@ class Host extends Maps {
     this.#shared = new SharedMap(handle)
     this.#promises = new HostPromises(handle)
     this.#watchListeners = emitChanges(this, handle)
+    if (options.onWarning) forwardWarnings(handle, options.onWarning)
   }
 
   /**
@@ -95,7 +97,7 @@ class Host extends Maps {
    * @returns {Host<E>}
    */
   static restore(snapshot, options = {}) {
-    return new Host(/** @type {any} */ (restoreHost(snapshot, checkOptions(options))))
+    return new Host(/** @type {any} */ (restoreHost(snapshot, checkOptions(options))), options)
   }
 
   /** The map that every host can write. @returns {SharedMap<E>} */

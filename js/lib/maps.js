@@ -181,12 +181,20 @@ class Maps extends EventEmitter {
   }
 
   /**
-   * The status of a participant, or `undefined` if the participant is unknown.
+   * Whether a participant is present, has left or was evicted. It is `undefined` if unknown.
    * @param {Word} participant
    * @returns {'present' | 'left' | 'evicted' | undefined}
    */
-  status(participant) {
+  presence(participant) {
     return native.status(this.#handle.host, encodeName(participant)) ?? undefined
+  }
+
+  /**
+   * Another name for `presence`.
+   * @param {Word} participant
+   */
+  status(participant) {
+    return this.presence(participant)
   }
 
   /**
@@ -205,8 +213,16 @@ class Maps extends EventEmitter {
    * @param {Word} [participant]
    * @returns {number | undefined}
    */
-  gcVersion(participant) {
+  compactedVersion(participant) {
     return native.gcVersion(this.#handle.host, encodeOptionalName(participant)) ?? undefined
+  }
+
+  /**
+   * Another name for `compactedVersion`.
+   * @param {Word} [participant]
+   */
+  gcVersion(participant) {
+    return this.compactedVersion(participant)
   }
 
   /**

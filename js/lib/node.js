@@ -234,15 +234,20 @@ class Node extends Host {
    * versions can add names.
    * @returns {import('./generated.js').Stats}
    */
-  stats() {
+  counters() {
     /** @type {[string, number][]} */
     const counters = native.nodeCounters(this.#node)
     const named = counters.map(([name, value]) => [camelCase(name), value])
     return Object.fromEntries(named)
   }
 
+  /** Another name for `counters`. */
+  stats() {
+    return this.counters()
+  }
+
   /**
-   * The `stats` in the text format of Prometheus. Serve it with the content type
+   * The `counters` in the text format of Prometheus. Serve it with the content type
    * `text/plain; version=0.0.4`.
    * @returns {string}
    */

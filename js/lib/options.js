@@ -1,7 +1,7 @@
 'use strict'
 // The options of hosts and nodes.
 
-const { checkBytes, wrongType } = require('./arguments.js')
+const { checkBytes, checkType, wrongType } = require('./arguments.js')
 const { checkEncoding, encodeName } = require('./encoding.js')
 const { argumentError } = require('./errors.js')
 const { Handle } = require('./handle.js')
@@ -17,8 +17,8 @@ const { warnOfUnknown } = require('./unknown.js')
 /**
  * @template {Encoding} E
  * @typedef {object} EncodingOption
- * @property {E} [encoding] How values are stored and read. With `'buffer'`, ids and keys are
- *   buffers too. Default: `'utf8'`.
+ * @property {E} [encoding] How values are stored and read. With `'bytes'` or `'buffer'`, ids and
+ *   keys are buffers too. Default: `'utf8'`.
  */
 
 /**
@@ -28,10 +28,16 @@ const { warnOfUnknown } = require('./unknown.js')
  */
 
 /**
+ * @typedef {object} WarningOption
+ * @property {(text: string) => void} [onWarning] Takes the warnings that the host would print on
+ *   the standard error, such as one about a lost shared write. It runs in a microtask.
+ */
+
+/**
  * The options of a host. All durations are in milliseconds.
  * @template {Encoding} [E='utf8']
  * @typedef {Omit<CommonOptions, 'path'> & import('./generated.js').HostOnlyOptions &
- *   EncodingOption<E> & StateOption} HostOptions
+ *   EncodingOption<E> & StateOption & WarningOption} HostOptions
  */
 
 /**
@@ -76,11 +82,12 @@ function restoreHost(snapshot, options) {
  */
 function hostSettings(options) {
   refuseOptions('a host', options, { path: 'pass state: new DurableState(path)' })
-  const { state } = options
+  const { state, onWarning } = options
+  if (onWarning !== undefined) checkType('onWarning', onWarning, 'function')
   if (state !== undefined && !(state instanceof LocalState || state instanceof DurableState)) {
     throw wrongType('state', 'a LocalState or a DurableState', state)
   }
-  return translateOptions('host', options, ['encoding', 'state'], state ?? {})
+  return translateOptions('host', options, ['encoding', 'state', 'onWarning'], state ?? {})
 }
 
 /**

@@ -100,6 +100,17 @@ class SharedMap {
   }
 
   /**
+   * The milliseconds until the value of a key expires. It is `undefined` if the value has no TTL,
+   * or if the key has no value. `has` tells these two apart.
+   * @param {Word} key
+   * @returns {number | undefined}
+   */
+  ttl(key) {
+    const ttl = native.sharedTtl(this.#handle.host, encodeName(key))
+    return ttl === null ? undefined : Number(ttl)
+  }
+
+  /**
    * The number of keys.
    * @returns {number}
    */

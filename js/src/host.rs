@@ -75,6 +75,17 @@ pub fn may_warn(host: Handle<Host>, subject: String) -> bool {
     host.warnings.lock().unwrap_or_else(PoisonError::into_inner).allows(&subject, now())
 }
 
+/// Keeps the host's warnings from the standard error, for [`take_warning`].
+#[napi(catch_unwind)]
+pub fn keep_warnings(host: Handle<Host>) {
+    host.host.keep_warnings();
+}
+
+#[napi(catch_unwind)]
+pub fn take_warning(host: Handle<Host>) -> Result<Option<String>> {
+    host.host.take_warning().map_err(js_error)
+}
+
 #[napi(catch_unwind)]
 pub fn close(host: Handle<Host>) -> Result<()> {
     host.flush().close().map_err(js_error)

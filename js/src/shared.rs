@@ -51,6 +51,11 @@ pub fn shared_get(host: Handle<Host>, key: Bytes, is_text: bool) -> Result<Optio
 }
 
 #[napi(catch_unwind)]
+pub fn shared_ttl(host: Handle<Host>, key: Bytes) -> Result<Option<Count>> {
+    host.read(|host| host.view().shared_ttl_ms(&key).flatten().map(Count))
+}
+
+#[napi(catch_unwind)]
 pub fn shared_entries(host: Handle<Host>) -> Result<Vec<Row>> {
     host.read(|inner| {
         inner.view().shared_entries().iter().map(|entry| host.row(entry, true)).collect()

@@ -319,3 +319,31 @@ test('a host takes the option history as a node does', () => {
   for (const value of ['old', 'new']) host.set('key', value)
   assert.equal(host.history('key').length, 1)
 })
+
+test("the encoding 'bytes' is the same as 'buffer'", () => {
+  const host = new Host('a', { encoding: 'bytes' })
+  host.set('k', 'v')
+  assert.deepEqual(host.entries(), [[Buffer.from('k'), Buffer.from('v')]])
+  const text = Host.restore(host.snapshot())
+  assert.deepEqual(text.get('k', { encoding: 'bytes' }), Buffer.from('v'))
+})
+
+test('a shared key tells its remaining TTL', () => {
+  const host = new Host('a')
+  host.tick(1000)
+  host.shared.set('short', 'v', { ttl: 100 })
+  host.shared.set('long', 'v', { ttl: 5000 })
+  host.shared.set('permanent', 'v')
+  host.tick(2000)
+  const ttls = ['long', 'short', 'permanent', 'absent'].map((key) => host.shared.ttl(key))
+  assert.deepEqual(ttls, [4000, undefined, undefined, undefined])
+})
+
+test('onWarning must be a function, also for a restored host', async () => {
+  assert.throws(() => new Host('a', { onWarning: true }), /onWarning must be a function/)
+  const warnings = []
+  const host = Host.restore(new Host('a').snapshot(), { onWarning: (text) => warnings.push(text) })
+  await host.promises.shared.set('k', 'v')
+  await host.promises.tick()
+  assert.match(warnings.join(), /before its first tick/)
+})

@@ -9,16 +9,26 @@ for (const [event, code] of [
   ['round', 'script.receive(server.receive(script.initiate()))'],
   ['stream', 'const end = script.createStream(); end.pipe(server.exchange()).pipe(end)'],
 ]) {
-  test(`a shared write before the first tick is reported after a ${event}`, () => {
+  const run = (hostOptions) => {
     const program = `
       const { Host } = require('./lib/index.js')
-      const [server, script] = [new Host('server'), new Host('script')]
+      const [server, script] = [new Host('server'), new Host('script', ${hostOptions})]
       server.tick(Date.now())
       server.shared.set('flag', 'old')
       script.shared.set('flag', 'new')
       ${code}`
     const options = { cwd: `${__dirname}/..`, encoding: 'utf8' }
-    const { status, stderr } = spawnSync(process.execPath, ['-e', program], options)
+    return spawnSync(process.execPath, ['-e', program], options)
+  }
+
+  test(`onWarning takes the warning after a ${event}`, () => {
+    const { stdout, stderr } = run('{ onWarning: console.log }')
+    assert.equal(stderr, '')
+    assert.match(stdout, /^this host has made a shared write before its first tick.*\n$/)
+  })
+
+  test(`a shared write before the first tick is reported after a ${event}`, () => {
+    const { status, stderr } = run('{}')
     assert.equal(status, 0, stderr)
     assert.match(stderr, /^plasmid: this host has made a shared write before its first tick.*\n$/)
   })

@@ -1,0 +1,20 @@
+'use strict'
+
+const { native } = require('./native.js')
+
+/**
+ * Pass the warnings of a host without a node to `onWarning`, in place of the standard error.
+ * @param {import('./handle.js').Handle} handle
+ * @param {(text: string) => void} onWarning
+ */
+function forwardWarnings({ host, news }, onWarning) {
+  // Only a call that can change the host causes a warning, and each such call wakes the watchers.
+  function forward() {
+    news.watch(host, forward)
+    for (let text = native.takeWarning(host); text; text = native.takeWarning(host)) onWarning(text)
+  }
+  native.keepWarnings(host)
+  news.watch(host, forward)
+}
+
+exports.forwardWarnings = forwardWarnings
