@@ -2,7 +2,6 @@
 
 use std::ffi::OsString;
 use std::ops::Deref;
-use std::time::Duration;
 
 use pyo3::buffer::PyBuffer;
 use pyo3::exceptions::{PyTypeError, PyValueError};
@@ -180,20 +179,6 @@ impl FromPyObject<'_, '_> for Signed {
     }
 }
 
-/// A duration, from an `int` or a `float` in seconds.
-pub(crate) struct Seconds(pub(crate) Duration);
-
-impl FromPyObject<'_, '_> for Seconds {
-    type Error = PyErr;
-
-    fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
-        let seconds: f64 = object.extract().map_err(|_| type_error(&object, "seconds"))?;
-        Duration::try_from_secs_f64(seconds)
-            .map(Seconds)
-            .map_err(|_| PyValueError::new_err("expected a non-negative number of seconds"))
-    }
-}
-
 /// A list of strings, such as addresses.
 pub(crate) struct StringList(pub(crate) Vec<String>);
 
@@ -267,7 +252,7 @@ impl FromPyObject<'_, '_> for FilePath {
 
 /// Returns whether the object is an `int` but not a `bool`. In Python, `bool` is a subclass of
 /// `int`, but `True` as a key or as a size is a mistake.
-fn is_int(object: &Bound<'_, PyAny>) -> bool {
+pub(crate) fn is_int(object: &Bound<'_, PyAny>) -> bool {
     object.is_instance_of::<PyInt>() && !object.is_instance_of::<PyBool>()
 }
 
@@ -277,7 +262,7 @@ pub(crate) fn type_error(object: &Bound<'_, PyAny>, expected: &str) -> PyErr {
 }
 
 /// Like [`type_error`], but appends a hint on how to fix the call.
-fn type_error_with_hint(object: &Bound<'_, PyAny>, expected: &str, hint: &str) -> PyErr {
+pub(crate) fn type_error_with_hint(object: &Bound<'_, PyAny>, expected: &str, hint: &str) -> PyErr {
     let name = object.get_type().name().map_or_else(|_| "?".into(), |name| name.to_string());
     PyTypeError::new_err(format!("expected {expected}, not {name}{hint}"))
 }

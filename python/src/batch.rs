@@ -4,6 +4,7 @@ use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 
 use crate::argument::Key;
+use crate::describe::describe;
 use crate::error::CallError;
 use crate::threads::{HostHandle, Locked};
 
@@ -126,10 +127,12 @@ impl Batch {
         self.host.log_if_error(py, written)
     }
 
-    fn __repr__(&self, py: Python<'_>) -> Result<String, CallError> {
-        let (keys, version) =
-            self.block.attached(py, |block| (block.changes.len(), block.version))?;
-        let version = version.map_or_else(|| "None".into(), |version| version.to_string());
-        Ok(format!("plasmid.Batch(keys={keys}, version={version})"))
+    fn __repr__(&self, py: Python<'_>) -> String {
+        // The batch is locked while its write waits for the disk.
+        let fields = self.block.try_detached(py, |block| {
+            let version = block.version.map_or_else(|| "None".into(), |it| it.to_string());
+            Ok(format!("keys={}, version={version}", block.changes.len()))
+        });
+        describe("Batch", fields)
     }
 }

@@ -7,6 +7,7 @@ use pyo3::prelude::*;
 
 use crate::argument::{Bytes, Key, Unsigned, items};
 use crate::clock::checked_time;
+use crate::duration::Millis;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::text::Text;
@@ -39,6 +40,8 @@ use crate::threads::{HostHandle, Locked};
 ///   full datagrams.
 /// - `evict_after_ms`: stands in for the host's option, if the host has none. 0 evicts nobody. The
 ///   default is 360 failure timeouts, and at least an hour.
+///
+/// Each time is a number of milliseconds, or a `timedelta`.
 ///
 /// Raises `LimitError` if an address or a time is out of range, `BudgetError` as `Host.initiate`
 /// does, and `ValueError` for the host of a node.
@@ -92,12 +95,12 @@ impl Gossiper {
         address: Key,
         seeds: Option<Seeds>,
         budget: Option<Unsigned>,
-        interval_ms: Option<Unsigned>,
+        interval_ms: Option<Millis>,
         bytes_per_second: Option<Unsigned>,
-        failure_timeout_ms: Option<Unsigned>,
-        evict_after_ms: Option<Unsigned>,
+        failure_timeout_ms: Option<Millis>,
+        evict_after_ms: Option<Millis>,
     ) -> PyResult<Self> {
-        let time = |ms: Unsigned| Duration::from_millis(ms.0);
+        let time = |ms: Millis| Duration::from_millis(ms.0);
         let mut config = GossiperConfig::new(&*address);
         config.seeds = seeds.map(|seeds| seeds.0).unwrap_or_default();
         config.budget = budget.map_or(config.budget, |budget| budget.size());

@@ -7,6 +7,7 @@ use pyo3::prelude::*;
 use pyo3::types::PyDict;
 
 use crate::argument::{Bytes, Key, with_note};
+use crate::describe::describe;
 use crate::error::{CallError, catch_panic};
 use crate::options::Options;
 use crate::state::State;
@@ -28,6 +29,9 @@ use crate::threads::HostHandle;
 ///
 /// Every host can write the map `shared`, which belongs to no participant:
 /// `host.shared["flag"] = "on"`. The newest write wins at every host.
+///
+/// Every duration that you pass can be a `datetime.timedelta`. A plain number is in milliseconds if
+/// the name of the argument ends in `_ms`, and otherwise in seconds.
 ///
 /// A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
 /// is a `StoreError`.
@@ -211,12 +215,16 @@ impl Host {
     }
 
     fn __repr__(&self, py: Python<'_>) -> PyResult<String> {
-        let (id, version, participants) = self.host.read(py, |host| {
+        let fields = self.host.read_quietly(py, |host| {
             let version = host.participant(host.id()).map_or(0, |own| own.max_version());
             let all = host.view().participants();
             let present = all.iter().filter(|one| one.status() == Status::Present);
             (host.id().to_vec(), version, present.count())
-        })?;
+        });
+        let (id, version, participants) = match fields {
+            Ok(fields) => fields,
+            Err(error) => return Ok(describe("Host", Err(error))),
+        };
         let id = self.host.output.object(py, &id)?.repr()?.to_string();
         Ok(format!("plasmid.Host({id}, max_version={version}, participants={participants})"))
     }

@@ -12,6 +12,8 @@ mod change;
 mod clock;
 mod config;
 mod deprecated;
+mod describe;
+mod duration;
 mod error;
 mod exit;
 mod gossip;

@@ -19,7 +19,7 @@ impl Host {
     /// Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are alive.
     fn live<'py>(&self, py: Python<'py>, prefix: Key) -> PyResult<Bound<'py, PyAny>> {
         let live = self.host.detached(py, |host| Ok(host.live(&*prefix)?))?;
-        wrap(py, "LiveMembers", Live { host: self.host.clone(), live })
+        wrap(py, "LiveMembers", Live { host: self.host.clone(), live, prefix: prefix.to_vec() })
     }
 }
 
@@ -36,7 +36,7 @@ impl SharedMap {
     /// Return a `plasmid.Live`: a read-only mapping of the keys with a prefix, which stays current.
     fn live<'py>(&self, py: Python<'py>, prefix: Key) -> PyResult<Bound<'py, PyAny>> {
         let live = self.host.detached(py, |host| Ok(host.shared().live(&*prefix)?))?;
-        wrap(py, "Live", Live { host: self.host.clone(), live })
+        wrap(py, "Live", Live { host: self.host.clone(), live, prefix: prefix.to_vec() })
     }
 }
 
@@ -58,6 +58,7 @@ fn name<'py>(py: Python<'py>, host: &HostHandle, entry: &LiveEntry) -> PyResult<
 pub(crate) struct Live {
     host: HostHandle,
     live: plasmid::Live,
+    prefix: Vec<u8>,
 }
 
 impl Live {
@@ -72,6 +73,12 @@ impl Live {
 
 #[pymethods]
 impl Live {
+    /// The start of all keys in this view.
+    #[getter]
+    fn prefix(&self) -> Text {
+        self.host.output.copy(&self.prefix)
+    }
+
     /// Return a list with the value, or an empty one. None would be the JSON value `null`.
     fn find<'py>(&self, py: Python<'py>, id: Key, key: Key) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let raw = self.read(py, |live| live.get_from(&*id, &*key))?;

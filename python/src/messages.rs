@@ -5,13 +5,17 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{PyString, PyTuple, PyType};
 
-use crate::argument::{Key, Seconds};
+use crate::argument::Key;
+use crate::duration::Seconds;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::news::News;
 use crate::node::Node;
 use crate::sys;
 use crate::threads::{HostHandle, Locked};
+
+/// The most messages that [`plasmid::Messages::next_page`] returns.
+const FULL_PAGE: usize = 64;
 
 #[pymethods]
 impl Host {
@@ -47,13 +51,14 @@ impl Host {
         &self,
         py: Python<'py>,
         prefix: Option<Key>,
-        timeout: Option<Bound<'py, PyAny>>,
+        timeout: Option<Seconds>,
     ) -> PyResult<Bound<'py, PyAny>> {
         sys::guard_this_thread();
-        timeout.as_ref().map(|it| it.extract::<Seconds>()).transpose()?;
+        let timeout = timeout.map(|it| it.0.as_secs_f64());
         let (host, prefix) = (self.host.clone(), prefix.as_deref().unwrap_or_default());
         let messages = Locked::new(Some(host.detached(py, |host| Ok(host.messages(prefix)?))?));
-        let arguments = (News::of(host.clone())?, Messages { host, messages }, timeout);
+        let prefix = host.output.copy(prefix);
+        let arguments = (News::of(host.clone())?, Messages { host, messages }, timeout, prefix);
         py.import("plasmid._messages")?.call_method1("Messages", arguments)
     }
 }
@@ -82,7 +87,7 @@ impl Node {
         &self,
         py: Python<'py>,
         prefix: Option<Key>,
-        timeout: Option<Bound<'py, PyAny>>,
+        timeout: Option<Seconds>,
     ) -> PyResult<Bound<'py, PyAny>> {
         self.host.get().messages(py, prefix, timeout)
     }
@@ -103,6 +108,27 @@ impl Messages {
             Ok(messages.as_mut().ok_or(plasmid::Error::Closed)?.next_page()?)
         })?;
         page.iter().map(|message| object(py, &self.host, message)).collect()
+    }
+
+    /// Return all waiting messages. After a close, there may be none.
+    fn take_all<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
+        let all = self.messages.detached(py, |messages| {
+            let mut all = Vec::new();
+            while let Some(messages) = messages {
+                let page = match messages.next_page() {
+                    Err(plasmid::Error::Closed) => break,
+                    page => page?,
+                };
+                // With busy senders, an empty page might never come.
+                let is_last = page.len() < FULL_PAGE;
+                all.extend(page);
+                if is_last {
+                    break;
+                }
+            }
+            Ok(all)
+        })?;
+        all.iter().map(|message| object(py, &self.host, message)).collect()
     }
 
     fn close(&self, py: Python<'_>) -> Result<(), CallError> {

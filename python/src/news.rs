@@ -2,7 +2,7 @@
 
 use pyo3::prelude::*;
 
-use crate::argument::Seconds;
+use crate::duration::Seconds;
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::threads::HostHandle;

@@ -9,7 +9,10 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyDict, PyTuple, PyType};
 
-use crate::argument::{Bytes, Key, Seconds, StringList, Unsigned};
+use crate::argument::{Bytes, Key, Omittable, StringList, Unsigned};
+use crate::batch::Batch;
+use crate::describe::describe;
+use crate::duration::{Millis, Seconds};
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::options::Options;
@@ -21,6 +24,7 @@ use crate::watch::{NO_CURSOR, is_text};
 use crate::{exit, sys};
 
 /// A member of a cluster: it finds the other members, and shares its state with them.
+/// Values are strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
 ///
 ///     with plasmid.Node("shop") as node:
 ///         node["load"] = 17                  # only this node writes this key
@@ -30,22 +34,18 @@ use crate::{exit, sys};
 ///
 /// Processes with the same `cluster` name find each other on one machine. For several machines,
 /// list one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
+/// An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only connects outwards.
 ///
 /// A new node does not have the keys of other nodes yet: `wait_ready` waits for them. At the end
 /// of the `with` block, or else of the program, the node sends its state to its peers and closes. A
 /// node without a `path` also leaves the cluster permanently.
 ///
-/// Values are strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
-///
 /// The node gossips in its own thread, which does not need the GIL. Problems go to the logger
 /// `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child, the
 /// node is read-only, and its statistics are zero. Start a new node there.
 ///
-/// An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only opens outbound
-/// connections. Only `from_env` reads environment variables.
-///
 /// Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
-/// `plasmid.Host`. The constructor never waits for other nodes.
+/// `plasmid.Host`. The constructor never waits for other nodes, and reads no environment variables.
 #[pyclass(frozen, generic, mapping, module = "plasmid")]
 pub(crate) struct Node {
     node: Arc<plasmid::Node>,
@@ -136,9 +136,41 @@ impl Node {
         py: Python<'_>,
         key: Key,
         value: &Bound<'_, PyAny>,
-        ttl_ms: Option<Unsigned>,
+        ttl_ms: Option<Millis>,
     ) -> PyResult<u64> {
         self.host.get().set(py, key, value, ttl_ms)
+    }
+
+    /// Delete a key of this node, and return the version, as `plasmid.Host.delete` does.
+    fn delete(&self, py: Python<'_>, key: Key) -> Result<u64, CallError> {
+        self.host.get().delete(py, key)
+    }
+
+    /// Set several keys of this node at once, as `plasmid.Host.update` does.
+    #[pyo3(signature = (*other, **more), text_signature = "($self, other=(), /, **more)")]
+    fn update(
+        &self,
+        py: Python<'_>,
+        other: &Bound<'_, PyTuple>,
+        more: Option<&Bound<'_, PyDict>>,
+    ) -> PyResult<()> {
+        self.host.get().update(py, other, more)
+    }
+
+    /// Delete a key of this node, and return its value, as `plasmid.Host.pop` does.
+    #[pyo3(signature = (key, default=Omittable(None)))]
+    fn pop<'py>(
+        &self,
+        py: Python<'py>,
+        key: Bound<'py, PyAny>,
+        default: Omittable<'py>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        self.host.get().pop(py, key, default)
+    }
+
+    /// Collect changes in a `with` block, and write them at once, as `plasmid.Host.batch` does.
+    fn batch(&self) -> Result<Batch, CallError> {
+        self.host.get().batch()
     }
 
     /// Return a `dict` from id to the value of `key`, also for failed and stopped members.
@@ -151,10 +183,9 @@ impl Node {
         self.host.get().get_from_alive(py, key)
     }
 
-    /// Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts with
-    /// the current state, and ends when the node is closed. It also reports members that join,
-    /// leave, fail or recover, so check `change.kind`. `prefix` filters by key, and `participant`
-    /// by node. `help(plasmid.Changes)` explains `timeout` and `cursor`, which must not be text.
+    /// Iterate over the current state and then the changes of all nodes, until this one is closed.
+    /// Members that join, leave, fail or recover are changes too, so check `change.kind`. `prefix`
+    /// filters by key, and `participant` by node. `help(plasmid.Changes)` explains the rest.
     #[pyo3(signature = (cursor=None, prefix=None, participant=None, *, timeout=None))]
     fn changes<'py>(
         &self,
@@ -175,8 +206,7 @@ impl Node {
         class.call((&self.host, cursor, prefix, participant), Some(&options))
     }
 
-    /// Return a `plasmid.Member` for each member that has not left or been evicted, including this
-    /// node. Its state is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
+    /// Return a `plasmid.Member` for this node, and for each that has not left or been evicted.
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let host = &self.host.get().host;
@@ -194,32 +224,28 @@ impl Node {
         members.into_iter().map(member).collect()
     }
 
-    /// Add seeds, in the format of the argument `seeds`, without waiting for a connection. Raises
-    /// `AddressError`, and adds none, if any address is invalid.
+    /// Add `seeds` without waiting. If one is invalid, this adds none and raises `AddressError`.
     #[pyo3(signature = (*addresses))]
     fn join(&self, py: Python<'_>, addresses: &Bound<'_, PyTuple>) -> PyResult<()> {
         let StringList(addresses) = addresses.extract()?;
         Ok(py.detach(|| catch_panic(|| Ok(self.node.join(&addresses)?)))?)
     }
 
-    /// Wait until this node has the state of its cluster, and return True. Return False as soon as
-    /// it is clear that nobody has any, as for the first node. In asyncio, use
-    /// `plasmid.aio.wait_ready`. After `timeout` seconds (None: never), this raises
-    /// `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
+    /// Wait until this node has the state of its cluster, and return True. Return False if nobody
+    /// has any, as for the first node. After `timeout` seconds (None: never), a `TimedOutError`
+    /// names what is missing, such as a silent seed. In asyncio, use `plasmid.aio.wait_ready`.
     #[pyo3(signature = (timeout=None))]
     fn wait_ready(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
         wait_for(py, self.node.host(), timeout, |timeout| self.node.wait_ready(timeout))
     }
 
-    /// Wait until this node has received the full state of one other node. Most programs need
-    /// `wait_ready` instead, which has the same `timeout` and the same error.
+    /// Like `wait_ready`, which most programs need, but wait for the full state of one other node.
     #[pyo3(signature = (timeout=None))]
     fn wait_joined(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<()> {
         wait_for(py, self.node.host(), timeout, |timeout| self.node.wait_joined(timeout))
     }
 
-    /// Wait until other nodes have received this node's state, so that it survives this process.
-    /// The arguments are those of `plasmid.Host.wait_seen`.
+    /// Wait until other nodes have received this node's state, as `plasmid.Host.wait_seen` does.
     #[pyo3(signature = (version=None, peers=None, timeout=None, *, machines=Unsigned(0)))]
     #[pyo3(text_signature = "($self, version=None, peers=None, timeout=None, *, machines=0)")]
     fn wait_seen(
@@ -248,19 +274,22 @@ impl Node {
         self.host.get().host.close(py)
     }
 
-    /// Return the numbers for monitoring by name, such as `members_alive`, `shared_keys` and
-    /// `bytes_in`. All languages use the same names, and later versions can add some.
-    fn stats<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
+    /// Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add some.
+    fn counters<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
         py.detach(|| catch_panic(|| Ok(self.node.counters())))?.into_py_dict(py)
     }
 
-    /// Return the numbers of `stats` as text for Prometheus (`text/plain; version=0.0.4`).
+    /// Another name for `counters`.
+    fn stats<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
+        self.counters(py)
+    }
+
+    /// Return the numbers of `counters` as text for Prometheus (`text/plain; version=0.0.4`).
     fn metrics(&self, py: Python<'_>) -> Result<String, CallError> {
         py.detach(|| catch_panic(|| Ok(self.node.metrics())))
     }
 
-    /// Return a diagnostic report as a JSON-serialisable `dict`: addresses, metrics, members,
-    /// problems and recent events.
+    /// Return the addresses, metrics, members, problems and recent events, as a `dict` for JSON.
     fn report<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
         let report = py.detach(|| catch_panic(|| Ok(self.node.report()?)))?;
         py.import("json")?.call_method1("loads", (report,))
@@ -291,7 +320,6 @@ impl Node {
         Ok(slf)
     }
 
-    /// Close the node, unless this is a forked child: the node belongs to the parent.
     #[pyo3(signature = (_kind, _error, _traceback, /))]
     fn __exit__(
         &self,
@@ -320,7 +348,11 @@ impl Node {
     }
 
     fn __repr__(&self, py: Python<'_>) -> PyResult<String> {
-        let id = self.id(py)?.repr()?;
+        let host = &self.host.get().host;
+        let id = match host.read_quietly(py, |host| host.id().to_vec()) {
+            Ok(id) => host.output.object(py, &id)?.repr()?,
+            Err(error) => return Ok(describe("Node", Err(error))),
+        };
         let address = self.address(py).into_pyobject(py)?.repr()?;
         Ok(format!("plasmid.Node({id}, address={address})"))
     }

@@ -5,7 +5,7 @@ use pyo3::prelude::*;
 use pyo3::types::PyType;
 
 use crate::argument::repr;
-use crate::options::{is_optional, takes};
+use crate::options::{is_duration, is_optional, takes};
 
 /// The width of a docstring, which the stubs indent by four columns.
 const COLUMNS: usize = 96;
@@ -20,6 +20,7 @@ pub(crate) fn option_types(name: &str) -> Vec<(&'static str, String)> {
 fn annotation(option: &OptionInfo) -> String {
     let annotation = match option.value_type() {
         OptionType::Flag => "bool",
+        OptionType::Number if is_duration(option) => "int | timedelta",
         OptionType::Number => "int",
         OptionType::Choice(words) => &format!("Literal{words:?}"),
         OptionType::Bytes => "_Key",

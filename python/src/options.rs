@@ -9,6 +9,7 @@ use pyo3::types::PyDict;
 use crate::argument::{FilePath, Key, StringList, Unsigned, given_twice, with_note};
 use crate::config::position;
 use crate::deprecated;
+use crate::duration::Millis;
 use crate::error::CallError;
 use crate::secrets::Secrets;
 use crate::state::State;
@@ -91,9 +92,15 @@ pub(crate) fn is_optional(option: &OptionInfo) -> bool {
     option.host_default().is_none()
 }
 
+/// Whether the option is a number of milliseconds.
+pub(crate) fn is_duration(option: &OptionInfo) -> bool {
+    option.name().ends_with("_ms")
+}
+
 fn convert(option: &OptionInfo, value: &Bound<'_, PyAny>) -> PyResult<OptionValue> {
     Ok(match option.value_type() {
         OptionType::Flag => value.extract::<bool>()?.into(),
+        OptionType::Number if is_duration(option) => value.extract::<Millis>()?.0.into(),
         OptionType::Number => value.extract::<Unsigned>()?.0.into(),
         OptionType::Choice(words) => {
             words[position(option.name(), words, &value.extract::<PyBackedStr>()?)?].into()

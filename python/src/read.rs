@@ -110,8 +110,17 @@ impl Host {
     }
 
     /// Return `"present"`, `"left"` or `"evicted"`, or None if the participant is unknown.
-    fn status(&self, py: Python<'_>, participant: Key) -> Result<Option<&'static str>, CallError> {
+    fn presence(
+        &self,
+        py: Python<'_>,
+        participant: Key,
+    ) -> Result<Option<&'static str>, CallError> {
         self.read_participant(py, Some(participant), |one| one.status().name())
+    }
+
+    /// Another name for `presence`.
+    fn status(&self, py: Python<'_>, participant: Key) -> Result<Option<&'static str>, CallError> {
+        self.presence(py, participant)
     }
 
     /// Return `"alive"`, `"suspect"`, `"failed"` or `"stopped"`, or None if the participant is not
@@ -187,12 +196,22 @@ impl Host {
     /// compacted, or None if the participant is unknown. The map has no replaced values and no
     /// tombstones up to that version.
     #[pyo3(signature = (participant=None))]
-    fn gc_version(
+    fn compacted_version(
         &self,
         py: Python<'_>,
         participant: Option<Key>,
     ) -> Result<Option<u64>, CallError> {
         self.read_participant(py, participant, |one| one.gc_version())
+    }
+
+    /// Another name for `compacted_version`.
+    #[pyo3(signature = (participant=None))]
+    fn gc_version(
+        &self,
+        py: Python<'_>,
+        participant: Option<Key>,
+    ) -> Result<Option<u64>, CallError> {
+        self.compacted_version(py, participant)
     }
 
     /// Return the generation of a participant, or None if the participant is unknown.

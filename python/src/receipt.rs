@@ -7,7 +7,8 @@ use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::PyString;
 
-use crate::argument::{Seconds, Unsigned};
+use crate::argument::Unsigned;
+use crate::duration::Seconds;
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::wait::{Cause, wait};

@@ -35,8 +35,7 @@ fn parse(py: Python<'_>, bytes: &[u8]) -> PyResult<Secret> {
     Ok(secret.without_warning())
 }
 
-/// Generate a secret for a cluster: 64 hexadecimal digits. Generate it once, and give it to all
-/// hosts, for example in an environment variable.
+/// Generate a secret of 64 hexadecimal digits. Do so once, and give it to all hosts of a cluster.
 #[pyfunction]
 pub(crate) fn new_secret() -> Result<String, CallError> {
     Ok(plasmid::new_secret()?)

@@ -7,7 +7,9 @@ use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
 use pyo3::types::{IntoPyDict, PyDict, PyIterator, PyTuple};
 
-use crate::argument::{Key, Omittable, Unsigned, Value};
+use crate::argument::{Key, Omittable};
+use crate::describe::describe;
+use crate::duration::Millis;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::text::{OutputType, Text};
@@ -69,7 +71,7 @@ impl SharedMap {
         py: Python<'_>,
         key: Key,
         value: &Bound<'_, PyAny>,
-        ttl_ms: Option<Unsigned>,
+        ttl_ms: Option<Millis>,
     ) -> PyResult<u64> {
         let value = self.host.encode("value", value)?;
         let ttl = ttl_ms.map(|ttl| Duration::from_millis(ttl.0));
@@ -199,12 +201,7 @@ impl SharedMap {
         other: &Bound<'_, PyTuple>,
         more: Option<&Bound<'_, PyDict>>,
     ) -> PyResult<()> {
-        let all = PyDict::new(py);
-        crate::sys::guard_this_thread();
-        all.call_method("update", other, more)?;
-        let pairs =
-            all.iter().map(|(key, value)| Ok((key.extract()?, self.host.encode("other", &value)?)));
-        let pairs: Vec<(Key, Value)> = pairs.collect::<PyResult<_>>()?;
+        let pairs = self.host.encode_pairs(other, more)?;
         Ok(self.host.change_detached(py, |host| {
             pairs.iter().try_for_each(|(key, value)| host.set_shared(key, value, None).map(drop))
         })?)
@@ -292,8 +289,9 @@ impl SharedMap {
         }
     }
 
-    fn __repr__(&self, py: Python<'_>) -> Result<String, CallError> {
-        Ok(format!("plasmid.SharedMap(keys={})", self.__len__(py)?))
+    fn __repr__(&self, py: Python<'_>) -> String {
+        let keys = self.host.read_quietly(py, |host| host.view().shared_len());
+        describe("SharedMap", keys.map(|keys| format!("keys={keys}")))
     }
 }
 

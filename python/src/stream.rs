@@ -3,6 +3,7 @@
 use pyo3::prelude::*;
 
 use crate::argument::{Bytes, Unsigned, repr};
+use crate::describe::describe;
 use crate::error::CallError;
 use crate::threads::{HostHandle, Locked};
 
@@ -59,8 +60,9 @@ impl Stream {
         self.stream.try_detached(py, |stream| Ok(stream.rounds()))
     }
 
-    fn __repr__(&self, py: Python<'_>) -> Result<String, CallError> {
-        let progress = |stream: &mut plasmid::Stream| Ok((stream.rounds(), stream.is_finished()));
+    fn __repr__(&self, py: Python<'_>) -> String {
+        let progress =
+            |stream: &mut plasmid::Stream| Ok(fields(stream.rounds(), stream.is_finished()));
         describe("Stream", self.stream.try_detached(py, progress))
     }
 }
@@ -117,19 +119,13 @@ impl Exchange {
         self.exchange.try_detached(py, |exchange| Ok(exchange.rounds()))
     }
 
-    fn __repr__(&self, py: Python<'_>) -> Result<String, CallError> {
-        let progress = |end: &mut plasmid::Exchange| Ok((end.rounds(), end.is_finished()));
+    fn __repr__(&self, py: Python<'_>) -> String {
+        let progress = |end: &mut plasmid::Exchange| Ok(fields(end.rounds(), end.is_finished()));
         describe("Exchange", self.exchange.try_detached(py, progress))
     }
 }
 
-/// Formats the `repr` of a stream or an exchange, even if another thread is using it.
-fn describe(class: &str, progress: Result<(u64, bool), CallError>) -> Result<String, CallError> {
-    match progress {
-        Ok((rounds, finished)) => {
-            Ok(format!("plasmid.{class}(rounds={rounds}, finished={})", repr(finished)))
-        }
-        Err(CallError::Busy) => Ok(format!("plasmid.{class}(busy)")),
-        Err(error) => Err(error),
-    }
+/// Formats the fields in the `repr` of a stream or an exchange.
+fn fields(rounds: u64, is_finished: bool) -> String {
+    format!("rounds={rounds}, finished={}", repr(is_finished))
 }

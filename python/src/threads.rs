@@ -176,6 +176,15 @@ impl HostHandle {
         }
     }
 
+    /// Runs a read for a `repr`. It logs nothing, because a log handler may be the caller.
+    pub(crate) fn read_quietly<R: Send>(
+        &self,
+        py: Python<'_>,
+        work: impl FnOnce(&core::Host) -> R + Send,
+    ) -> Result<R, CallError> {
+        py.detach(|| catch_panic(|| Ok(self.inner().read(work)?)))
+    }
+
     /// Runs a quick change. Keeps the GIL unless it has to wait for the lock or the disk.
     pub(crate) fn change<R: Send>(
         &self,

@@ -5,7 +5,8 @@ use std::time::Duration;
 use plasmid::core;
 use pyo3::prelude::*;
 
-use crate::argument::{Key, Signed, Unsigned};
+use crate::argument::{Key, Signed};
+use crate::duration::Millis;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::node::Node;
@@ -44,7 +45,7 @@ impl Totals {
     ///
     /// Raises `LimitError` if the total would not fit into a signed 64-bit integer, if the name is
     /// too long, and if a new total finds no room. Also raises the errors of `plasmid.Host.set`.
-    fn add(&self, py: Python<'_>, name: Key, amount: Signed, ttl_ms: Unsigned) -> PyResult<i64> {
+    fn add(&self, py: Python<'_>, name: Key, amount: Signed, ttl_ms: Millis) -> PyResult<i64> {
         let (prefix, ttl) = (&self.prefix, Duration::from_millis(ttl_ms.0));
         Ok(match self.host.change(py, |host| host.add_to_total(prefix, &name, amount.0, ttl)) {
             Err(CallError::Host(plasmid::Error::Host(core::Error::Untimed))) => {
@@ -80,5 +81,10 @@ impl Totals {
     /// End all totals with this prefix. That takes one write, however many they are.
     fn clear_all(&self, py: Python<'_>) -> Result<(), CallError> {
         self.host.change(py, |host| host.clear_totals(&self.prefix))
+    }
+
+    fn __repr__(&self, py: Python<'_>) -> PyResult<String> {
+        let prefix = self.host.output.object(py, &self.prefix)?.repr()?;
+        Ok(format!("plasmid.Totals(prefix={prefix})"))
     }
 }

@@ -5,7 +5,7 @@
 
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
-use pyo3::types::PyType;
+use pyo3::types::{PyDict, PyTuple, PyType};
 
 use crate::argument::{Bytes, Key, Value, with_note};
 use crate::error::DecodeError;
@@ -26,6 +26,18 @@ impl HostHandle {
             OutputType::Text | OutputType::Bytes => value.extract(),
         };
         encoded.map_err(|error| with_note(value.py(), error, argument))
+    }
+
+    /// Converts the arguments of `dict.update` to the keys and values that the host stores.
+    pub(crate) fn encode_pairs(
+        &self,
+        other: &Bound<'_, PyTuple>,
+        more: Option<&Bound<'_, PyDict>>,
+    ) -> PyResult<Vec<(Key, Value)>> {
+        let all = PyDict::new(other.py());
+        crate::sys::guard_this_thread();
+        all.call_method("update", other, more)?;
+        all.iter().map(|(key, value)| Ok((key.extract()?, self.encode("other", &value)?))).collect()
     }
 
     /// Decodes the value of `key`. Raises `DecodeError` if it is invalid.

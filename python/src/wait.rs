@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use plasmid::{Error, Host, News};
 use pyo3::prelude::*;
 
-use crate::argument::Seconds;
+use crate::duration::Seconds;
 use crate::error::{CallError, catch_panic};
 use crate::green::Hub;
 

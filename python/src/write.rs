@@ -1,18 +1,22 @@
 //! The methods of `Host` that write under its id. None of them works in a forked child.
 
+use std::task::Poll;
 use std::time::Duration;
 
 use plasmid::core::{self, persist};
 use plasmid::{Error, MemberState};
 use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
+use pyo3::types::{PyDict, PyTuple};
 
-use crate::argument::{Key, Unsigned};
+use crate::argument::{Key, Omittable, Unsigned};
 use crate::batch::Batch;
 use crate::clock::checked_time;
 use crate::config::position;
+use crate::duration::Millis;
 use crate::error::{CallError, UnknownParticipantError};
 use crate::host::Host;
+use crate::text::OutputType;
 
 #[pymethods]
 impl Host {
@@ -39,7 +43,7 @@ impl Host {
         py: Python<'_>,
         key: Key,
         value: &Bound<'_, PyAny>,
-        ttl_ms: Option<Unsigned>,
+        ttl_ms: Option<Millis>,
     ) -> PyResult<u64> {
         let value = self.host.encode("value", value)?;
         Ok(self.host.change(py, |host| match ttl_ms {
@@ -54,8 +58,55 @@ impl Host {
     /// `history` and `updates` show the deletion until the map is compacted.
     ///
     /// Raises the errors of `set`.
-    fn delete(&self, py: Python<'_>, key: Key) -> Result<u64, CallError> {
+    pub(crate) fn delete(&self, py: Python<'_>, key: Key) -> Result<u64, CallError> {
         self.host.change(py, |host| host.delete(&key))
+    }
+
+    /// Set several own keys, from the arguments of `dict.update`. They are written as one `batch`,
+    /// so readers on every host see either all of them or none.
+    ///
+    /// Raises the errors of `set`. The limit `message_bytes` applies to all keys together.
+    #[pyo3(signature = (*other, **more), text_signature = "($self, other=(), /, **more)")]
+    pub(crate) fn update(
+        &self,
+        py: Python<'_>,
+        other: &Bound<'_, PyTuple>,
+        more: Option<&Bound<'_, PyDict>>,
+    ) -> PyResult<()> {
+        let mut batch = plasmid::Batch::new();
+        for (key, value) in self.host.encode_pairs(other, more)? {
+            batch.set(&*key, &*value);
+        }
+        Ok(self.host.change_detached(py, |host| host.commit(&batch).map(drop))?)
+    }
+
+    /// Delete an own key, and return the value that it had. If it had none, return `default`, or
+    /// raise `KeyError` if there is no `default`.
+    ///
+    /// If several threads pop a key, only one gets its value. Raises the errors of `set`.
+    #[pyo3(signature = (key, default=Omittable(None)))]
+    pub(crate) fn pop<'py>(
+        &self,
+        py: Python<'py>,
+        key: Bound<'py, PyAny>,
+        default: Omittable<'py>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        let bytes: Key = key.extract()?;
+        if self.host.output == OutputType::Json {
+            // Raise the error for an invalid value before anything changes.
+            self.get(py, key.extract()?, None, None)?;
+        }
+        let value = loop {
+            // Each attempt waits until the earlier writes are on the disk.
+            match self.host.change(py, |host| take(host, &bytes))? {
+                Poll::Ready(value) => break value,
+                Poll::Pending => py.check_signals()?,
+            }
+        };
+        match value {
+            Some(value) => self.host.decode_or_mark(py, &bytes, &value),
+            None => default.0.ok_or_else(|| PyKeyError::new_err(key.unbind())),
+        }
     }
 
     /// Create a batch: several changes with a single version. Readers on every host see either all
@@ -68,7 +119,7 @@ impl Host {
     ///
     /// The host writes them when the block ends. If the block ends with an exception, it writes
     /// nothing.
-    fn batch(&self) -> Result<Batch, CallError> {
+    pub(crate) fn batch(&self) -> Result<Batch, CallError> {
         self.host.check_open()?;
         Ok(Batch::new(self.host.clone()))
     }
@@ -97,8 +148,8 @@ impl Host {
     }
 
     /// Remove the host's own tombstones and replaced values up to the version `up_to` (by default,
-    /// all of them). Peers then do the same in their copies. Returns the new `gc_version`. A
-    /// compaction that removes something gets a version, like any other change.
+    /// all of them). Peers then do the same in their copies. Returns the new `compacted_version`.
+    /// A compaction that removes something gets a version, like any other change.
     ///
     /// A batch is kept whole while any of its values is still current, so compaction can stop
     /// before `up_to`. Without `up_to`, the host avoids this by first rewriting those values.
@@ -190,4 +241,16 @@ impl Host {
         })?;
         if was_deleted { Ok(()) } else { Err(PyKeyError::new_err(key.unbind())) }
     }
+}
+
+/// Deletes an own key, and returns its value. Does nothing while writes wait for the disk: they are
+/// not visible yet, so the delete could remove a newer value than the one that it returns.
+fn take(host: &mut core::Host, key: &[u8]) -> Result<Poll<Option<Vec<u8>>>, core::Error> {
+    // An empty batch changes nothing, and returns the version of the last write.
+    let written = host.commit(&plasmid::Batch::new())?;
+    let Some(value) = host.get(key).map(<[u8]>::to_vec) else { return Ok(Poll::Ready(None)) };
+    if host.participant(host.id()).is_some_and(|own| own.max_version() < written) {
+        return Ok(Poll::Pending);
+    }
+    host.delete(key).map(|_| Poll::Ready(Some(value)))
 }

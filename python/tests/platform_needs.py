@@ -22,6 +22,7 @@ _NEED_UNIX = {
     "test_nats.py": "signals",
     "test_recipes.py": "signals",
     "test_reloads.py": "servers that fork",
+    "test_repr.py::test_a_forked_child": "fork",
     "test_runtimes.py": "servers that fork",
     "test_servers.py": "servers that fork",
     "test_start_and_exit.py::test_a_node_starts_with_its_saved_keys": "resource limits",

@@ -35,3 +35,20 @@ async def test_a_loop_times_out_waits_and_ends_when_its_reader_is_closed() -> No
         values.append(message.value)
         loop.call_later(0.01, messages.close)
     assert values == ["17"]
+
+
+def test_drain_takes_all_waiting_messages_and_never_waits() -> None:
+    host = plasmid.Host("a", encoding="json")
+    messages = host.messages()
+    assert messages.drain() == []
+    for count in (1, 64, 65, 128, 300):
+        for number in range(count):
+            host.broadcast("topic", number)
+        assert [one.value for one in [next(messages), *messages.drain()]] == list(range(count))
+    for number in range(64):
+        host.broadcast("topic", number)
+    host.close()
+    assert len(messages.drain()) == 64
+    assert messages.drain() == []
+    messages.close()
+    assert messages.drain() == []

@@ -6,13 +6,10 @@
         node["load"] = 17  # only this node writes this key
         node.shared["flags/sale"] = "on"  # every node may write this one
         assert node["load"] == "17"
-        for member in node.members():
-            print(member.id, node.get("load", participant=member.id))
+        print(node.get_from_alive("load"))  # the load of every live member, by id
 
-Processes with the same cluster name find each other. `Node` explains how to connect machines.
 - `Node` joins a cluster, and lists each `Member`. `node.host` is a `Host`, which has more methods.
-- `SharedMap` is the type of `node.shared`, a map that every node may write.
-- `Changes`, `Messages`, `Totals`, `Live` and `LiveMembers` come from the methods with their names.
+- A node's methods return `SharedMap`, `Changes`, `Messages`, `Totals`, `Live` and `LiveMembers`.
 - `new_secret` generates a cluster's secret. `plasmid.errors` has `Error` and all other exceptions.
 - `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`. It uses
   `DurableState`, `LocalState`, `Batch`, `Answer`, `Stream` and `Exchange`.

@@ -2,9 +2,11 @@
 
 import contextlib
 import time
+from datetime import timedelta
 from typing import Generic, Self
 
 from ._change import Change, T
+from ._duration import seconds
 from ._native import Host, _News, _Watch
 from .errors import ClosedError, TimedOutError
 
@@ -73,12 +75,17 @@ class Changes(Generic[T]):
         prefix: Id | None = None,
         participant: Id | None = None,
         *,
-        timeout: float | None = None,
+        timeout: float | timedelta | None = None,
     ) -> None:
-        self._timeout = timeout
+        self._timeout = seconds("timeout", timeout)
+        self._prefix, self._participant = prefix, participant
         self._watch: _Watch[T] = _Watch(host, cursor, prefix, participant)
         self._news = _News(host)
         self.cursor = cursor
+
+    def __repr__(self) -> str:
+        selection = f"prefix={self._prefix!r}, participant={self._participant!r}"
+        return f"plasmid.Changes({selection}, timeout={self._timeout})"
 
     def __iter__(self) -> Self:
         return self

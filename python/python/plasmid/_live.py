@@ -1,12 +1,14 @@
 """Live views of the keys with a prefix."""
 
 from collections.abc import ItemsView, Iterator, KeysView, Mapping, ValuesView
+from datetime import timedelta
 from typing import Any, Generic, NamedTuple, Self, TypeVar
 
 from ._change import T
 from ._changes import Deadline, Id
+from ._duration import seconds
 from ._native import _Live
-from .errors import ClosedError
+from .errors import ClosedError, Error
 
 K = TypeVar("K")
 
@@ -25,9 +27,12 @@ class Diff(NamedTuple, Generic[K, T]):
 class Diffs(Generic[K, T]):
     """The iterator that `Live.diffs` returns, for one `for` or `async for` loop."""
 
-    def __init__(self, live: _Live, timeout: float | None = None) -> None:
+    def __init__(self, live: _Live, timeout: float | timedelta | None = None) -> None:
+        self._prefix, self._timeout = live.prefix, seconds("timeout", timeout)
         self._diffs, self._news = live.diffs()
-        self._timeout = timeout
+
+    def __repr__(self) -> str:
+        return f"plasmid.Diffs(prefix={self._prefix!r}, timeout={self._timeout})"
 
     def __iter__(self) -> Self:
         return self
@@ -75,7 +80,7 @@ class Live(Mapping[K, T]):
         """Return the entries of this moment. `dict(view)` would read them one by one."""
         return self._live.copy()
 
-    def diffs(self, timeout: float | None = None) -> Diffs[K, T]:
+    def diffs(self, timeout: float | timedelta | None = None) -> Diffs[K, T]:
         """Iterate over each `plasmid.Diff`, with `for` or `async for`, until the host is closed.
 
         The first one adds all entries. A slow reader gets one difference for all that it has
@@ -113,7 +118,11 @@ class Live(Mapping[K, T]):
         return len(self.copy())
 
     def __repr__(self) -> str:
-        return f"<plasmid.{type(self).__name__} {self.copy()!r}>"
+        try:
+            content = repr(self.copy())
+        except Error:
+            content = f"of {self._live.prefix!r}, unreadable"
+        return f"<plasmid.{type(self).__name__} {content}>"
 
 
 class LiveMembers(Live[tuple[T, T], T]):

@@ -37,12 +37,27 @@ class Messages(Generic[T]):
     `close`, or the end of a `with` block, frees the queue.
 
     With `timeout`, a step raises `TimedOutError` after that many seconds without a message. The
-    iterator stays usable.
+    iterator stays usable. To read only the messages that are already waiting, call `drain`.
     """
 
-    def __init__(self, news: _News, source: _Messages, timeout: float | None) -> None:
+    def __init__(
+        self, news: _News, source: _Messages, timeout: float | None, prefix: str | bytes = ""
+    ) -> None:
         self._news, self._source, self._timeout = news, source, timeout
+        self._prefix = prefix
         self._page: collections.deque[Message[T] | Gap[T]] = collections.deque()
+
+    def __repr__(self) -> str:
+        return f"plasmid.Messages(prefix={self._prefix!r}, timeout={self._timeout})"
+
+    def drain(self) -> list[Message[T] | Gap[T]]:
+        """Take all messages and gaps that have arrived, without waiting for more.
+
+        The list is empty if there are none, also after a close. The iterator stays usable.
+        """
+        waiting = [*self._page, *self._source.take_all()]
+        self._page.clear()
+        return waiting
 
     def close(self) -> None:
         """Stop reading. A loop that waits in another thread or task ends."""

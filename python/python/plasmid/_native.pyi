@@ -11,6 +11,7 @@ from collections.abc import (
     MutableMapping,
     ValuesView,
 )
+from datetime import timedelta
 from os import PathLike
 from types import GenericAlias, TracebackType
 from typing import Any, Generic, Literal, NoReturn, TypeAlias, TypedDict, final, overload
@@ -61,8 +62,8 @@ __all__ = [
 __version__: str
 
 def new_secret() -> str:
-    """Generate a secret for a cluster: 64 hexadecimal digits. Generate it once, and give it to all
-    hosts, for example in an environment variable.
+    """Generate a secret of 64 hexadecimal digits. Do so once, and give it to all hosts of a
+    cluster.
     """
 
 def _option_types(name: str) -> list[tuple[str, str]]:
@@ -75,11 +76,11 @@ class _Options(TypedDict, total=False):
     accept_unsealed: bool
     ordering: Literal["depth", "breadth"]
     writes_per_minute: int
-    keep_messages_ms: int
-    evict_after_ms: int
+    keep_messages_ms: int | timedelta
+    evict_after_ms: int | timedelta
     auto_compact: bool
-    tombstone_age_ms: int
-    generation_ahead_ms: int
+    tombstone_age_ms: int | timedelta
+    generation_ahead_ms: int | timedelta
     compression: bool
     pad_datagrams: bool
     digests: Literal["smallest", "plain", "sketch"]
@@ -106,12 +107,12 @@ class _NodeOptions(TypedDict, total=False):
     accept_unsealed: bool
     relaxed: bool
     ordering: Literal["depth", "breadth"]
-    keep_messages_ms: int
-    failure_timeout_ms: int | None
-    evict_after_ms: int
+    keep_messages_ms: int | timedelta
+    failure_timeout_ms: int | timedelta | None
+    evict_after_ms: int | timedelta
     auto_compact: bool
-    tombstone_age_ms: int
-    generation_ahead_ms: int
+    tombstone_age_ms: int | timedelta
+    generation_ahead_ms: int | timedelta
     compression: bool
     pad_datagrams: bool
     digests: Literal["smallest", "plain", "sketch"]
@@ -145,7 +146,8 @@ class _DeprecatedOptions(_Options, total=False):
 
 @final
 class Node(Generic[T]):
-    """A member of a cluster: it finds the other members, and shares its state with them.
+    """A member of a cluster: it finds the other members, and shares its state with them. Values are
+    strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
 
         with plasmid.Node("shop") as node:
             node["load"] = 17                  # only this node writes this key
@@ -155,22 +157,18 @@ class Node(Generic[T]):
 
     Processes with the same `cluster` name find each other on one machine. For several machines,
     list one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
+    An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only connects outwards.
 
     A new node does not have the keys of other nodes yet: `wait_ready` waits for them. At the end
     of the `with` block, or else of the program, the node sends its state to its peers and closes. A
     node without a `path` also leaves the cluster permanently.
 
-    Values are strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
-
     The node gossips in its own thread, which does not need the GIL. Problems go to the logger
     `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child, the
     node is read-only, and its statistics are zero. Start a new node there.
 
-    An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only opens outbound
-    connections. Only `from_env` reads environment variables.
-
     Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
-    `plasmid.Host`. The constructor never waits for other nodes.
+    `plasmid.Host`. The constructor never waits for other nodes, and reads no environment variables.
 
     Options, besides those of `plasmid.Host`:
 
@@ -305,7 +303,9 @@ class Node(Generic[T]):
         """Send a message to the readers of all members, as `plasmid.Host.broadcast` does."""
     def send(self, member: _Key, topic: _Key, value: _Value | T) -> None:
         """Send a message to the readers of one member, as `plasmid.Host.send` does."""
-    def messages(self, prefix: _Key | None = None, *, timeout: float | None = None) -> Messages[T]:
+    def messages(
+        self, prefix: _Key | None = None, *, timeout: float | timedelta | None = None
+    ) -> Messages[T]:
         """Return a `plasmid.Messages`: the messages from now on whose topics have a prefix."""
     def totals(self, prefix: _Key) -> Totals[T]:
         """Return the `plasmid.Totals` whose keys start with a prefix."""
@@ -313,9 +313,28 @@ class Node(Generic[T]):
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.
         """
-    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
+    def set(self, key: _Key, value: _Value | T, ttl_ms: int | timedelta | None = None) -> int:
         """Set a key of this node, and return the version of this change, as `plasmid.Host.set`
         does.
+        """
+    def delete(self, key: _Key) -> int:
+        """Delete a key of this node, and return the version, as `plasmid.Host.delete` does."""
+    def update(
+        self,
+        other: SupportsKeysAndGetItem[Any, _Value | T] | Iterable[tuple[_Key, _Value | T]] = (),
+        /,
+        **more: _Value | T,
+    ) -> None:
+        """Set several keys of this node at once, as `plasmid.Host.update` does."""
+    @overload
+    def pop(self, key: _Key) -> T:
+        """Delete a key of this node, and return its value, as `plasmid.Host.pop` does."""
+    @overload
+    def pop(self, key: _Key, default: T) -> T: ...
+    @overload
+    def pop(self, key: _Key, default: _D) -> T | _D: ...
+    def batch(self) -> Batch:
+        """Collect changes in a `with` block, and write them at once, as `plasmid.Host.batch` does.
         """
     def get_from_all(self, key: _Key) -> dict[T, T]:
         """Return a `dict` from id to the value of `key`, also for failed and stopped members."""
@@ -327,44 +346,40 @@ class Node(Generic[T]):
         prefix: _Key | None = None,
         participant: _Key | None = None,
         *,
-        timeout: float | None = None,
+        timeout: float | timedelta | None = None,
     ) -> Changes[T]:
-        """Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts
-        with the current state, and ends when the node is closed. It also reports members that
-        join, leave, fail or recover, so check `change.kind`. `prefix` filters by key, and
-        `participant` by node. `help(plasmid.Changes)` explains `timeout` and `cursor`, which
-        must not be text.
+        """Iterate over the current state and then the changes of all nodes, until this one is
+        closed. Members that join, leave, fail or recover are changes too, so check
+        `change.kind`. `prefix` filters by key, and `participant` by node.
+        `help(plasmid.Changes)` explains the rest.
         """
     def members(self) -> list[Member[T]]:
-        """Return a `plasmid.Member` for each member that has not left or been evicted, including
-        this node. Its state is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
+        """Return a `plasmid.Member` for this node, and for each that has not left or been evicted.
         """
     def join(self, *addresses: str) -> None:
-        """Add seeds, in the format of the argument `seeds`, without waiting for a connection.
-        Raises `AddressError`, and adds none, if any address is invalid.
+        """Add `seeds` without waiting. If one is invalid, this adds none and raises `AddressError`.
         """
-    def wait_ready(self, timeout: float | None = None) -> bool:
-        """Wait until this node has the state of its cluster, and return True. Return False as soon
-        as it is clear that nobody has any, as for the first node. In asyncio, use
-        `plasmid.aio.wait_ready`. After `timeout` seconds (None: never), this raises
-        `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
+    def wait_ready(self, timeout: float | timedelta | None = None) -> bool:
+        """Wait until this node has the state of its cluster, and return True. Return False if
+        nobody has any, as for the first node. After `timeout` seconds (None: never), a
+        `TimedOutError` names what is missing, such as a silent seed. In asyncio, use
+        `plasmid.aio.wait_ready`.
         """
-    def wait_joined(self, timeout: float | None = None) -> None:
-        """Wait until this node has received the full state of one other node. Most programs need
-        `wait_ready` instead, which has the same `timeout` and the same error.
+    def wait_joined(self, timeout: float | timedelta | None = None) -> None:
+        """Like `wait_ready`, which most programs need, but wait for the full state of one other
+        node.
         """
     def wait_seen(
         self,
         version: int | None = None,
         peers: int | Literal["all"] | None = None,
-        timeout: float | None = None,
+        timeout: float | timedelta | None = None,
         *,
         machines: int = 0,
     ) -> None:
-        """Wait until other nodes have received this node's state, so that it survives this process.
-        The arguments are those of `plasmid.Host.wait_seen`.
+        """Wait until other nodes have received this node's state, as `plasmid.Host.wait_seen` does.
         """
-    def leave(self, timeout: float) -> None:
+    def leave(self, timeout: float | timedelta) -> None:
         """Leave the cluster, and close the node. A node that later opens the same file rejoins with
         an empty map. Raises `TimedOutError` unless three other nodes (or all, if there are
         fewer) confirm the departure within `timeout` seconds. The node is closed in either case.
@@ -375,15 +390,16 @@ class Node(Generic[T]):
         if a large state delays shared writes. A closed node is read-only. A second call does
         nothing.
         """
-    def stats(self) -> dict[str, int]:
-        """Return the numbers for monitoring by name, such as `members_alive`, `shared_keys` and
-        `bytes_in`. All languages use the same names, and later versions can add some.
+    def counters(self) -> dict[str, int]:
+        """Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add
+        some.
         """
+    def stats(self) -> dict[str, int]:
+        """Another name for `counters`."""
     def metrics(self) -> str:
-        """Return the numbers of `stats` as text for Prometheus (`text/plain; version=0.0.4`)."""
+        """Return the numbers of `counters` as text for Prometheus (`text/plain; version=0.0.4`)."""
     def report(self) -> dict[str, Any]:
-        """Return a diagnostic report as a JSON-serialisable `dict`: addresses, metrics, members,
-        problems and recent events.
+        """Return the addresses, metrics, members, problems and recent events, as a `dict` for JSON.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...
@@ -492,6 +508,9 @@ class Host(Generic[T]):
 
     Every host can write the map `shared`, which belongs to no participant:
     `host.shared["flag"] = "on"`. The newest write wins at every host.
+
+    Every duration that you pass can be a `datetime.timedelta`. A plain number is in milliseconds if
+    the name of the argument ends in `_ms`, and otherwise in seconds.
 
     A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
     is a `StoreError`.
@@ -799,7 +818,7 @@ class Host(Generic[T]):
     @property
     def encoding(self) -> Literal["utf8", "bytes", "json"]:
         """The types that the host returns: `"utf8"`, `"bytes"` or `"json"`."""
-    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
+    def set(self, key: _Key, value: _Value | T, ttl_ms: int | timedelta | None = None) -> int:
         """Set a key of the host's own map, and return the version of this change. Versions start at
         1 and increase by 1, even if the key already has this value.
 
@@ -826,6 +845,28 @@ class Host(Generic[T]):
 
         Raises the errors of `set`.
         """
+    def update(
+        self,
+        other: SupportsKeysAndGetItem[Any, _Value | T] | Iterable[tuple[_Key, _Value | T]] = (),
+        /,
+        **more: _Value | T,
+    ) -> None:
+        """Set several own keys, from the arguments of `dict.update`. They are written as one
+        `batch`, so readers on every host see either all of them or none.
+
+        Raises the errors of `set`. The limit `message_bytes` applies to all keys together.
+        """
+    @overload
+    def pop(self, key: _Key) -> T:
+        """Delete an own key, and return the value that it had. If it had none, return `default`, or
+        raise `KeyError` if there is no `default`.
+
+        If several threads pop a key, only one gets its value. Raises the errors of `set`.
+        """
+    @overload
+    def pop(self, key: _Key, default: T) -> T: ...
+    @overload
+    def pop(self, key: _Key, default: _D) -> T | _D: ...
     def batch(self) -> Batch:
         """Create a batch: several changes with a single version. Readers on every host see either
         all of them or none:
@@ -857,7 +898,8 @@ class Host(Generic[T]):
     def compact(self, up_to: int | None = None) -> int:
         """Remove the host's own tombstones and replaced values up to the version `up_to` (by
         default, all of them). Peers then do the same in their copies. Returns the new
-        `gc_version`. A compaction that removes something gets a version, like any other change.
+        `compacted_version`. A compaction that removes something gets a version, like any other
+        change.
 
         A batch is kept whole while any of its values is still current, so compaction can stop
         before `up_to`. Without `up_to`, the host avoids this by first rewriting those values.
@@ -931,7 +973,9 @@ class Host(Generic[T]):
 
         Raises `UnknownParticipantError` if the host knows no such member.
         """
-    def messages(self, prefix: _Key | None = None, *, timeout: float | None = None) -> Messages[T]:
+    def messages(
+        self, prefix: _Key | None = None, *, timeout: float | timedelta | None = None
+    ) -> Messages[T]:
         """Return a `plasmid.Messages`: an iterator over the messages that are sent after this call,
         and whose topics have a prefix.
         """
@@ -964,8 +1008,10 @@ class Host(Generic[T]):
         """Return `"alive"`, `"suspect"`, `"failed"` or `"stopped"`, or None if the participant is
         not present. The state comes from the host's node or gossiper, or from `mark`.
         """
-    def status(self, participant: _Key) -> _Status | None:
+    def presence(self, participant: _Key) -> _Status | None:
         """Return `"present"`, `"left"` or `"evicted"`, or None if the participant is unknown."""
+    def status(self, participant: _Key) -> _Status | None:
+        """Another name for `presence`."""
     def keys(self, participant: _Key | None = None) -> list[T]:
         """Return the sorted keys of `participant` (by default, this host)."""
     def values(self, participant: _Key | None = None) -> list[T]:
@@ -986,11 +1032,16 @@ class Host(Generic[T]):
         participant is unknown.
         """
     @overload
-    def gc_version(self, participant: None = None) -> int:
+    def compacted_version(self, participant: None = None) -> int:
         """Return the version up to which the map of `participant` (by default, this host) is
         compacted, or None if the participant is unknown. The map has no replaced values and no
         tombstones up to that version.
         """
+    @overload
+    def compacted_version(self, participant: _Key) -> int | None: ...
+    @overload
+    def gc_version(self, participant: None = None) -> int:
+        """Another name for `compacted_version`."""
     @overload
     def gc_version(self, participant: _Key) -> int | None: ...
     def generation_of(self, participant: _Key) -> int | None:
@@ -1022,7 +1073,7 @@ class Host(Generic[T]):
         self,
         version: int | None = None,
         peers: int | Literal["all"] | None = None,
-        timeout: float | None = None,
+        timeout: float | timedelta | None = None,
         *,
         machines: int = 0,
     ) -> None:
@@ -1241,7 +1292,7 @@ class SharedMap(MutableMapping[T, T]):
         """A description of the last refusal that `refusals` counts, with advice on how to fix it.
         None if there was no refusal.
         """
-    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
+    def set(self, key: _Key, value: _Value | T, ttl_ms: int | timedelta | None = None) -> int:
         """Set a key. Returns the version of this write.
 
         With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
@@ -1409,6 +1460,8 @@ class Gossiper(Generic[T]):
     - `evict_after_ms`: stands in for the host's option, if the host has none. 0 evicts nobody. The
       default is 360 failure timeouts, and at least an hour.
 
+    Each time is a number of milliseconds, or a `timedelta`.
+
     Raises `LimitError` if an address or a time is out of range, `BudgetError` as `Host.initiate`
     does, and `ValueError` for the host of a node.
     """
@@ -1420,10 +1473,10 @@ class Gossiper(Generic[T]):
         *,
         seeds: Iterable[_Key] = (),
         budget: int = 1200,
-        interval_ms: int = 1000,
+        interval_ms: int | timedelta = 1000,
         bytes_per_second: int = 0,
-        failure_timeout_ms: int | None = None,
-        evict_after_ms: int | None = None,
+        failure_timeout_ms: int | timedelta | None = None,
+        evict_after_ms: int | timedelta | None = None,
     ) -> Gossiper[T]: ...
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def add_seed(self, address: _Key) -> None:
@@ -1529,7 +1582,7 @@ class Totals(Generic[T]):
     that must never be lost belongs in a database.
     """
 
-    def add(self, name: _Key, amount: int, ttl_ms: int) -> int:
+    def add(self, name: _Key, amount: int, ttl_ms: int | timedelta) -> int:
         """Add `amount` to a total, and return the total that this host knows. This never waits for
         a peer. The total ends `ttl_ms` after its first add, and the `ttl_ms` of later adds is
         unused.
@@ -1556,7 +1609,7 @@ class Totals(Generic[T]):
 class _News:
     def wake(self) -> None: ...
     def __new__(cls, host: Host[Any]) -> _News: ...
-    def wait(self, timeout: float | None = None) -> bool: ...
+    def wait(self, timeout: float | timedelta | None = None) -> bool: ...
     if sys.platform == "win32":
         def post_when_signalled(self, ticket: int) -> None: ...
         @staticmethod
@@ -1585,6 +1638,8 @@ class _Watch(Generic[T]):
 
 @final
 class _Live:
+    @property
+    def prefix(self) -> str | bytes: ...
     def find(self, id: _Key, key: _Key) -> list[Any]: ...
     def copy(self) -> dict[Any, Any]: ...
     def owners(self, key: _Key, count: int) -> list[Any]: ...
@@ -1597,4 +1652,5 @@ class _Diffs:
 @final
 class _Messages:
     def take(self) -> list[Any]: ...
+    def take_all(self) -> list[Any]: ...
     def close(self) -> None: ...

@@ -12,6 +12,7 @@ import logging
 import threading
 import uuid
 import weakref
+from datetime import timedelta
 from types import FrameType
 from typing import Any, cast
 
@@ -21,6 +22,7 @@ from channels.layers import BaseChannelLayer  # type: ignore[import-untyped]
 
 from ._adapters.channel_queues import Queues
 from ._adapters.node import MAX_WAIT, AdapterNode
+from ._duration import seconds
 from ._messages import Messages
 from ._native import Node
 
@@ -79,18 +81,21 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
     def __init__(
         self,
         cluster: str = "channels",
-        expiry: float = 60,
-        group_expiry: float = 86400,
+        expiry: float | timedelta = 60,
+        group_expiry: float | timedelta = 86400,
         capacity: int = 65536,
         channel_capacity: dict[str, int] | None = None,
         **options: Any,
     ) -> None:
-        super().__init__(expiry=expiry, capacity=capacity)
+        super().__init__(expiry=seconds("expiry", expiry), capacity=capacity)
         self.channel_capacity = self.compile_capacities(channel_capacity or {})
-        self.group_expiry = group_expiry
+        self.group_expiry = seconds("group_expiry", group_expiry)
         attach = functools.partial(_Worker, cast("ChannelLayer", weakref.proxy(self)))
         # A job that sends and ends before it has found its cluster would lose the message.
         self._node = AdapterNode(cluster, options, attach, patience=MAX_WAIT)
+
+    def __repr__(self) -> str:
+        return f"plasmid.channels.ChannelLayer({self._node!r})"
 
     async def new_channel(self, prefix: str = "specific") -> str:
         queues = (await self._node.view_async()).queues

@@ -60,6 +60,9 @@ class PlasmidStorage(Storage, _SlidingWindow):
         self._node = AdapterNode(cluster, options, Counts, _PATIENCE)
         self._node.start()
 
+    def __repr__(self) -> str:
+        return f"plasmid.limits.PlasmidStorage({self._node!r})"
+
     def close(self) -> None:
         """Close the node of this process, which hands its counts over. An ordinary exit does so."""
         self._node.close()
@@ -127,6 +130,9 @@ class AsyncPlasmidStorage(async_base.Storage, _AsyncSlidingWindow):
     ) -> None:
         super().__init__(uri, wrap_exceptions=wrap_exceptions)
         self._storage = PlasmidStorage(uri, **options)
+
+    def __repr__(self) -> str:
+        return f"plasmid.limits.AsyncPlasmidStorage({self._storage._node!r})"
 
     async def _started(self) -> PlasmidStorage:
         await self._storage._node.view_async()

@@ -8,6 +8,7 @@ import contextlib
 import json
 import threading
 from collections.abc import Mapping, Sequence
+from datetime import timedelta
 from typing import Any
 
 from openfeature.evaluation_context import EvaluationContext
@@ -16,6 +17,7 @@ from openfeature.exception import ErrorCode, ProviderNotReadyError
 from openfeature.flag_evaluation import FlagResolutionDetails, Reason
 from openfeature.provider import AbstractProvider, Metadata
 
+from ._duration import seconds
 from ._native import Host, Node
 from .errors import ClosedError, TimedOutError
 
@@ -39,14 +41,21 @@ class Provider(AbstractProvider):
     """
 
     def __init__(
-        self, node: Node[Any] | Host[Any], prefix: str = "flags/", *, timeout: float = 20
+        self,
+        node: Node[Any] | Host[Any],
+        prefix: str = "flags/",
+        *,
+        timeout: float | timedelta = 20,
     ) -> None:
         super().__init__()
-        self._node, self._prefix, self._timeout = node, prefix, timeout
+        self._node, self._prefix, self._timeout = node, prefix, seconds("timeout", timeout)
         self._flags = node.shared.live(prefix)
         self._is_decoded = (node.host if isinstance(node, Node) else node).encoding == "json"
         self._was_ready = self._is_stale = False
         self._is_over = threading.Event()
+
+    def __repr__(self) -> str:
+        return f"plasmid.openfeature.Provider({self._node!r}, prefix={self._prefix!r})"
 
     def initialize(self, evaluation_context: EvaluationContext) -> None:
         self._is_over = is_over = threading.Event()

@@ -53,6 +53,11 @@ class AdapterNode(Generic[_View]):
         # The extension closes nodes at the exit, after the exit handlers that may need them.
         weakref.finalize(self, _close, self._running).atexit = False
 
+    def __repr__(self) -> str:
+        # This starts no node, and leaves out the options, which can hold secrets.
+        running = self._running.get(os.getpid())
+        return repr(running.node) if running else "not running"
+
     def start(self) -> _Running[_View]:
         """Start the node of this process, unless it runs. This does not wait for the cluster."""
         pid = os.getpid()

@@ -3,10 +3,12 @@
 import asyncio
 from collections.abc import Awaitable, Coroutine
 from copy import copy
+from datetime import timedelta
 from typing import Any, Literal, TypeVar
 from weakref import WeakKeyDictionary
 
 from plasmid import Exchange, Host, Stream
+from plasmid._duration import seconds
 from plasmid._native import _News
 from plasmid._sys import wait_for_either
 
@@ -37,6 +39,10 @@ class Traffic:
     def __init__(self) -> None:
         self.bytes_in = 0
         self.bytes_out = 0
+
+    def __repr__(self) -> str:
+        counters = f"bytes_in={self.bytes_in}, bytes_out={self.bytes_out}"
+        return f"plasmid.aio.{type(self).__name__}({counters})"
 
 
 async def pull(
@@ -79,8 +85,8 @@ async def sync(
     writer: asyncio.StreamWriter,
     *,
     mode: Literal["pull", "push-pull"] = "push-pull",
-    interval: float = 1.0,
-    round_timeout: float | None = None,
+    interval: float | timedelta = 1.0,
+    round_timeout: float | timedelta | None = None,
     traffic: Traffic | None = None,
 ) -> None:
     """Keep the host and its peer in sync, as the initiator, until the peer closes the connection.
@@ -94,6 +100,8 @@ async def sync(
     `pull` has used the connection. Raises `ConnectionError` if the peer closes the connection
     during the first round, and the errors of `serve`. The connection cannot be reused afterwards.
     """
+    interval = seconds("interval", interval)
+    round_timeout = seconds("round_timeout", round_timeout)
     if not interval > 0:
         raise ValueError(f"interval must be positive, not {interval}")
     if round_timeout is not None and not round_timeout > interval:
@@ -117,7 +125,7 @@ async def serve(
     reader: asyncio.StreamReader,
     writer: asyncio.StreamWriter,
     *,
-    round_timeout: float | None = None,
+    round_timeout: float | timedelta | None = None,
     traffic: Traffic | None = None,
     push: bool = False,
     read_only: bool = False,
@@ -138,6 +146,7 @@ async def serve(
     host keeps the updates of all complete messages.
     """
     traffic = traffic or Traffic()
+    round_timeout = seconds("round_timeout", round_timeout)
     exchange = host.exchange(one_round=False, push=push, read_only=read_only)
     if push:
         has_output = asyncio.Event()

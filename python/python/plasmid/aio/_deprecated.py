@@ -7,6 +7,7 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
+from datetime import timedelta
 from functools import partial
 from ssl import SSLContext
 from typing import Any, Generic, Literal, Self
@@ -16,6 +17,7 @@ from plasmid import Host
 from plasmid._change import Change, T
 from plasmid._changes import Id
 from plasmid._deprecated import as_bytes, cursor_error, deprecated
+from plasmid._duration import seconds
 
 from ._connection import Traffic, pull, serve
 
@@ -99,7 +101,7 @@ class _Driver(Traffic, ABC, Generic[T]):
         host: Host[T],
         bind: Address | None,
         peers: Iterable[Address],
-        interval: float,
+        interval: float | timedelta,
         clock: Callable[[], int] | None,
         rng: random.Random | None,
     ) -> None:
@@ -107,6 +109,8 @@ class _Driver(Traffic, ABC, Generic[T]):
             raise TypeError(f"host is {host!r}, not a plasmid.Host")
         if clock is not None and not callable(clock):
             raise TypeError(f"clock is {clock!r}, not a function that returns milliseconds")
+        if isinstance(interval, timedelta):
+            interval = seconds("interval", interval)
         _check_positive(interval=interval)
         self.host: Host[T] = host
         self.peers = [_address("a peer", peer) for peer in peers]
@@ -172,7 +176,7 @@ class _Driver(Traffic, ABC, Generic[T]):
         self,
         version: int | None = None,
         peers: Iterable[Id] | int | None = None,
-        timeout: float | None = None,  # noqa: ASYNC109
+        timeout: float | timedelta | None = None,  # noqa: ASYNC109
     ) -> None:
         """Wait until peers have acknowledged the host's own map up to `version` (by default, all).
 
@@ -208,7 +212,7 @@ class _Driver(Traffic, ABC, Generic[T]):
             return f"{min(awaited)!r} {others}" if awaited else None
 
         with suppress(TimeoutError):
-            async with asyncio.timeout(timeout):
+            async with asyncio.timeout(seconds("timeout", timeout)):
                 while missing():
                     if not await self._news():
                         raise RuntimeError("the block was left, so the host gossips no more")
@@ -296,9 +300,9 @@ class Gossip(_Driver[T]):
         *,
         bind: Address | None = ("127.0.0.1", 0),
         peers: Iterable[Address] = (),
-        interval: float = 0.2,
+        interval: float | timedelta = 0.2,
         mode: Literal["pull", "push-pull"] = "push-pull",
-        timeout: float = 10.0,
+        timeout: float | timedelta = 10.0,
         connections: int = 64,
         server_ssl: SSLContext | None = None,
         client_ssl: SSLContext | None = None,
@@ -307,6 +311,8 @@ class Gossip(_Driver[T]):
         rng: random.Random | None = None,
     ) -> None:
         _Driver.__init__(self, host, bind, peers, interval, clock, rng)
+        if isinstance(timeout, timedelta):
+            timeout = seconds("timeout", timeout)
         _check_positive(timeout=timeout, connections=connections)
         # Let the host check the mode now, and not in every round.
         host.create_stream(mode=mode)
@@ -386,7 +392,7 @@ class DatagramGossip(_Driver[T]):
         *,
         bind: Address = ("127.0.0.1", 0),
         peers: Iterable[Address] = (),
-        interval: float = 0.2,
+        interval: float | timedelta = 0.2,
         mtu: int = 1200,
         clock: Callable[[], int] | None = _system_clock_ms,
         rng: random.Random | None = None,

@@ -2,19 +2,24 @@
 
 import asyncio
 import contextlib
+from datetime import timedelta
 from typing import Any
 
 from .._changes import readable
+from .._duration import seconds
 from .._native import Node, _News
 from ..errors import TimedOutError
 
 
 # The timeout is an argument, because its error says what the node is waiting for.
-async def wait_ready(node: Node[Any], timeout: float | None = None) -> bool:  # noqa: ASYNC109
+async def wait_ready(
+    node: Node[Any],
+    timeout: float | timedelta | None = None,  # noqa: ASYNC109
+) -> bool:
     """Like `plasmid.Node.wait_ready`, but let other tasks run meanwhile."""
     news = _News(node.host)
     with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(timeout):
+        async with asyncio.timeout(seconds("timeout", timeout)):
             while True:
                 news.wait(0)
                 with contextlib.suppress(TimedOutError):

@@ -2,9 +2,11 @@
 
 import asyncio
 import contextlib
+from datetime import timedelta
 from typing import Any, Literal
 
 from .._changes import readable
+from .._duration import seconds
 from .._native import Host, Node, _News, _Receipt
 
 
@@ -13,7 +15,7 @@ async def wait_seen(
     node: Node[Any] | Host[Any],
     version: int | None = None,
     peers: int | Literal["all"] | None = None,
-    timeout: float | None = None,  # noqa: ASYNC109
+    timeout: float | timedelta | None = None,  # noqa: ASYNC109
     *,
     machines: int = 0,
 ) -> None:
@@ -22,7 +24,7 @@ async def wait_seen(
     news, receipt = _News(host), _Receipt(host, version, peers, machines)
     try:
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(timeout):
+            async with asyncio.timeout(seconds("timeout", timeout)):
                 while not receipt.is_seen(False):
                     await readable(news)
                     news.wait(0)

@@ -1,0 +1,69 @@
+"""Hosts and nodes have the same methods for their own keys."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from common import run_concurrently
+
+import plasmid
+
+Owner = plasmid.Host[Any] | plasmid.Node[Any]
+
+
+@pytest.fixture(params=[plasmid.Host, plasmid.Node])
+def owner(request: pytest.FixtureRequest, cluster: str) -> Iterator[Owner]:
+    with request.param(cluster, encoding="json") as owner:
+        yield owner
+
+
+def test_update_writes_all_keys_or_none(owner: Owner) -> None:
+    host = owner.host if isinstance(owner, plasmid.Node) else owner
+    owner.update({"a": 1}, b=[2])
+    assert host.history("a")[0][0] == host.history("b")[0][0]
+    owner.update([("c", None)])
+    owner.update()
+    with pytest.raises(plasmid.LimitError):
+        owner.update({"a": 2, "k" * 2000: 2})
+    with pytest.raises(TypeError):
+        owner.update(a=2, b=object())
+    assert host.items() == [("a", 1), ("b", [2]), ("c", None)]
+
+
+def test_pop_works_as_for_a_dict(owner: Owner) -> None:
+    owner.update(a=1, b=None)
+    assert (owner.pop("a"), owner.pop("b", 2)) == (1, None)
+    assert (owner.pop("a", None), owner.pop("b", 2)) == (None, 2)
+    with pytest.raises(KeyError, match="a"):
+        owner.pop("a")
+
+
+def test_batch_and_delete_return_versions(owner: Owner) -> None:
+    with owner.batch() as batch:
+        batch.set("a", 1)
+    assert owner["a"] == 1
+    assert owner.delete("a") > batch.version
+    assert "a" not in owner
+
+
+def test_pop_keeps_a_value_that_it_cannot_decode() -> None:
+    writer = plasmid.Host("a")
+    writer["k"] = "{"
+    host = plasmid.Host.restore(writer.snapshot(), encoding="json")
+    with pytest.raises(plasmid.DecodeError):
+        host.pop("k")
+    assert "k" in host
+
+
+def test_pop_returns_what_it_deletes_while_writes_wait_for_the_disk(tmp_path: Path) -> None:
+    popped: list[str | None] = []
+
+    def work() -> None:
+        for key in range(20):
+            host[key] = "v"
+            popped.append(host.pop(key, None))
+
+    with plasmid.Host("a", state=plasmid.DurableState(tmp_path / "a"), auto_compact=False) as host:
+        run_concurrently(*[work] * 4)
+        assert popped.count("v") == sum(value is None for _, _, value in host.updates())
