@@ -168,7 +168,7 @@ impl Node {
         self.host.get().pop(py, key, default)
     }
 
-    /// Collect changes in a `with` block, and write them at once, as `plasmid.Host.batch` does.
+    /// Collect changes in a `with` block, and write them at once: see `plasmid.Host.batch`.
     fn batch(&self) -> Result<Batch, CallError> {
         self.host.get().batch()
     }
@@ -206,7 +206,7 @@ impl Node {
         class.call((&self.host, cursor, prefix, participant), Some(&options))
     }
 
-    /// Return a `plasmid.Member` for this node, and for each that has not left or been evicted.
+    /// Return a `plasmid.Member` for this node, and each that has not left or been evicted.
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let host = &self.host.get().host;
@@ -224,7 +224,7 @@ impl Node {
         members.into_iter().map(member).collect()
     }
 
-    /// Add `seeds` without waiting. If one is invalid, this adds none and raises `AddressError`.
+    /// Add `seeds` without waiting. If one is invalid, add none and raise `AddressError`.
     #[pyo3(signature = (*addresses))]
     fn join(&self, py: Python<'_>, addresses: &Bound<'_, PyTuple>) -> PyResult<()> {
         let StringList(addresses) = addresses.extract()?;
@@ -245,7 +245,7 @@ impl Node {
         wait_for(py, self.node.host(), timeout, |timeout| self.node.wait_joined(timeout))
     }
 
-    /// Wait until other nodes have received this node's state, as `plasmid.Host.wait_seen` does.
+    /// Wait until other nodes have this node's state, as `plasmid.Host.wait_seen` does.
     #[pyo3(signature = (version=None, peers=None, timeout=None, *, machines=Unsigned(0)))]
     #[pyo3(text_signature = "($self, version=None, peers=None, timeout=None, *, machines=0)")]
     fn wait_seen(
@@ -289,7 +289,7 @@ impl Node {
         py.detach(|| catch_panic(|| Ok(self.node.metrics())))
     }
 
-    /// Return the addresses, metrics, members, problems and recent events, as a `dict` for JSON.
+    /// Return addresses, metrics, members, problems and recent events, as a `dict` for JSON.
     fn report<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
         let report = py.detach(|| catch_panic(|| Ok(self.node.report()?)))?;
         py.import("json")?.call_method1("loads", (report,))

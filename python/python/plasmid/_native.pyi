@@ -334,8 +334,7 @@ class Node(Generic[T]):
     @overload
     def pop(self, key: _Key, default: _D) -> T | _D: ...
     def batch(self) -> Batch:
-        """Collect changes in a `with` block, and write them at once, as `plasmid.Host.batch` does.
-        """
+        """Collect changes in a `with` block, and write them at once: see `plasmid.Host.batch`."""
     def get_from_all(self, key: _Key) -> dict[T, T]:
         """Return a `dict` from id to the value of `key`, also for failed and stopped members."""
     def get_from_alive(self, key: _Key) -> dict[T, T]:
@@ -354,11 +353,9 @@ class Node(Generic[T]):
         `help(plasmid.Changes)` explains the rest.
         """
     def members(self) -> list[Member[T]]:
-        """Return a `plasmid.Member` for this node, and for each that has not left or been evicted.
-        """
+        """Return a `plasmid.Member` for this node, and each that has not left or been evicted."""
     def join(self, *addresses: str) -> None:
-        """Add `seeds` without waiting. If one is invalid, this adds none and raises `AddressError`.
-        """
+        """Add `seeds` without waiting. If one is invalid, add none and raise `AddressError`."""
     def wait_ready(self, timeout: float | timedelta | None = None) -> bool:
         """Wait until this node has the state of its cluster, and return True. Return False if
         nobody has any, as for the first node. After `timeout` seconds (None: never), a
@@ -377,8 +374,7 @@ class Node(Generic[T]):
         *,
         machines: int = 0,
     ) -> None:
-        """Wait until other nodes have received this node's state, as `plasmid.Host.wait_seen` does.
-        """
+        """Wait until other nodes have this node's state, as `plasmid.Host.wait_seen` does."""
     def leave(self, timeout: float | timedelta) -> None:
         """Leave the cluster, and close the node. A node that later opens the same file rejoins with
         an empty map. Raises `TimedOutError` unless three other nodes (or all, if there are
@@ -399,8 +395,7 @@ class Node(Generic[T]):
     def metrics(self) -> str:
         """Return the numbers of `counters` as text for Prometheus (`text/plain; version=0.0.4`)."""
     def report(self) -> dict[str, Any]:
-        """Return the addresses, metrics, members, problems and recent events, as a `dict` for JSON.
-        """
+        """Return addresses, metrics, members, problems and recent events, as a `dict` for JSON."""
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...
     def __setitem__(self, key: _Key, value: _Value | T, /) -> None: ...
