@@ -282,6 +282,10 @@ plasmid_status plasmid_shared_get(const plasmid_host *host,
                                   char *out,
                                   size_t out_cap,
                                   size_t *out_len);
+plasmid_status plasmid_shared_ttl(const plasmid_host *host,
+                                  const char *key,
+                                  size_t key_len,
+                                  uint64_t *ttl_ms);
 plasmid_status plasmid_shared_entries(const plasmid_host *host,
                                       plasmid_entries **entries);
 plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
@@ -418,6 +422,10 @@ plasmid_status plasmid_total_get(const plasmid_host *host,
                                  size_t name_len,
                                  int64_t *total,
                                  uint64_t *ttl_ms);
+plasmid_status plasmid_total_names(const plasmid_host *host,
+                                   const char *prefix,
+                                   size_t prefix_len,
+                                   plasmid_items **items);
 plasmid_status plasmid_total_clear(plasmid_host *host,
                                    const char *prefix,
                                    size_t prefix_len,
@@ -593,6 +601,18 @@ plasmid_status plasmid_node_members(const plasmid_node *node,
                                     plasmid_members **members);
 plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
 void plasmid_members_free(plasmid_members *members);
+plasmid_status plasmid_node_machine_of(const plasmid_node *node,
+                                       const char *id,
+                                       size_t id_len,
+                                       char *out,
+                                       size_t out_cap,
+                                       size_t *out_len);
+plasmid_status plasmid_node_zone_of(const plasmid_node *node,
+                                    const char *id,
+                                    size_t id_len,
+                                    char *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
 plasmid_status plasmid_node_event(const plasmid_node *node,
                                   uint64_t after,
                                   uint64_t timeout_ms,

@@ -199,3 +199,16 @@ func TestAContextEndsEveryWait(t *testing.T) {
 	cancel()
 	equal(t, waiting(), context.Canceled)
 }
+
+func TestASharedKeyTellsItsRemainingTTL(t *testing.T) {
+	host, now := newHost(t, "a"), time.Now()
+	shared := host.Shared()
+	succeeds(t, host.Tick(now))
+	must(shared.SetTTL("sale", []byte("on"), time.Minute))
+	succeeds(t, host.Tick(now.Add(time.Second)))
+	equal(t, first(shared.TTL("sale")), 59*time.Second)
+	equal(t, second(shared.TTL("sale")), true)
+	must(shared.Set("sale", []byte("on")))
+	equal(t, second(shared.TTL("sale")), false)
+	equal(t, second(shared.TTL("unknown")), false)
+}

@@ -72,6 +72,9 @@ func (n *Node) Stats() map[string]uint64 {
 	return stats
 }
 
+// Counters is the same as [Node.Stats], under the name that all languages have.
+func (n *Node) Counters() map[string]uint64 { return n.Stats() }
+
 func (n *Node) text(function func(*C.plasmid_node, **C.plasmid_bytes) status) (string, error) {
 	defer runtime.KeepAlive(n.Host)
 	return n.node.text(function)
@@ -80,15 +83,39 @@ func (n *Node) text(function func(*C.plasmid_node, **C.plasmid_bytes) status) (s
 // Address returns the address at which the node accepts connections. It is empty if the node does
 // not listen, is closed, or listens on all interfaces and has had no connection yet.
 func (n *Node) Address() string {
-	address := make([]byte, 128)
-	var length C.size_t
-	err := n.call(func(node *C.plasmid_node) status {
-		return C.plasmid_node_address(node, data(address), size(address), &length)
+	return n.shortText(func(node *C.plasmid_node, out []byte, length *C.size_t) status {
+		return C.plasmid_node_address(node, data(out), size(out), length)
 	})
-	if !isOpen(err) {
+}
+
+// A Place says where a member runs.
+type Place struct {
+	Machine string // the same for all nodes of one machine, but a reboot can change it
+	Zone    string // the member's [Options.Zone]
+}
+
+// Place returns the machine and the zone of the member with this id. Both are empty if the member
+// is unknown, or the node is closed.
+func (n *Node) Place(id string) Place {
+	return Place{
+		Machine: n.shortText(func(node *C.plasmid_node, out []byte, length *C.size_t) status {
+			return C.plasmid_node_machine_of(
+				node, chars(id), size(id), data(out), size(out), length)
+		}),
+		Zone: n.shortText(func(node *C.plasmid_node, out []byte, length *C.size_t) status {
+			return C.plasmid_node_zone_of(node, chars(id), size(id), data(out), size(out), length)
+		}),
+	}
+}
+
+// shortText returns what read copies to a small buffer, or "" if there is nothing to read.
+func (n *Node) shortText(read func(*C.plasmid_node, []byte, *C.size_t) status) string {
+	out := make([]byte, 128)
+	var length C.size_t
+	if !isOpen(n.call(func(node *C.plasmid_node) status { return read(node, out, &length) })) {
 		return ""
 	}
-	return string(address[:length])
+	return string(out[:length])
 }
 
 // Problems returns what is wrong now, such as a seed that fails or a file that cannot be written.

@@ -29,7 +29,7 @@ func stateOf(node *plasmid.Node, id string) plasmid.State {
 func TestNodesFormACluster(t *testing.T) {
 	cluster, secrets, ctx := newCluster(), []string{must(plasmid.NewSecret())}, patient(t)
 	a := newNode(t, plasmid.Options{
-		Cluster: cluster, ID: "a", Secrets: secrets, Listen: "127.0.0.1",
+		Cluster: cluster, ID: "a", Secrets: secrets, Listen: "127.0.0.1", Zone: "west",
 	})
 	equal(t, must(a.WaitReady(ctx)), false)
 	must(a.Shared().Set("sale", []byte("on")))
@@ -50,6 +50,10 @@ func TestNodesFormACluster(t *testing.T) {
 		{ID: "b", State: plasmid.StateAlive},
 	})
 	equal(t, a.Stats()["members_alive"], 2)
+	equal(t, a.Counters()["members_alive"], 2)
+	equal(t, len(a.Place("a").Machine), 12)
+	equal(t, b.Place("a"), plasmid.Place{Machine: a.Place("a").Machine, Zone: "west"})
+	equal(t, b.Place("nobody"), plasmid.Place{})
 	equal(t, strings.Contains(must(a.Metrics()), "# TYPE plasmid_"), true)
 	var report struct{ ID string }
 	succeeds(t, json.Unmarshal([]byte(must(a.Report())), &report))

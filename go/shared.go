@@ -4,6 +4,7 @@ package plasmid
 import "C"
 
 import (
+	"math"
 	"runtime"
 	"time"
 )
@@ -49,6 +50,18 @@ func (s Shared) Get(key string) ([]byte, bool) { return s.host.get(sharedMap, ""
 // AppendGet is like [Shared.Get], but appends the value to buffer.
 func (s Shared) AppendGet(buffer []byte, key string) ([]byte, bool) {
 	return s.host.appendGet(buffer, sharedMap, "", key)
+}
+
+// TTL returns the time until the value of a key expires. It returns false if the key has no value,
+// or a value without a TTL. Without a node, the time counts from the last [Host.Tick].
+func (s Shared) TTL(key string) (time.Duration, bool) {
+	ms, err := s.host.number(func(host *C.plasmid_host, ms *C.uint64_t) status {
+		return C.plasmid_shared_ttl(host, chars(key), size(key), ms)
+	})
+	if !found(err) || ms == math.MaxUint64 {
+		return 0, false
+	}
+	return duration(ms), true
 }
 
 // Entries returns all keys and values, sorted by key.

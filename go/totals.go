@@ -54,6 +54,19 @@ func (t Totals) get(name string) (int64, uint64, error) {
 	return int64(total), ms, err
 }
 
+// Names returns the names of all totals, sorted, and without the prefix.
+func (t Totals) Names() []string {
+	var all *C.plasmid_items
+	err := t.host.call(func(host *C.plasmid_host) status {
+		return C.plasmid_total_names(host, chars(t.prefix), size(t.prefix), &all)
+	})
+	defer C.plasmid_items_free(all)
+	must(err)
+	return collectAll(
+		func(item *C.plasmid_item) status { return C.plasmid_items_next(all, item) },
+		func(item *C.plasmid_item) string { return textOf(item.key) })
+}
+
 // Clear ends a total now, at all hosts. An add that races with it may count or not.
 func (t Totals) Clear(name string) error {
 	_, err := t.host.write(func(host *C.plasmid_host, _ *C.uint64_t) status {

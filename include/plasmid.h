@@ -197,42 +197,7 @@ plasmid_status plasmid_host_get_from(const plasmid_host *host,
  *
  * A host without a node opens no connections and starts no threads. It only produces and consumes
  * messages, which your program delivers. A round is one exchange of messages between a host and
- * another host, its peer. This is a complete program:
- *
- *   #include <plasmid.h>
- *   #include <stdio.h>
- *
- *   int main(void) {
- *     plasmid_host *a, *b;
- *     char message[PLASMID_DATAGRAM_BYTES], text[64];
- *     size_t len = 0;
- *
- *     // If a host cannot be created, the next call on it returns the same error.
- *     plasmid_host_new(PLASMID_TEXT("a"), NULL, &a);
- *     plasmid_host_new(PLASMID_TEXT("b"), NULL, &b);
- *     plasmid_status status = plasmid_host_set(a, PLASMID_TEXT("color"), PLASMID_TEXT("red"), NULL);
- *     if (!status) status = plasmid_host_set(b, PLASMID_TEXT("shape"), PLASMID_TEXT("round"), NULL);
- *
- *     // One round: a starts, and the hosts answer each other until there is no answer. In a real
- *     // program, the messages cross a network.
- *     if (!status) status = plasmid_host_initiate(a, message, sizeof message, &len);
- *     for (plasmid_host *to = b; !status && len > 0; to = to == b ? a : b)
- *       status = plasmid_host_receive(to, message, len, message, sizeof message, &len, NULL);
- *
- *     if (!status)
- *       status = plasmid_host_get_from(a, PLASMID_TEXT("b"), PLASMID_TEXT("shape"), text, sizeof text,
- *                                      &len);
- *     if (!status) printf("a knows that b's shape is %.*s\n", (int)len, text);
- *     if (!status)
- *       status = plasmid_host_get_from(b, PLASMID_TEXT("a"), PLASMID_TEXT("color"), text, sizeof text,
- *                                      &len);
- *     if (!status) printf("b knows that a's color is %.*s\n", (int)len, text);
- *
- *     if (status) fprintf(stderr, "%s\n", plasmid_status_name(status));
- *     plasmid_host_free(a);
- *     plasmid_host_free(b);
- *     return status != PLASMID_OK;
- *   }
+ * another host, its peer. examples/two_hosts.c is a complete program.
  */
 
 /**
@@ -1306,6 +1271,18 @@ plasmid_status plasmid_shared_get(const plasmid_host *host,
                                   size_t *out_len);
 
 /**
+ * Get the milliseconds until the value of a shared key expires, or `UINT64_MAX` if it has no TTL.
+ * Without a node, the time counts from the latest `plasmid_host_tick`.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the key has no value.
+ */
+PLASMID_API
+plasmid_status plasmid_shared_ttl(const plasmid_host *host,
+                                  const void *key,
+                                  size_t key_len,
+                                  uint64_t *ttl_ms);
+
+/**
  * Create an iterator over the keys and values of the shared map, sorted by key.
  *
  * Like `plasmid_host_entries`, this copies the entries. Read them with `plasmid_entries_next`, and
@@ -1580,7 +1557,9 @@ typedef struct plasmid_live plasmid_live;
 /** A reader of the differences of a view, for one thread at a time. It can outlive the view. */
 typedef struct plasmid_diffs plasmid_diffs;
 
-/** An iterator over the entries, the owners or one difference of a view. */
+/**
+ * An iterator over the entries, the owners or one difference of a view, or over names of totals.
+ */
 typedef struct plasmid_items plasmid_items;
 
 /** One key of a view. The slices stay valid until their iterator is freed. */
@@ -1804,6 +1783,17 @@ plasmid_status plasmid_total_get(const plasmid_host *host,
                                  size_t name_len,
                                  int64_t *total,
                                  uint64_t *ttl_ms);
+
+/**
+ * List the totals with a prefix, sorted by name. Each item has only a `key`, which is the name
+ * without the prefix. Read `*items` with `plasmid_items_next`, and free it with
+ * `plasmid_items_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_total_names(const plasmid_host *host,
+                                   const void *prefix,
+                                   size_t prefix_len,
+                                   plasmid_items **items);
 
 /**
  * End a total now, at all hosts. An add that races with this may count or not.
@@ -2711,6 +2701,33 @@ PLASMID_API plasmid_status plasmid_members_next(plasmid_members *members, plasmi
 
 /** Free an iterator over members. NULL is allowed. */
 PLASMID_API void plasmid_members_free(plasmid_members *members);
+
+/**
+ * Copy the machine of the member `id` to `out`: twelve hexadecimal digits that are the same for
+ * all nodes of one machine. They can change when the machine restarts.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the member is unknown, or does not tell its machine.
+ */
+PLASMID_API
+plasmid_status plasmid_node_machine_of(const plasmid_node *node,
+                                       const void *id,
+                                       size_t id_len,
+                                       void *out,
+                                       size_t out_cap,
+                                       size_t *out_len);
+
+/**
+ * Copy the option `zone` of the member `id` to `out`. It has at most 63 bytes.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the member is unknown, or has no zone.
+ */
+PLASMID_API
+plasmid_status plasmid_node_zone_of(const plasmid_node *node,
+                                    const void *id,
+                                    size_t id_len,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
 
 /*
  * ---- Monitoring a node --------------------------------------------------------------------------

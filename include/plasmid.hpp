@@ -2109,6 +2109,16 @@ class Shared {
     });
   }
 
+  /// The time until the value of a key expires, or std::nullopt if the key has no value or no TTL.
+  /// Without a node, the time counts from the latest Host::tick.
+  [[nodiscard]] std::optional<std::chrono::milliseconds> ttl(View key) const {
+    std::uint64_t ms = 0;
+    const auto status = plasmid_shared_ttl(host_, key.data(), key.size(), &ms);
+    if (status == PLASMID_NOT_FOUND || ms == UINT64_MAX) return std::nullopt;
+    check(status);
+    return std::chrono::milliseconds(std::min<std::uint64_t>(ms, INT64_MAX));
+  }
+
   /// A copy of all keys and values.
   [[nodiscard]] std::map<std::string, std::string> entries() const {
     plasmid_entries* made = nullptr;
@@ -2236,6 +2246,18 @@ class Totals {
     return std::chrono::milliseconds(ttl_ms);
   }
 
+  /// The names of all totals, sorted, and without the prefix.
+  [[nodiscard]] std::vector<std::string> names() const {
+    plasmid_items* made = nullptr;
+    const auto status = plasmid_total_names(host_, prefix_.data(), prefix_.size(), &made);
+    const detail::Owned<plasmid_items, plasmid_items_free> iterator(made);
+    detail::check(status, host_);
+    std::vector<std::string> all;
+    plasmid_item next;
+    while (plasmid_items_next(made, &next) == PLASMID_OK) all.push_back(detail::string(next.key));
+    return all;
+  }
+
   /// End a total now, at all hosts. An add that races with this may count or not.
   void clear(View name) {
     const auto status =
@@ -2304,6 +2326,14 @@ struct Member {
   /// The address at which the member accepts connections, such as "10.0.0.7:7527", or std::nullopt
   /// if it does not listen.
   std::optional<std::string> address;
+};
+
+/// Where a member runs, as returned by Node::place.
+struct Place {
+  /// Twelve hexadecimal digits that all nodes of one machine share. A reboot can change them.
+  std::optional<std::string> machine;
+  /// The member's option "zone".
+  std::optional<std::string> zone;
 };
 
 /// A log message of a node, usually about a problem and how to fix it.
@@ -2425,6 +2455,16 @@ class Node {
       if (next.address.data != nullptr) members.back().address = detail::string(next.address);
     }
     return members;
+  }
+
+  /// The machine and the zone of a member. An unknown member has neither.
+  [[nodiscard]] Place place(View member) const {
+    const auto read = [&](auto copy) {
+      return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
+        return copy(handle(), member.data(), member.size(), out, capacity, length);
+      });
+    };
+    return {read(plasmid_node_machine_of), read(plasmid_node_zone_of)};
   }
 
   /// Wait for the first event whose number is greater than `after`. Returns std::nullopt if

@@ -279,6 +279,10 @@ plasmid_status plasmid_shared_get(const plasmid_host *host,
                                   void *out,
                                   size_t out_cap,
                                   size_t *out_len);
+plasmid_status plasmid_shared_ttl(const plasmid_host *host,
+                                  const void *key,
+                                  size_t key_len,
+                                  uint64_t *ttl_ms);
 plasmid_status plasmid_shared_entries(const plasmid_host *host,
                                       plasmid_entries **entries);
 plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
@@ -415,6 +419,10 @@ plasmid_status plasmid_total_get(const plasmid_host *host,
                                  size_t name_len,
                                  int64_t *total,
                                  uint64_t *ttl_ms);
+plasmid_status plasmid_total_names(const plasmid_host *host,
+                                   const void *prefix,
+                                   size_t prefix_len,
+                                   plasmid_items **items);
 plasmid_status plasmid_total_clear(plasmid_host *host,
                                    const void *prefix,
                                    size_t prefix_len,
@@ -590,6 +598,18 @@ plasmid_status plasmid_node_members(const plasmid_node *node,
                                     plasmid_members **members);
 plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
 void plasmid_members_free(plasmid_members *members);
+plasmid_status plasmid_node_machine_of(const plasmid_node *node,
+                                       const void *id,
+                                       size_t id_len,
+                                       void *out,
+                                       size_t out_cap,
+                                       size_t *out_len);
+plasmid_status plasmid_node_zone_of(const plasmid_node *node,
+                                    const void *id,
+                                    size_t id_len,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
 plasmid_status plasmid_node_event(const plasmid_node *node,
                                   uint64_t after,
                                   uint64_t timeout_ms,

@@ -17,6 +17,14 @@ struct Member {
   std::optional<std::string> address;
 };
 
+/// Where a member runs, as returned by Node::place.
+struct Place {
+  /// Twelve hexadecimal digits that all nodes of one machine share. A reboot can change them.
+  std::optional<std::string> machine;
+  /// The member's option "zone".
+  std::optional<std::string> zone;
+};
+
 /// A log message of a node, usually about a problem and how to fix it.
 struct Event {
   /// The sequence number. A node numbers its events consecutively from 1.
@@ -136,6 +144,16 @@ class Node {
       if (next.address.data != nullptr) members.back().address = detail::string(next.address);
     }
     return members;
+  }
+
+  /// The machine and the zone of a member. An unknown member has neither.
+  [[nodiscard]] Place place(View member) const {
+    const auto read = [&](auto copy) {
+      return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
+        return copy(handle(), member.data(), member.size(), out, capacity, length);
+      });
+    };
+    return {read(plasmid_node_machine_of), read(plasmid_node_zone_of)};
   }
 
   /// Wait for the first event whose number is greater than `after`. Returns std::nullopt if

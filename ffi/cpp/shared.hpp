@@ -59,6 +59,16 @@ class Shared {
     });
   }
 
+  /// The time until the value of a key expires, or std::nullopt if the key has no value or no TTL.
+  /// Without a node, the time counts from the latest Host::tick.
+  [[nodiscard]] std::optional<std::chrono::milliseconds> ttl(View key) const {
+    std::uint64_t ms = 0;
+    const auto status = plasmid_shared_ttl(host_, key.data(), key.size(), &ms);
+    if (status == PLASMID_NOT_FOUND || ms == UINT64_MAX) return std::nullopt;
+    check(status);
+    return std::chrono::milliseconds(std::min<std::uint64_t>(ms, INT64_MAX));
+  }
+
   /// A copy of all keys and values.
   [[nodiscard]] std::map<std::string, std::string> entries() const {
     plasmid_entries* made = nullptr;

@@ -34,6 +34,18 @@ class Totals {
     return std::chrono::milliseconds(ttl_ms);
   }
 
+  /// The names of all totals, sorted, and without the prefix.
+  [[nodiscard]] std::vector<std::string> names() const {
+    plasmid_items* made = nullptr;
+    const auto status = plasmid_total_names(host_, prefix_.data(), prefix_.size(), &made);
+    const detail::Owned<plasmid_items, plasmid_items_free> iterator(made);
+    detail::check(status, host_);
+    std::vector<std::string> all;
+    plasmid_item next;
+    while (plasmid_items_next(made, &next) == PLASMID_OK) all.push_back(detail::string(next.key));
+    return all;
+  }
+
   /// End a total now, at all hosts. An add that races with this may count or not.
   void clear(View name) {
     const auto status =

@@ -34,7 +34,7 @@ pub struct plasmid_diffs {
 }
 impl_handle!(plasmid_diffs, Mutex<Diffs>);
 
-/// An iterator over the entries, the owners or one difference of a view.
+/// An iterator over the entries, the owners or one difference of a view, or over names of totals.
 pub struct plasmid_items {
     inner: Inner<Mutex<Items>>,
 }
@@ -64,6 +64,11 @@ pub(crate) struct Items {
 
 fn items_of(rows: impl Iterator<Item = Row>) -> Mutex<Items> {
     Mutex::new(Items { rows: rows.collect(), next: 0 })
+}
+
+/// Returns items that have only a key.
+pub(crate) fn items_of_keys(keys: Vec<Vec<u8>>) -> Mutex<Items> {
+    items_of(keys.into_iter().map(|key| [None, Some(key.into()), None, None]))
 }
 
 fn row(entry: LiveEntry) -> Row {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use plasmid::{Event, MemberState, Node, Stats};
 
-use crate::boundary::{Buffer, Out};
+use crate::boundary::{Buffer, Input, Out};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::iterate::exhausted;
 use crate::node::plasmid_node;
@@ -123,6 +123,51 @@ pub unsafe extern "C" fn plasmid_members_next(
 pub unsafe extern "C" fn plasmid_members_free(members: *mut plasmid_members) {
     // SAFETY: the C program passes a valid handle, as the header requires.
     unsafe { free(members) };
+}
+
+/// Copy the machine of the member `id` to `out`: twelve hexadecimal digits that are the same for
+/// all nodes of one machine. They can change when the machine restarts.
+///
+/// Returns `PLASMID_NOT_FOUND` if the member is unknown, or does not tell its machine.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_machine_of(
+    node: *const plasmid_node,
+    id: *const c_void,
+    id_len: usize,
+    out: *mut c_void,
+    out_cap: usize,
+    out_len: *mut usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, id, out) = unsafe {
+        (Ref::new(node), Input::new("id", id, id_len), Buffer::new(out, out_cap, out_len))
+    };
+    node.call(|node| {
+        let (out, place) = (out.check()?, node.place(id.bytes()?)?);
+        out.put(or_not_found(place.machine(), "this member has no known machine")?.as_bytes())
+    })
+}
+
+/// Copy the option `zone` of the member `id` to `out`. It has at most 63 bytes.
+///
+/// Returns `PLASMID_NOT_FOUND` if the member is unknown, or has no zone.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_zone_of(
+    node: *const plasmid_node,
+    id: *const c_void,
+    id_len: usize,
+    out: *mut c_void,
+    out_cap: usize,
+    out_len: *mut usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, id, out) = unsafe {
+        (Ref::new(node), Input::new("id", id, id_len), Buffer::new(out, out_cap, out_len))
+    };
+    node.call(|node| {
+        let (out, place) = (out.check()?, node.place(id.bytes()?)?);
+        out.put(or_not_found(place.zone(), "this member has no known zone")?.as_bytes())
+    })
 }
 
 /// Copy the address at which this node accepts connections, such as `10.0.0.7:7527`, to `out`.

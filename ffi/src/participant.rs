@@ -47,7 +47,7 @@ pub unsafe extern "C" fn plasmid_host_presence(
 
 /// Returns the participant's status as a `PLASMID_PARTICIPANT_*` constant.
 pub(crate) const fn presence_of(participant: Participant<'_>) -> u32 {
-    match participant.status() {
+    match participant.presence() {
         Status::Present => PLASMID_PARTICIPANT_PRESENT,
         Status::Left => PLASMID_PARTICIPANT_LEFT,
         Status::Evicted => PLASMID_PARTICIPANT_EVICTED,
@@ -129,7 +129,7 @@ pub unsafe extern "C" fn plasmid_host_compacted_version(
             Out::new("version", version),
         )
     };
-    read(host, participant, version, |participant| Ok(participant.gc_version()))
+    read(host, participant, version, |participant| Ok(participant.compacted_version()))
 }
 
 /// Get the number of keys in a participant's map, not counting deleted keys.

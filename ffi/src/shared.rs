@@ -143,6 +143,27 @@ pub unsafe extern "C" fn plasmid_shared_get(
     })
 }
 
+/// Get the milliseconds until the value of a shared key expires, or `UINT64_MAX` if it has no TTL.
+/// Without a node, the time counts from the latest `plasmid_host_tick`.
+///
+/// Returns `PLASMID_NOT_FOUND` if the key has no value.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_shared_ttl(
+    host: *const plasmid_host,
+    key: *const c_void,
+    key_len: usize,
+    ttl_ms: *mut u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, key, ttl_ms) =
+        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("ttl_ms", ttl_ms)) };
+    host.read(|host| {
+        let (ttl_ms, found) = (ttl_ms.required()?, host.view().shared_ttl_ms(key.bytes()?));
+        ttl_ms.put(or_not_found(found, NO_SHARED_VALUE)?.unwrap_or(u64::MAX));
+        Ok(())
+    })
+}
+
 pub(crate) const NO_SHARED_VALUE: &str = "the shared key has no value";
 
 /// Create an iterator over the keys and values of the shared map, sorted by key.

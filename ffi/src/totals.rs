@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::boundary::{Input, Out};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
+use crate::live::{items_of_keys, plasmid_items};
 use crate::status::plasmid_status;
 
 /// Add `amount` to a total. This never waits for a peer. The total ends `ttl_ms` milliseconds after
@@ -74,6 +75,23 @@ pub unsafe extern "C" fn plasmid_total_get(
         ttl_ms.put_if_wanted(ttl.unwrap_or_default().as_millis().try_into().unwrap_or(u64::MAX));
         Ok(())
     })
+}
+
+/// List the totals with a prefix, sorted by name. Each item has only a `key`, which is the name
+/// without the prefix. Read `*items` with `plasmid_items_next`, and free it with
+/// `plasmid_items_free`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_total_names(
+    host: *const plasmid_host,
+    prefix: *const c_void,
+    prefix_len: usize,
+    items: *mut *mut plasmid_items,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, prefix, items) = unsafe {
+        (Ref::new(host), Input::new("prefix", prefix, prefix_len), Out::new("items", items))
+    };
+    host.create(items, |host| Ok(items_of_keys(host.totals(prefix.bytes()?).names()?)))
 }
 
 /// End a total now, at all hosts. An add that races with this may count or not.

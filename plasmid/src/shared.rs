@@ -89,6 +89,31 @@ impl Shared<'_> {
         self.host.read(|host| host.view().get_shared(key.as_ref()).map(<[u8]>::to_vec))
     }
 
+    /// Returns the time until the value of a key expires. It is `None` if the key has no value, or
+    /// a value without a TTL. Without a node, the time counts from the last [`Host::tick`].
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use plasmid::{Config, Host};
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let host = Host::new("a", Config::default())?;
+    /// host.tick()?;
+    /// host.shared().set_expiring("sale", "on", Duration::from_secs(60))?;
+    /// assert_eq!(host.shared().ttl("sale")?, Some(Duration::from_secs(60)));
+    /// host.shared().set("sale", "on")?;
+    /// assert_eq!(host.shared().ttl("sale")?, None);
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`].
+    pub fn ttl(&self, key: impl AsRef<[u8]>) -> Result<Option<Duration>, Error> {
+        let ttl_ms = self.host.read(|host| host.view().shared_ttl_ms(key.as_ref()))?;
+        Ok(ttl_ms.flatten().map(Duration::from_millis))
+    }
+
     /// Returns all keys that have a value, with their values.
     ///
     /// # Errors

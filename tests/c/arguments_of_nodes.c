@@ -95,6 +95,15 @@ static void check_monitoring(void) {
   INVALID(plasmid_node_stats(node, &stats, TOO_LONG));
   for (size_t i = 0; i < sizeof stats; i++) CHECK(((const char *)&stats)[i] == 77);
 
+  INVALID(plasmid_node_machine_of(NULL, BYTES("a"), out, sizeof out, &len));
+  INVALID(plasmid_node_machine_of(node, NULL, 1, out, sizeof out, &len));
+#define MACHINE(o, cap, l) plasmid_node_machine_of(node, BYTES("a"), o, cap, l)
+  WRONG_BUFFERS(MACHINE);
+  INVALID(plasmid_node_zone_of(NULL, BYTES("a"), out, sizeof out, &len));
+  INVALID(plasmid_node_zone_of(node, NULL, 1, out, sizeof out, &len));
+#define ZONE(o, cap, l) plasmid_node_zone_of(node, BYTES("a"), o, cap, l)
+  WRONG_BUFFERS(ZONE);
+
   FAILS(members, plasmid_node_members(NULL, &created));
   INVALID(plasmid_node_members(node, NULL));
   plasmid_members *members = NULL;

@@ -100,6 +100,9 @@ static void check_shared_map(void) {
   INVALID(plasmid_shared_delete(host, NULL, 1, &number));
   INVALID(plasmid_shared_delete(host, "k", TOO_LONG, &number));
 
+  INVALID(plasmid_shared_ttl(NULL, BYTES("k"), &number));
+  INVALID(plasmid_shared_ttl(host, NULL, 1, &number));
+  INVALID(plasmid_shared_ttl(host, BYTES("k"), NULL));
   INVALID(plasmid_shared_get(NULL, BYTES("k"), out, sizeof out, &len));
   INVALID(plasmid_shared_get(host, NULL, 1, out, sizeof out, &len));
   INVALID(plasmid_shared_get(host, "k", TOO_LONG, out, sizeof out, &len));

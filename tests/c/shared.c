@@ -183,8 +183,24 @@ static void writes_are_durable(const char *dir) {
   plasmid_config_free(config);
 }
 
+static void a_key_tells_its_remaining_ttl(void) {
+  plasmid_host *host = host_at("a", NOW, NULL);
+  uint64_t ttl_ms = 0;
+  OK(plasmid_shared_set(host, BYTES("flag"), BYTES("on"), NULL));
+  OK(plasmid_shared_set_expiring(host, BYTES("sale"), BYTES("on"), 1000, NULL));
+  OK(plasmid_host_tick(host, NOW + 400));
+  OK(plasmid_shared_ttl(host, BYTES("sale"), &ttl_ms));
+  CHECK(ttl_ms == 600);
+  OK(plasmid_shared_ttl(host, BYTES("flag"), &ttl_ms));
+  CHECK(ttl_ms == UINT64_MAX);
+  OK(plasmid_host_tick(host, NOW + 1000));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_shared_ttl(host, BYTES("sale"), &ttl_ms));
+  plasmid_host_free(host);
+}
+
 int main(int argc, char **argv) {
   values_expire();
+  a_key_tells_its_remaining_ttl();
   entries_are_sorted_by_key();
   a_short_buffer_gets_the_needed_length();
   changes_name_the_writer();

@@ -16,7 +16,7 @@ static_assert(!std::is_copy_constructible_v<plasmid::Node>);
 const std::string cluster = "test-of-nodes-" + std::to_string(getpid());
 
 void two_nodes() {
-  plasmid::Node a(plasmid::Config().set_cluster(cluster), "a"), b(cluster);
+  plasmid::Node a(plasmid::Config().set_cluster(cluster).set_text("zone", "west"), "a"), b(cluster);
   a.wait_ready();
   b.wait_ready(10min);
   a.wait_joined();
@@ -34,6 +34,8 @@ void two_nodes() {
     CHECK(member.state == plasmid::MemberState::alive && !member.id.empty());
     CHECK(member.address == a.address() || member.address == b.address());
   }
+  CHECK(b.place("a").zone == "west" && b.place("a").machine.value_or("").size() == 12);
+  CHECK(!b.place(b.host().id()).zone && !b.place("nobody").machine);
   CHECK(b.stats().rounds > 0 && b.stats().bytes_out > 0);
   CHECK(b.report().find(b.host().id()) != std::string::npos);
   CHECK(!b.event(UINT64_MAX, 0ms));

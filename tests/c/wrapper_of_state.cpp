@@ -378,10 +378,21 @@ void totals() {
   run_round(a, b);
   CHECK(hits.add("alice", -7, 2 * hour) == -2 && hits.get("alice") == -2);
   CHECK(hits.ttl("alice").count() > 0 && hits.ttl("alice") <= hour);
+  CHECK(hits.names() == std::vector<std::string>{"alice"});
   hits.clear_all();
+  CHECK(hits.names().empty());
   CHECK(hits.add("alice", 1, hour) == 1);
   hits.clear("alice");
   CHECK(hits.get("alice") == 0);
+}
+
+void shared_ttl() {
+  plasmid::Host host("a");
+  host.tick();
+  host.shared().set_expiring("sale", "on", std::chrono::minutes(1));
+  CHECK(host.shared().ttl("sale") == std::chrono::minutes(1));
+  host.shared().set("sale", "on");
+  CHECK(!host.shared().ttl("sale") && !host.shared().ttl("unknown"));
 }
 
 void warnings() {
@@ -410,6 +421,7 @@ int main(int argc, char** argv) {
   live_views();
   messages();
   totals();
+  shared_ttl();
   warnings();
   durable(argc > 1 ? argv[1] : ".");
   return 0;

@@ -35,6 +35,11 @@ impl<'a> Participant<'a> {
         self.copy.status
     }
 
+    /// The same as [`status`](Self::status), under the name that all languages have.
+    pub const fn presence(&self) -> Status {
+        self.status()
+    }
+
     /// The generation of the participant.
     pub const fn generation(&self) -> u64 {
         self.copy.generation
@@ -50,6 +55,11 @@ impl<'a> Participant<'a> {
     /// tombstones up to here.
     pub const fn gc_version(&self) -> u64 {
         self.copy.gc_version
+    }
+
+    /// The same as [`gc_version`](Self::gc_version), under the name that all languages have.
+    pub const fn compacted_version(&self) -> u64 {
+        self.gc_version()
     }
 
     /// Returns the newest value of a key.
