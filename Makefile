@@ -20,7 +20,11 @@ export MATURIN_NO_MISSING_BUILD_BACKEND_WARNING := 1
 unoptimised := --config=profile.dev.package.plasmid-core.opt-level=0
 
 # Runs a command in a network namespace of its own, if the system allows that.
-isolated = $(CURDIR)/tools/make/isolated $@
+isolated := $(CURDIR)/tools/make/isolated
+
+# The recipe of a target that cannot run on this machine.
+skip = @echo 'SKIPPED: $@ needs $(1)'
+NODE := $(shell command -v node)
 
 # The flags with which an inner make overlaps its targets. Without namespaces, their nodes would
 # share ports, so they run one after the other. Cargo and CMake do not inherit the job server.
@@ -28,18 +32,9 @@ JOBS ?= 3
 overlap = $(if $(and $(filter output-sync,$(.FEATURES)),$(shell tools/make/isolated)),\
 	-j$(JOBS) --output-sync --eval='unexport MAKEFLAGS MFLAGS') --no-print-directory
 
-.PHONY: all help demo clean
-
-##@ Building and trying
+##@ Building
 
 all: ## Builds the C library and the command. This is the default
-
-demo: ## Runs a cluster in up to six languages
-	@echo "Building the demo. The first time, this takes a minute or two."
-	@mkdir -p target/logs
-	@$(MAKE) $(overlap) examples extension dev-flags=$(unoptimised) \
-		> target/logs/demo.log 2>&1 || { cat target/logs/demo.log; false; }
-	@$(BIN)/python examples/demo/run.py
 
 clean: ## Removes the build outputs and .venv
 	rm -rf target .venv
@@ -48,8 +43,14 @@ help: ## Prints this list
 	@awk -F ':.*## ' '/^##@ / { print "\n" substr($$0, 5) } \
 		NF == 2 && /^[a-z]/ { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-include ffi/install.mk
-include tools/make/bindings.mk
-include tools/make/release.mk
-include tools/make/tests.mk
-include tools/make/bench.mk
+# Creates a virtual environment. Each one names its requirements as prerequisites.
+%/installed:
+	$(PYTHON) -m venv $(@D)
+	$(@D)/bin/python $(PIP) -r $^
+	touch $@
+
+rules := ffi/install.mk $(patsubst %,tools/make/%.mk,rust python js go demo tests release bench)
+include $(rules)
+
+# No target with a plain name is a file.
+.PHONY: $(shell sed -n 's/^\([a-z][a-z -]*[a-z]\):.*/\1/p' Makefile $(rules))

@@ -6,10 +6,10 @@ bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program = $(CARGO) run -q --release -p plasmid-benches --
 bench-prefix := $(CURDIR)/target/bench/prefix
 bench-link := -I$(bench-prefix)/include -L$(bench-prefix)/lib -lplasmid \
-	-Wl,-rpath,$(bench-prefix)/lib
+	-Wl,--enable-new-dtags,-rpath,$(bench-prefix)/lib
 bench-isolated := unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' sh
 
-.PHONY: bench bench-check $(addprefix bench/,$(benchmarks) library extension peers)
+.PHONY: $(addprefix bench/,$(benchmarks) library extension peers)
 
 ##@ Benchmarks
 
@@ -26,7 +26,7 @@ bench-check: ## Counts instructions, and compares them with the baseline
 bench/delivery: bench/extension $(VENV)/benched $(if $(NODE),js target/bench/node/installed)
 bench/chitchat: bench/peers
 bench/original: $(if $(NODE),target/bench/node/installed)
-bench/bindings: bench/extension target/bench/ours_c $(if $(NODE),js target/bench/addon.node)
+bench/bindings: bench/extension target/bench/ours $(if $(NODE),js target/bench/addon.node)
 $(addprefix bench/,delivery confirm node chitchat original bindings paper):
 	$(bench-program) $(@F)
 
@@ -40,25 +40,18 @@ bench/keys: bench/library
 	$(bench-isolated) $(PYTHON) benches/keys.py target/bench/keys
 
 # PROCESSES="2 16" runs only these sizes. The variable LD_LIBRARY_PATH selects the library.
-bench/workers: bench/library target/bench/e15881b9/prefix
-	$(CC) -std=c11 -O2 -Wall -Wextra -Werror -Wl,--enable-new-dtags -o target/bench/workers \
-		benches/peers/c/workers.c $(bench-link)
-	$(bench-isolated) $(PYTHON) benches/workers.py target/bench/workers \
-		$(CURDIR)/target/bench/e15881b9/prefix/lib $(PROCESSES)
-
-bench/messages: bench/library bench/extension $(VENV)/benched
-	$(CC) -std=c11 -O2 -Wall -Wextra -Werror -o target/bench/messages \
-		benches/peers/c/messages.c $(bench-link)
-	$(bench-isolated) $(BIN)/python benches/pubsub.py target/bench/messages
-
-bench/totals: bench/library bench/extension $(VENV)/benched
-	$(CC) -std=c11 -O2 -Wall -Wextra -Werror -o target/bench/totals \
-		benches/peers/c/totals.c $(bench-link)
-	$(bench-isolated) $(BIN)/python benches/quotas.py target/bench/totals $(PARTS)
+bench/workers: target/bench/workers target/bench/e15881b9/prefix
+	$(bench-isolated) $(PYTHON) benches/workers.py $< $(CURDIR)/$(word 2,$^)/lib $(PROCESSES)
 
 target/bench/e15881b9/prefix:
 	mkdir -p $(@D) && git archive e15881b9 | tar -x -C $(@D)
 	env -u CARGO_TARGET_DIR $(MAKE) -s -C $(@D) library install PREFIX=$(CURDIR)/$@
+
+bench/messages: target/bench/messages bench/extension $(VENV)/benched
+	$(bench-isolated) $(BIN)/python benches/pubsub.py $<
+
+bench/totals: target/bench/totals bench/extension $(VENV)/benched
+	$(bench-isolated) $(BIN)/python benches/quotas.py $< $(PARTS)
 
 CHURN_SECONDS ?= 3600
 
@@ -76,7 +69,7 @@ bench/wasm: $(if $(WASM),js wasm)
 ifneq ($(WASM),)
 	node benches/peers/browser/run.mjs
 else
-	@echo 'SKIPPED: $@, because the browser module cannot be built'
+	$(call skip,$(wasm-needs))
 endif
 
 ifneq ($(NODE),)
@@ -88,7 +81,7 @@ bench/page: js command
 	PLASMID=$(PLASMID_BUILD)/plasmid $(bench-isolated) node js/test/page-load.js 50000 50000
 else
 bench/follow bench/page:
-	@echo 'SKIPPED: $@, because Node.js is not installed'
+	$(call skip,Node.js)
 endif
 
 # The program finds the library through pkg-config. Go does not notice a new library by itself.
@@ -99,7 +92,7 @@ ifneq ($(go-version),)
 		$(GO) build -buildvcs=false -o ../../../target/bench/ours_go .
 	LD_LIBRARY_PATH=$(bench-prefix)/lib target/bench/ours_go
 else
-	@echo 'SKIPPED: $@, because Go 1.24 or later is not installed'
+	$(call skip,Go 1.24 or later)
 endif
 
 # The programs use the installed library, as those of users do.
@@ -112,8 +105,8 @@ bench/extension: $(VENV)/installed
 bench/peers:
 	$(CARGO) build -q --release --manifest-path benches/peers/rust/Cargo.toml
 
-target/bench/ours_c: benches/peers/c/ours.c bench/library
-	$(CC) -std=c11 -O2 -Wall -Wextra -Wpedantic -Werror $(CFLAGS) -o $@ $< $(LDFLAGS) $(bench-link)
+target/bench/%: benches/peers/c/%.c bench/library
+	$(CC) -std=c11 -O2 -Wall -Wextra -Werror $(CFLAGS) -o $@ $< $(LDFLAGS) $(bench-link)
 
 # Node.js comes with the headers for addons.
 target/bench/addon.node: benches/peers/node/addon.c bench/library
@@ -127,7 +120,3 @@ target/bench/node/installed: benches/peers/node/package.json
 	cp $< $(@D)
 	(cd $(@D) && npm install --silent --no-audit --no-fund --no-package-lock) && touch $@ \
 		|| echo "SKIPPED: the npm packages plasmid and redis cannot be installed"
-
-$(VENV)/benched: benches/peers/python/requirements.txt $(VENV)/installed
-	$(BIN)/python $(PIP) -r $<
-	touch $@

@@ -52,7 +52,7 @@ impl Program {
         let python = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../.venv/bin/python");
         match self {
             Program::Ours => with(here, &"ours"),
-            Program::OursInC => Command::new(target.join("bench/ours_c")),
+            Program::OursInC => Command::new(target.join("bench/ours")),
             Program::OursInPython => with(python(), &scripts.join("python/ours.py")),
             Program::OursInJavaScript => with("node".into(), &scripts.join("node/calls.js")),
             Program::Addon => {

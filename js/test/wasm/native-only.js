@@ -1,6 +1,6 @@
 'use strict'
 // The tests of features that the WebAssembly module does not have. They run with the addon.
-// tools/make/tests.mk leaves out the files in which every test needs a node.
+// tools/make/js.mk leaves out the files in which every test needs a node.
 
 const NEEDS = {
   'it needs a file': [

@@ -42,10 +42,10 @@ fn a_suite_runs_every_test_program() {
     let programs: Vec<Value> = targets.filter(|target| target["kind"][0] == "test").collect();
     assert!(programs.len() > 5, "{programs:?}");
 
-    let rules = fs::read_to_string(root().join("tools/make/tests.mk")).expect("the rules");
+    let rules = fs::read_to_string(root().join("tools/make/rust.mk")).expect("the rules");
     let selections = rules.lines().filter_map(|line| Some(line.split_once("--test")?.1));
     let named: BTreeSet<&str> = selections.flat_map(|rest| rest.split([' ', ',', ')'])).collect();
     for name in programs.iter().filter_map(|program| program["name"].as_str()) {
-        assert!(named.contains(name), "no suite in tools/make/tests.mk runs `{name}`");
+        assert!(named.contains(name), "no suite in tools/make/rust.mk runs `{name}`");
     }
 }
