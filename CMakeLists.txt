@@ -43,7 +43,7 @@ else()
   set(name libplasmid.so.0.1)
   set(soname "${name}")
   # A thread of the library can outlive its node, so a plugin that contains the code stays loaded.
-  set(needs pthread dl -Wl,-z,nodelete)
+  set(needs pthread dl -Wl,-z,nodelete -Wl,--gc-sections)
 endif()
 set(shared "${CMAKE_CURRENT_BINARY_DIR}/${name}")
 

@@ -51,6 +51,7 @@ mod config;
 mod data;
 mod error;
 mod feed;
+mod flat;
 mod gossiper;
 mod host;
 #[doc(hidden)]
@@ -65,6 +66,7 @@ mod round;
 mod seal;
 mod shared;
 mod sketch;
+mod sort;
 mod state;
 mod stream;
 mod totals;

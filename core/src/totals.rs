@@ -29,6 +29,7 @@ use crate::error::{Error, Limit};
 use crate::maps::copy::Replica;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
+use crate::sort;
 use crate::state::events::Event;
 use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
@@ -246,7 +247,7 @@ impl Totals {
         let now_ms = data.state.shared_now();
         let live = self.store.index.below(prefix).filter(|it| it.sum(now_ms).window.is_some());
         let mut names = Vec::from_iter(live.map(|it| &it.name()[prefix.len()..]));
-        names.sort_unstable();
+        sort::ascending(&mut names);
         names
     }
 
@@ -285,7 +286,7 @@ impl Totals {
             }
             result => result,
         }?;
-        old.sort_unstable();
+        sort::ascending(&mut old);
         self.old_keys.write(data, old);
         Ok(())
     }

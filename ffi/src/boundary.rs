@@ -65,10 +65,7 @@ impl<T> Out<T> {
 
     /// Checks that the pointer is not NULL.
     pub(crate) fn required(self) -> Outcome<Slot<T>> {
-        let name = self.name;
-        NonNull::new(self.place)
-            .map(Slot)
-            .ok_or_else(|| Failure::invalid(format!("{name} is NULL")))
+        NonNull::new(self.place).map(Slot).ok_or_else(|| null(self.name))
     }
 
     /// Writes `value`, unless the pointer is NULL.
@@ -157,6 +154,12 @@ impl CheckedBuffer {
         self.len.put(needed);
         Failure::new(PLASMID_BUFFER_TOO_SHORT, text)
     }
+}
+
+#[cold]
+#[inline(never)]
+fn null(name: &str) -> Failure {
+    Failure::invalid(format!("{name} is NULL"))
 }
 
 /// Fails if `len` exceeds `isize::MAX`, or if `start` is NULL and `len` is not 0.

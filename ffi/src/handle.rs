@@ -1,6 +1,7 @@
 //! Handles, the opaque objects of the C API: their allocation, locking and error texts.
 
 use std::alloc::{self, Layout};
+use std::any::Any;
 use std::borrow::Cow;
 use std::ffi::c_void;
 use std::io::Write as _;
@@ -8,8 +9,6 @@ use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
-
-use plasmid::Node;
 
 use crate::boundary::{Buffer, Out, Slot};
 use crate::status::{
@@ -64,8 +63,11 @@ pub(crate) struct Inner<T> {
     header: Header,
     object: Outcome<T>,
     /// The node that this handle keeps running. Handles that are created from this one inherit it.
-    owned_node: Option<Arc<Node>>,
+    owned_node: Option<OwnedNode>,
 }
+
+/// A node without its type, so that a program with only hosts links no code to close one.
+type OwnedNode = Arc<dyn Send + Sync>;
 
 /// The start of a handle of any type.
 pub(crate) struct Header {
@@ -133,6 +135,7 @@ impl ErrorTexts {
     /// Records the text of `failure`, and returns `failure`. A reference as the argument would make
     /// successful calls copy their results to memory too.
     #[cold]
+    #[inline(never)]
     fn record(&self, failure: Failure) -> Failure {
         let (mut texts, text) = (self.lock(), failure.text.clone());
         match texts.iter_mut().find(|(status, _)| *status == failure.status) {
@@ -208,6 +211,7 @@ impl<'a, H: Handle> Ref<'a, H> {
     }
 
     #[cold]
+    #[inline(never)]
     fn refuse(other: Option<&Header>) -> Failure {
         match other {
             Some(header) => header.errors.record(Failure::invalid(header.mismatch::<H>())),
@@ -280,10 +284,11 @@ pub(crate) unsafe fn error_text(handle: *const c_void, status: plasmid_status) -
 }
 
 /// The object of a new handle, and the node that the handle owns.
-type Contents<M> = (<M as Handle>::Object, Option<Arc<Node>>);
+type Contents<M> = (<M as Handle>::Object, Option<OwnedNode>);
 
 /// Wraps `contents` in a new handle, to be released with [`free`], and writes the handle to
 /// `place`. Writes NULL if allocation fails.
+#[inline(never)]
 fn put_new_handle<M: Handle>(
     place: Slot<*mut M>,
     contents: Outcome<Contents<M>>,
@@ -346,14 +351,18 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> Outcome<T>) -> Outcome<T> {
 fn catch_panic<T>(work: impl FnOnce() -> Outcome<T>) -> Outcome<T> {
     // `AssertUnwindSafe` is justified: state is only modified under a lock. A panic poisons that
     // lock, so later calls cannot see a partial change.
-    catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|payload| {
-        // The payload can have any type, so dropping it can panic too. The payload of that second
-        // panic is leaked, because dropping it could panic again.
-        if let Err(again) = catch_unwind(AssertUnwindSafe(|| drop(payload))) {
-            mem::forget(again);
-        }
-        Err(Failure::panicked())
-    })
+    catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|payload| Err(failure_of_panic(payload)))
+}
+
+#[cold]
+#[inline(never)]
+fn failure_of_panic(payload: Box<dyn Any + Send>) -> Failure {
+    // The payload can have any type, so dropping it can panic too. The payload of that second
+    // panic is leaked, because dropping it could panic again.
+    if let Err(again) = catch_unwind(AssertUnwindSafe(|| drop(payload))) {
+        mem::forget(again);
+    }
+    Failure::panicked()
 }
 
 #[cfg(test)]

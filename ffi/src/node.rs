@@ -145,7 +145,7 @@ pub unsafe extern "C" fn plasmid_node_owning_host(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (node, host) = unsafe { (Ref::new(node), Out::new("host", host)) };
-    node.create_owning(host, |node| Ok((Host::clone(node.host()), Some(Arc::clone(node)))))
+    node.create_owning(host, |node| Ok((Host::clone(node.host()), Some(node.clone()))))
 }
 
 /// Block until the node has found another node and received that node's entire state, for at most

@@ -125,7 +125,8 @@ pub(crate) const fn name(status: plasmid_status) -> &'static CStr {
 }
 
 /// The error of a call: the status to return, and the error text to record in the handle.
-#[derive(Clone)]
+///
+/// Its conversions are not inlined, because every function of the interface would contain them.
 pub(crate) struct Failure {
     pub(crate) status: plasmid_status,
     pub(crate) text: Cow<'static, str>,
@@ -152,7 +153,17 @@ impl Failure {
     }
 }
 
+impl Clone for Failure {
+    #[cold]
+    #[inline(never)]
+    fn clone(&self) -> Self {
+        Failure { status: self.status, text: self.text.clone() }
+    }
+}
+
 impl<E: Into<Error>> From<E> for Failure {
+    #[cold]
+    #[inline(never)]
     fn from(error: E) -> Self {
         let error = error.into();
         Failure::new(status_of_kind(error.kind()), error.to_string())

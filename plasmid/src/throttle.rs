@@ -1,7 +1,8 @@
 //! Keeps a log from repeating itself.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
+
+use plasmid_core::internal::FlatMap;
 
 /// The minimum interval between two messages with the same subject.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
@@ -11,13 +12,13 @@ const REPEAT_AFTER: Duration = Duration::from_secs(60);
 #[derive(Debug, Default)]
 pub struct Throttle {
     /// The time of the last message of each recent subject.
-    logged: BTreeMap<String, Duration>,
+    logged: FlatMap<String, Duration>,
 }
 
 impl Throttle {
     /// Returns a throttle that has allowed nothing yet.
     pub const fn new() -> Self {
-        Throttle { logged: BTreeMap::new() }
+        Throttle { logged: FlatMap::new() }
     }
 
     /// Whether a message about `subject` may be logged at the time `now`. If so, it counts.

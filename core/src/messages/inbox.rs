@@ -3,10 +3,10 @@
 //! A log brings its entries in order. So a number that is not above its origin's position is a
 //! repeat, and a missing number is a gap.
 
-use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::flat::FlatMap;
 use crate::maps::copy::Replica;
 use crate::maps::status::Status;
 use crate::messages::envelope::{Content, Envelope, Header, KEPT_MS, Stage};
@@ -39,7 +39,7 @@ struct Recent {
 pub(super) struct Inbox {
     pub(super) queues: Queues,
     positions: Positions,
-    recent: BTreeMap<ShortId, Recent>,
+    recent: FlatMap<ShortId, Recent>,
     /// The uptime at the last failure of a member. No sender has asked that one for a confirmation.
     failed_us: Option<u64>,
 }

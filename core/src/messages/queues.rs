@@ -1,8 +1,9 @@
 //! The messages that each reader has yet to take.
 
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
+use crate::flat::{FlatMap, FlatSet};
 use crate::messages::delivery::{Delivery, MessageKind};
 use crate::messages::envelope::Content;
 use crate::messages::start::{Start, Verdict};
@@ -22,7 +23,7 @@ struct Queue {
     prefix: Vec<u8>,
     start: Start,
     /// The senders of the dropped messages. Their gaps come first.
-    lost: BTreeSet<Vec<u8>>,
+    lost: FlatSet<Vec<u8>>,
     messages: VecDeque<Delivery>,
     bytes: usize,
 }
@@ -60,7 +61,7 @@ impl Queue {
 /// The queues of all readers. A reader gets only what was sent at its start or later.
 #[derive(Debug, Default)]
 pub(super) struct Queues {
-    all: BTreeMap<ReaderId, Queue>,
+    all: FlatMap<ReaderId, Queue>,
     opened: u64,
 }
 

@@ -1,8 +1,8 @@
 //! Checkpoints of the whole host, and incremental records for the copies of other participants.
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
+use crate::flat::FlatMap;
 use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::persist::ledger::LedgerMark;
@@ -112,7 +112,7 @@ impl CopySummary {
 /// only the differences need to be written.
 #[derive(Debug, Default)]
 pub struct StoredCopies {
-    summaries: BTreeMap<ShortId, CopySummary>,
+    summaries: FlatMap<ShortId, CopySummary>,
     clock: Option<Clock>,
     ledger: LedgerMark,
 }

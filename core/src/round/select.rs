@@ -14,6 +14,7 @@ use crate::random;
 use crate::round::compare::Missing;
 use crate::round::put::{EncodedKeepList, Fit};
 use crate::round::resume::Progress;
+use crate::sort;
 use crate::wire::bounds::MAX_STREAM_MESSAGE;
 use crate::wire::message::Writer;
 use crate::wire::short::ShortId;
@@ -106,7 +107,7 @@ fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
         // Messages go last in half of the datagrams, so neither they nor the keys starve.
         let are_keys_first = missing.iter().any(Missing::is_backlog) && rng.bool();
         // The sort is stable, so ties stay shuffled.
-        missing.sort_by_cached_key(|missing| {
+        sort::by_cached_key(missing, |missing| {
             (
                 order.rank(missing),
                 (are_keys_first && missing.is_backlog()).then(|| missing.len()),
@@ -173,7 +174,7 @@ fn stream(
     free: Quota,
     progress: Progress,
 ) -> Omitted {
-    missing.sort_by_key(|missing| missing.short);
+    sort::by_key(missing, |missing| missing.short);
     let sizes = missing.iter().map(|missing| (missing.len(), missing.updates.max_remaining()));
     let has_choice = missing.len() > 1 && !fit_together(sizes, free);
     let Some(lead) = has_choice.then(|| progress.lead(missing)).flatten() else {
@@ -182,7 +183,7 @@ fn stream(
     // Ties stay in short id order, and depth order finishes a truncated participant first. Both
     // keep the peer's digests short.
     let mut sorted: Vec<&Missing<'_>> = missing.iter().collect();
-    sorted.sort_by_cached_key(|missing| {
+    sort::by_cached_key(&mut sorted, |missing| {
         Reverse(match order.ordering {
             _ if order.is_first(missing) => usize::MAX,
             Ordering::Breadth => 0,
@@ -284,7 +285,7 @@ fn breadth(
         missing.iter().map(|missing| missing.updates.clone()).enumerate().collect();
     while !active.is_empty() {
         random::shuffle(rng, &mut active);
-        active.sort_by_key(|(at, _)| order.rank(&missing[*at]));
+        sort::by_key(&mut active, |(at, _)| order.rank(&missing[*at]));
         active.retain_mut(|(at, updates)| {
             let share = &mut shares[*at];
             let next = updates.next();

@@ -1,9 +1,10 @@
 //! The clears that a host knows: at most one for each name, and one for each prefix.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::flat::FlatSet;
 use crate::totals::record::{Clear, Fact, Name, Reach, Record, weight};
 
 #[derive(Debug, Default)]
@@ -11,7 +12,7 @@ pub(super) struct Clears {
     names: BTreeMap<Arc<[u8]>, Arc<Record>>,
     prefixes: BTreeMap<Arc<[u8]>, Arc<Record>>,
     /// The lengths of these prefixes, and perhaps of earlier ones.
-    lens: BTreeSet<usize>,
+    lens: FlatSet<usize>,
     weight: usize,
 }
 

@@ -11,6 +11,7 @@ use crate::config::Limits;
 use crate::data::Data;
 use crate::error::Error;
 use crate::shared::Precedence;
+use crate::sort;
 use crate::totals::index::Index;
 use crate::totals::packs::{Pack, Packs};
 use crate::totals::record::{Fact, Record};
@@ -139,7 +140,7 @@ impl Shelf<'_> {
         if small > MAX_SMALL_PACKS {
             // A new process does not know which packs its predecessor has merged.
             let mut packs = Vec::from_iter(self.packs().filter(|(_, it)| it.needed_len() < half));
-            packs.sort_unstable_by_key(|(number, it)| (it.count, *number));
+            sort::by_key(&mut packs, |(number, it)| (it.count, *number));
             packs.into_iter().for_each(|(_, pack)| pack.drop_duplicates());
             (next, small) = self.survey();
         }
@@ -177,7 +178,7 @@ impl Shelf<'_> {
 
     fn pack(&mut self, mut records: Vec<Arc<Record>>) -> Result<(), Error> {
         // Records with similar ends go together, so that most packs simply expire.
-        records.sort_unstable_by(|a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
+        sort::by(&mut records, |a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
         records.dedup();
         let (mut drafts, max_len) = (Vec::<Draft>::new(), 2 * self.half());
         for record in records {

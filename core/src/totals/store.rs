@@ -12,6 +12,7 @@ use alloc::vec::Vec;
 use crate::data::Data;
 use crate::error::Error;
 use crate::shared::Precedence;
+use crate::sort;
 use crate::state::view::View;
 use crate::totals::index::Index;
 use crate::totals::pace::IDLE_MS;
@@ -104,7 +105,7 @@ impl Store {
         let (mut shelves, now_ms) = (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
         let mut records =
             Vec::from_iter(records.into_iter().filter(|it| now_ms < it.fact.expiry_ms()));
-        records.sort_unstable();
+        sort::ascending(&mut records);
         for record in records {
             shelves.entry(self.prefix_for(record.name()).into()).or_default().push(record);
         }
@@ -133,7 +134,7 @@ impl Store {
         }));
         idle.iter_mut().for_each(|(.., pack)| pack.prune());
         // All hosts keep a duplicate in the larger pack.
-        idle.sort_unstable_by_key(|(at, number, it)| (it.needed_count(), it.version, *at, *number));
+        sort::by_key(&mut idle, |(at, number, it)| (it.needed_count(), it.version, *at, *number));
         let (mut wasteful, mut abandoned) = (Vec::<Place>::new(), Vec::<Place>::new());
         for (prefix, number, pack) in idle {
             let is_old = pack.since_ms + ABANDONED_MS <= elapsed_ms;

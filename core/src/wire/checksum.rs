@@ -4,10 +4,10 @@
 /// Computes the checksum with the fastest instructions that the CPU supports.
 #[cfg(not(any(target_os = "none", target_family = "wasm")))]
 pub(crate) fn crc32c(bytes: &[u8]) -> u32 {
-    crc_fast::crc32_iscsi(bytes)
+    crc32c::crc32c(bytes)
 }
 
-/// Computes the checksum with a lookup table. The faster `crc-fast` crate needs an operating system
+/// Computes the checksum with a lookup table. The faster `crc32c` crate needs an operating system
 /// to detect CPU features.
 #[cfg(any(target_os = "none", target_family = "wasm"))]
 pub(crate) fn crc32c(bytes: &[u8]) -> u32 {

@@ -3,6 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use plasmid_core::Limits;
+use plasmid_core::internal::sort;
 
 use crate::error::Error;
 use crate::node::Node;
@@ -34,7 +35,7 @@ impl Node {
                 seen.push(seed);
             }
         }
-        addresses.sort_unstable();
+        sort::ascending(&mut addresses);
         addresses.dedup();
         Ok((addresses, problems))
     }

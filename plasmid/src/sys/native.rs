@@ -7,7 +7,6 @@ use std::io::Write as _;
 pub(crate) use std::time::Instant;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crc_fast::{CrcAlgorithm, Digest};
 use plasmid_core::Compression;
 
 pub(crate) const HAS_FILES: bool = true;
@@ -48,11 +47,5 @@ pub(crate) fn variables(
 
 /// The CRC-32C of the concatenation of `parts`.
 pub(crate) fn crc32c(parts: &[&[u8]]) -> u32 {
-    if let [bytes] = parts {
-        // This saves the setup of a digest.
-        return crc_fast::crc32_iscsi(bytes);
-    }
-    let mut digest = Digest::new(CrcAlgorithm::Crc32Iscsi);
-    parts.iter().for_each(|part| digest.update(part));
-    digest.finalize() as u32
+    parts.iter().fold(0, |crc, part| crc32c::crc32c_append(crc, part))
 }

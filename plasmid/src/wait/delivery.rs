@@ -4,11 +4,10 @@
 //! nothing, it holds that. Otherwise the next round decides: the peer has refused what it lacks
 //! again, and holds the rest.
 
-use std::collections::BTreeMap;
 use std::mem;
 
 use plasmid_core::Answer;
-use plasmid_core::internal::Lack;
+use plasmid_core::internal::{FlatMap, Lack};
 use plasmid_core::wire::{Acked, Message, ShortId};
 
 use crate::error::Error;
@@ -161,7 +160,7 @@ impl Delivery {
 /// Returns the subjects of which the peer lacks in `next` what `last` has offered it.
 fn refused(last: &Round, next: &Round) -> Vec<ShortId> {
     // A round offers at least what the host had when it first found the subject lacking.
-    let mut lacked: BTreeMap<_, (u64, Option<u64>)> = BTreeMap::new();
+    let mut lacked: FlatMap<_, (u64, Option<u64>)> = FlatMap::new();
     for lack in &next.lacks {
         lacked.entry(lack.subject).or_insert((lack.from, None));
     }
@@ -181,7 +180,7 @@ fn by_writer(host: &plasmid_core::Host, subjects: &[ShortId]) -> Vec<Refused> {
         let writer = view.subject(subject)?.1.map_or(subject, |writer| view.short_id(writer));
         Some(((writer, writer == subject), Refused { writer, subject }))
     });
-    all.collect::<BTreeMap<_, _>>().into_values().collect()
+    all.collect::<FlatMap<_, _>>().into_values().collect()
 }
 
 #[cfg(test)]

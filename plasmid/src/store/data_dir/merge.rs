@@ -4,6 +4,7 @@ use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
 
+use plasmid_core::internal::sort;
 use plasmid_core::persist;
 
 use crate::error::Error;
@@ -111,7 +112,9 @@ impl Merge {
 
     fn read(mut self, mut others: Vec<Other>, host: &Lock) -> Result<Merge, Error> {
         // In this order, most old values meet their deletes, and need not be set aside.
-        others.sort_by_cached_key(|it| it.file.metadata().and_then(|file| file.modified()).ok());
+        sort::by_cached_key(&mut others, |it| {
+            it.file.metadata().and_then(|file| file.modified()).ok()
+        });
         for other in others {
             match has_keys(&other.path).then(|| merge(&other.file, &other.path, host)).transpose() {
                 Ok(_) if !other.is_orphan => {}
@@ -119,7 +122,7 @@ impl Merge {
                 Err(error) => self.note(error)?,
             }
         }
-        self.orphans.sort_by(|one, other| one.path.cmp(&other.path));
+        sort::by(&mut self.orphans, |one, other| one.path.cmp(&other.path));
         Ok(self)
     }
 
@@ -199,7 +202,7 @@ impl Other {
 pub(super) fn rename_unused(place: &Place) -> Option<()> {
     let mut paths = place.list().ok()?;
     // Of several processes that close at once, only one gets the first file.
-    paths.sort();
+    sort::ascending(&mut paths);
     let open = |path: &PathBuf| Merge::default().open(path).ok()?.filter(|it| it.is_orphan);
     let all: Option<Vec<Other>> = paths.iter().filter(|it| has_keys(it)).map(open).collect();
     let rename = |it: &Other| fs::rename(&it.path, with_suffix(&place.new_name().ok()?, KEYS)).ok();

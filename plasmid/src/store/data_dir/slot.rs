@@ -6,6 +6,7 @@
 use std::fs::{self, OpenOptions};
 use std::path::Path;
 
+use plasmid_core::internal::sort;
 use plasmid_core::wire::cluster_hash;
 
 use crate::lock::Lock;
@@ -24,7 +25,7 @@ impl Slot {
     /// Gives `host` the first free slot.
     pub(super) fn take(place: &Place, host: &Lock) -> Option<Slot> {
         let mut paths = place.list_with(&[SLOT]).ok()?;
-        paths.sort_unstable();
+        sort::ascending(&mut paths);
         paths.iter().find_map(|path| {
             Slot::lock(HeldFile::new(OpenOptions::new().append(true).open(path).ok()?), path, host)
         })

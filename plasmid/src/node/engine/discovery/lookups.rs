@@ -4,6 +4,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use plasmid_core::internal::FlatSet;
+
 use crate::node::engine::io::Found;
 use crate::node::engine::times::{SLOW_RETRY, TICK};
 use crate::node::seeds::Seed;
@@ -76,7 +78,7 @@ impl Lookups {
 
     /// The known addresses of all seeds.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = FlatSet::new();
         self.all().filter_map(Seed::address).filter(|address| seen.insert(*address)).collect()
     }
 

@@ -4,8 +4,7 @@
 //! gateways of a zone form the next group, and those of the zones the last one. A group that is
 //! too large is halved until its parts fit, and their gateways form a group in between.
 
-use std::collections::BTreeMap;
-
+use plasmid_core::internal::{FlatMap, sort};
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::mapped::Mapped;
@@ -52,7 +51,7 @@ pub(super) struct Plan {
     seats: Vec<Seat>,
     own: Seat,
     /// Each other member, and its place in this node's order of relays if it has a better rank.
-    others: BTreeMap<ShortId, (Seat, Option<usize>)>,
+    others: FlatMap<ShortId, (Seat, Option<usize>)>,
     /// Those of these relays that are worth a call, with the best first.
     pub(super) relays: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
@@ -104,7 +103,7 @@ impl Plan {
         self.elect(zones, CLUSTER, &mut spans);
 
         let mut better = Vec::from_iter(self.seats.iter().filter(|seat| seat.rank < own.rank));
-        better.sort_by_cached_key(|seat| {
+        sort::by_cached_key(&mut better, |seat| {
             let span = own.position.span(seat.position);
             if own.is_open() || span <= MACHINE {
                 return (spans.iter().find(|it| span <= **it).map_or(0, |it| *it), None, seat.rank);
@@ -219,7 +218,7 @@ fn seats(roster: &Roster) -> Vec<Seat> {
         shares_memory: it.card.place.shares_memory,
     };
     let mut seats = Vec::from_iter(live.map(seat));
-    seats.sort_by_key(|seat| seat.position);
+    sort::by_key(&mut seats, |seat| seat.position);
     seats
 }
 

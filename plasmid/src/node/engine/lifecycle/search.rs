@@ -15,10 +15,10 @@
 //! A large state crosses the network once, even if all workers of a machine start together. The
 //! oldest one fetches it, and each node *downloads* on one connection.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plasmid_core::Status;
+use plasmid_core::internal::FlatMap;
 
 use crate::error::Error;
 use crate::host::Host;
@@ -45,9 +45,9 @@ pub(crate) struct Search {
     /// Whether the node has tried every seed and local port once.
     has_tried_all: bool,
     /// The number of complete rounds on each connection since its peer is known to be settled.
-    rounds: BTreeMap<LinkId, u8>,
+    rounds: FlatMap<LinkId, u8>,
     /// The settled members whose whole state this node has received, with their phases.
-    synced: BTreeMap<Vec<u8>, Phase>,
+    synced: FlatMap<Vec<u8>, Phase>,
     download: Option<LinkId>,
     /// The last time at which a part of a large state has arrived, and the id of its sender.
     part: Option<(Duration, Vec<u8>)>,
@@ -109,7 +109,7 @@ impl Search {
         // Siblings that start together can meet before their programs have called `join`.
         let has_served = self.has_met_peer() && cx.now >= MAX_SEARCH;
         if !join.has_told_ready && !has_served && !self.has_synced() {
-            (self.started_at, self.rounds) = (cx.now, BTreeMap::new());
+            (self.started_at, self.rounds) = (cx.now, FlatMap::new());
             self.set_phase(Phase::Starting, cx);
         }
     }

@@ -2,7 +2,9 @@
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::collections::BinaryHeap;
+
+use plasmid_core::internal::{FlatMap, FlatSet};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, LostMember};
@@ -40,7 +42,7 @@ impl<'a> Chain<'a> {
     }
 
     /// The reported incarnations for which a covered member vouches.
-    pub(super) fn vouched(&self) -> BTreeSet<Tag> {
+    pub(super) fn vouched(&self) -> FlatSet<Tag> {
         let covered = self.roster.up().filter(|member| self.covers(member));
         covered.flat_map(|member| &member.card.liveness.vouches).copied().collect()
     }
@@ -72,16 +74,16 @@ pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec
 /// The reports that their members have not answered.
 pub(super) struct Reports {
     /// The strongest cause for each incarnation.
-    causes: BTreeMap<Tag, Cause>,
+    causes: FlatMap<Tag, Cause>,
     /// The number of `lost` lines about each member's current version.
-    lost: BTreeMap<Tag, usize>,
+    lost: FlatMap<Tag, usize>,
 }
 
 impl Reports {
     /// Collects the reports of the members that are up. Silence counts only if the reporter
     /// `is_covered`, because any other one may be deaf itself.
     pub(super) fn new(roster: &Roster, is_covered: impl Fn(&Member) -> bool) -> Self {
-        let (mut causes, mut lost) = (BTreeMap::new(), BTreeMap::new());
+        let (mut causes, mut lost) = (FlatMap::new(), FlatMap::new());
         let mut add = |incarnation: Tag, cause: Cause| {
             let strongest = causes.entry(incarnation).or_insert(cause);
             *strongest = cause.max(*strongest);

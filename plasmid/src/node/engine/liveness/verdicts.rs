@@ -1,7 +1,8 @@
 //! The failed members, and what this node's card says about them.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+use plasmid_core::internal::{FlatMap, FlatSet, sort};
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
@@ -37,10 +38,10 @@ pub(super) struct Verdict {
 
 #[derive(Debug, Default)]
 pub(super) struct Verdicts {
-    all: BTreeMap<Tag, Verdict>,
+    all: FlatMap<Tag, Verdict>,
     healing_until: Duration,
     /// The peers whose answers would bring members back.
-    witnesses: BTreeSet<Tag>,
+    witnesses: FlatSet<Tag>,
 }
 
 impl Verdicts {
@@ -56,11 +57,11 @@ impl Verdicts {
     pub(super) fn with_lines(&self) -> impl Iterator<Item = (&Tag, &Verdict)> {
         let all = self.iter().filter(|(_, verdict)| verdict.report.is_some() || verdict.is_listed);
         let mut all = Vec::from_iter(all);
-        all.sort_by_key(|(_, verdict)| std::cmp::Reverse(verdict.at));
+        sort::by_key(&mut all, |(_, verdict)| std::cmp::Reverse(verdict.at));
         all.into_iter()
     }
 
-    pub(super) const fn witnesses(&self) -> &BTreeSet<Tag> {
+    pub(super) const fn witnesses(&self) -> &FlatSet<Tag> {
         &self.witnesses
     }
 

@@ -5,8 +5,9 @@
 //! connection, and which no chain covers. That closes the gaps that NAT, firewalls and failures
 //! leave. It lets an adopted member go when shorter lines cover it.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
+
+use plasmid_core::internal::FlatMap;
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, MAX_HEARD};
@@ -31,12 +32,12 @@ struct Watched {
 
 #[derive(Debug, Default)]
 pub(super) struct Watch {
-    watched: BTreeMap<Tag, Watched>,
+    watched: FlatMap<Tag, Watched>,
     /// The other members whose cards list this node. It must notice when their pings stop, because
     /// they may be unable to call it.
-    watchers: BTreeMap<Tag, Watched>,
+    watchers: FlatMap<Tag, Watched>,
     /// The members that this node would watch since these times, once they show that they receive.
-    candidates: BTreeMap<Tag, Duration>,
+    candidates: FlatMap<Tag, Duration>,
     successors: Vec<Tag>,
 }
 
