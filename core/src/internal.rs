@@ -171,6 +171,13 @@ impl Host {
         result
     }
 
+    /// Like [`get`](Host::get), but also sees the own writes that still wait for the disk.
+    pub fn get_newest(&self, key: &[u8]) -> Option<&[u8]> {
+        let update = self.data.own().log.get(key, &self.data.state.hasher)?;
+        // Only a visible value can have expired.
+        if update.version > self.view().own().max_version { update.value } else { self.get(key) }
+    }
+
     /// The number of shared sets and deletes that this process has made.
     pub const fn shared_write_count(&self) -> u64 {
         self.data.shared.write_count()

@@ -1,6 +1,5 @@
 //! The methods of `Host` that write under its id. None of them works in a forked child.
 
-use std::task::Poll;
 use std::time::Duration;
 
 use plasmid::core::{self, persist};
@@ -96,13 +95,10 @@ impl Host {
             // Raise the error for an invalid value before anything changes.
             self.get(py, key.extract()?, None, None)?;
         }
-        let value = loop {
-            // Each attempt waits until the earlier writes are on the disk.
-            match self.host.change(py, |host| take(host, &bytes))? {
-                Poll::Ready(value) => break value,
-                Poll::Pending => py.check_signals()?,
-            }
-        };
+        let value = self.host.change(py, |host| {
+            let value = host.get_newest(&bytes).map(<[u8]>::to_vec);
+            host.delete(&bytes).map(|_| value)
+        })?;
         match value {
             Some(value) => self.host.decode_or_mark(py, &bytes, &value),
             None => default.0.ok_or_else(|| PyKeyError::new_err(key.unbind())),
@@ -241,16 +237,4 @@ impl Host {
         })?;
         if was_deleted { Ok(()) } else { Err(PyKeyError::new_err(key.unbind())) }
     }
-}
-
-/// Deletes an own key, and returns its value. Does nothing while writes wait for the disk: they are
-/// not visible yet, so the delete could remove a newer value than the one that it returns.
-fn take(host: &mut core::Host, key: &[u8]) -> Result<Poll<Option<Vec<u8>>>, core::Error> {
-    // An empty batch changes nothing, and returns the version of the last write.
-    let written = host.commit(&plasmid::Batch::new())?;
-    let Some(value) = host.get(key).map(<[u8]>::to_vec) else { return Ok(Poll::Ready(None)) };
-    if host.participant(host.id()).is_some_and(|own| own.max_version() < written) {
-        return Ok(Poll::Pending);
-    }
-    host.delete(key).map(|_| Poll::Ready(Some(value)))
 }
