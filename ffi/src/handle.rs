@@ -246,8 +246,14 @@ impl<'a, H: Handle> Ref<'a, H> {
     ) -> plasmid_status {
         match out.required() {
             Ok(place) => put_new_handle(place, self.try_call(work)),
-            Err(failure) => self.call(|_| Err(failure)),
+            Err(failure) => self.fail(failure),
         }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn fail(self, failure: Failure) -> plasmid_status {
+        self.call(|_| Err(failure))
     }
 
     /// Copies the latest error text for `status` to `out`. This function does not record its own

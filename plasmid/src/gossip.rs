@@ -125,10 +125,10 @@ impl Host {
         &self,
         bytes: &[u8],
         terms: Terms,
-        on_decoded: impl FnOnce(&Message<'_>),
+        mut on_decoded: impl FnMut(&Message<'_>),
     ) -> Result<Answer, Error> {
         let is_counted = !terms.is_read_only();
-        let answer = self.handle_message(bytes, terms, on_decoded);
+        let answer = self.handle_message(bytes, terms, &mut on_decoded);
         if is_counted && let Err(Error::Host(error)) = &answer {
             self.lock().write(|host| host.note_refused(error))?;
         }
@@ -140,7 +140,7 @@ impl Host {
         &self,
         bytes: &[u8],
         mut terms: Terms,
-        on_decoded: impl FnOnce(&Message<'_>),
+        on_decoded: &mut dyn FnMut(&Message<'_>),
     ) -> Result<Answer, Error> {
         let lock = self.lock();
         let bytes = terms.unpack(bytes)?;

@@ -180,7 +180,19 @@ impl Lock {
     /// Runs `work` under the write lock. A panic in `work` poisons the lock, so all later calls
     /// fail.
     pub(crate) fn write<R>(&self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Error> {
-        Ok(self.run(self.begin_write()?, work))
+        // This function has many callers, which share one copy of these steps.
+        #[inline(never)]
+        fn begin(lock: &Lock) -> Result<Writing<'_>, Error> {
+            lock.begin_write()
+        }
+        #[inline(never)]
+        fn end(lock: &Lock, writing: Writing<'_>) {
+            lock.end_write(writing);
+        }
+        let mut writing = begin(self)?;
+        let result = work(&mut writing.host);
+        end(self, writing);
+        Ok(result)
     }
 
     fn run<R>(&self, mut writing: Writing<'_>, work: impl FnOnce(&mut Host) -> R) -> R {

@@ -1,11 +1,13 @@
 //! The read-only methods of the thread-safe host.
 
 use std::collections::BTreeMap;
+use std::sync::RwLockReadGuard;
 
 use plasmid_core::View;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::lock::Guarded;
 
 impl Host {
     /// Returns the value of a key in the host's own map.
@@ -105,16 +107,25 @@ impl Host {
     ///
     /// Same as [`get`](Host::get).
     pub fn read<R>(&self, work: impl FnOnce(&plasmid_core::Host) -> R) -> Result<R, Error> {
-        let host = if self.is_inherited() {
-            // A forked child must not block: a lock that was held during the fork is never
-            // released.
-            self.lock().try_begin_read()?.ok_or(Error::Forked)?
-        } else if self.pulls() {
-            self.lock().begin_fresh_read()?
-        } else {
-            self.lock().begin_read()?
+        let free = self.lock().try_begin_read().ok().flatten();
+        let host = match free.filter(|host| !host.is_behind()) {
+            Some(host) => host,
+            None => self.wait_to_read()?,
         };
         Ok(work(&host))
+    }
+
+    #[inline(never)]
+    fn wait_to_read(&self) -> Result<RwLockReadGuard<'_, Guarded>, Error> {
+        if self.is_inherited() {
+            // A forked child must not block: a lock that was held during the fork is never
+            // released.
+            self.lock().try_begin_read()?.ok_or(Error::Forked)
+        } else if self.pulls() {
+            self.lock().begin_fresh_read()
+        } else {
+            self.lock().begin_read()
+        }
     }
 
     /// Like [`read`](Host::read), but returns `Ok(Err(work))` instead of blocking.

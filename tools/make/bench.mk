@@ -1,7 +1,7 @@
 # Builds and runs the benchmarks. benches/README.md describes them.
 
 benchmarks := delivery workers messages totals keys places confirm node command chitchat \
-	original gossip bindings wasm follow go page paper churn
+	original gossip bindings wasm follow go page paper size churn
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program = $(CARGO) run -q --release -p plasmid-benches --
 bench-prefix := $(CURDIR)/target/bench/prefix
@@ -20,7 +20,7 @@ bench: ## Runs the benchmarks. ONLY="keys paper" selects some
 
 # Fails if a workload takes over 5 % more instructions than in benches/instructions.json.
 # UPDATE=1 saves the current counts as the baseline.
-bench-check: ## Counts instructions, and compares them with the baseline
+bench-check: bench/size ## Compares sizes and counts of instructions with their limits
 	$(bench-program) check $(if $(UPDATE),update)
 
 bench/delivery: bench/extension $(VENV)/benched $(if $(NODE),js target/bench/node/installed)
@@ -33,6 +33,9 @@ $(addprefix bench/,delivery confirm node chitchat original bindings paper):
 # PARTS="loss plasmid" runs only these parts and libraries.
 bench/gossip: bench/peers
 	target/release/gossip $(PARTS)
+
+bench/size: bench/library
+	sh benches/size.sh $(bench-prefix)
 
 bench/keys: bench/library
 	$(CXX) -std=c++17 -O2 -Wall -Wextra -Werror -pthread -o target/bench/keys \

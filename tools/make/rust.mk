@@ -18,7 +18,8 @@ slow-simulations := thirty_nodes pauses_and_latency a_thousand_dead faults_witho
 	any_gateway_can_be_killed
 slow-behaviour := ten_times_too_many hostile::collisions:: with_a_secret_withstands
 searches := fleets:: the_newest_write_wins_at when_the_power_fails
-toolchain-tests := embed:: neighbours:: plugins:: cmake every_way for_windows the_static_library
+toolchain-tests := embed:: neighbours:: plugins:: cmake each_topic every_way for_windows \
+	the_static_library
 without = $(addprefix --skip=,$(1))
 
 # The examples come first, because their build could replace the C library under the running tests.

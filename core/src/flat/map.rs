@@ -237,7 +237,10 @@ impl<K: Ord + Borrow<Q>, Q: Ord + ?Sized, V> Index<&Q> for FlatMap<K, V> {
 
 impl<K: Ord, V> FromIterator<(K, V)> for FlatMap<K, V> {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(pairs: I) -> Self {
-        FlatMap::from_pairs(Vec::from_iter(pairs))
+        // `collect` would compile the iterator twice.
+        let mut all = Vec::new();
+        pairs.into_iter().for_each(|pair| all.push(pair));
+        FlatMap::from_pairs(all)
     }
 }
 

@@ -155,7 +155,7 @@ impl Endpoint {
         };
         pusher.observe(data);
         if self.outbound.is_empty()
-            && let Some(push) = pusher.next(data, terms, is_responder, wants)
+            && let Some(push) = pusher.next(data, terms, is_responder, &wants)
         {
             self.outbound.push(push);
             self.has_pushed_last = true;

@@ -49,7 +49,7 @@ impl Fanout {
     pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
         self.pusher.follow_generation(&host.data);
         let before = self.pusher.own_sent();
-        let push = self.pusher.next(&mut host.data, stream_terms(), false, wants);
+        let push = self.pusher.next(&mut host.data, stream_terms(), false, &wants);
         if self.pusher.own_from.take().is_none() && self.pusher.own_sent() != before {
             self.run_from = self.pusher.own_sent().saturating_sub(1);
         }

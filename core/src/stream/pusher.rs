@@ -339,7 +339,7 @@ impl Pusher {
         data: &mut Data,
         stream: StreamTerms,
         is_responder: bool,
-        wants: impl Fn(Source) -> bool,
+        wants: &dyn Fn(Source) -> bool,
     ) -> Option<Vec<u8>> {
         let has_changes = self.is_behind(data) && !stream.is_pull;
         let has_requests = self.must_ping || self.needs_round && is_responder;

@@ -42,6 +42,7 @@ impl<'a> Context<'a> {
         self.links.linked().contains(&member.id)
     }
 
+    #[inline(never)]
     pub(super) fn ask(&mut self, command: Command) {
         self.out.push_back(command);
     }
