@@ -37,6 +37,7 @@ nav:
       - docs/browsers.md
       - docs/performance.md
   - Languages:
+      - docs/reference/operations.md
       - docs/reference/c.md
       - plasmid.h: include/plasmid.h.md
       - plasmid.hpp: include/plasmid.hpp.md
@@ -47,6 +48,8 @@ nav:
       - docs/reference/options.md
       - docs/reference/network.md
       - docs/reference/keys.md
+      - docs/reference/messages.md
+      - docs/reference/totals.md
       - docs/reference/lifecycle.md
       - docs/reference/storage.md
       - docs/reference/transports.md
@@ -55,6 +58,7 @@ nav:
       - docs/reference/agent.md
       - docs/reference/monitoring.md
       - docs/reference/platforms.md
+      - docs/reference/figures.md
       - docs/reference/glossary.md
       - Security: SECURITY.md
       - Protocol: core/PROTOCOL.md

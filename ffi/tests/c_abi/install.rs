@@ -64,6 +64,53 @@ fn pkg_config_finds_the_library() {
     run(&mut Command::new(&static_program));
 }
 
+/// Runs the compile line of a page with the test prefix, and returns what its program prints.
+fn output_of_first_program(page: &str, program: &str) -> String {
+    let line = page.lines().find(|line| line.starts_with("cc ")).expect("a compile line");
+    let script = format!("ln -s \"$0/examples\" . && mkdir target && {line} && ./{program}");
+    let output = run(Command::new("sh")
+        .args(["-c", &script])
+        .arg(repository())
+        .current_dir(scratch("page"))
+        .env_remove("LD_LIBRARY_PATH")
+        .env("PKG_CONFIG_PATH", prefix().join("lib/pkgconfig")));
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn the_compile_lines_of_the_pages_work_with_a_private_prefix() {
+    if !is_installed("pkg-config") {
+        return;
+    }
+    let read = |name| fs::read_to_string(repository().join(name)).expect("a page");
+    let printed = output_of_first_program(&read("README.md"), "target/hello");
+    assert!(read("README.md").contains(&format!("# prints: {}\n", printed.trim())), "{printed}");
+    assert!(output_of_first_program(&read("docs/c.md"), "two_hosts").ends_with("is red\n"));
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn a_program_without_nodes_links_no_code_of_them() {
+    if !is_installed("pkg-config") {
+        return;
+    }
+    let flags = pkg_config(&["--static", "--cflags", "--libs"]);
+    for (source, has_node) in [("two_hosts.c", false), ("c/udp.c", false), ("shortest.c", true)] {
+        let program = scratch("static").join("program");
+        run(compiler(Language::C("c99"))
+            .arg(repository().join("examples").join(source))
+            .args(flags.iter().map(|flag| flag.replace("-lplasmid", "-l:libplasmid.a")))
+            .arg("-o")
+            .arg(&program));
+        let symbols = run(Command::new("nm").arg("-C").arg(&program)).stdout;
+        let symbols = String::from_utf8_lossy(&symbols);
+        let found = symbols.lines().find(|line| line.contains("plasmid::node::"));
+        assert_eq!(found.is_some(), has_node, "{source}: {found:?}");
+    }
+}
+
 #[test]
 fn cmake_finds_the_library() {
     if !is_installed("cmake") {
