@@ -122,7 +122,8 @@ pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
         Err(at) => line.insert(at, share),
     }
     let until = newest_base(line).until;
-    let most = line.iter().filter_map(|it| extend(it.base, line, until)).max();
+    let bases = line.chunk_by(|a, b| a.base == b.base).map(|same| same[0].base);
+    let most = bases.filter_map(|base| extend(base, line, until)).max();
     let keep_ms = line.extract_if(.., |it| it.turn < until).map(|it| it.keep_ms).max();
     if let Some(heir) = line.iter_mut().max_by_key(|it| it.base) {
         heir.base.adds = most.unwrap_or(heir.base.adds);
