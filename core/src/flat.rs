@@ -2,7 +2,8 @@
 //!
 //! Each type of B-tree compiles to about 20 KB, and these types to a small part of that. They have
 //! the same order and the same methods. But a change moves all later items, so they are for lists
-//! of peers, and the like. Whatever grows with the number of keys belongs in a B-tree.
+//! of peers, and the like. Whatever grows with the number of keys belongs in a B-tree. Note that
+//! a short id can name a shared key, too.
 
 #![expect(missing_docs, reason = "each method does what that of `BTreeMap` or `BTreeSet` does")]
 

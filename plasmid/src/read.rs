@@ -50,10 +50,7 @@ impl Host {
     ///
     /// Same as [`get`](Host::get).
     pub fn get_from_all(&self, key: impl AsRef<[u8]>) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> {
-        self.read(|host| {
-            let all = host.view().get_from_all(key.as_ref()).into_iter();
-            all.map(|(id, value)| (id.to_vec(), value.to_vec())).collect()
-        })
+        self.read(|host| to_map(host.view().get_from_all(key.as_ref())))
     }
 
     /// Like [`get_from_all`](Host::get_from_all), but leaves out the members that are suspect,
@@ -66,10 +63,7 @@ impl Host {
         &self,
         key: impl AsRef<[u8]>,
     ) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> {
-        self.read(|host| {
-            let all = host.view().get_from_alive(key.as_ref()).into_iter();
-            all.map(|(id, value)| (id.to_vec(), value.to_vec())).collect()
-        })
+        self.read(|host| to_map(host.view().get_from_alive(key.as_ref())))
     }
 
     /// Returns an immutable view of the host's current state. Later changes do not affect the view.
@@ -143,4 +137,8 @@ impl Host {
             _ => Err(work),
         })
     }
+}
+
+fn to_map(values: Vec<(&[u8], &[u8])>) -> BTreeMap<Vec<u8>, Vec<u8>> {
+    values.into_iter().map(|(id, value)| (id.to_vec(), value.to_vec())).collect()
 }

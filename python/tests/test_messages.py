@@ -37,6 +37,24 @@ async def test_a_loop_times_out_waits_and_ends_when_its_reader_is_closed() -> No
     assert values == ["17"]
 
 
+def test_overlapping_drains_give_no_message_twice(monkeypatch: pytest.MonkeyPatch) -> None:
+    host = plasmid.Host("a", encoding="json")
+    messages = host.messages()
+    for number in range(3):
+        host.broadcast("topic", number)
+    taken = [next(messages)]
+
+    class Interrupted:
+        def take_all(self) -> list[object]:
+            monkeypatch.undo()
+            taken.extend(messages.drain())
+            return []
+
+    monkeypatch.setattr(messages, "_source", Interrupted())
+    taken.extend(messages.drain())
+    assert [one.value for one in taken] == [0, 1, 2]
+
+
 def test_drain_takes_all_waiting_messages_and_never_waits() -> None:
     host = plasmid.Host("a", encoding="json")
     messages = host.messages()

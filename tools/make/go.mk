@@ -30,9 +30,9 @@ test-go-deep: recordings
 	$(call go-tests,-race)
 	@mkdir -p target/go
 	$(go-static) GOEXPERIMENT=cgocheck2 MALLOC_PERTURB_=165 MallocScribble=1 $(isolated) $(GO) test \
-		-tags plasmid_static,plasmid_collect -ldflags=-s -v -count=1 -vet=off -short -cpu 1 \
+		-tags plasmid_static,plasmid_collect -ldflags=-s -count=1 -vet=off -short -cpu 1 \
 		-o ../target/go/collect.test -cpuprofile ../target/go/collect.prof .
-	$(go-static) GOEXPERIMENT=cgocheck2 $(isolated) $(GO) test $(go-flags) -v -count=1 -vet=off \
+	$(go-static) GOEXPERIMENT=cgocheck2 $(isolated) $(GO) test $(go-flags) -count=1 -vet=off \
 		-o ../target/go/signals.test -cpuprofile ../target/go/signals.prof .
 
 lint-go:

@@ -28,8 +28,10 @@ lint-python: extension $(VENV)/checked
 	$(BIN)/python -m mypy && $(BIN)/python -m mypy benches/workers.py
 	$(BIN)/python -m mypy.stubtest plasmid --allowlist python/tests/stubtest.txt
 
+test-oldest: test-oldest-python test-oldest-js
+
 # The adapters with the oldest frameworks that they support. The other suites have the newest.
-test-oldest: extension $(VENV)/checked test-oldest-js
+test-oldest-python: extension $(VENV)/checked
 	$(BIN)/python $(PIP) --no-deps -U --target target/oldest/python -r python/requirements-oldest.txt
 	PYTHONPATH=$(CURDIR)/target/oldest/python $(pytest) \
 		$(patsubst %,python/tests/test_%.py,adapters channels openfeature)

@@ -8,14 +8,16 @@ rust-suites := test-library test-engine test-behaviour test-c test-units
 suites := test-python $(rust-suites) test-js test-go test-demo
 long-suites := test-chaos test-simulations test-random test-python-deep test-power test-wasm \
 	test-free-threaded test-go-deep test-page test-toolchains test-js-memory test-loom \
-	test-oldest test-oldest-js check-platforms docs
+	test-oldest-python test-oldest-js check-platforms docs
 deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
 compat-parts := python js c rust cluster stored browser go demo fleet directories command agent \
 	totals messages workers races
 linters := lint-rust lint-python lint-js lint-go
 
 # Runs the suites $(1) beside each other, also after a failure. $(2) has further variables.
-run-suites = tools/make/report $@ '$(1)' $(MAKE) $(overlap) $(2)
+# `make -n` only prints their commands.
+is-dry := $(findstring n,$(firstword -$(MAKEFLAGS)))
+run-suites = $(if $(is-dry),$(MAKE) $(1),tools/make/report $@ '$(1)' $(MAKE) $(overlap)) $(2)
 
 include tools/make/report.mk
 

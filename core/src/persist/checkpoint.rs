@@ -1,8 +1,8 @@
 //! Checkpoints of the whole host, and incremental records for the copies of other participants.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use crate::flat::FlatMap;
 use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::persist::ledger::LedgerMark;
@@ -112,7 +112,7 @@ impl CopySummary {
 /// only the differences need to be written.
 #[derive(Debug, Default)]
 pub struct StoredCopies {
-    summaries: FlatMap<ShortId, CopySummary>,
+    summaries: BTreeMap<ShortId, CopySummary>,
     clock: Option<Clock>,
     ledger: LedgerMark,
 }
@@ -120,10 +120,12 @@ pub struct StoredCopies {
 impl StoredCopies {
     /// Starts tracking a store that contains only `checkpoint`.
     pub fn new(checkpoint: &Checkpoint) -> Self {
-        let summaries =
-            checkpoint.view.all_others().map(|(short, copy)| (short, CopySummary::of(copy)));
+        let mut summaries = BTreeMap::new();
+        for (short, copy) in checkpoint.view.all_others() {
+            summaries.insert(short, CopySummary::of(copy));
+        }
         let (clock, ledger) = (checkpoint.view.clock, checkpoint.view.ledger_mark());
-        StoredCopies { summaries: summaries.collect(), clock, ledger }
+        StoredCopies { summaries, clock, ledger }
     }
 
     /// Returns the records that bring the store up to date with `view`, or no bytes if it is up to

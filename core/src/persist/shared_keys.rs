@@ -1,10 +1,10 @@
 //! Stores only the shared keys of a host. The newest write of a key wins, so any number of such
 //! stores can be merged, in any order.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::flat::FlatMap;
 use crate::host::Host;
 use crate::persist::adopt::adopt_ledger;
 use crate::persist::ledger::{LedgerMark, read_ledger};
@@ -112,7 +112,7 @@ pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
 #[derive(Debug, Default)]
 pub struct Merge {
     /// The version in the last record of each key.
-    last: FlatMap<ShortId, u64>,
+    last: BTreeMap<ShortId, u64>,
     ledger: Ledger,
 }
 

@@ -5,11 +5,11 @@
 //! and pushes nothing until that round has given it a new mark. A backlog of messages must not hold
 //! up keys like that. So the pushes then leave only its map to the round.
 
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::mem;
 
 use crate::data::Data;
-use crate::flat::{FlatMap, FlatSet};
 use crate::maps::log::scan::Quota;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
@@ -88,7 +88,7 @@ pub struct Pusher {
     relay: Relay,
     peer_relay: Relay,
     /// The maps that get no pushes until a round is complete.
-    left_to_round: FlatSet<ShortId>,
+    left_to_round: BTreeSet<ShortId>,
     /// The generation and the tick in which a push has last told the ages of own messages.
     aged_at: Option<(u64, u64)>,
     message_bytes: usize,
@@ -119,7 +119,7 @@ impl Pusher {
             notice: None,
             relay: None,
             peer_relay: None,
-            left_to_round: FlatSet::new(),
+            left_to_round: BTreeSet::new(),
             message_bytes: MAX_STREAM_MESSAGE,
             aged_at: None,
             backlog_bytes: usize::MAX,
@@ -516,7 +516,7 @@ pub(crate) fn put_outbox(
 ) -> Result<(), NeedsRound> {
     let start = out.len();
     // For each copy, the lowest version after which this push has its updates.
-    let mut written = FlatMap::new();
+    let mut written = BTreeMap::new();
     for item @ Item { short, version, .. } in outbox.since(*position).ok_or(NeedsRound)? {
         let before = out.len();
         let fits = match wants(&item).then(|| view.held(short)).flatten() {

@@ -5,12 +5,12 @@
 //! same records, the next upkeep keeps only one copy.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::Error;
+use crate::flat::FlatMap;
 use crate::shared::Precedence;
 use crate::sort;
 use crate::state::view::View;
@@ -102,7 +102,7 @@ impl Store {
         slot: u64,
         records: Vec<Arc<Record>>,
     ) -> Result<(), Error> {
-        let (mut shelves, now_ms) = (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
+        let (mut shelves, now_ms) = (FlatMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
         let mut records =
             Vec::from_iter(records.into_iter().filter(|it| now_ms < it.fact.expiry_ms()));
         sort::ascending(&mut records);

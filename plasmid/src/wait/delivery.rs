@@ -160,10 +160,9 @@ impl Delivery {
 /// Returns the subjects of which the peer lacks in `next` what `last` has offered it.
 fn refused(last: &Round, next: &Round) -> Vec<ShortId> {
     // A round offers at least what the host had when it first found the subject lacking.
-    let mut lacked: FlatMap<_, (u64, Option<u64>)> = FlatMap::new();
-    for lack in &next.lacks {
-        lacked.entry(lack.subject).or_insert((lack.from, None));
-    }
+    let lacks = next.lacks.iter().rev().map(|lack| (lack.subject, (lack.from, None)));
+    // `collect` keeps the last entry of a subject, which is the first one in the round.
+    let mut lacked: FlatMap<_, (u64, Option<u64>)> = lacks.collect();
     for lack in &last.lacks {
         if let Some((_, offered)) = lacked.get_mut(&lack.subject) {
             offered.get_or_insert(lack.to);

@@ -1,6 +1,7 @@
 """Messages between members, and the iterator that reads them."""
 
 import collections
+import contextlib
 from typing import Generic, Literal, NamedTuple, Self
 
 from ._change import T
@@ -55,8 +56,12 @@ class Messages(Generic[T]):
 
         The list is empty if there are none, also after a close. The iterator stays usable.
         """
-        waiting = [*self._page, *self._source.take_all()]
-        self._page.clear()
+        self._page += self._source.take_all()
+        waiting = []
+        # Another thread can take from the page meanwhile.
+        with contextlib.suppress(IndexError):
+            while True:
+                waiting.append(self._page.popleft())
         return waiting
 
     def close(self) -> None:

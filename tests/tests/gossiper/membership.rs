@@ -1,6 +1,5 @@
 //! Joining, moving and leaving.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use plasmid_core::{Config, GossiperConfig, Limits, Status};
@@ -116,7 +115,7 @@ fn a_member_confirms_a_state_only_if_it_holds_it() {
         a.host.set_shared(b"flag", &vec![0; len], None).expect("a write");
         // The push is lost.
         a.transmit(now_ms);
-        let members = BTreeSet::from([a.host.view().short_id(&name(1))]);
+        let members = [a.host.view().short_id(&name(1))].into_iter().collect();
         a.gossiper.as_mut().expect("a gossiper").confirm(7, 1, &members);
         let mut tickets = Vec::new();
         for _ in 0..5 {

@@ -1,10 +1,11 @@
 //! The threads that wait for the disk, for name servers and for the program's logger, so that the
 //! event loop never does. They decide nothing.
 
+use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 
 use log::Level;
@@ -48,13 +49,18 @@ impl<T: Send + 'static> Worker<T> {
     }
 }
 
-/// Passes outcomes to the event loop, unless the node has been closed.
+/// Passes outcomes to the event loop.
 #[derive(Clone, Debug)]
-struct Reporter(Sender<Outcome>, Arc<News>);
+struct Reporter(Arc<Mutex<VecDeque<Outcome>>>, Arc<News>);
 
 impl Reporter {
+    fn outcomes(&self) -> MutexGuard<'_, VecDeque<Outcome>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn run(&self, work: impl FnOnce() -> Outcome) {
-        let _ = self.0.send(catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Error::Panicked)));
+        let outcome = catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Error::Panicked));
+        self.outcomes().push_back(outcome);
         self.1.wake();
     }
 
@@ -79,7 +85,6 @@ pub(crate) struct Workers {
     /// Started for the first line that the program wants.
     log: Option<Worker<String>>,
     reporter: Reporter,
-    outcomes: Receiver<Outcome>,
     /// Whether seeds may be on other machines.
     allows_remote: bool,
 }
@@ -93,14 +98,14 @@ impl Workers {
         address_file: Option<PathBuf>,
         allows_remote: bool,
     ) -> Result<Self, Error> {
-        let (sender, outcomes) = channel();
-        let (reporter, has_dir) = (Reporter(sender, news), host.node_parts().has_data_dir());
+        let (reporter, has_dir) =
+            (Reporter(Arc::default(), news), host.node_parts().has_data_dir());
         let (appending, mut syncer) = (host.clone(), Syncer::new(host, has_file, address_file));
         let append = || reporter.start("plasmid-data", move |_| storage::append(&appending));
         let sync = || reporter.start("plasmid-disk", move |job| syncer.sync(job));
         let append = has_dir.then(append).transpose()?;
         let sync = (has_file || has_dir).then(sync).transpose()?;
-        Ok(Workers { append, sync, log: None, reporter, outcomes, allows_remote })
+        Ok(Workers { append, sync, log: None, reporter, allows_remote })
     }
 
     pub(super) fn store(&self, job: Job) {
@@ -131,7 +136,7 @@ impl Workers {
 
     /// Takes the result of some finished work.
     pub(super) fn next_event(&self) -> Result<Option<Event<'static>>, Error> {
-        self.outcomes.try_recv().ok().transpose()
+        self.reporter.outcomes().pop_front().transpose()
     }
 
     /// Waits for the disk and for the logger. A lookup ends by itself.
