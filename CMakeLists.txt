@@ -25,6 +25,7 @@ endif()
 # Programs load the shared library by the name that ffi/build.rs sets, so it gets a copy.
 set(static "${built}/${CMAKE_STATIC_LIBRARY_PREFIX}plasmid_ffi${CMAKE_STATIC_LIBRARY_SUFFIX}")
 set(import "")
+set(prune "")
 if(WIN32)
   set(original "${built}/plasmid_ffi.dll")
   set(name plasmid_ffi.dll)
@@ -43,7 +44,8 @@ else()
   set(name libplasmid.so.0.1)
   set(soname "${name}")
   # A thread of the library can outlive its node, so a plugin that contains the code stays loaded.
-  set(needs pthread dl -Wl,-z,nodelete -Wl,--gc-sections)
+  set(needs pthread dl -Wl,-z,nodelete)
+  set(prune -Wl,--gc-sections)
 endif()
 set(shared "${CMAKE_CURRENT_BINARY_DIR}/${name}")
 
@@ -71,5 +73,6 @@ set_target_properties(plasmid::static PROPERTIES
   IMPORTED_LOCATION "${static}"
   INTERFACE_COMPILE_DEFINITIONS PLASMID_STATIC
   INTERFACE_INCLUDE_DIRECTORIES "${CMAKE_CURRENT_SOURCE_DIR}/include"
+  INTERFACE_LINK_OPTIONS "${prune}"
   INTERFACE_LINK_LIBRARIES "${needs}")
 add_dependencies(plasmid::static plasmid_cargo)

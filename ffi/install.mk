@@ -59,8 +59,9 @@ plasmid_soname := libplasmid.so.$(plasmid_abi)
 plasmid_link := libplasmid.so
 plasmid_needs := pthread dl
 # A thread of the library can outlive its node, so a plugin that contains the code must stay loaded.
-# The archive is one object file, so only --gc-sections leaves out what a program does not call.
-plasmid_static := -Wl,-z,nodelete -Wl,--gc-sections
+plasmid_stay := -Wl,-z,nodelete
+# The archive is one object file, so only this flag leaves out what a program does not call.
+plasmid_prune := -Wl,--gc-sections
 endif
 
 .PHONY: all library command archive install deb packages
@@ -159,8 +160,9 @@ plasmid_fill = sed -e 's|@VERSION@|$(plasmid_version)|g' -e 's|@SONAME@|$(plasmi
 	-e 's|@LIBDIR@|$(LIBDIR:$(PREFIX)/%=$${prefix}/%)|g' \
 	-e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|g' \
 	-e 's|@RPATH@|$(plasmid_rpath_$(plasmid_format))|g' \
-	-e 's|@NEEDS@|$(call plasmid_join,;,$(plasmid_needs) $(plasmid_static))|g' \
-	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs)) $(plasmid_static)|g' -e 's| *$$||'
+	-e 's|@NEEDS@|$(call plasmid_join,;,$(plasmid_needs) $(plasmid_stay))|g' \
+	-e 's|@PRUNE@|$(plasmid_prune)|g' \
+	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs)) $(plasmid_stay)|g' -e 's| *$$||'
 
 # Windows looks for a DLL where it looks for programs. On Linux, the files of other versions must go,
 # because ldconfig would choose the newest.

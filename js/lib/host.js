@@ -53,6 +53,7 @@ const DEFAULT_BUDGET = 1200
  */
 class Host extends Maps {
   #handle
+  #flushWarnings
   /** @type {SharedMap<E>} */
   #shared
   /** @type {HostPromises<E>} */
@@ -72,7 +73,7 @@ class Host extends Maps {
     this.#shared = new SharedMap(handle)
     this.#promises = new HostPromises(handle)
     this.#watchListeners = emitChanges(this, handle)
-    if (options.onWarning) forwardWarnings(handle, options.onWarning)
+    this.#flushWarnings = options.onWarning && forwardWarnings(handle, options.onWarning)
   }
 
   /**
@@ -450,7 +451,12 @@ class Host extends Maps {
    * @returns {void}
    */
   close() {
-    native.close(this.#handle.forChange())
+    try {
+      native.close(this.#handle.forChange())
+    } finally {
+      // The process may exit before a microtask runs.
+      this.#flushWarnings?.()
+    }
   }
 
   /** Close the host at the end of a block with `await using`. */

@@ -30,7 +30,8 @@ const { warnOfUnknown } = require('./unknown.js')
 /**
  * @typedef {object} WarningOption
  * @property {(text: string) => void} [onWarning] Takes the warnings that the host would print on
- *   the standard error, such as one about a lost shared write. It runs in a microtask.
+ *   the standard error, such as one about a lost shared write. It runs in a microtask, or in
+ *   `close`.
  */
 
 /**

@@ -347,3 +347,11 @@ test('onWarning must be a function, also for a restored host', async () => {
   await host.promises.tick()
   assert.match(warnings.join(), /before its first tick/)
 })
+
+test('close passes the last warnings on before it returns', () => {
+  const warnings = []
+  const host = new Host('a', { onWarning: (text) => warnings.push(text) })
+  host.shared.set('k', 'v')
+  host.close()
+  assert.match(warnings.join(), /before its first tick/)
+})

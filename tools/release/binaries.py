@@ -3,7 +3,6 @@
 import os
 import re
 import sysconfig
-import tomllib
 from pathlib import Path
 
 from .project import ROOT, WORK, llvm_tool, run
@@ -89,11 +88,8 @@ def variables(targets: list[Target]) -> dict[str, str]:
     libnode.mkdir(parents=True, exist_ok=True)
     for name in ("libnode.dll", "libnode.a"):
         (libnode / name).write_text("!<arch>\n")
-    # The flags of a target replace those of the workspace.
-    config = tomllib.loads((ROOT / ".cargo/config.toml").read_text())
-    common = " ".join(config["build"]["rustflags"])
     flags = {
-        f"CARGO_TARGET_{target.triple.upper().replace('-', '_')}_RUSTFLAGS": f"{common} {flag}"
+        f"CARGO_TARGET_{target.triple.upper().replace('-', '_')}_RUSTFLAGS": flag
         for target in targets
         if (flag := RUST_FLAGS.get(target.system))
     }

@@ -366,7 +366,7 @@ impl Pusher {
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         let mut lines = Vec::new();
         if let Some(sent) = self.sent.filter(|_| has_changes) {
-            let put = |out: &mut Vec<u8>, _| self.put_changes(out, &mut lines, data, sent, &wants);
+            let put = |out: &mut Vec<u8>, _| self.put_changes(out, &mut lines, data, sent, wants);
             self.sent = out.delta(usize::MAX, 200, put).ok();
             self.needs_round |= self.sent.is_none();
         }

@@ -50,7 +50,7 @@ impl<T: Send + 'static> Worker<T> {
 }
 
 /// Passes outcomes to the event loop.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 struct Reporter(Arc<Mutex<VecDeque<Outcome>>>, Arc<News>);
 
 impl Reporter {
@@ -77,7 +77,6 @@ impl Reporter {
     }
 }
 
-#[derive(Debug)]
 pub(crate) struct Workers {
     /// Appending has a thread of its own, so that it never waits behind a slow sync.
     append: Option<Worker<Job>>,
