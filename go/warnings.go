@@ -3,6 +3,14 @@ package plasmid
 // Passes the warnings of a host to its logger.
 
 // #include "declarations.h"
+//
+// // Returns NULL if there is no warning. That usual case takes only one call from Go.
+// static plasmid_bytes *take_warning(plasmid_host *host) {
+//   plasmid_bytes *text;
+//   if (plasmid_host_take_warning(host, &text) == PLASMID_OK) return text;
+//   plasmid_bytes_free(text);
+//   return NULL;
+// }
 import "C"
 
 import (
@@ -23,14 +31,13 @@ func (r *resources) logKeptWarnings() {
 	}
 }
 
-// takeWarning returns "" if there is none. That is the usual case, so it builds no error.
+// takeWarning returns "" if there is none.
 func (r *resources) takeWarning() string {
-	var bytes *C.plasmid_bytes
-	result := C.plasmid_host_take_warning(r.host, &bytes)
-	defer C.plasmid_bytes_free(bytes)
-	if result != C.PLASMID_OK {
+	bytes := C.take_warning(r.host)
+	if bytes == nil {
 		return ""
 	}
+	defer C.plasmid_bytes_free(bytes)
 	var text C.plasmid_slice
 	C.plasmid_bytes_data(bytes, &text)
 	return textOf(text)

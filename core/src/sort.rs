@@ -19,7 +19,9 @@ pub fn by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
 
 /// Like `slice::sort_by`.
 pub fn by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
-    if let Some(order) = order(items.len(), &|a, b| compare(&items[a], &items[b])) {
+    if items.len() > 1
+        && let Some(order) = order(items.len(), &|a, b| compare(&items[a], &items[b]))
+    {
         arrange(order, &mut |a, b| items.swap(a, b));
     }
 }

@@ -247,7 +247,7 @@ impl Totals {
         let now_ms = data.state.shared_now();
         let live = self.store.index.below(prefix).filter(|it| it.sum(now_ms).window.is_some());
         let mut names = Vec::from_iter(live.map(|it| &it.name()[prefix.len()..]));
-        sort::ascending(&mut names);
+        names.sort_unstable();
         names
     }
 

@@ -195,6 +195,11 @@ impl Lock {
         Ok(result)
     }
 
+    /// Like [`write`](Lock::write), but faster and larger. It is for the steps of every message.
+    pub(crate) fn write_inlined<R>(&self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Error> {
+        Ok(self.run(self.begin_write()?, work))
+    }
+
     fn run<R>(&self, mut writing: Writing<'_>, work: impl FnOnce(&mut Host) -> R) -> R {
         let result = work(&mut writing.host);
         self.end_write(writing);

@@ -96,8 +96,8 @@ impl Host {
             self.get(py, key.extract()?, None, None)?;
         }
         let value = self.host.change(py, |host| {
-            let value = host.get_newest(&bytes).map(<[u8]>::to_vec);
-            host.delete(&bytes).map(|_| value)
+            let Some(value) = host.get_newest(&bytes).map(<[u8]>::to_vec) else { return Ok(None) };
+            host.delete(&bytes).map(|_| Some(value))
         })?;
         match value {
             Some(value) => self.host.decode_or_mark(py, &bytes, &value),

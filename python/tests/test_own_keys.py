@@ -67,3 +67,8 @@ def test_pop_returns_what_it_deletes_while_writes_wait_for_the_disk(tmp_path: Pa
     with plasmid.Host("a", state=plasmid.DurableState(tmp_path / "a"), auto_compact=False) as host:
         run_concurrently(*[work] * 4)
         assert popped.count("v") == sum(value is None for _, _, value in host.updates())
+
+
+def test_pop_of_an_impossible_key_gives_the_default() -> None:
+    host = plasmid.Host("a")
+    assert [host.pop(key, 7) for key in ("", "x" * 5000)] == [7, 7]
