@@ -1,6 +1,9 @@
-# tools/make/report makes `report/SUITE`. Each command of the suite and of its prerequisites then
-# runs through tools/make/step, which keeps its output in a log. That would also swallow the output
-# of a `$(shell ...)`, so their recipes must have none.
-report/%: SHELL = $(dir $(report-rules))step $@
-report/%: % ; passed
-report-rules := $(lastword $(MAKEFILE_LIST))
+# tools/make/report makes `report/SUITE`. The recipes of the suite and of its prerequisites then go
+# to tools/make/step, each as a whole. That would also swallow the output of a `$(shell ...)`, so
+# these recipes must have none.
+ifneq ($(filter report/%,$(MAKECMDGOALS)),)
+.ONESHELL:
+report/%: SHELL := tools/make/step
+report/%: export REPORT_TARGET = $@
+report/%: % ;
+endif

@@ -43,6 +43,13 @@ fn a_failure_is_printed_in_full_and_stops_no_other_suite() {
 }
 
 #[test]
+fn each_command_has_a_shell_of_its_own_and_can_fail_its_suite() {
+    let rules = "one:\n\tcd /\n\t@test -e \\\n\t\ttools/make\ntwo:\n\tfalse\n\ttrue";
+    let (_, text) = report("commands", rules, false);
+    assert!(text.contains("ok     one") && text.contains("FAILED two"), "{text}");
+}
+
+#[test]
 fn a_suite_whose_build_fails_has_its_line() {
     let (has_passed, text) = report("unbuilt", "one two: build ; true\nbuild: ; false", false);
     assert!(!has_passed && text.contains("FAILED build") && text.contains("FAILED two"), "{text}");
