@@ -95,9 +95,10 @@ test-loom:
 	$(CARGO) clippy -q --manifest-path tests/loom/Cargo.toml --all-targets -- -D warnings
 	$(CARGO) test -q --manifest-path tests/loom/Cargo.toml
 
+# The largest simulation uses one processor for minutes, so it runs first, beside the other suites.
 test-simulations: engine-program
-	$(isolated) $(engine-tests) -- $(call without,$(large-simulations)) simulation::
 	DEEP=1 $(isolated) $(engine-tests) -- $(large-simulations) --skip=a_thousand_nodes_survive
+	$(isolated) $(engine-tests) -- $(call without,$(large-simulations)) simulation::
 	SIMULATION_SCALE=$(call share,15) $(isolated) $(engine-tests) -- \
 		deployment_tests fleets_keep_all_rules
 
