@@ -93,7 +93,8 @@ impl Panel<'_> {
         }
         for (rate, _) in self.sweep {
             grid += &format!("M{:.0} {TOP}v{HEIGHT}", self.x(*rate));
-            parts.push(text((self.x(*rate), bottom + 18.0), "middle", &rate.to_string()));
+            let label = if *rate < 1e3 { rate.to_string() } else { format!("{}k", rate / 1e3) };
+            parts.push(text((self.x(*rate), bottom + 18.0), "middle", &label));
         }
         parts.push(format!("<path d='{grid}' stroke='{GREY}' stroke-opacity='0.3'/>"));
         parts
