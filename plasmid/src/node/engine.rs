@@ -472,7 +472,7 @@ impl Engine {
                 self.receipts.on_round_message(link, cx);
             }
             Sign::Download => self.search.on_download(link, cx),
-            Sign::RoundDone => {
+            Sign::RoundDone { .. } => {
                 self.discovery.on_round_done(link, cx);
                 self.addresses.on_round_done(link, cx);
                 self.search.on_round_done(link, cx);

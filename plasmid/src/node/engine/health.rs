@@ -148,7 +148,7 @@ impl Health {
                     self.next_at = record.asked_at.take().map_or(self.next_at, |_| now);
                     record.heard_at = Some(now);
                 }
-                Sign::RoundDone => {}
+                Sign::RoundDone { .. } => {}
                 _ => return None,
             }
             self.contact_at = self.contact_at.max((link.rounds() > 0).then_some(now));

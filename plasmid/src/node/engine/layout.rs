@@ -187,7 +187,9 @@ impl Layout {
                 self.tell(link.id, peer, cx);
                 if link.has_controls() { self.choose_soon(cx.now) } else { self.choose_now() }
             }
-            (Sign::Pinged | Sign::RoundDone, Some(peer)) => self.on_bytes((peer, link.id), cx),
+            (Sign::Pinged | Sign::RoundDone { .. }, Some(peer)) => {
+                self.on_bytes((peer, link.id), cx)
+            }
             _ => {}
         }
     }

@@ -51,7 +51,7 @@ impl LinkEvent {
     pub(super) const fn is_traffic(&self) -> bool {
         match self {
             LinkEvent::Sign(_, sign) => {
-                !matches!(sign, Sign::Opened | Sign::Answered(_) | Sign::RoundDone)
+                !matches!(sign, Sign::Opened | Sign::Answered(_) | Sign::RoundDone { .. })
             }
             other => matches!(other, LinkEvent::Changed(_)),
         }

@@ -107,7 +107,7 @@ impl Liveness {
                     self.judge_soon(cx.now);
                 }
             }
-            (Sign::RoundDone, Some(member)) if link.rounds() == 1 => {
+            (Sign::RoundDone { is_first: true }, Some(member)) => {
                 self.losses.on_linked(member, link, cx.now);
                 if link.is_outbound() {
                     let call = (link.address, cx.now - link.opened_at);

@@ -81,6 +81,21 @@ fn all_nodes_detect_a_crash_within_a_second() {
 }
 
 #[test]
+fn a_kill_is_noticed_at_once_even_if_the_first_two_rounds_have_ended_in_one_read() {
+    for (seed, victim) in (0..10).flat_map(|seed| [(seed, 0), (seed, 1)]) {
+        let mut cluster = Cluster::new(2, 2, seed);
+        cluster.network.read_span = SECOND / 100;
+        cluster.nodes.iter_mut().for_each(|node| (node.disk, node.seeds) = (None, Vec::new()));
+        let mut cluster = cluster.settle();
+        cluster.exit(victim);
+        let is_known = cluster.run_until(SECOND, |cluster| {
+            cluster.member_state(1 - victim, victim) == Some(MemberState::Failed)
+        });
+        assert!(is_known, "seed {seed}, node {victim}");
+    }
+}
+
+#[test]
 fn most_changes_reach_all_nodes_within_200_ms() {
     for count in [20, 50, 100] {
         let (mut cluster, mut late) = (converged_cluster(count, 2), 0);

@@ -57,6 +57,8 @@ pub(super) struct Network {
     pub(super) cuts: BTreeMap<(usize, usize), Cut>,
     /// Firewalls forget a connection that is idle for this long, and then drop its packets.
     pub(super) idle_limit: Duration,
+    /// One read takes all bytes that arrive within this time. By default, it takes only one write.
+    pub(super) read_span: Duration,
     /// The only port to which firewalls admit other machines, if they drop the calls of others.
     pub(super) admitted_port: Option<u16>,
     /// The packet loss, in percent.
@@ -102,6 +104,7 @@ impl Network {
             is_blocked: Default::default(),
             cuts: BTreeMap::new(),
             idle_limit: Duration::MAX,
+            read_span: Duration::ZERO,
             admitted_port: None,
             loss: 0,
             delay: Duration::from_micros(200),

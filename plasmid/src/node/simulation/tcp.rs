@@ -129,9 +129,17 @@ impl Cluster {
         let earliest = self.now + self.network.latency(from, to);
         let start = side.segments.back().map_or(earliest, |(last, _)| earliest.max(*last));
         let arrival = start + Duration::from_secs(1) * len / self.network.bandwidth(from, to);
-        side.segments.push_back((arrival, segment));
+        let is_first = side.segments.is_empty();
+        match (side.segments.back_mut(), segment) {
+            (Some((at, Segment::Data(last))), Segment::Data(bytes))
+                if arrival < *at + self.network.read_span =>
+            {
+                last.extend(bytes)
+            }
+            (_, segment) => side.segments.push_back((arrival, segment)),
+        }
         side.is_blocked |= side.is_full();
-        let (at, is_first, is_blocked) = (side.at, side.segments.len() == 1, side.is_blocked);
+        let (at, is_blocked) = (side.at, side.is_blocked);
         if is_first {
             self.schedule(arrival - self.now, at, Happening::Deliver(socket));
         }

@@ -72,7 +72,10 @@ pub(crate) enum Sign {
     Download,
     /// The connection can carry pushes from now on.
     Pushable,
-    RoundDone,
+    /// One read can end several rounds, so their count does not tell whether this `is_first`.
+    RoundDone {
+        is_first: bool,
+    },
     /// That was the peer's first message.
     Introduced,
     /// A control message has arrived while the host was at this position.
@@ -384,7 +387,7 @@ impl Link {
             tell(Sign::Pushable);
         }
         if is_done {
-            tell(Sign::RoundDone);
+            tell(Sign::RoundDone { is_first: rounds == 0 });
         }
         arrivals.has_round_message || is_pinged || needs_round || shows_life
     }
