@@ -321,9 +321,14 @@ impl Totals {
     }
 
     /// A process without a slot opens one of its own.
+    ///
+    /// A host with a state file has a second slot for the times when it knows no member. It merges
+    /// its shares without asking anybody then, although its file can be a backup from before its
+    /// first peer. Those merges must not replace what it has added among its peers.
     fn writer(&self, data: &Data) -> Writer {
         let nonce = keyed_hash(data.state.nonce, 1, data.state.id());
-        Writer { slot: slot_number(self.slot(data).unwrap_or(nonce)), nonce }
+        let is_alone = data.sinks.storage() != Storage::None && members(data).next().is_none();
+        Writer { slot: slot_number(self.slot(data).unwrap_or(nonce)) ^ u64::from(is_alone), nonce }
     }
 
     /// Such a process still uses the keys of its id again, once it can see which of them are free.
@@ -347,8 +352,12 @@ fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
     let has_heard = || !is_searching && data.own.acks.all(&data.state).next().is_some();
     let is_in_reach =
         |it: &Replica| matches!(it.extras.member_state, MemberState::Alive | MemberState::Stopped);
-    let mut members = data.state.others().filter(|(_, it)| it.status == Status::Present);
-    data.sinks.storage() == Storage::None || members.all(|(_, it)| is_in_reach(it) && has_heard())
+    data.sinks.storage() == Storage::None || members(data).all(|it| is_in_reach(it) && has_heard())
+}
+
+/// The copies of the other members' maps.
+fn members(data: &Data) -> impl Iterator<Item = &Replica> {
+    data.state.others().map(|(_, copy)| copy).filter(|copy| copy.status == Status::Present)
 }
 
 /// Makes a slot of a random number. All slots have the same number of digits.

@@ -111,6 +111,10 @@ fn hosts(count: u8) -> World {
     cluster(Totals::new(TOTALS.rules), count, |_| ())
 }
 
+fn total_and_shares(host: &plasmid_core::Host) -> (Result<i64, plasmid_core::Error>, u64) {
+    (host.total(b"hits/", b"alice"), host.room_of_totals()[1].used)
+}
+
 fn set_clock(world: &mut World, at: usize, ahead_ms: i64) {
     world.machines[at].spec.clock_skew_ms = Some(ahead_ms);
     world.tick(at);
@@ -288,7 +292,25 @@ fn an_old_file_takes_no_add_back_even_if_its_host_restarts_while_it_is_cut_off()
     }
     lives::settle(world, 0);
     add_to(world, 0, "alice", DAY);
-    let read =
-        |host: &plasmid_core::Host| (host.total(b"hits/", b"alice"), host.room_of_totals()[1].used);
-    assert_eq!(world.machines[0].host.read(read), (Ok(0b0101_0101_0101), 1));
+    assert_eq!(world.machines[0].host.read(total_and_shares), (Ok(0b0101_0101_0101), 1));
+}
+
+#[test]
+fn a_file_from_before_the_first_peer_takes_back_no_add_from_after_that() {
+    let world = &mut cluster(Totals::new(TOTALS.rules), 1, |spec| spec.storage = Storage::Durable);
+    add_to(world, 0, "alice", DAY);
+    let backup = world.machines[0].disk.contents().expect("a file");
+    lives::join(world, 0);
+    lives::settle(world, 0);
+    add_to(world, 0, "alice", DAY);
+    lives::settle(world, 0);
+    steps::crash(world, 0);
+    world.machines[0].disk.put(backup);
+    world.restart(0, Source::OlderFile);
+    for _ in 0..3 {
+        lives::reboot(world, 0);
+        add_to(world, 0, "alice", DAY);
+    }
+    lives::settle(world, 0);
+    assert_eq!(world.machines[1].host.read(total_and_shares), (Ok(0b01_0101_0101), 2));
 }
