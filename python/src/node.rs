@@ -353,6 +353,9 @@ impl Node {
             Ok(id) => host.output.object(py, &id)?.repr()?,
             Err(error) => return Ok(describe("Node", Err(error))),
         };
+        if host.check_open().is_err() {
+            return Ok(format!("plasmid.Node({id}, closed)"));
+        }
         let address = self.address(py).into_pyobject(py)?.repr()?;
         Ok(format!("plasmid.Node({id}, address={address})"))
     }

@@ -65,6 +65,7 @@ def test_a_node_chooses_its_id_and_its_port(cluster: str) -> None:
         assert a.id == f"{socket.gethostname()}:{port}"
         assert a.id != b.id
         assert repr(a) == f"plasmid.Node('{a.id}', address='{a.address}')"
+    assert repr(a) == f"plasmid.Node('{a.id}', closed)"
     with plasmid.Node(cluster, listen="") as silent:
         assert silent.address is None
 
