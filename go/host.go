@@ -65,7 +65,9 @@ func createHost(
 		C.plasmid_host_free(handle)
 		return nil, err
 	}
-	C.plasmid_host_keep_warnings(handle)
+	if options.Logger != nil {
+		C.plasmid_host_keep_warnings(handle)
+	}
 	return adopt(handle, nil, options.Logger), nil
 }
 

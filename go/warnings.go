@@ -26,6 +26,9 @@ func (h *Host) logWarnings() {
 }
 
 func (r *resources) logKeptWarnings() {
+	if r.logger == nil {
+		return // The library has printed them.
+	}
 	for text := r.takeWarning(); text != ""; text = r.takeWarning() {
 		r.warn(text)
 	}

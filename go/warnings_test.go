@@ -1,6 +1,10 @@
 package plasmid_test
 
 import (
+	"log/slog"
+	"os"
+	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,4 +42,17 @@ func TestAHostLogsItsWarnings(t *testing.T) {
 			equal(t, log.count("dropped a datagram") == 1, name == "gossiper")
 		})
 	}
+}
+
+func TestAHostWithoutALoggerPrintsItsWarnings(t *testing.T) {
+	if os.Getenv("IS_CHILD") != "" {
+		slog.SetDefault(slog.New(slog.DiscardHandler))
+		host := must(plasmid.NewHost(plasmid.Options{ID: "a"}))
+		must(host.Shared().SetTTL("sale", []byte("on"), time.Minute))
+		succeeds(t, host.Close())
+		return
+	}
+	child := exec.Command(os.Args[0], "-test.run="+t.Name())
+	child.Env = append(os.Environ(), "IS_CHILD=1")
+	equal(t, strings.Count(string(must(child.CombinedOutput())), "before its first tick"), 1)
 }
