@@ -196,7 +196,7 @@ impl Totals {
         }
         data.writer().check_writable()?;
         let (whole, now_ms) = ([prefix, name].concat(), data.state.shared_now());
-        let (index, writer) = (&self.store.index, self.writer(data));
+        let (index, writer) = (&self.store.index, self.writer(data, is_searching));
         let total = index.get(&whole);
         if total.is_none() {
             self.check_room_for_total(&data.state.config.limits, &whole)?;
@@ -222,7 +222,7 @@ impl Totals {
         let inherit = || writer.inherit(&Vec::from_iter(shares()), window, now_ms);
         let share = if line.len() > usize::from(own.is_some()) && is_up_to_date(data, is_searching)
         {
-            inherit()
+            own.map_or_else(inherit, |own| own.absorb(&Vec::from_iter(shares())))
         } else {
             own.or_else(|| Some(Share { base: Base::default(), ..inherit()? }))
         };
@@ -322,12 +322,14 @@ impl Totals {
 
     /// A process without a slot opens one of its own.
     ///
-    /// A host with a state file has a second slot for the times when it knows no member. It merges
-    /// its shares without asking anybody then, although its file can be a backup from before its
-    /// first peer. Those merges must not replace what it has added among its peers.
-    fn writer(&self, data: &Data) -> Writer {
+    /// A host with a state file has a second slot for the times when it knows of no peer. It merges
+    /// its shares without asking anybody then, although its file can be a backup. Those merges must
+    /// not replace what it has added among its peers.
+    fn writer(&self, data: &Data, is_searching: bool) -> Writer {
         let nonce = keyed_hash(data.state.nonce, 1, data.state.id());
-        let is_alone = data.sinks.storage() != Storage::None && members(data).next().is_none();
+        let is_alone = data.sinks.storage() != Storage::None
+            && members(data).next().is_none()
+            && !has_heard(data, is_searching);
         Writer { slot: slot_number(self.slot(data).unwrap_or(nonce)) ^ u64::from(is_alone), nonce }
     }
 
@@ -349,10 +351,15 @@ impl Totals {
 /// Whether no member can have adds of this slot that the host lacks. Only then may a share replace
 /// the earlier ones. A state file can be an old backup, which only its peers can tell.
 fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
-    let has_heard = || !is_searching && data.own.acks.all(&data.state).next().is_some();
     let is_in_reach =
         |it: &Replica| matches!(it.extras.member_state, MemberState::Alive | MemberState::Stopped);
-    data.sinks.storage() == Storage::None || members(data).all(|it| is_in_reach(it) && has_heard())
+    data.sinks.storage() == Storage::None
+        || members(data).all(|it| is_in_reach(it) && has_heard(data, is_searching))
+}
+
+/// Whether a peer has spoken to this process. A peer without own keys is none of the [`members`].
+fn has_heard(data: &Data, is_searching: bool) -> bool {
+    !is_searching && data.own.acks.all(&data.state).next().is_some()
 }
 
 /// The copies of the other members' maps.

@@ -154,3 +154,28 @@ def test_the_workers_of_a_directory_continue_its_slot_but_not_that_of_a_copy(
     assert run("copy") == (6, 3)
     shutil.copytree(tmp_path / "copy", tmp_path / "data", dirs_exist_ok=True)
     assert run("data") == (7, 4)
+
+
+def test_a_backup_takes_back_no_add_from_a_peer_without_own_keys(tmp_path: Path) -> None:
+    path, peer = tmp_path / "state", plasmid.Host("peer")
+    times = iter(range(1_766_000_000_000, 1_767_000_000_000, 1000))
+
+    def run(amount: int, *, is_cut_off: bool) -> None:
+        with plasmid.Host("a", state=plasmid.DurableState(path)) as host:
+            host.tick(now := next(times))
+            peer.tick(now)
+            for step in range(6):
+                if step == 3:
+                    host.totals("hits/").add("alice", amount, DAY * 1000)
+                message = b"" if is_cut_off else host.initiate()
+                while message:
+                    message = host.receive(peer.receive(message))
+
+    run(1, is_cut_off=False)
+    backup = path.read_bytes()
+    run(10, is_cut_off=False)
+    path.write_bytes(backup)
+    run(100, is_cut_off=True)
+    run(1_000, is_cut_off=True)
+    run(10_000, is_cut_off=False)
+    assert peer.totals("hits/").get("alice") == 11_111

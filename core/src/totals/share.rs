@@ -95,6 +95,16 @@ impl Share {
         self.base.adds.plus(own).map(|_| Share { own, ..self })
     }
 
+    /// Returns a version of this share that replaces the earlier ones of its `line`, or `None`
+    /// after an overflow. The turns between them stay open: a restored host can lack their shares.
+    pub(super) fn absorb(self, line: &[Share]) -> Option<Share> {
+        let earlier = &line[..line.partition_point(|it| it.turn < self.turn)];
+        let Some(until) = earlier.last().map(|last| last.turn + 1) else { return Some(self) };
+        let base = Base { until, adds: extend(newest_base(line), earlier, until)? };
+        let keep_ms = earlier.iter().map(|it| it.keep_ms).fold(self.keep_ms, u64::max);
+        Some(Share { base, keep_ms, ..self })
+    }
+
     /// Shares with the same *line* can replace each other. In the first format, each version of a
     /// share can have another window.
     pub(super) fn line(&self) -> (u64, Option<Window>) {

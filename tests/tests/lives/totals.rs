@@ -115,6 +115,13 @@ fn total_and_shares(host: &plasmid_core::Host) -> (Result<i64, plasmid_core::Err
     (host.total(b"hits/", b"alice"), host.room_of_totals()[1].used)
 }
 
+fn restore(world: &mut World, backup: Vec<u8>) {
+    steps::crash(world, 0);
+    world.machines[0].disk.put(backup);
+    world.restart(0, Source::OlderFile);
+    world.tick(0);
+}
+
 fn set_clock(world: &mut World, at: usize, ahead_ms: i64) {
     world.machines[at].spec.clock_skew_ms = Some(ahead_ms);
     world.tick(at);
@@ -283,9 +290,7 @@ fn an_old_file_takes_no_add_back_even_if_its_host_restarts_while_it_is_cut_off()
     let backup = world.machines[0].disk.contents().expect("a file");
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
-    steps::crash(world, 0);
-    world.machines[0].disk.put(backup);
-    world.restart(0, Source::OlderFile);
+    restore(world, backup);
     for _ in 0..3 {
         lives::reboot(world, 0);
         add_to(world, 0, "alice", DAY);
@@ -304,13 +309,30 @@ fn a_file_from_before_the_first_peer_takes_back_no_add_from_after_that() {
     lives::settle(world, 0);
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
-    steps::crash(world, 0);
-    world.machines[0].disk.put(backup);
-    world.restart(0, Source::OlderFile);
+    restore(world, backup);
     for _ in 0..3 {
         lives::reboot(world, 0);
         add_to(world, 0, "alice", DAY);
     }
     lives::settle(world, 0);
     assert_eq!(world.machines[1].host.read(total_and_shares), (Ok(0b01_0101_0101), 2));
+}
+
+#[test]
+fn a_restored_host_takes_no_add_back_by_meeting_a_peer_that_lacks_it() {
+    let world = &mut cluster(Totals::new(TOTALS.rules), 3, |spec| spec.storage = Storage::Durable);
+    add_to(world, 0, "alice", DAY);
+    lives::settle(world, 0);
+    let backup = world.machines[0].disk.contents().expect("a file");
+    lives::reboot(world, 0);
+    add_to(world, 0, "alice", DAY);
+    lives::meet(world, 0, 1);
+    world.advance(1_000);
+    restore(world, backup);
+    add_to(world, 0, "alice", DAY);
+    lives::meet(world, 0, 2);
+    add_to(world, 0, "alice", DAY);
+    lives::settle(world, 0);
+    add_to(world, 0, "alice", DAY);
+    assert_eq!(world.machines[0].host.read(total_and_shares), (Ok(0b01_0101_0101), 1));
 }
