@@ -146,7 +146,7 @@ impl Node {
         self.host.get().delete(py, key)
     }
 
-    /// Set several keys of this node at once, as `plasmid.Host.update` does.
+    /// Set several keys of this node, as `plasmid.Host.update` does.
     #[pyo3(signature = (*other, **more), text_signature = "($self, other=(), /, **more)")]
     fn update(
         &self,
@@ -353,7 +353,7 @@ impl Node {
             Ok(id) => host.output.object(py, &id)?.repr()?,
             Err(error) => return Ok(describe("Node", Err(error))),
         };
-        if host.check_open().is_err() {
+        if matches!(host.check_open(), Err(CallError::Host(plasmid::Error::Closed))) {
             return Ok(format!("plasmid.Node({id}, closed)"));
         }
         let address = self.address(py).into_pyobject(py)?.repr()?;

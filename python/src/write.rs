@@ -61,10 +61,10 @@ impl Host {
         self.host.change(py, |host| host.delete(&key))
     }
 
-    /// Set several own keys, from the arguments of `dict.update`. They are written as one `batch`,
-    /// so readers on every host see either all of them or none.
+    /// Set several own keys, from the arguments of `dict.update`. A host with a file writes to the
+    /// disk only once. Unlike with `batch`, other hosts can see some of the keys before the rest.
     ///
-    /// Raises the errors of `set`. The limit `message_bytes` applies to all keys together.
+    /// Raises the errors of `set`. After a `LimitError`, the keys before the failing one stay set.
     #[pyo3(signature = (*other, **more), text_signature = "($self, other=(), /, **more)")]
     pub(crate) fn update(
         &self,
@@ -72,11 +72,11 @@ impl Host {
         other: &Bound<'_, PyTuple>,
         more: Option<&Bound<'_, PyDict>>,
     ) -> PyResult<()> {
-        let mut batch = plasmid::Batch::new();
-        for (key, value) in self.host.encode_pairs(other, more)? {
-            batch.set(&*key, &*value);
-        }
-        Ok(self.host.change_detached(py, |host| host.commit(&batch).map(drop))?)
+        // A batch would keep its replaced values for as long as one of its values is current.
+        let pairs = self.host.encode_pairs(other, more)?;
+        Ok(self.host.change_detached(py, |host| {
+            pairs.iter().try_for_each(|(key, value)| host.set(key, value).map(drop))
+        })?)
     }
 
     /// Delete an own key, and return the value that it had. If it had none, return `default`, or

@@ -18,17 +18,23 @@ def owner(request: pytest.FixtureRequest, cluster: str) -> Iterator[Owner]:
         yield owner
 
 
-def test_update_writes_all_keys_or_none(owner: Owner) -> None:
+def test_update_works_as_for_a_dict(owner: Owner) -> None:
     host = owner.host if isinstance(owner, plasmid.Node) else owner
     owner.update({"a": 1}, b=[2])
-    assert host.history("a")[0][0] == host.history("b")[0][0]
     owner.update([("c", None)])
     owner.update()
     with pytest.raises(plasmid.LimitError):
-        owner.update({"a": 2, "k" * 2000: 2})
+        owner.update({"a": 3, "k" * 2000: 3, "b": 3})
     with pytest.raises(TypeError):
         owner.update(a=2, b=object())
-    assert host.items() == [("a", 1), ("b", [2]), ("c", None)]
+    assert dict(host.items()) == {"a": 3, "b": [2], "c": None}
+
+
+def test_the_values_that_update_has_replaced_do_not_fill_the_map() -> None:
+    host = plasmid.Host("a", participant_bytes=200_000)
+    for job in range(500):
+        host.update({"index": "x" * 1000, f"job/{job}": "done"})
+    assert len(host.items()) == 501
 
 
 def test_pop_works_as_for_a_dict(owner: Owner) -> None:

@@ -325,7 +325,7 @@ class Node(Generic[T]):
         /,
         **more: _Value | T,
     ) -> None:
-        """Set several keys of this node at once, as `plasmid.Host.update` does."""
+        """Set several keys of this node, as `plasmid.Host.update` does."""
     @overload
     def pop(self, key: _Key) -> T:
         """Delete a key of this node, and return its value, as `plasmid.Host.pop` does."""
