@@ -158,7 +158,7 @@ def test_the_workers_of_a_directory_continue_its_slot_but_not_that_of_a_copy(
 
 def test_a_backup_takes_back_no_add_from_a_peer_without_own_keys(tmp_path: Path) -> None:
     path, peer = tmp_path / "state", plasmid.Host("peer")
-    times = iter(range(1_766_000_000_000, 1_767_000_000_000, 1000))
+    times = iter(range(4_000_000_000_000, 4_000_000_005_000, 1000))
 
     def run(amount: int, *, is_cut_off: bool) -> None:
         with plasmid.Host("a", state=plasmid.DurableState(path)) as host:

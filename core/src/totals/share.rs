@@ -127,13 +127,15 @@ impl Share {
 /// A process can have missed the last adds of its predecessor, or can have started from a backup.
 /// The later version of the predecessor's share then raises its base.
 pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
+    // A join keeps only the later base, but late adds may have raised the other one.
+    let mut dropped = None;
     match line.binary_search_by_key(&share.turn, |it| it.turn) {
-        Ok(at) => line[at] = line[at].join(share),
+        Ok(at) => (dropped, line[at]) = (Some(line[at].base.min(share.base)), line[at].join(share)),
         Err(at) => line.insert(at, share),
     }
     let until = newest_base(line).until;
     let bases = line.chunk_by(|a, b| a.base == b.base).map(|same| same[0].base);
-    let most = bases.filter_map(|base| extend(base, line, until)).max();
+    let most = bases.chain(dropped).filter_map(|base| extend(base, line, until)).max();
     let keep_ms = line.extract_if(.., |it| it.turn < until).map(|it| it.keep_ms).max();
     if let Some(heir) = line.iter_mut().max_by_key(|it| it.base) {
         heir.base.adds = most.unwrap_or(heir.base.adds);
@@ -193,6 +195,17 @@ mod tests {
         let first = successor(9, &[], 1);
         let late = first.plus(-10).expect("no overflow");
         assert_eq!(joined(&[first, late, successor(2, &[first], 100)]), (91, 1));
+    }
+
+    #[test]
+    fn late_adds_still_count_after_their_heir_has_absorbed_another_share() {
+        let first = successor(9, &[], 1);
+        let late = first.plus(10).expect("no overflow");
+        let twin = Share { base: Base::default(), ..successor(2, &[first], 100) };
+        let (heir, mut line) = (successor(3, &[first], 1000), Vec::new());
+        let newer = heir.absorb(&[twin, heir]).expect("no overflow");
+        [twin, heir, late, newer].into_iter().for_each(|share| enter(&mut line, share));
+        assert_eq!((amount(&line), line.len()), (1111, 1));
     }
 
     #[test]
