@@ -3,6 +3,7 @@
 //! A log brings its entries in order. So a number that is not above its origin's position is a
 //! repeat, and a missing number is a gap.
 
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -39,7 +40,7 @@ struct Recent {
 pub(super) struct Inbox {
     pub(super) queues: Queues,
     positions: Positions,
-    recent: FlatMap<ShortId, Recent>,
+    recent: FlatMap<ShortId, Box<Recent>>,
     /// The uptime at the last failure of a member. No sender has asked that one for a confirmation.
     failed_us: Option<u64>,
 }
@@ -96,10 +97,12 @@ impl Inbox {
         let now_us = arrival.now.uptime_us;
         let left_us = (2000 * kept_ms).saturating_sub(arrival.clock.age_us(position.last));
         let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
-        self.recent.insert(
-            short,
-            Recent { generation: copy.generation, header, stage, until_us: now_us + left_us },
-        );
+        let recent =
+            Recent { generation: copy.generation, header, stage, until_us: now_us + left_us };
+        match self.recent.get_mut(&short) {
+            Some(known) => **known = recent,
+            None => _ = self.recent.insert(short, Box::new(recent)),
+        }
         if !view.senders.gone.is_empty() && view.senders.entry(short).stamped == 0 {
             // The process has only begun a new generation.
             Arc::make_mut(&mut view.senders.gone).retain(|gone| gone.last.origin != origin);

@@ -1,6 +1,8 @@
 //! The last message that this host has seen of each origin. A position outlasts the map and the id
 //! of its sender, so no message arrives twice.
 
+use alloc::boxed::Box;
+
 use crate::flat::{FlatMap, FlatSet};
 use crate::state::senders::Senders;
 use crate::wire::ages::Stamp;
@@ -33,7 +35,7 @@ impl Position {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Positions(FlatMap<u64, Position>);
+pub(super) struct Positions(FlatMap<u64, Box<Position>>);
 
 impl Positions {
     pub(super) fn of(&mut self, origin: u64) -> &mut Position {

@@ -1,5 +1,6 @@
 //! The messages that each reader has yet to take.
 
+use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
@@ -61,7 +62,7 @@ impl Queue {
 /// The queues of all readers. A reader gets only what was sent at its start or later.
 #[derive(Debug, Default)]
 pub(super) struct Queues {
-    all: FlatMap<ReaderId, Queue>,
+    all: FlatMap<ReaderId, Box<Queue>>,
     opened: u64,
 }
 
@@ -69,7 +70,7 @@ impl Queues {
     pub(super) fn open(&mut self, prefix: &[u8], start: Start) -> ReaderId {
         self.opened += 1;
         let queue = Queue { prefix: prefix.to_vec(), start, ..Queue::default() };
-        self.all.insert(ReaderId(self.opened), queue);
+        self.all.insert(ReaderId(self.opened), Box::new(queue));
         ReaderId(self.opened)
     }
 
