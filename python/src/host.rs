@@ -34,7 +34,7 @@ use crate::threads::HostHandle;
 /// the name of the argument ends in `_ms`, and otherwise in seconds.
 ///
 /// A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
-/// is a `StoreError`.
+/// is a `StoreError`, or the call is an `update`.
 ///
 /// Call `tick` about once a second, as a node does. Without it, keys do not expire, `last_heard`
 /// and `staleness` are unknown, silent participants are not evicted, and a shared write can

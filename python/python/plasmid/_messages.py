@@ -1,7 +1,6 @@
 """Messages between members, and the iterator that reads them."""
 
 import collections
-import contextlib
 from typing import Generic, Literal, NamedTuple, Self
 
 from ._change import T
@@ -57,12 +56,7 @@ class Messages(Generic[T]):
         The list is empty if there are none, also after a close. The iterator stays usable.
         """
         self._page += self._source.take_all()
-        waiting = []
-        # Another thread can take from the page meanwhile.
-        with contextlib.suppress(IndexError):
-            while True:
-                waiting.append(self._page.popleft())
-        return waiting
+        return list(iter(self._pop, None))
 
     def close(self) -> None:
         """Stop reading. A loop that waits in another thread or task ends."""
@@ -79,20 +73,20 @@ class Messages(Generic[T]):
         return self
 
     def __next__(self) -> Message[T] | Gap[T]:
-        if not self._page:
+        if (item := self._pop()) is None:
             deadline = Deadline(self._timeout)
             try:
-                while not self._fill():
+                while (item := self._fetch()) is None:
                     deadline.wait(self._news)
             except ClosedError:
                 raise StopIteration from None
-        return self._page.popleft()
+        return item
 
     def __aiter__(self) -> Self:
         return self
 
     async def __anext__(self) -> Message[T] | Gap[T]:
-        if not self._page:
+        if (item := self._pop()) is None:
             # Imported lazily, because importing asyncio is slow.
             import asyncio
 
@@ -100,12 +94,19 @@ class Messages(Generic[T]):
             await asyncio.sleep(0)
             deadline = Deadline(self._timeout)
             try:
-                while not self._fill():
+                while (item := self._fetch()) is None:
                     await deadline.wait_async(self._news)
             except ClosedError:
                 raise StopAsyncIteration from None
-        return self._page.popleft()
+        return item
 
-    def _fill(self) -> bool:
+    def _fetch(self) -> Message[T] | Gap[T] | None:
         self._page += self._source.take()
-        return bool(self._page)
+        return self._pop()
+
+    def _pop(self) -> Message[T] | Gap[T] | None:
+        # Another thread can empty the page after the test.
+        try:
+            return self._page.popleft() if self._page else None
+        except IndexError:
+            return None

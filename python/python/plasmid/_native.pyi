@@ -508,7 +508,7 @@ class Host(Generic[T]):
     the name of the argument ends in `_ms`, and otherwise in seconds.
 
     A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
-    is a `StoreError`.
+    is a `StoreError`, or the call is an `update`.
 
     Call `tick` about once a second, as a node does. Without it, keys do not expire, `last_heard`
     and `staleness` are unknown, silent participants are not evicted, and a shared write can
@@ -846,10 +846,11 @@ class Host(Generic[T]):
         /,
         **more: _Value | T,
     ) -> None:
-        """Set several own keys, from the arguments of `dict.update`. They are written as one
-        `batch`, so readers on every host see either all of them or none.
+        """Set several own keys, from the arguments of `dict.update`. A host with a file writes to
+        the disk only once. Unlike with `batch`, other hosts can see some of the keys before the
+        rest.
 
-        Raises the errors of `set`. The limit `message_bytes` applies to all keys together.
+        Raises the errors of `set`. After a `LimitError`, the keys before the failing one stay set.
         """
     @overload
     def pop(self, key: _Key) -> T:
