@@ -117,8 +117,8 @@ func (g *Gossiper) AddSeed(address string) error {
 
 // Receive handles a datagram from the address sender. Pass [time.Now], and call Transmit next.
 //
-// Anybody can send a datagram, so an invalid one is no error. The host counts it, and logs a
-// warning to [Options.Logger] at most once a minute.
+// Anybody can send a datagram, so an invalid one is no error. The host counts it, and warns at most
+// once a minute. [Options.Logger] says where the warning goes.
 func (g *Gossiper) Receive(datagram []byte, sender string, now time.Time) error {
 	return g.callAt(now, func(gossiper *C.plasmid_gossiper, ms C.uint64_t) status {
 		return C.plasmid_gossiper_receive(
