@@ -95,6 +95,8 @@ def variables(targets: list[Target]) -> dict[str, str]:
     }
     return flags | {
         "CARGO_TARGET_DIR": str(CARGO_DIRECTORY),
+        # Zig guards the stack in unoptimised C, with functions that MinGW does not link by itself.
+        "CFLAGS_x86_64_pc_windows_gnu": "-fno-stack-protector",
         "LIBNODE_PATH": str(libnode),
         "MACOSX_DEPLOYMENT_TARGET": OLDEST_MACOS,
         # The extension uses the stable ABI, so its build needs no Python of the target.
