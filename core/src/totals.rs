@@ -357,7 +357,7 @@ fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
         || members(data).all(|it| is_in_reach(it) && has_heard(data, is_searching))
 }
 
-/// Whether a peer has spoken to this process. A peer without own keys is none of the [`members`].
+/// Whether a peer has spoken to this process. A peer without own keys is not in [`members`].
 fn has_heard(data: &Data, is_searching: bool) -> bool {
     !is_searching && data.own.acks.all(&data.state).next().is_some()
 }

@@ -96,7 +96,8 @@ impl Share {
     }
 
     /// Returns a version of this share that replaces the earlier ones of its `line`, or `None`
-    /// after an overflow. The turns between them stay open: a restored host can lack their shares.
+    /// after an overflow. Its base ends with the last of those, because a restored host can lack
+    /// later ones.
     pub(super) fn absorb(self, line: &[Share]) -> Option<Share> {
         let earlier = &line[..line.partition_point(|it| it.turn < self.turn)];
         let Some(until) = earlier.last().map(|last| last.turn + 1) else { return Some(self) };

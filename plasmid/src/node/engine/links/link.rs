@@ -72,7 +72,7 @@ pub(crate) enum Sign {
     Download,
     /// The connection can carry pushes from now on.
     Pushable,
-    /// One read can end several rounds, so their count does not tell whether this `is_first`.
+    /// A read has ended one or more rounds. `is_first` says whether the first was among them.
     RoundDone {
         is_first: bool,
     },
