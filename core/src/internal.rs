@@ -119,6 +119,12 @@ impl Host {
         self.totals.set_slot(slot);
     }
 
+    /// Makes this process continue the shares of the earlier ones that had this number. Its file
+    /// must be as the last of them has left it.
+    pub const fn set_lineage(&mut self, lineage: u64) {
+        self.totals.set_lineage(lineage);
+    }
+
     /// How many totals and how many shares the host holds, each with its limit.
     pub fn room_of_totals(&self) -> [Room; 2] {
         self.totals.rooms(&self.config().limits)

@@ -80,6 +80,8 @@ pub(crate) struct Totals {
     store: Store,
     /// The slot that the host's node has taken.
     slot: Option<u64>,
+    /// Names the history of the state file. A restore starts another one.
+    lineage: Option<u64>,
     pace: Pace,
     old_keys: legacy::OwnKeys,
 }
@@ -90,6 +92,7 @@ impl Totals {
         Totals {
             store: Store::new(view),
             slot: None,
+            lineage: None,
             pace: Pace::default(),
             old_keys: Default::default(),
         }
@@ -104,7 +107,8 @@ impl Totals {
     pub(crate) fn on_event(&mut self, data: &mut Data, event: &Event) {
         match event {
             Event::SharedWrite { version, key, value } => {
-                if self.store.read(&data.state, (key, value), *version) {
+                // A delete comes from another host's upkeep, which must not postpone this one's.
+                if self.store.read(&data.state, (key, value), *version) && !value.is_empty() {
                     self.pace.on_arrival(&data.state);
                 }
             }
@@ -168,6 +172,10 @@ impl Totals {
 
     pub(crate) const fn set_slot(&mut self, slot: u64) {
         self.slot = Some(slot);
+    }
+
+    pub(crate) const fn set_lineage(&mut self, lineage: u64) {
+        self.lineage = Some(lineage);
     }
 
     pub(crate) fn rooms(&self, limits: &Limits) -> [Room; 2] {
@@ -308,23 +316,22 @@ impl Totals {
         self.store.index.get(&[prefix, name].concat()).map(|it| it.sum(now_ms)).unwrap_or_default()
     }
 
-    /// A process may continue a slot if it has all adds of that slot. A state file has them, unless
-    /// it is relaxed and its host has crashed. That host starts a new generation.
+    /// A process may continue a slot if it has all adds of that slot. A state file has those of its
+    /// lineage, unless it is relaxed and its host has crashed. That host starts a new generation.
     fn slot(&self, data: &Data) -> Option<u64> {
+        let of_file = |generation| Some(keyed_hash(generation, self.lineage?, data.state.id()));
         match data.sinks.storage() {
-            Storage::Full => Some(keyed_hash(0, 0, data.state.id())),
-            Storage::Relaxed if self.slot.is_none() => {
-                Some(keyed_hash(data.state.generation(), 0, data.state.id()))
-            }
-            Storage::Relaxed | Storage::None | Storage::Closed => self.slot,
+            Storage::Full => of_file(0).or(self.slot),
+            Storage::Relaxed => self.slot.or_else(|| of_file(data.state.generation())),
+            Storage::None | Storage::Closed => self.slot,
         }
     }
 
     /// A process without a slot opens one of its own.
     ///
     /// A host with a state file has a second slot for the times when it knows of no peer. It merges
-    /// its shares without asking anybody then, although its file can be a backup. Those merges must
-    /// not replace what it has added among its peers.
+    /// its shares without asking anybody then, although its volume can have been rolled back. Those
+    /// merges must not replace what it has added among its peers.
     fn writer(&self, data: &Data, is_searching: bool) -> Writer {
         let nonce = keyed_hash(data.state.nonce, 1, data.state.id());
         let is_alone = data.sinks.storage() != Storage::None
@@ -349,7 +356,7 @@ impl Totals {
 }
 
 /// Whether no member can have adds of this slot that the host lacks. Only then may a share replace
-/// the earlier ones. A state file can be an old backup, which only its peers can tell.
+/// the earlier ones. A rollback of a whole volume keeps the lineage, so only the peers can tell.
 fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
     let is_in_reach =
         |it: &Replica| matches!(it.extras.member_state, MemberState::Alive | MemberState::Stopped);

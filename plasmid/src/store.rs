@@ -10,6 +10,7 @@ mod file;
 mod held_file;
 pub(crate) mod inspect;
 mod keys_file;
+mod lineage;
 mod lock_file;
 pub(crate) mod open_store;
 pub(crate) mod paths;

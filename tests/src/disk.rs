@@ -35,6 +35,7 @@ struct Inner {
     syncs: u64,
     /// The process that is alive. All earlier ones were killed.
     process: u64,
+    lineage: u64,
 }
 
 /// Scheduled failures of a disk.
@@ -112,6 +113,12 @@ impl SimDisk {
     /// Replaces the file, as restoring a backup does. This also kills the process and clears all
     /// faults.
     pub fn put(&self, contents: Vec<u8>) {
+        self.roll_back(contents);
+        self.lock().lineage += 1;
+    }
+
+    /// Like [`put`](SimDisk::put), but leaves no trace, like the rollback of a whole volume.
+    pub fn roll_back(&self, contents: Vec<u8>) {
         self.lock().restart(Some(Contents::durable(contents)));
     }
 
@@ -131,6 +138,7 @@ impl Inner {
             current,
             durable_current: current,
             process: self.process + 1,
+            lineage: self.lineage,
             ..Inner::default()
         };
     }
@@ -206,6 +214,10 @@ impl Disk for SimDisk {
         let mut inner = self.operation()?;
         inner.current = inner.open;
         Ok(())
+    }
+
+    fn lineage(&self) -> Option<u64> {
+        Some(self.lock().lineage)
     }
 
     fn resume(&mut self) -> bool {

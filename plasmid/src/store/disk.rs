@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::error::{Error, FileError, InvalidOption};
 use crate::store::held_file::HeldFile;
+use crate::store::lineage::Lineage;
 use crate::store::lock_file;
 use crate::store::paths::{create_like, resolve, with_suffix};
 use crate::sys::files;
@@ -77,6 +78,15 @@ pub trait Disk: fmt::Debug + Send {
     ///
     /// Any I/O error.
     fn sync_place(&mut self) -> io::Result<()>;
+
+    /// A random number that stays the same from one host to the next, as long as each finds the
+    /// file as the last one has left it. A restored or copied file must get another number.
+    ///
+    /// The hosts of one lineage continue each other's shares of totals. The default is `None`, and
+    /// each host then starts new shares.
+    fn lineage(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// A [`Disk`] backed by a local file. A lock file in the same directory prevents other hosts from
@@ -89,7 +99,8 @@ pub struct FileDisk {
     current: Option<File>,
     /// The file from `create`, until it replaces the current one or is discarded.
     new: Option<File>,
-    _lock: HeldFile,
+    lineage: Option<Lineage>,
+    lock: HeldFile,
 }
 
 impl FileDisk {
@@ -119,9 +130,17 @@ impl FileDisk {
         }
         let state = fs::metadata(&path).ok();
         check_is_file(given, state.as_ref())?;
-        let lock = lock_file::lock(&with_suffix(&path, LOCK_SUFFIX), state.as_ref());
+        let lock_path = with_suffix(&path, LOCK_SUFFIX);
+        let lock = lock_file::lock(&lock_path, state.as_ref());
         let lock = lock.map_err(|error| explain_missing_directory(error, given, &path))?;
-        Ok(FileDisk { path, current: None, new: None, _lock: lock })
+        let lineage = Lineage::of(&path, &lock, &lock_path);
+        Ok(FileDisk { path, current: None, new: None, lineage, lock })
+    }
+
+    fn tell_lineage(&mut self, event: fn(&mut Lineage, &File, &HeldFile)) {
+        if let (Some(lineage), Some(file)) = (&mut self.lineage, &self.current) {
+            event(lineage, file, &self.lock);
+        }
     }
 
     fn file(&self) -> io::Result<&File> {
@@ -129,6 +148,12 @@ impl FileDisk {
             .as_ref()
             .or(self.current.as_ref())
             .ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))
+    }
+}
+
+impl Drop for FileDisk {
+    fn drop(&mut self) {
+        self.tell_lineage(Lineage::on_settled);
     }
 }
 
@@ -182,12 +207,14 @@ impl Disk for FileDisk {
     }
 
     fn sync(&mut self) -> io::Result<()> {
+        self.tell_lineage(Lineage::on_written);
         files::sync(self.file()?)
     }
 
     fn replace(&mut self) -> io::Result<()> {
         files::replace(&with_suffix(&self.path, NEW_SUFFIX), &self.path, &mut self.current)?;
         self.current = self.new.take();
+        self.tell_lineage(Lineage::on_settled);
         Ok(())
     }
 
@@ -203,5 +230,9 @@ impl Disk for FileDisk {
     fn sync_place(&mut self) -> io::Result<()> {
         let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
         files::sync_name(self.current.as_ref(), parent.unwrap_or(Path::new(".")))
+    }
+
+    fn lineage(&self) -> Option<u64> {
+        self.lineage.as_ref().map(Lineage::number)
     }
 }

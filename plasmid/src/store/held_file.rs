@@ -26,6 +26,11 @@ impl HeldFile {
         HeldFile { registration, file: Some(file), process: std::process::id() }
     }
 
+    /// Whether this process has the file. A forked child may have reused its descriptor.
+    pub(super) fn is_held(&self) -> bool {
+        self.process == std::process::id()
+    }
+
     /// Whether `path` still names this file.
     pub(super) fn is_at(&self, path: &Path) -> bool {
         let both = fs::metadata(path).ok().zip(self.metadata().ok());
@@ -46,7 +51,7 @@ impl Deref for HeldFile {
 impl Drop for HeldFile {
     fn drop(&mut self) {
         self.registration.forget_if_closed(&mut self.file);
-        if let Some(file) = self.file.as_ref().filter(|_| self.process == std::process::id()) {
+        if let Some(file) = self.file.as_ref().filter(|_| self.is_held()) {
             let _ = file.unlock();
         }
     }

@@ -26,7 +26,8 @@ fn open(path: &Path, state: Option<&Metadata>) -> io::Result<File> {
     match File::create_new(path) {
         Ok(file) => state.map_or(Ok(()), |state| copy_owner(state, &file)).map(|()| file),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-            let opened = OpenOptions::new().write(true).create(true).truncate(false).open(path);
+            let opened =
+                OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path);
             // The file may be another user's. Only network file systems need it open for writing.
             opened.or_else(|error| match error.kind() {
                 io::ErrorKind::PermissionDenied => File::open(path),

@@ -84,6 +84,7 @@ impl Store {
             RecoveryError::Host(error) => error.into(),
         })?;
         drop(bytes);
+        disk.lineage().into_iter().for_each(|lineage| host.set_lineage(lineage));
         // Rewrite the file before the state becomes visible. If an earlier process failed to sync,
         // the bytes just read may exist only in the page cache.
         let checkpoint = Checkpoint::new(&mut host);

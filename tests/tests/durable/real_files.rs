@@ -3,6 +3,7 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use plasmid::{Config, Disk as _, DurableState, Error, FileDisk, FileError, Host};
 
@@ -326,4 +327,39 @@ fn a_path_that_is_no_file_is_explained_and_leaves_nothing() {
     fs::write(dir.file(), "").expect("a file");
     let text = open(&dir.file()).expect_err("the file is refused").to_string();
     assert!(text.contains("If it is empty"), "{text}");
+}
+
+/// Adds 1 to a total. Returns its value, and the number of its shares.
+fn add(path: &Path) -> (i64, u64) {
+    let host = Host::open("a", Config::default(), DurableState::new(path)).expect("it opens");
+    host.tick_at(Duration::from_secs(1_800_000_000)).expect("the disk works");
+    let sum = host.totals("hits/").add("alice", 1, Duration::from_secs(60)).expect("room");
+    (sum, host.read(|host| host.room_of_totals()[1].used).expect("a usable host"))
+}
+
+#[test]
+fn a_host_continues_the_shares_of_its_file_but_not_those_of_a_copy() {
+    let (dir, copy) = (TempDir::new("lineage"), TempDir::new("lineage-copy"));
+    assert_eq!([(); 3].map(|()| add(&dir.file())), [(1, 1), (2, 1), (3, 1)]);
+    for name in ["state", "state.plasmid-lock"] {
+        fs::copy(dir.0.join(name), copy.0.join(name)).expect("a file");
+    }
+    assert_eq!([(); 2].map(|()| add(&copy.file())), [(4, 2), (5, 2)]);
+    // This restore keeps the inode. The clock of the file system may need a moment to advance.
+    let modified = || fs::metadata(dir.file()).and_then(|it| it.modified()).expect("a file");
+    let (backup, before) = (fs::read(copy.file()).expect("a file"), modified());
+    while modified() == before {
+        fs::write(dir.file(), &backup).expect("room");
+    }
+    assert_eq!(add(&dir.file()), (6, 3));
+}
+
+#[cfg(unix)]
+#[test]
+fn a_host_writes_nothing_through_a_lock_file_that_is_a_link() {
+    let dir = TempDir::new("linked-lock");
+    fs::write(dir.0.join("other"), "text").expect("room");
+    std::os::unix::fs::symlink("other", dir.0.join("state.plasmid-lock")).expect("a link");
+    write(&dir.file());
+    assert_eq!(fs::read(dir.0.join("other")).expect("a file"), b"text");
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use plasmid_core::MemberState;
+use plasmid_tests::disk::SimDisk;
 use plasmid_tests::reader::Reader;
 use plasmid_tests::world::checkers::TotalRule::{Agreed, Clears, Ends, Freed, Lasts, Once, Small};
 use plasmid_tests::world::checkers::{TotalRule, Totals};
@@ -115,9 +116,9 @@ fn total_and_shares(host: &plasmid_core::Host) -> (Result<i64, plasmid_core::Err
     (host.total(b"hits/", b"alice"), host.room_of_totals()[1].used)
 }
 
-fn restore(world: &mut World, backup: Vec<u8>) {
+fn restore(world: &mut World, backup: Vec<u8>, put: fn(&SimDisk, Vec<u8>)) {
     steps::crash(world, 0);
-    world.machines[0].disk.put(backup);
+    put(&world.machines[0].disk, backup);
     world.restart(0, Source::OlderFile);
     world.tick(0);
 }
@@ -290,7 +291,7 @@ fn an_old_file_takes_no_add_back_even_if_its_host_restarts_while_it_is_cut_off()
     let backup = world.machines[0].disk.contents().expect("a file");
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
-    restore(world, backup);
+    restore(world, backup, SimDisk::roll_back);
     for _ in 0..3 {
         lives::reboot(world, 0);
         add_to(world, 0, "alice", DAY);
@@ -309,7 +310,7 @@ fn a_file_from_before_the_first_peer_takes_back_no_add_from_after_that() {
     lives::settle(world, 0);
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
-    restore(world, backup);
+    restore(world, backup, SimDisk::roll_back);
     for _ in 0..3 {
         lives::reboot(world, 0);
         add_to(world, 0, "alice", DAY);
@@ -328,11 +329,59 @@ fn a_restored_host_takes_no_add_back_by_meeting_a_peer_that_lacks_it() {
     add_to(world, 0, "alice", DAY);
     lives::meet(world, 0, 1);
     world.advance(1_000);
-    restore(world, backup);
+    restore(world, backup, SimDisk::roll_back);
     add_to(world, 0, "alice", DAY);
     lives::meet(world, 0, 2);
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
     add_to(world, 0, "alice", DAY);
     assert_eq!(world.machines[0].host.read(total_and_shares), (Ok(0b01_0101_0101), 1));
+}
+
+#[test]
+fn a_restored_file_takes_no_add_back_whatever_its_host_does_next() {
+    const STEPS: &[fn(&mut World)] = &[
+        |world| lives::reboot(world, 0),
+        |world| lives::meet(world, 0, 1),
+        |world| lives::meet(world, 0, 2),
+    ];
+    let work = |world: &mut World, rng: &mut fastrand::Rng| {
+        for _ in 0..4 {
+            (0..2).for_each(|_| STEPS[rng.usize(..STEPS.len())](world));
+            world.advance(20);
+            add_to(world, 0, "alice", DAY);
+        }
+    };
+    for seed in 0..20 {
+        let (rng, checker) = (&mut fastrand::Rng::with_seed(seed), Totals::new(TOTALS.rules));
+        let world = &mut cluster(checker, 3, |spec| spec.storage = Storage::Durable);
+        work(world, rng);
+        let backup = world.machines[0].disk.contents().expect("a file");
+        work(world, rng);
+        lives::meet(world, 0, 1);
+        restore(world, backup, SimDisk::put);
+        set_clock(world, 0, -rng.i64(0..300));
+        work(world, rng);
+        lives::settle(world, 0);
+        assert_eq!(world.machines[1].host.read(total_and_shares).0, Ok(0x55_5555), "seed {seed}");
+    }
+}
+
+#[test]
+fn deletes_of_packs_do_not_postpone_a_repair() {
+    let world = &mut hosts(2);
+    add_to(world, 0, "alice", DAY);
+    lives::settle(world, 0);
+    let key = world.view(1).shared_entries()[0].key.to_vec();
+    world[0].delete_shared(&key).expect("a host that can write");
+    // Only the first host ticks, so only it can repair.
+    for number in 0..5 {
+        let other = format!("hits/#{number:016x}");
+        world[1].set_shared(other.as_bytes(), b"0", None).expect("room");
+        world[1].delete_shared(other.as_bytes()).expect("a host that can write");
+        lives::meet(world, 0, 1);
+        world.now_ms += 4_000;
+        world.tick(0);
+    }
+    assert_eq!(world.view(0).shared_len(), 1);
 }

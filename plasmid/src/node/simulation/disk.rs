@@ -98,6 +98,11 @@ impl MemoryDisk {
 }
 
 impl Disk for MemoryDisk {
+    /// So a restore is as hard to notice as the rollback of a volume.
+    fn lineage(&self) -> Option<u64> {
+        Some(0)
+    }
+
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
         Ok(self.files().current.clone())
     }

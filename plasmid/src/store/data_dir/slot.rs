@@ -47,7 +47,8 @@ impl Slot {
     fn lock(file: HeldFile, path: &Path, host: &Lock) -> Option<Slot> {
         file.try_lock().ok()?;
         let it = file.metadata().ok()?;
-        let facts = (path.file_name(), files::identity(&it), files::changed(&it), files::boot_id());
+        let facts =
+            (path.file_name(), files::origin(&it), files::changed_ns(&it), files::boot_id());
         host.write(|host| host.set_slot(cluster_hash(format!("{facts:?}").as_bytes()))).ok()?;
         Some(Slot { _file: file })
     }

@@ -152,8 +152,17 @@ pub(crate) const fn identity(_: &Metadata) -> Option<[u64; 2]> {
     None
 }
 
-pub(crate) fn changed(file: &Metadata) -> impl std::fmt::Debug {
-    (file.created().ok(), file.modified().ok())
+pub(crate) fn changed_ns(file: &Metadata) -> u64 {
+    nanos(file.modified())
+}
+
+pub(crate) fn origin(file: &Metadata) -> [u64; 2] {
+    [nanos(file.created()), 0]
+}
+
+fn nanos(time: io::Result<std::time::SystemTime>) -> u64 {
+    let since = time.ok().and_then(|it| it.duration_since(std::time::UNIX_EPOCH).ok());
+    since.unwrap_or_default().as_nanos() as u64
 }
 
 pub(crate) const fn boot_id() -> Option<String> {

@@ -218,8 +218,13 @@ pub(crate) fn identity(file: &Metadata) -> Option<[u64; 2]> {
 }
 
 /// The time of the last change of a file, which a restore cannot set.
-pub(crate) fn changed(file: &Metadata) -> impl std::fmt::Debug {
-    (file.ctime(), file.ctime_nsec())
+pub(crate) fn changed_ns(file: &Metadata) -> u64 {
+    (file.ctime() as u64).wrapping_mul(1_000_000_000).wrapping_add(file.ctime_nsec() as u64)
+}
+
+/// Numbers in which a file differs from its copies.
+pub(crate) fn origin(file: &Metadata) -> [u64; 2] {
+    [file.dev(), file.ino()]
 }
 
 /// A text that changes each time the machine starts, if the system tells one.
