@@ -47,6 +47,10 @@ test-compat: ## Checks that the programs, nodes and files of earlier releases st
 test-long: ## Runs the slow tests that fit into CI
 	@+$(call run-suites,$(long-suites),SEARCH=25)
 
+# Many of these suites mostly wait. In one run, the others use the processors meanwhile.
+test-ci: ## Runs lint, test-compat and test-long together, as CI does after `make test`
+	@+$(call run-suites,$(compat-parts:%=compat-%) $(linters) $(long-suites),SEARCH=25 NO_REPEATS=1)
+
 test-deep: ## Runs all slow tests
 	@+$(call run-suites,$(deep-suites))
 
@@ -60,7 +64,7 @@ compat-releases: examples test-programs extension $(VENV)/checked $(if $(NODE),j
 	$(BIN)/python tests/compat/prepare.py
 
 # A busy machine can fail this part, so it waits for the others.
-compat-races: | $(filter-out compat-races,$(filter compat-%,$(notdir $(MAKECMDGOALS))))
+compat-races: | $(filter-out compat-races,$(notdir $(MAKECMDGOALS)))
 
 $(compat-parts:%=compat-%): compat-%: $(if $(can-compat),compat-releases)
 ifneq ($(can-compat),)
