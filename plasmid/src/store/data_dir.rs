@@ -53,6 +53,13 @@ struct Turn {
     slot: Option<Slot>,
 }
 
+impl Turn {
+    /// After a failed save, the peers can have adds that the directory lacks.
+    fn check_save(&self, result: Result<(), Error>) -> Result<(), Error> {
+        result.inspect_err(|_| self.slot.iter().for_each(Slot::retire))
+    }
+}
+
 impl DataDir {
     /// Creates the directory if necessary, and adds all its keys to `host`.
     pub(crate) fn open(path: &Path, host: &Lock) -> Result<(DataDir, Findings), Error> {
@@ -61,9 +68,13 @@ impl DataDir {
     }
 
     fn open_at(place: Place, host: &Lock) -> Result<(DataDir, Findings), Error> {
-        let slot = Slot::take(&place, host);
+        let mut slot = Slot::reserve(&place);
         let mut merge = Merge::all(&place, host)?;
-        let slot = slot.or_else(|| Slot::create(&place, host));
+        if merge.may_lack_writes {
+            Slot::retire_all(&place);
+            slot = None;
+        }
+        let slot = slot.and_then(|it| it.give_to(host)).or_else(|| Slot::create(&place, host));
         let turn =
             Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease, slot };
         let (dir, company) =
@@ -94,10 +105,11 @@ impl DataDir {
     /// Writes the shared keys that have changed. They then survive the end of the process. This
     /// waits for the disk only if they need a new file.
     pub(crate) fn save(&self, host: &Lock) -> Result<(), Error> {
-        if !self.append(Limits::All, host)? {
-            self.save_in_turn(&*self.turn()?, 0, host)?;
+        match self.append(Limits::All, host) {
+            Ok(true) => Ok(()),
+            Ok(false) => self.save_in_turn(&*self.turn()?, 0, host),
+            Err(error) => self.turn()?.check_save(Err(error)),
         }
-        Ok(())
     }
 
     /// Whether [`maintain`](DataDir::maintain) should run now, to make the file smaller.
@@ -162,10 +174,10 @@ impl DataDir {
     }
 
     fn save_in_turn(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
-        if !self.append(Limits::All, host)? {
-            self.replace_or_append(turn, orphans, host)?;
-        }
-        Ok(())
+        turn.check_save(match self.append(Limits::All, host) {
+            Ok(false) => self.replace_or_append(turn, orphans, host).map(drop),
+            result => result.map(drop),
+        })
     }
 
     /// Returns `false` if the changes need a new file. A smaller one can also end a shortage.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::error::{Error, FileError, InvalidOption};
 use crate::store::held_file::HeldFile;
-use crate::store::lineage::Lineage;
+use crate::store::lineage::{Lineage, Sample};
 use crate::store::lock_file;
 use crate::store::paths::{create_like, resolve, with_suffix};
 use crate::sys::files;
@@ -80,7 +80,8 @@ pub trait Disk: fmt::Debug + Send {
     fn sync_place(&mut self) -> io::Result<()>;
 
     /// A random number that stays the same from one host to the next, as long as each finds the
-    /// file as the last one has left it. A restored or copied file must get another number.
+    /// file as the last one has left it. A restored or copied file must get another number. A host
+    /// calls this after [`read`](Disk::read).
     ///
     /// The hosts of one lineage continue each other's shares of totals. The default is `None`, and
     /// each host then starts new shares.
@@ -97,8 +98,9 @@ pub struct FileDisk {
     path: PathBuf,
     /// The current file, once this disk has written it.
     current: Option<File>,
+    sample: Sample,
     /// The file from `create`, until it replaces the current one or is discarded.
-    new: Option<File>,
+    new: Option<(File, Sample)>,
     lineage: Option<Lineage>,
     lock: HeldFile,
 }
@@ -130,30 +132,24 @@ impl FileDisk {
         }
         let state = fs::metadata(&path).ok();
         check_is_file(given, state.as_ref())?;
-        let lock_path = with_suffix(&path, LOCK_SUFFIX);
-        let lock = lock_file::lock(&lock_path, state.as_ref());
+        let lock = lock_file::lock(&with_suffix(&path, LOCK_SUFFIX), state.as_ref());
         let lock = lock.map_err(|error| explain_missing_directory(error, given, &path))?;
-        let lineage = Lineage::of(&path, &lock, &lock_path);
-        Ok(FileDisk { path, current: None, new: None, lineage, lock })
+        Ok(FileDisk {
+            path,
+            current: None,
+            sample: Sample::default(),
+            new: None,
+            lineage: None,
+            lock,
+        })
     }
 
-    fn tell_lineage(&mut self, event: fn(&mut Lineage, &File, &HeldFile)) {
-        if let (Some(lineage), Some(file)) = (&mut self.lineage, &self.current) {
-            event(lineage, file, &self.lock);
+    fn file(&mut self) -> io::Result<(&File, &mut Sample)> {
+        match (&mut self.new, &self.current) {
+            (Some((new, sample)), _) => Ok((new, sample)),
+            (None, Some(current)) => Ok((current, &mut self.sample)),
+            (None, None) => Err(io::ErrorKind::NotFound.into()),
         }
-    }
-
-    fn file(&self) -> io::Result<&File> {
-        self.new
-            .as_ref()
-            .or(self.current.as_ref())
-            .ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))
-    }
-}
-
-impl Drop for FileDisk {
-    fn drop(&mut self) {
-        self.tell_lineage(Lineage::on_settled);
     }
 }
 
@@ -190,31 +186,41 @@ fn explain_missing_directory(mut error: FileError, given: &Path, resolved: &Path
 
 impl Disk for FileDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
-        match fs::read(&self.path) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
-        }
+        let bytes = match fs::read(&self.path) {
+            Ok(bytes) => Some(bytes),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            Err(error) => return Err(error),
+        };
+        let lock_path = with_suffix(&self.path, LOCK_SUFFIX);
+        let (lineage, sample) =
+            Lineage::of(bytes.as_deref().unwrap_or_default(), &self.lock, &lock_path).unzip();
+        (self.lineage, self.sample) = (lineage, sample.unwrap_or_default());
+        Ok(bytes)
     }
 
     fn create(&mut self) -> io::Result<()> {
-        self.new = Some(create_like(&with_suffix(&self.path, NEW_SUFFIX), &self.path)?);
+        let file = create_like(&with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
+        self.new = Some((file, Sample::default()));
         Ok(())
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        files::write_all_at(self.file()?, at, bytes)
+        let (file, sample) = self.file()?;
+        files::write_all_at(file, at, bytes).map(|()| sample.on_write(at, bytes))
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.tell_lineage(Lineage::on_written);
-        files::sync(self.file()?)
+        let samples = [self.sample, *self.file()?.1];
+        if let Some(lineage) = &self.lineage {
+            lineage.note(&self.lock, samples);
+        }
+        files::sync(self.file()?.0)
     }
 
     fn replace(&mut self) -> io::Result<()> {
         files::replace(&with_suffix(&self.path, NEW_SUFFIX), &self.path, &mut self.current)?;
-        self.current = self.new.take();
-        self.tell_lineage(Lineage::on_settled);
+        let (file, sample) = self.new.take().unzip();
+        (self.current, self.sample) = (file, sample.unwrap_or_default());
         Ok(())
     }
 
@@ -233,6 +239,6 @@ impl Disk for FileDisk {
     }
 
     fn lineage(&self) -> Option<u64> {
-        self.lineage.as_ref().map(Lineage::number)
+        self.lineage.as_ref().map(|lineage| lineage.number)
     }
 }

@@ -26,11 +26,6 @@ impl HeldFile {
         HeldFile { registration, file: Some(file), process: std::process::id() }
     }
 
-    /// Whether this process has the file. A forked child may have reused its descriptor.
-    pub(super) fn is_held(&self) -> bool {
-        self.process == std::process::id()
-    }
-
     /// Whether `path` still names this file.
     pub(super) fn is_at(&self, path: &Path) -> bool {
         let both = fs::metadata(path).ok().zip(self.metadata().ok());
@@ -51,7 +46,7 @@ impl Deref for HeldFile {
 impl Drop for HeldFile {
     fn drop(&mut self) {
         self.registration.forget_if_closed(&mut self.file);
-        if let Some(file) = self.file.as_ref().filter(|_| self.is_held()) {
+        if let Some(file) = self.file.as_ref().filter(|_| self.process == std::process::id()) {
             let _ = file.unlock();
         }
     }

@@ -1,126 +1,105 @@
 //! Tells a state file that its last host has left from one that was restored or copied.
 //!
-//! The bytes of a backup look like those of the newest file. But a restore changes the inode or
-//! its time of change. So the host keeps a *note* of both in the lock file. The note needs no
-//! `fsync`: without a matching note, the next host only starts a new lineage.
+//! Before each sync, the host writes a *note* into the lock file: a sample of the state file, and
+//! the time. An older state file lacks that sample. If the lock file was restored with it, that has
+//! another inode, or has changed since its note.
+//!
+//! The note needs no `fsync`. After a reboot, every file starts a new lineage.
 
 use std::fs::{self, File, Metadata};
 use std::io::Read as _;
+use std::ops::RangeInclusive;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
-use plasmid_core::wire::cluster_hash;
+use plasmid_core::wire::short_id;
 
 use crate::process::random;
-use crate::store::held_file::HeldFile;
-use crate::sys::{Instant, files};
+use crate::sys::{files, wall_clock};
 
-/// The shortest time between two notes. A note for each write would slow it by up to half.
-const INTERVAL: Duration = Duration::from_millis(10);
+/// How much later than the time in its note a lock file can have changed, in milliseconds. Some
+/// file systems round their times down to seconds.
+const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
 
-/// The note of an open file also covers its changes for this long, in case the host is killed.
-/// That is an interval, plus the coarseness of the file system's clock.
-const LEAD_NS: u64 = 30_000_000;
+/// So many bytes include the number in the header of a file, and the checksum of a frame.
+const SAMPLE_LEN: usize = 32;
 
-/// The number of a lineage, and what its file looks like.
-#[derive(Clone, Copy, Debug)]
-struct Note {
-    number: u64,
-    /// A hash of the inode, and of the machine's boot. A disk image can run on many machines.
-    identity: u64,
-    changed_ns: u64,
-    lead_ns: u64,
+/// The number of the lineage, the time, and the offset and hash of two samples.
+type Note = [[u8; 8]; 6];
+
+/// The first bytes of a file, and those of its last write.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Sample {
+    parts: [[u8; SAMPLE_LEN]; 2],
+    at: u64,
 }
 
-impl Note {
-    fn read(mut lock: &File) -> Option<Note> {
-        let mut words = [[0; 8]; 4];
-        lock.read_exact(words.as_flattened_mut()).ok()?;
-        let [number, identity, changed_ns, lead_ns] = words.map(u64::from_le_bytes);
-        Some(Note { number, identity, changed_ns, lead_ns })
+impl Sample {
+    fn of(file: &[u8], at: u64) -> Option<Sample> {
+        let last = file.get(usize::try_from(at).ok()?..)?;
+        Some(Sample { parts: [*file.first_chunk()?, *last.first_chunk()?], at })
     }
 
-    fn write(self, lock: &File) {
-        let words = [self.number, self.identity, self.changed_ns, self.lead_ns];
-        let _ = files::write_all_at(lock, 0, words.map(u64::to_le_bytes).as_flattened());
-    }
-
-    fn covers(self, found: Note) -> bool {
-        let later_ns = found.changed_ns.checked_sub(self.changed_ns);
-        self.identity == found.identity && later_ns.is_some_and(|it| it <= self.lead_ns)
+    /// Padding does not count, because an older file has it too.
+    pub(super) fn on_write(&mut self, at: u64, bytes: &[u8]) {
+        if let Some(&start) = bytes.first_chunk().filter(|start| **start != [0; SAMPLE_LEN]) {
+            *self = Sample { parts: [if at == 0 { start } else { self.parts[0] }, start], at };
+        }
     }
 }
 
 /// The [lineage](crate::Disk::lineage) of one state file.
 #[derive(Debug)]
 pub(super) struct Lineage {
-    number: u64,
-    boot: u64,
-    noted_at: Option<Instant>,
+    pub(super) number: u64,
+    /// A hash of the lock file's inode and of the boot. A disk image can run on many machines.
+    place: u64,
 }
 
 impl Lineage {
-    /// Continues the lineage of the file at `path`, or starts a new one. Returns `None` if the lock
-    /// file is a link, because a note would then overwrite somebody else's file.
-    pub(super) fn of(path: &Path, lock: &HeldFile, lock_path: &Path) -> Option<Lineage> {
+    /// Continues the lineage of a state file with these `bytes`, or starts a new one. Also returns
+    /// a sample of the file. Returns `None` if the lock file takes no notes.
+    pub(super) fn of(bytes: &[u8], mut lock: &File, lock_path: &Path) -> Option<(Lineage, Sample)> {
         let (named, held) = (fs::symlink_metadata(lock_path).ok()?, lock.metadata().ok()?);
-        if !named.is_file() || files::identity(&named) != files::identity(&held) {
+        // Through a link, a note could overwrite somebody else's file.
+        let is_link = !named.is_file() || files::identity(&named) != files::identity(&held);
+        if is_link || ![0, size_of::<Note>() as u64].contains(&held.len()) {
             return None;
         }
-        let boot = cluster_hash(files::boot_id().unwrap_or_default().as_bytes());
-        let mut lineage = Lineage { number: random().ok()?, boot, noted_at: None };
-        if let (Some(note), Ok(file)) = (Note::read(lock), fs::metadata(path))
-            && note.covers(lineage.describe(&file, 0))
-        {
-            lineage.number = note.number;
-        }
-        Some(lineage)
+        let [device, inode] = files::origin(&held);
+        let boot = short_id(device, files::boot_id().unwrap_or_default().as_bytes());
+        let place = short_id(boot, &inode.to_le_bytes());
+
+        let mut note = Note::default();
+        let _ = lock.read_exact(note.as_flattened_mut());
+        let [number, noted_ms, samples @ ..] = note.map(u64::from_le_bytes);
+        let last = Lineage { number, place };
+        let find = |it: &[u64]| Sample::of(bytes, it[0]).filter(|found| last.hash(found) == it[1]);
+        let (lineage, sample) = match samples.chunks(2).find_map(find) {
+            Some(sample) if is_untouched(&held, noted_ms) => (last, sample),
+            _ => (Lineage { number: random().ok()?, place }, Sample::default()),
+        };
+        lineage.note(lock, [sample; 2]).then_some((lineage, sample))
     }
 
-    pub(super) const fn number(&self) -> u64 {
-        self.number
+    /// Notes that the state file has one of these samples. They differ while a new file is about to
+    /// replace the old one. Returns whether the note was written.
+    pub(super) fn note(&self, lock: &File, [old, new]: [Sample; 2]) -> bool {
+        let now_ms = wall_clock().as_millis() as u64;
+        let words = [self.number, now_ms, old.at, self.hash(&old), new.at, self.hash(&new)];
+        let note: Note = words.map(u64::to_le_bytes);
+        files::write_all_at(lock, 0, note.as_flattened()).is_ok()
     }
 
-    /// Call this after writes to the file.
-    pub(super) fn on_written(&mut self, file: &File, lock: &HeldFile) {
-        let now = Instant::now();
-        if self.noted_at.is_none_or(|at| now.saturating_duration_since(at) >= INTERVAL) {
-            self.noted_at = Some(now);
-            self.note(file, lock, LEAD_NS);
-        }
-    }
-
-    /// Notes the file exactly as it is. Call this when it is new, and before it is closed.
-    pub(super) fn on_settled(&mut self, file: &File, lock: &HeldFile) {
-        self.noted_at = None;
-        self.note(file, lock, 0);
-    }
-
-    fn note(&self, file: &File, lock: &HeldFile, lead_ns: u64) {
-        if lock.is_held()
-            && let Ok(file) = file.metadata()
-        {
-            self.describe(&file, lead_ns).write(lock);
-        }
-    }
-
-    fn describe(&self, file: &Metadata, lead_ns: u64) -> Note {
-        let [first, second] = files::origin(file);
-        let facts = [first, second, self.boot].map(u64::to_le_bytes);
-        let identity = cluster_hash(facts.as_flattened());
-        Note { number: self.number, identity, changed_ns: files::changed_ns(file), lead_ns }
+    fn hash(&self, sample: &Sample) -> u64 {
+        short_id(self.place, sample.parts.as_flattened())
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_note_covers_only_its_own_file_and_only_for_its_lead() {
-        let note = Note { number: 0, identity: 1, changed_ns: 100, lead_ns: 10 };
-        let covers = |(identity, changed_ns)| note.covers(Note { identity, changed_ns, ..note });
-        assert_eq!([(1, 100), (1, 110)].map(covers), [true; 2]);
-        assert_eq!([(1, 99), (1, 111), (2, 100)].map(covers), [false; 3]);
-    }
+/// Whether the last change of a lock file was the write of its note. `cp -a` and `tar` set the time
+/// of the last write back, and a plain `cp` sets it to the present.
+fn is_untouched(lock: &Metadata, noted_ms: u64) -> bool {
+    let changed = Duration::from_nanos(files::changed_ns(lock));
+    let delay_ms = (changed.as_millis() as u64).wrapping_sub(noted_ms) as i64;
+    DELAY_MS.contains(&delay_ms) && lock.modified().ok() == UNIX_EPOCH.checked_add(changed)
 }

@@ -345,21 +345,56 @@ fn a_host_continues_the_shares_of_its_file_but_not_those_of_a_copy() {
         fs::copy(dir.0.join(name), copy.0.join(name)).expect("a file");
     }
     assert_eq!([(); 2].map(|()| add(&copy.file())), [(4, 2), (5, 2)]);
-    // This restore keeps the inode. The clock of the file system may need a moment to advance.
-    let modified = || fs::metadata(dir.file()).and_then(|it| it.modified()).expect("a file");
-    let (backup, before) = (fs::read(copy.file()).expect("a file"), modified());
-    while modified() == before {
-        fs::write(dir.file(), &backup).expect("room");
-    }
-    assert_eq!(add(&dir.file()), (6, 3));
+}
+
+#[test]
+fn a_host_notices_a_backup_that_has_overwritten_its_file() {
+    let dir = TempDir::new("overwritten");
+    add(&dir.file());
+    let backup = fs::read(dir.file()).expect("a file");
+    add(&dir.file());
+    fs::write(dir.file(), backup).expect("room");
+    assert_eq!(add(&dir.file()), (2, 2));
+
+    // This backup has the same header as the newest file.
+    let running = open(&dir.file()).expect("the file opens");
+    let backup = fs::read(dir.file()).expect("a file");
+    drop(running);
+    fs::write(dir.file(), backup).expect("room");
+    assert_eq!(add(&dir.file()), (3, 3));
+}
+
+#[test]
+fn a_kill_keeps_the_lineage_even_during_a_rewrite_but_a_restored_lock_file_does_not() {
+    let dir = TempDir::new("killed");
+    let run = |steps: usize| {
+        let mut disk = FileDisk::open(&dir.file()).expect("the file is free");
+        disk.read().and_then(|_| disk.create()).expect("the disk works");
+        disk.write(0, &[1 + steps as u8; 40]).expect("room");
+        for step in &[FileDisk::sync, FileDisk::replace, FileDisk::sync][..steps] {
+            step(&mut disk).expect("the disk works");
+        }
+        disk.lineage().expect("a lock file that takes notes")
+    };
+    let first = run(3);
+    assert_eq!([0, 1, 2, 3].map(run), [first; 4]);
+    // The time in a restored note is older than the last change of its file.
+    let lock = dir.0.join("state.plasmid-lock");
+    let mut note = fs::read(&lock).expect("a lock file");
+    note[8..16].fill(0);
+    fs::write(&lock, note).expect("room");
+    let second = run(3);
+    let lock = fs::File::options().write(true).open(lock).expect("a lock file");
+    lock.set_modified(std::time::UNIX_EPOCH).expect("an own file");
+    assert!(first != second && second != run(3));
 }
 
 #[cfg(unix)]
 #[test]
 fn a_host_writes_nothing_through_a_lock_file_that_is_a_link() {
     let dir = TempDir::new("linked-lock");
-    fs::write(dir.0.join("other"), "text").expect("room");
+    fs::write(dir.0.join("other"), "").expect("room");
     std::os::unix::fs::symlink("other", dir.0.join("state.plasmid-lock")).expect("a link");
     write(&dir.file());
-    assert_eq!(fs::read(dir.0.join("other")).expect("a file"), b"text");
+    assert_eq!(fs::read(dir.0.join("other")).expect("a file"), b"");
 }

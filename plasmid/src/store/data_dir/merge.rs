@@ -41,6 +41,8 @@ pub(super) struct Merge {
     orphans: Vec<Other>,
     pub(super) company: Company,
     pub(super) findings: Findings,
+    /// Whether there was no file, or one that is damaged, unreadable or restored.
+    pub(super) may_lack_writes: bool,
 }
 
 /// The file of another process.
@@ -115,8 +117,11 @@ impl Merge {
         sort::by_cached_key(&mut others, |it| {
             it.file.metadata().and_then(|file| file.modified()).ok()
         });
+        self.may_lack_writes |= others.is_empty() || others.iter().any(Other::is_restored);
         for other in others {
-            match has_keys(&other.path).then(|| merge(&other.file, &other.path, host)).transpose() {
+            let merged = has_keys(&other.path).then(|| merge(&other.file, &other.path, host));
+            self.may_lack_writes |= matches!(merged, Some(Ok(Some(_damaged_at))));
+            match merged.transpose() {
                 Ok(_) if !other.is_orphan => {}
                 Ok(damage) => self.orphans.push(Other { damaged_at: damage.flatten(), ..other }),
                 Err(error) => self.note(error)?,
@@ -131,6 +136,7 @@ impl Merge {
         if !matches!(error, Error::File { .. }) || error.is_shortage() {
             return Err(error);
         }
+        self.may_lack_writes = true;
         self.findings.problems.push(format!(
             "{error}. Keys that only this file has are missing: give it the owner of its \
              directory, or delete it"
@@ -175,6 +181,12 @@ impl Merge {
 }
 
 impl Other {
+    /// Whether the file was created after its last write. `rsync -a` restores files in this way,
+    /// and leaves those of the slots alone, because they are unchanged.
+    fn is_restored(&self) -> bool {
+        self.file.metadata().is_ok_and(|it| it.created().ok() > it.modified().ok())
+    }
+
     /// Returns a warning if the file is kept because of damage.
     fn remove(
         &self,

@@ -2,9 +2,10 @@
 //!
 //! A process locks the empty file of a slot before it reads the directory. So it gets all adds of
 //! that slot. It creates such a file only if it has found no free one, and holds totals.
+//! If the directory may lack some adds of a slot, the file of that slot is deleted.
 
 use std::fs::{self, OpenOptions};
-use std::path::Path;
+use std::path::PathBuf;
 
 use plasmid_core::internal::sort;
 use plasmid_core::wire::cluster_hash;
@@ -18,16 +19,17 @@ use crate::sys::files;
 /// A locked slot. Without one, a process still counts, but in shares of its own.
 #[derive(Debug)]
 pub(super) struct Slot {
-    _file: HeldFile,
+    file: HeldFile,
+    path: PathBuf,
 }
 
 impl Slot {
-    /// Gives `host` the first free slot.
-    pub(super) fn take(place: &Place, host: &Lock) -> Option<Slot> {
+    /// Locks the first free slot.
+    pub(super) fn reserve(place: &Place) -> Option<Slot> {
         let mut paths = place.list_with(&[SLOT]).ok()?;
         sort::ascending(&mut paths);
-        paths.iter().find_map(|path| {
-            Slot::lock(HeldFile::new(OpenOptions::new().append(true).open(path).ok()?), path, host)
+        paths.into_iter().find_map(|path| {
+            Slot::lock(HeldFile::new(OpenOptions::new().append(true).open(&path).ok()?), path)
         })
     }
 
@@ -39,17 +41,32 @@ impl Slot {
         let file = HeldFile::new(options.open(&path).ok()?);
         let _ = fs::metadata(&place.path).and_then(|it| files::copy_owner(&it, &file));
         // A file system without locks must not get a further file each second.
-        Slot::lock(file, &path, host).or_else(|| fs::remove_file(path).ok().and(None))
+        let slot = Slot::lock(file, path.clone()).and_then(|slot| slot.give_to(host));
+        slot.or_else(|| fs::remove_file(path).ok().and(None))
     }
 
+    fn lock(file: HeldFile, path: PathBuf) -> Option<Slot> {
+        file.try_lock().ok().map(|()| Slot { file, path })
+    }
+
+    /// Lets `host` continue this slot, unless another process has retired it meanwhile.
+    ///
     /// A copied or restored file is another slot, because its directory can lack adds. So can the
     /// original after a power cut, and a cloned disk can run on many machines.
-    fn lock(file: HeldFile, path: &Path, host: &Lock) -> Option<Slot> {
-        file.try_lock().ok()?;
-        let it = file.metadata().ok()?;
+    pub(super) fn give_to(self, host: &Lock) -> Option<Slot> {
+        let it = self.file.metadata().ok().filter(|_| self.file.is_at(&self.path))?;
         let facts =
-            (path.file_name(), files::origin(&it), files::changed_ns(&it), files::boot_id());
+            (self.path.file_name(), files::origin(&it), files::changed_ns(&it), files::boot_id());
         host.write(|host| host.set_slot(cluster_hash(format!("{facts:?}").as_bytes()))).ok()?;
-        Some(Slot { _file: file })
+        Some(self)
+    }
+
+    /// Keeps later processes from continuing this slot.
+    pub(super) fn retire(&self) {
+        let _ = fs::remove_file(&self.path);
+    }
+
+    pub(super) fn retire_all(place: &Place) {
+        place.list_with(&[SLOT]).iter().flatten().for_each(|path| drop(fs::remove_file(path)));
     }
 }

@@ -1,6 +1,7 @@
 //! Tests with real files. Dropping a `DataDir` without closing it is what `kill -9` does to it.
 
 mod lives;
+mod slots;
 
 use std::collections::BTreeMap;
 use std::fs;
