@@ -81,7 +81,7 @@ test-random: search-programs test-programs
 	FUZZ=$(call share,200) $(search-for) hostile::fuzz:: hostile::files:: hostile::c_interface::
 	$(search-for) $(slow-behaviour)
 	DEEP=1 $(search-for) fleets::
-	DEEP=1 $(isolated) $(search) --test model_check
+	$(isolated) $(search) --test model_check
 	RUNS=$(call share,500) $(isolated) $(cargo-test) --test library following::random
 	DIFFERENCES=$(call share,500000) $(isolated) $(core-tests) sketch::peel
 
@@ -95,10 +95,15 @@ test-loom:
 	$(CARGO) clippy -q --manifest-path tests/loom/Cargo.toml --all-targets -- -D warnings
 	$(CARGO) test -q --manifest-path tests/loom/Cargo.toml
 
-# The largest simulation uses one processor for minutes, so it runs first, beside the other suites.
-test-simulations: engine-program
+# These searches take too long for CI, which runs the smaller ones of the next target.
+test-large: engine-program search-programs
 	DEEP=1 $(isolated) $(engine-tests) -- $(large-simulations) --skip=a_thousand_nodes_survive
 	$(isolated) $(engine-tests) -- $(call without,$(large-simulations)) simulation::
+	DEEP=1 $(isolated) $(search) --test model_check
+
+test-simulations: engine-program
+	DEEP=1 $(isolated) $(engine-tests) -- a_hundred_nodes_survive
+	SIMULATION_SCALE=0.25 $(isolated) $(engine-tests) -- $(slow-simulations)
 	SIMULATION_SCALE=$(call share,15) $(isolated) $(engine-tests) -- \
 		deployment_tests fleets_keep_all_rules
 

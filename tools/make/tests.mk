@@ -9,7 +9,7 @@ suites := test-python $(rust-suites) test-js test-go test-demo
 long-suites := test-chaos test-simulations test-random test-python-deep test-power test-wasm \
 	test-free-threaded test-go-deep test-page test-toolchains test-js-memory test-loom \
 	test-oldest-python test-oldest-js check-platforms docs
-deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
+deep-suites := test-large test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
 compat-parts := python js c rust cluster stored browser go demo fleet directories command agent \
 	totals messages workers races
 linters := lint-rust lint-python lint-js lint-go
@@ -45,11 +45,11 @@ test-compat: ## Checks that the programs, nodes and files of earlier releases st
 	@+$(call run-suites,$(addprefix compat-,$(or $(ONLY),$(compat-parts))))
 
 test-long: ## Runs the slow tests that fit into CI
-	@+$(call run-suites,$(long-suites),SEARCH=25)
+	@+$(call run-suites,$(long-suites),SEARCH=10)
 
 # Many of these suites mostly wait. In one run, the others use the processors meanwhile.
 test-ci: ## Runs lint, test-compat and test-long together, as CI does after `make test`
-	@+$(call run-suites,$(compat-parts:%=compat-%) $(linters) $(long-suites),SEARCH=25 NO_REPEATS=1)
+	@+$(call run-suites,$(compat-parts:%=compat-%) $(linters) $(long-suites),SEARCH=10 NO_REPEATS=1)
 
 test-deep: ## Runs all slow tests
 	@+$(call run-suites,$(deep-suites))
