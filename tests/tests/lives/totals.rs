@@ -371,13 +371,15 @@ fn a_restored_file_takes_no_add_back_whatever_its_host_does_next() {
 fn deletes_of_packs_do_not_postpone_a_repair() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", DAY);
+    let key = world.view(0).shared_entries()[0].key.to_vec();
+    let others = [1, 2, 3, 4, 5].map(|number| format!("hits/#800000000000000{number}"));
+    for other in &others {
+        world[1].set_shared(other.as_bytes(), b"0", None).expect("room");
+    }
     lives::settle(world, 0);
-    let key = world.view(1).shared_entries()[0].key.to_vec();
     world[0].delete_shared(&key).expect("a host that can write");
     // Only the first host ticks, so only it can repair.
-    for number in 0..5 {
-        let other = format!("hits/#{number:016x}");
-        world[1].set_shared(other.as_bytes(), b"0", None).expect("room");
+    for other in others {
         world[1].delete_shared(other.as_bytes()).expect("a host that can write");
         lives::meet(world, 0, 1);
         world.now_ms += 4_000;
