@@ -21,7 +21,7 @@ use crate::sys::{files, wall_clock};
 /// file systems round their times down to seconds.
 const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
 
-/// So many bytes include the number in the header of a file, and the checksum of a frame.
+/// The length of each part of a sample. It covers a file's number, or a frame's checksum.
 const SAMPLE_LEN: usize = 32;
 
 /// The number of the lineage, the time, and the offset and hash of two samples.
