@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::store::data_dir::DataDir;
 
 impl Host {
     /// Returns the totals whose keys start with `prefix`.
@@ -39,6 +40,10 @@ impl Host {
         amount: i64,
         ttl: Duration,
     ) -> Result<i64, Error> {
+        // In a forked child, the lock may never be released.
+        self.check_open()?;
+        let dir = self.node_parts().data_dir().filter(|_| !self.syncs_writes());
+        let _adding = dir.map(DataDir::lock_adds);
         let add = || self.change(|host| host.add_to_total(prefix, name, amount, ttl));
         match add()? {
             Err(plasmid_core::Error::Untimed) => self.tick().and_then(|()| Ok(add()??)),

@@ -191,9 +191,20 @@ impl HostHandle {
         py: Python<'_>,
         work: impl FnOnce(&mut core::Host) -> Result<R, core::Error> + Send,
     ) -> Result<R, CallError> {
+        self.change_or(py, work, |work| self.change_detached(py, work))
+    }
+
+    /// Runs a quick change, or calls `wait` if that would wait for the lock or the disk.
+    #[inline]
+    pub(crate) fn change_or<R, W: FnOnce(&mut core::Host) -> Result<R, core::Error>>(
+        &self,
+        py: Python<'_>,
+        work: W,
+        wait: impl FnOnce(W) -> Result<R, CallError>,
+    ) -> Result<R, CallError> {
         match catch_panic(|| Ok(self.inner().try_change(work)?)) {
             Ok(Ok(result)) => Ok(result?),
-            Ok(Err(work)) => self.change_detached(py, work),
+            Ok(Err(work)) => wait(work),
             Err(error) => self.log_if_error(py, Err(error)),
         }
     }

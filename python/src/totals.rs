@@ -47,10 +47,11 @@ impl Totals {
     /// too long, and if a new total finds no room. Also raises the errors of `plasmid.Host.set`.
     fn add(&self, py: Python<'_>, name: Key, amount: Signed, ttl_ms: Millis) -> PyResult<i64> {
         let (prefix, ttl) = (&self.prefix, Duration::from_millis(ttl_ms.0));
-        Ok(match self.host.change(py, |host| host.add_to_total(prefix, &name, amount.0, ttl)) {
-            Err(CallError::Host(plasmid::Error::Host(core::Error::Untimed))) => {
-                self.host.detached(py, |host| Ok(host.add_to_total(prefix, &name, amount.0, ttl)?))
-            }
+        let add = |host: &mut core::Host| host.add_to_total(prefix, &name, amount.0, ttl);
+        let wait =
+            || self.host.detached(py, |host| Ok(host.add_to_total(prefix, &name, amount.0, ttl)?));
+        Ok(match self.host.change_or(py, add, |_| wait()) {
+            Err(CallError::Host(plasmid::Error::Host(core::Error::Untimed))) => wait(),
             result => result,
         }?)
     }

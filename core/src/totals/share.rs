@@ -139,7 +139,9 @@ pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
     let most = bases.chain(dropped).filter_map(|base| extend(base, line, until)).max();
     let keep_ms = line.extract_if(.., |it| it.turn < until).map(|it| it.keep_ms).max();
     if let Some(heir) = line.iter_mut().max_by_key(|it| it.base) {
-        heir.base.adds = most.unwrap_or(heir.base.adds);
+        // With the same count, the unfinished add of a killed process would replace a finished one.
+        let more = most.filter(|it| it.count > heir.base.adds.count);
+        heir.base.adds = more.unwrap_or(heir.base.adds);
         heir.keep_ms = heir.keep_ms.max(keep_ms.unwrap_or(0));
     }
 }
@@ -207,6 +209,15 @@ mod tests {
         let newer = heir.absorb(&[twin, heir]).expect("no overflow");
         [twin, heir, late, newer].into_iter().for_each(|share| enter(&mut line, share));
         assert_eq!((amount(&line), line.len()), (1111, 1));
+    }
+
+    #[test]
+    fn the_unfinished_add_of_a_killed_process_replaces_no_finished_one() {
+        let first = successor(9, &[], 1);
+        let third = successor(3, &[successor(2, &[first], 10)], 100);
+        for amount in [-1000, 1000] {
+            assert_eq!(joined(&[first.plus(amount).expect("no overflow"), third]), (111, 1));
+        }
     }
 
     #[test]

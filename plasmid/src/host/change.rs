@@ -87,8 +87,7 @@ impl Host {
         &self,
         work: W,
     ) -> Result<Result<R, W>, Error> {
-        let is_durable = self.inner.committer().is_some() && !self.inner.is_relaxed;
-        if is_durable || self.node_parts().has_data_dir() {
+        if self.syncs_writes() || self.node_parts().has_data_dir() {
             return Ok(Err(work));
         }
         self.check_open()?;
@@ -100,6 +99,12 @@ impl Host {
             is_open && !host.is_behind() && persist::unsaved_len(host) < MAX_UNSAVED
         };
         self.inner.host.try_write(is_ready, work)
+    }
+
+    /// Whether each write is in the state file before readers and peers see it.
+    #[inline]
+    pub(crate) fn syncs_writes(&self) -> bool {
+        self.inner.committer().is_some() && !self.inner.is_relaxed
     }
 
     /// Makes all later writes of the program fail. Gossip continues.

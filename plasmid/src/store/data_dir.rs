@@ -43,6 +43,7 @@ pub(crate) struct DataDir {
     own: Mutex<Option<OwnFile>>,
     /// The one thread that may wait for the disk holds this lock, before it takes `own`.
     turn: Mutex<Turn>,
+    adding: Mutex<()>,
 }
 
 #[derive(Debug)]
@@ -77,8 +78,8 @@ impl DataDir {
         let slot = slot.and_then(|it| it.give_to(host)).or_else(|| Slot::create(&place, host));
         let turn =
             Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease, slot };
-        let (dir, company) =
-            (DataDir { place, own: None.into(), turn: turn.into() }, merge.company);
+        let dir = DataDir { place, own: None.into(), turn: turn.into(), adding: Mutex::new(()) };
+        let company = merge.company;
         let created = dir.take_over(&*dir.turn()?, &mut merge, host);
         dir.turn()?.keeps_names = company != Company::EarlierRelease;
         match created {
@@ -110,6 +111,13 @@ impl DataDir {
             Ok(false) => self.save_in_turn(&*self.turn()?, 0, host),
             Err(error) => self.turn()?.check_save(Err(error)),
         }
+    }
+
+    /// Lets one thread at a time add to a total and save that. Peers can get an add before it is
+    /// saved. After a kill, several such adds could outnumber those of the slot's next process, and
+    /// replace them.
+    pub(crate) fn lock_adds(&self) -> MutexGuard<'_, ()> {
+        self.adding.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether [`maintain`](DataDir::maintain) should run now, to make the file smaller.

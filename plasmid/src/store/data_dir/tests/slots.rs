@@ -2,9 +2,11 @@
 
 use std::fs::{self, File};
 use std::path::PathBuf;
+use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
 
 use super::{Temporary, Worker};
+use crate::host::Host;
 use crate::store::data_dir::place::has_keys;
 
 /// Runs a worker that adds once, and is killed. Returns the number of its shares.
@@ -49,4 +51,26 @@ fn a_restore_of_only_the_keys_retires_the_slot() {
         let file = File::options().append(true).open(path).expect("a file");
         file.set_modified(UNIX_EPOCH + Duration::from_secs(1)).expect("an own file");
     });
+}
+
+#[test]
+fn peers_can_get_only_one_add_that_the_directory_lacks() {
+    let path = Temporary::new("slot-threads");
+    let Worker { host, dir, .. } = Worker::start(&path.0, "");
+    let host = Host::from_parts(host, None, false);
+    let (dir, hits) = (host.node_parts().data_dir.get_or_init(|| dir), host.totals("hits/"));
+    host.tick_at(Duration::from_secs(1_800_000_000)).expect("an open host");
+    let total = || hits.get("alice").expect("no overflow");
+    thread::scope(|scope| {
+        let _slow_disk = dir.own();
+        let add = || hits.add("alice", 1, Duration::from_secs(60)).expect("room");
+        let threads = [add; 4].map(|add| scope.spawn(add));
+        while total() == 0 && !threads[0].is_finished() {
+            thread::yield_now();
+        }
+        // The pause only gives the other threads a chance to break the rule.
+        thread::sleep(Duration::from_millis(20));
+        assert_eq!(total(), 1);
+    });
+    assert_eq!(total(), 4);
 }
