@@ -109,6 +109,7 @@ fn sectors(at: usize, bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
 fn put(file: &mut Vec<u8>, at: usize, bytes: &[u8], stale: &[u8]) {
     let len = file.len().max(at + bytes.len());
     file.extend_from_slice(stale.get(file.len()..len.min(stale.len())).unwrap_or_default());
-    file.resize(len, 0);
+    // Without optimisation, `resize` writes one byte at a time.
+    file.append(&mut vec![0; len - file.len()]);
     file[at..at + bytes.len()].copy_from_slice(bytes);
 }

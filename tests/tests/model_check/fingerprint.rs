@@ -13,7 +13,7 @@ struct Bits(u64);
 impl Bits {
     fn add(self, width: u32, value: impl Into<u64>) -> Bits {
         let value = value.into();
-        debug_assert!(value < 1 << width, "{value} in {width} bits");
+        assert!(value < 1 << width, "{value} in {width} bits");
         Bits(self.0 << width | value)
     }
 
