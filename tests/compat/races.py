@@ -34,7 +34,10 @@ C = {
     "node_starts.c": "the kernel stops listing a thread as soon as it is joined",
 }
 
-# These programs take a minute, and a later release has the same checks. So they are only compiled.
-C_ONLY_COMPILED = {
+# These tests take a minute, and a later release has the same checks. So they do not run, but the C
+# programs are still compiled.
+SUPERSEDED = {
     ("737c5e8", "node_starts.c"): "e15881b9 only adds a message for systems without /proc",
+    ("e15881b9", "node_starts.c"): "25858cfb counts allocated bytes, so it needs fewer starts",
+    ("e15881b9", "memory.test.js"): "`make test-js-memory` repeats the same calls as often",
 }

@@ -14,14 +14,14 @@ NOT_IN_CI = ["follow.browser.test.js", "playground.browser.test.js"]
 
 
 def python_files(release: Release) -> list[str]:
-    tests, helpers = "python/tests/test_*.py", ["python/tests/*", "python/README.md"]
+    tests, helpers = "python/tests/test_*.py", "python/tests/*"
     paths = own_tests(release, tests)
     assert paths
     return [
         path.name
         for path in paths
         if path.name not in left_out.PYTHON
-        if not is_repeat(release, f"python/tests/{path.name}", *helpers, other_tests=tests)
+        if not is_repeat(release, f"python/tests/{path.name}", helpers, other_tests=tests)
     ]
 
 
@@ -33,13 +33,13 @@ def run_python(release: Release, *arguments: str) -> None:
 
 
 def js_files(release: Release) -> list[str]:
-    tests, helpers = "js/test/*.test.js", ["js/test/*", "js/README.md"]
+    tests, helpers = "js/test/*.test.js", "js/test/*"
     return [
         path.name
         for path in own_tests(release, tests)
         if path.name not in left_out.JAVASCRIPT
         if path.name in NOT_IN_CI
-        or not is_repeat(release, f"js/test/{path.name}", *helpers, other_tests=tests)
+        or not is_repeat(release, f"js/test/{path.name}", helpers, other_tests=tests)
     ]
 
 

@@ -69,19 +69,15 @@ TOTALS_RELEASES = [release for release in RELEASES if release.has_totals]
 CRATES = ["plasmid-core", "plasmid"]
 WASM_TARGET = "wasm32-unknown-unknown"
 
-# These builds are unoptimised, because they run for a shorter time than they compile. One profile
-# replaces those of the releases, so that they share their dependencies.
-PROFILE = """
-[profile.dev]
-debug = false
-codegen-units = 1
-incremental = false
+# The manifest's sections `profile.dev` and `profile.dev.package`.
+TODAYS_PROFILE = "".join(
+    re.findall(r"(?s)\n\[profile\.dev\b.*?(?=\n\[)", (ROOT / "Cargo.toml").read_text())
+)
 
-[profile.dev.package]
-aes.opt-level = 1
-aes-gcm-siv.opt-level = 1
-crc-fast.opt-level = 1
-polyval.opt-level = 1
+# One profile replaces those of the releases, so that they share their dependencies. It optimises
+# only the core, which would otherwise take fifty times as long to seal a message.
+PROFILE = f"""{TODAYS_PROFILE}
+crc-fast.opt-level = 2
 
 [profile.wasm]
 inherits = "release"
@@ -94,6 +90,9 @@ strip = true
 # same file names.
 CARGO_SETTINGS = {
     "CARGO_TARGET_DIR": str(CACHE / "cargo"),
+    # The builds that users run have no debug assertions either. Overflows still panic.
+    "CARGO_PROFILE_DEV_DEBUG_ASSERTIONS": "false",
+    "CARGO_PROFILE_DEV_OVERFLOW_CHECKS": "true",
     "PYO3_PYTHON": str(ROOT / ".venv/bin/python"),
     "PYO3_BUILD_EXTENSION_MODULE": "1",
 }
@@ -122,7 +121,7 @@ def own_tests(release: Release, pattern: str) -> list[Path]:
 def build(release: Release) -> None:
     """Unpack and build a release, unless the cache has a build by this recipe and compiler."""
     stamp = release.home / "built"
-    recipe = run("rustc", "--version") + Path(__file__).read_text()
+    recipe = run("rustc", "--version") + Path(__file__).read_text() + PROFILE
     if stamp.exists() and stamp.read_text() == recipe:
         return
     shutil.rmtree(release.home, ignore_errors=True)

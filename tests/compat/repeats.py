@@ -11,10 +11,28 @@ from commands import run
 from releases import Release
 
 # The tests of all languages can read these files. A test that does so has the word in its text.
-DATA = {"examples/*": "example", "tests/vectors/*": "vector"}
+# The expressions exclude "for example", and host names such as `shop.example`.
+DATA = {
+    "examples/*": r"(?<!for )(?<!\.)example|examples",
+    "examples/nginx/*": "nginx",
+    "tests/vectors/*": r"vector(?!s/states)",
+    "tests/vectors/states/*": "vector",
+    "js/README.md": "readme",
+    "python/README.md": "readme",
+}
 
-# No released test that runs here uses these files. left_out.py omits the replays of recordings.
-UNUSED = ["tests/vectors/README.md", "js/test/replay/*", "go/replay_*"]
+# These files change no released test that runs here.
+UNUSED = [
+    "tests/vectors/README.md",
+    # left_out.py omits the replays of recordings.
+    "js/test/replay/*",
+    "go/replay_*",
+    # These list the tests that other platforms skip.
+    "js/test/wasm/native-only.js",
+    "python/tests/platform_needs.py",
+    # Only mypy reads this file, for every release.
+    "python/tests/typed_usage.py",
+]
 
 
 @functools.cache
@@ -26,8 +44,8 @@ def changed_files(release: Release) -> list[str]:
 
 @functools.cache
 def files_with(release: Release, word: str) -> list[str]:
-    """Return the files of a release that have a word, in upper or lower case."""
-    lines = run("git", "grep", "-il", "--full-name", word, release.commit, "--", ":/").splitlines()
+    """Return the files of a release that match an expression, in upper or lower case."""
+    lines = run("git", "grep", "-Pil", "--full-name", word, release.commit, "--", ":/").splitlines()
     return [line.partition(":")[2] for line in lines]
 
 

@@ -1,10 +1,12 @@
 """Reads what cargo-semver-checks does not compare from rustdoc's JSON: re-exports and types."""
 
+import functools
 import json
 from pathlib import Path
 from typing import Any
 
 
+@functools.cache
 def exports(description: Path) -> set[str]:
     """Return the names in the root of a crate, including those that come from other crates."""
     crate = json.loads(description.read_text())
@@ -21,6 +23,7 @@ def exports(description: Path) -> set[str]:
     return names(crate["root"])
 
 
+@functools.cache
 def types(description: Path) -> set[tuple[str, str]]:
     """Return the name and the type of every public function, method and field.
 

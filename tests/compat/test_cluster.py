@@ -69,7 +69,6 @@ def test_three_old_and_three_new_nodes_form_a_cluster(release, nodes):
     for at, id in enumerate(ids):
         nodes.start(id, release if id.startswith("old") else TODAY, seeds=ids[:at][-1:])
     nodes.wait_for_states()
-    # The old build is unoptimised. With larger values, sealing can stall it on a busy machine.
     write_and_delete(nodes, large_bytes=10_000)
     wait_seen(nodes)
     assert nodes.take_failed() == set()

@@ -42,10 +42,17 @@ def declare(package, directory):
     return (directory / "index.d.ts").read_text()
 
 
+@pytest.fixture(scope="module")
+def todays_declarations(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("declarations")
+    declare(ROOT / "js", directory)
+    return directory
+
+
 @each_release
-def test_exports_methods_and_options_remain(release, tmp_path):
+def test_exports_methods_and_options_remain(release, todays_declarations, tmp_path):
     index = declare(release.source / "js", tmp_path / "old")
-    declare(ROOT / "js", tmp_path / "new")
+    shutil.copytree(todays_declarations, tmp_path / "new")
     values = re.findall(r"^export \{ (?:\w+ as )?(\w+) \}", index, re.MULTILINE)
     types = re.findall(r"^export type (\w+)", index, re.MULTILINE)
     assert len(values) + len(types) == index.count("\nexport "), "an export was not understood"

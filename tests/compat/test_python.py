@@ -8,7 +8,7 @@ import left_out
 import pytest
 import python_api
 import races
-from commands import ROOT, run
+from commands import CACHE, ROOT, run
 from released_tests import python_files, run_python
 from releases import FULL_RELEASES
 from remote import Remote
@@ -105,7 +105,7 @@ def test_typed_programs_still_pass_mypy(release):
         "--config-file=",
         "--strict",
         "--no-warn-unused-ignores",
-        f"--cache-dir={release.home / 'mypy'}",
+        f"--cache-dir={CACHE / 'mypy'}",
     ]
     path = {"MYPYPATH": str(ROOT / "python/python")}
     run(sys.executable, "-m", "mypy", *flags, *programs, cwd=release.mixed, env=path)

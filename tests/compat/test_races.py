@@ -17,7 +17,7 @@ def each_entry(entries, folder, files_of):
     """Run a test for each entry, with each release that has its own version of that file."""
     cases = []
     for release in FULL_RELEASES:
-        files = files_of(release)
+        files = [one for one in files_of(release) if (release.commit, one) not in races.SUPERSEDED]
         for entry in entries:
             name, _, test = entry.partition("::")
             if name in files and test in (release.source / folder / name).read_text():
@@ -59,6 +59,6 @@ def test_c(release, name, retry, tmp_path):
     """A program must compile with today's headers, and run as released with today's library."""
     source, today = release.source / "tests/c" / name, todays_lib("races")
     compile_program(source, ROOT / "include", today, tmp_path / "again")
-    if (release.commit, name) not in races.C_ONLY_COMPILED:
+    if (release.commit, name) not in races.SUPERSEDED:
         program = compile_program(source, release.source / "include", release.lib, tmp_path / "old")
         retry(lambda: run(program, tmp_path, cwd=tmp_path, env={"LD_LIBRARY_PATH": str(today)}))
