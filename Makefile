@@ -10,6 +10,8 @@ PYTHON ?= python3
 VENV   := $(CURDIR)/.venv
 BIN    := $(VENV)/bin
 PIP    := -m pip install -q --no-compile --disable-pip-version-check
+# pip compiles no modules, so Python must be able to cache those that it imports.
+unexport PYTHONDONTWRITEBYTECODE
 # All programs share one target directory, so that nothing is built twice.
 export CARGO_TARGET_DIR := $(CURDIR)/target
 export VIRTUAL_ENV := $(VENV)

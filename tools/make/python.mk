@@ -36,20 +36,20 @@ test-oldest-python: extension $(VENV)/checked
 	PYTHONPATH=$(CURDIR)/target/oldest/python $(pytest) \
 		$(patsubst %,python/tests/test_%.py,adapters channels openfeature)
 
-# Free-threaded Python has its own ABI. In the common target directory, the two builds of the
-# extension would replace each other.
+# Free-threaded Python has its own ABI. In the target directory, its build of the extension replaces
+# the usual one, so that one is installed first.
 FREE_PYTHON := $(or $(FREE_PYTHON),$(shell command -v python3.14t))
 free := $(CURDIR)/target/free-threaded
 free-tests := aio changes live node_processes processes push shared_map threads waiting workers
 
-test-free-threaded:
+test-free-threaded: $(if $(FREE_PYTHON),extension)
 ifneq ($(FREE_PYTHON),)
 	$(FREE_PYTHON) -m venv $(free)/venv
 	$(free)/venv/bin/python $(PIP) -c python/requirements-dev.txt maturin hypothesis \
 		openfeature-sdk pytest pytest-asyncio pytest-timeout
 	rm -rf $(free)/wheels
-	$(free)/venv/bin/maturin build -q $(unoptimised) --interpreter $(free)/venv/bin/python \
-		--target-dir $(free) --out $(free)/wheels --compatibility linux
+	$(free)/venv/bin/maturin build -q --interpreter $(free)/venv/bin/python \
+		--out $(free)/wheels --compatibility linux
 	$(free)/venv/bin/python $(PIP) --force-reinstall $(free)/wheels/*.whl
 	$(free)/venv/bin/python -c 'import sys, plasmid; assert not sys._is_gil_enabled()'
 	$(isolated) $(free)/venv/bin/python -m pytest -q $(free-tests:%=python/tests/test_%.py)

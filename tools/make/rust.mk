@@ -66,7 +66,7 @@ lint-rust:
 SEARCH ?= 100
 share = $$(( ($(1) * $(SEARCH) + 99) / 100 ))
 
-search := $(CARGO) test -q --profile search -p plasmid-tests --features fuse
+search := $(CARGO) test -q --profile search -p plasmid-tests --no-default-features --features fuse
 search-for = $(isolated) $(search) --test behaviour --
 
 search-programs:
