@@ -44,6 +44,8 @@ pub(crate) struct DataDir {
     /// The one thread that may wait for the disk holds this lock, before it takes `own`.
     turn: Mutex<Turn>,
     adding: Mutex<()>,
+    /// The thread that waits for `adding` holds this, so that a loop of adds cannot starve it.
+    next_to_add: Mutex<()>,
 }
 
 #[derive(Debug)]
@@ -78,7 +80,8 @@ impl DataDir {
         let slot = slot.and_then(|it| it.give_to(host)).or_else(|| Slot::create(&place, host));
         let turn =
             Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease, slot };
-        let dir = DataDir { place, own: None.into(), turn: turn.into(), adding: Mutex::new(()) };
+        let (adding, next_to_add) = (Mutex::new(()), Mutex::new(()));
+        let dir = DataDir { place, own: None.into(), turn: turn.into(), adding, next_to_add };
         let company = merge.company;
         let created = dir.take_over(&*dir.turn()?, &mut merge, host);
         dir.turn()?.keeps_names = company != Company::EarlierRelease;
@@ -117,6 +120,7 @@ impl DataDir {
     /// saved. After a kill, several such adds could outnumber those of the slot's next process, and
     /// replace them.
     pub(crate) fn lock_adds(&self) -> MutexGuard<'_, ()> {
+        let _next = self.next_to_add.lock();
         self.adding.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

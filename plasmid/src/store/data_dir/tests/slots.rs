@@ -2,8 +2,9 @@
 
 use std::fs::{self, File};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use super::{Temporary, Worker};
 use crate::host::Host;
@@ -73,4 +74,25 @@ fn peers_can_get_only_one_add_that_the_directory_lacks() {
         assert_eq!(total(), 1);
     });
     assert_eq!(total(), 4);
+}
+
+#[test]
+fn a_loop_of_adds_does_not_overtake_a_waiting_thread() {
+    let path = Temporary::new("slot-turns");
+    let (dir, has_added) = (Worker::start(&path.0, "").dir, AtomicBool::new(false));
+    thread::scope(|scope| {
+        let first = dir.lock_adds();
+        scope.spawn(|| {
+            let _second = dir.lock_adds();
+            has_added.store(true, Ordering::Relaxed);
+        });
+        let deadline = Instant::now() + Duration::from_secs(60);
+        while dir.next_to_add.try_lock().is_ok() {
+            assert!(Instant::now() < deadline, "the other thread does not queue");
+            thread::sleep(Duration::from_millis(1));
+        }
+        drop(first);
+        let _third = dir.lock_adds();
+        assert!(has_added.load(Ordering::Relaxed));
+    });
 }
