@@ -318,10 +318,13 @@ impl Totals {
 
     /// A process may continue a slot if it has all adds of that slot. A state file has those of its
     /// lineage, unless it is relaxed and its host has crashed. That host starts a new generation.
+    ///
+    /// A host that syncs its file takes no other slot. Its peers can get several adds at once,
+    /// before its data directory has them.
     fn slot(&self, data: &Data) -> Option<u64> {
         let of_file = |generation| Some(keyed_hash(generation, self.lineage?, data.state.id()));
         match data.sinks.storage() {
-            Storage::Full => of_file(0).or(self.slot),
+            Storage::Full => of_file(0),
             Storage::Relaxed => self.slot.or_else(|| of_file(data.state.generation())),
             Storage::None | Storage::Closed => self.slot,
         }

@@ -348,6 +348,20 @@ fn a_host_continues_the_shares_of_its_file_but_not_those_of_a_copy() {
 }
 
 #[test]
+fn a_host_without_a_lineage_does_not_take_the_slot_of_a_data_directory() {
+    let dir = TempDir::new("no-lineage");
+    fs::write(dir.0.join("state.plasmid-lock"), "not a note").expect("room");
+    let shares = [(); 2].map(|()| {
+        let host = open(&dir.file()).expect("the file opens");
+        host.change(|host| host.set_slot(7 << 32)).expect("the disk works");
+        host.tick_at(Duration::from_secs(1_800_000_000)).expect("the disk works");
+        host.totals("hits/").add("alice", 1, Duration::from_secs(60)).expect("room");
+        host.read(|host| host.room_of_totals()[1].used).expect("a usable host")
+    });
+    assert_eq!(shares, [1, 2]);
+}
+
+#[test]
 fn a_host_notices_a_backup_that_has_overwritten_its_file() {
     let dir = TempDir::new("overwritten");
     add(&dir.file());
