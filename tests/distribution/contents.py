@@ -35,6 +35,9 @@ def binary(path: Path, target: Target, kind: Kind) -> set[str]:
     needed, exported = read(path, target, kind)
     if target.system == "windows" and kind == "extension":
         needed.remove("python3.dll")
+    if target.system == "glibc" and kind == "extension":
+        # The tag `manylinux` promises this library. member.py checks that the extension uses it.
+        needed.remove("libgcc_s.so.1")
     foreign = [name for name in needed if not re.fullmatch(SYSTEM_LIBRARIES[target.system], name)]
     assert not foreign, f"{path} needs {foreign}"
     assert kind not in ENTRY_POINTS or ENTRY_POINTS[kind] in exported, f"{path} has no entry point"

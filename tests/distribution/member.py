@@ -13,3 +13,7 @@ for name, path in zip(pairs[::2], pairs[1::2], strict=True):
         print(node.get("name", "new"), node.shared["sale"], flush=True)
         node["name"] = name
         sys.stdin.read()
+
+# The exit closes this node. That wakes the thread of its log, which Python then ends inside the
+# extension.
+left_open = plasmid.Node(f"{cluster}-alone", listen="")

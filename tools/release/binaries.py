@@ -5,7 +5,7 @@ import re
 import sysconfig
 from pathlib import Path
 
-from .project import ROOT, WORK, llvm_tool, run
+from .project import ROOT, WORK, ZIG, llvm_tool, run
 from .targets import OLDEST_GLIBC, OLDEST_MACOS, Target
 
 CARGO_DIRECTORY = WORK / "cargo"
@@ -17,6 +17,12 @@ RUST_FLAGS = {
     # files, so `make test-dist` checks that the command and the addon do not rely on it.
     "macos": "-Clink-arg=-Wl,-undefined,dynamic_lookup",
 }
+
+# The functions `_Unwind_*` that Rust's standard library calls.
+UNWINDER = """
+Backtrace DeleteException FindEnclosingFunction GetCFA GetDataRelBase GetIP GetIPInfo
+GetLanguageSpecificData GetRegionStart GetTextRelBase RaiseException Resume SetGR SetIP
+"""
 
 
 def directory(target: Target, profile: str) -> Path:
@@ -46,6 +52,22 @@ def compile_all(targets: list[Target], profile: str) -> None:
         run("cargo-zigbuild", "rustc", *options, platform, *library, *flags, env=env)
         if target.system == "macos":
             link_dylib(target, directory(target, profile))
+        if target.system == "glibc":
+            extension = ["--package=plasmid-python", "--lib", "--", f"-Clink-arg={libgcc(target)}"]
+            run("cargo-zigbuild", "rustc", *options, platform, *extension, env=env)
+
+
+def libgcc(target: Target) -> Path:
+    """Build a stand-in for `libgcc_s.so.1`. A file that links it uses the system's unwinder.
+
+    At exit, Python ends its daemon threads with `pthread_exit`, and glibc unwinds their stacks with
+    libgcc. The unwinder that Zig would link into the extension crashes on libgcc's data.
+    """
+    source, library = WORK / "unwinder.c", WORK / f"libunwinder-{target.cpu}.so"
+    source.write_text("".join(f"void _Unwind_{name}(void) {{}}\n" for name in UNWINDER.split()))
+    flags = [f"--target={target.cpu}-linux-gnu", "-shared", "-nostdlib", "-O2"]
+    run(*ZIG, "cc", *flags, "-Wl,-soname,libgcc_s.so.1", source, "-o", library)
+    return library
 
 
 def functions() -> list[str]:
