@@ -351,8 +351,9 @@ fn a_host_continues_the_shares_of_its_file_but_not_those_of_a_copy() {
 fn a_host_without_a_lineage_does_not_take_the_slot_of_a_data_directory() {
     let dir = TempDir::new("no-lineage");
     fs::write(dir.0.join("state.plasmid-lock"), "not a note").expect("room");
-    let shares = [(); 2].map(|()| {
-        let host = open(&dir.file()).expect("the file opens");
+    let shares = [1, 2].map(|nonce| {
+        let state = DurableState::new(dir.file()).with_process(process(1, nonce));
+        let host = Host::open("a", Config::default(), state).expect("the file opens");
         host.change(|host| host.set_slot(7 << 32)).expect("the disk works");
         host.tick_at(Duration::from_secs(1_800_000_000)).expect("the disk works");
         host.totals("hits/").add("alice", 1, Duration::from_secs(60)).expect("room");

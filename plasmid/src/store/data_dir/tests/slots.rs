@@ -4,11 +4,12 @@ use std::fs::{self, File};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use super::{Temporary, Worker};
 use crate::host::Host;
 use crate::store::data_dir::place::has_keys;
+use crate::sys::Instant;
 
 /// Runs a worker that adds once, and is killed. Returns the number of its shares.
 fn add(dir: &Temporary, id: u64) -> u64 {
