@@ -5,6 +5,7 @@ With NO_REPEATS=1, they do not run a second time.
 
 import functools
 import os
+import re
 from fnmatch import fnmatch
 
 from commands import run
@@ -43,19 +44,15 @@ def changed_files(release: Release) -> list[str]:
 
 
 @functools.cache
-def files_with(release: Release, word: str) -> list[str]:
-    """Return the files of a release that match an expression, in upper or lower case."""
-    lines = run("git", "grep", "-Pil", "--full-name", word, release.commit, "--", ":/").splitlines()
-    return [line.partition(":")[2] for line in lines]
+def files_of(release: Release) -> list[str]:
+    return run("git", "ls-tree", "-r", "--name-only", release.commit).splitlines()
 
 
 def is_repeat(release: Release, tests: str, *helpers: str, other_tests: str = "") -> bool:
     """Whether some tests and all that they use are unchanged. Each argument is a pattern."""
-    data = [
-        pattern
-        for pattern, word in DATA.items()
-        if any(fnmatch(file, tests) for file in files_with(release, word))
-    ]
+    paths = [release.source / file for file in files_of(release) if fnmatch(file, tests)]
+    text = "".join(path.read_text(errors="replace") for path in paths).lower()
+    data = [pattern for pattern, word in DATA.items() if re.search(word, text)]
 
     def matters(file: str) -> bool:
         if any(fnmatch(file, pattern) for pattern in UNUSED):
