@@ -37,13 +37,20 @@ def application(request, start):
 """
 
 TASKS = """
-import functools, celery, plasmid
+import functools, sys, billiard.util, celery.signals, plasmid
 
 app = celery.Celery(broker="filesystem://")
 app.conf.broker_transport_options = {
     "data_folder_in": ".", "data_folder_out": ".", "polling_interval": 0.05,
 }
 node = functools.cache(lambda: plasmid.Node(CLUSTER))
+
+# Celery asks Linux to kill a worker when the thread that forked it ends. With this broker, that
+# thread ends early in the shutdown. If a worker then holds a lock of the pool, Celery hangs.
+@celery.signals.worker_process_init.connect
+def outlive_the_forking_thread(**_):
+    if sys.platform == "linux":
+        billiard.util.set_pdeathsig(0)
 
 @app.task
 def work(number):
@@ -72,8 +79,12 @@ def server(command: str, directory: Path) -> Iterator[int]:
             yield listener.getsockname()[1]
         finally:
             process.terminate()
-            process.wait(TIMEOUT)
-            print((directory / "log").read_text())
+            try:
+                process.wait(TIMEOUT)
+            finally:
+                process.kill()
+                process.wait()
+                print((directory / "log").read_text())
 
 
 @contextmanager
