@@ -42,6 +42,13 @@ plasmid-core = {{ path = "{root}/core" }}
 [workspace.lints]
 """
 
+# Unlike the builds of the releases, today's crates keep their assertions.
+CARGO_CONFIG = """
+[profile.dev.package]
+plasmid.debug-assertions = true
+plasmid-core.debug-assertions = true
+"""
+
 GO_MODULE = """
 module user
 
@@ -91,6 +98,8 @@ def add_rust_workspace(release: Release) -> None:
         add_tests_of_the_command(release, workspace)
     text = WORKSPACE.format(members=json.dumps(members), package="\n".join(package), root=ROOT)
     (workspace / "Cargo.toml").write_text(text + PROFILE)
+    (workspace / ".cargo").mkdir()
+    (workspace / ".cargo/config.toml").write_text(CARGO_CONFIG)
 
 
 def add_tests_of_the_command(release: Release, workspace: Path) -> None:
