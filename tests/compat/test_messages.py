@@ -63,14 +63,30 @@ def test_a_killed_sender_is_a_gap(nodes):
     assert take(reader, 1) == [("gap", None, None, "sender")]
 
 
-def test_a_host_of_the_other_build_reads_and_carries_messages(builds):
-    def pull(a, b):
-        for _ in range(10):
-            message = a.run("host.initiate(20_000)")
-            while message:
-                message = b.run("bytes(host.receive(data, 20_000))", data=message)
-                message = a.run("bytes(host.receive(data, 20_000))", data=message)
+def pull(a, b):
+    for _ in range(10):
+        message = a.run("host.initiate(20_000)")
+        while message:
+            message = b.run("bytes(host.receive(data, 20_000))", data=message)
+            message = a.run("bytes(host.receive(data, 20_000))", data=message)
 
+
+def test_an_old_reader_gets_the_messages_of_a_restarted_sender_once(release, tmp_path):
+    tick = "host.tick(1_800_000_000_000)"
+    with Remote(release) as reader:
+        reader.run(f"host = plasmid.Host('reader'); {tick}; reader = host.messages(timeout=0)")
+        for value in "abc":
+            with Remote(TODAY) as sender:
+                sender.run("state = plasmid.DurableState(path)", path=str(tmp_path / "state"))
+                sender.run("host = plasmid.Host('sender', state=state)")
+                sender.run(f"{tick}; host.broadcast('all', value)", value=value)
+                # Only the file has this message when its process is killed.
+                if value != "b":
+                    pull(reader, sender)
+        assert take(reader, 3) == messages("all", "abc")
+
+
+def test_a_host_of_the_other_build_reads_and_carries_messages(builds):
     with Remote(builds[0]) as sender, Remote(builds[1]) as carrier, Remote(builds[0]) as last:
         for id, process in [("sender", sender), ("carrier", carrier), ("last", last)]:
             process.run("host = plasmid.Host(id); host.tick()", id=id)
