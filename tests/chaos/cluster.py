@@ -76,7 +76,7 @@ class Cluster:
         # A durable node may refuse to start on a full disk.
         slots = [one for one in slots if not (one.is_durable and one.machine in self.full_disks)]
         processes = [self.add_process(slot, is_old) for slot in slots]
-        # Once a node of the last release is ready, it takes every message for a new one. So the
+        # Once a node of the last release is ready, it treats every message as new. So the
         # nodes whose files hold old messages must run before it does.
         has_old = any(process.build == LAST_RELEASE for process in processes)
         first = [process for process in processes if has_old and process.slot.is_durable]

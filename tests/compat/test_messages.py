@@ -80,7 +80,7 @@ def test_an_old_reader_gets_the_messages_of_a_restarted_sender_once(release, tmp
                 sender.run("state = plasmid.DurableState(path)", path=str(tmp_path / "state"))
                 sender.run("host = plasmid.Host('sender', state=state)")
                 sender.run(f"{tick}; host.broadcast('all', value)", value=value)
-                # Only the file has this message when its process is killed.
+                # The sender of "b" is killed before a round, so only its file has that message.
                 if value != "b":
                     pull(reader, sender)
         assert take(reader, 3) == messages("all", "abc")
