@@ -59,6 +59,7 @@ pub use saving::{
     Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,
 };
 pub use shared_keys::{
-    Merge, SharedPosition, adopt_shared, all_shared, all_shared_len, salvage_shared, shared_since,
+    Merge, SharedPosition, adopt_shared, all_shared, all_shared_len, has_shared_write,
+    last_shared_write, salvage_shared, shared_since,
 };
 pub use snapshot::{is_snapshot, restore_any_cluster, snapshot};

@@ -103,6 +103,8 @@ pub(crate) struct SharedMap {
     unsaved: BTreeMap<Box<[u8]>, Vec<u8>>,
     /// The number of sets and deletes that this process has made.
     writes: u64,
+    /// The key and the version of the last of them.
+    last_write: Option<(ShortId, u64)>,
     /// The number of sets and deletes that this process has made or received.
     changes: u64,
     /// The writes of this process that outlast all later ones: the count of writes up to each, and
@@ -120,6 +122,7 @@ impl SharedMap {
             losses: Losses::default(),
             unsaved: BTreeMap::new(),
             writes: 0,
+            last_write: None,
             changes: 0,
             lasting_writes: Vec::new(),
             node_started: None,
@@ -603,6 +606,7 @@ impl SharedMap {
             self.losses.untimed.add(value.is_some() && end_ms > 0 || storage != Storage::None);
         }
         self.count_write(state.own_short(), version, end_ms);
+        self.last_write = Some((short, version));
         sink.on_write(key.len() + bytes.len());
         sink.on_shared_write(state, short, &new);
         if storage == Storage::Full {
@@ -816,6 +820,10 @@ impl SharedMap {
 
     pub(crate) const fn write_count(&self) -> u64 {
         self.writes
+    }
+
+    pub(crate) const fn last_write(&self) -> Option<(ShortId, u64)> {
+        self.last_write
     }
 
     pub(crate) const fn change_count(&self) -> u64 {

@@ -35,6 +35,16 @@ impl SharedPosition {
     }
 }
 
+/// Returns the short id of the last shared key that this process has written, and the version.
+pub const fn last_shared_write(host: &Host) -> Option<(ShortId, u64)> {
+    host.data.shared.last_write()
+}
+
+/// Whether the host has a write that [`last_shared_write`] has named, or a later one of its key.
+pub fn has_shared_write(host: &Host, (key, version): (ShortId, u64)) -> bool {
+    host.view().shared.get(key).is_some_and(|held| held.version >= version)
+}
+
 /// Returns the records of all shared keys, including deleted ones, in groups. The last group can
 /// be the host's record of the values that were replaced, which keeps them from returning.
 pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
