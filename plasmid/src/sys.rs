@@ -20,12 +20,16 @@
 #[cfg(all(feature = "node", not(any(unix, windows))))]
 compile_error!("the feature `node` needs the sockets and threads of Unix or Windows");
 
+#[cfg(all(test, feature = "node"))]
+pub(crate) mod fake_disk;
+pub(crate) mod file_system;
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 mod native;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) mod no_memory;
 #[cfg(not(unix))]
 mod portable;
+pub(crate) mod real_files;
 #[cfg(unix)]
 mod unix;
 mod wakeup;

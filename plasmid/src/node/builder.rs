@@ -29,6 +29,7 @@ use crate::options::values::{Options, Values};
 use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
+use crate::sys::real_files::RealFiles;
 use crate::sys::{memory, spawn, wall_clock};
 
 impl Node {
@@ -281,7 +282,7 @@ impl NodeBuilder {
         scope.map_or(Ok(()), |scope| host.change(|host| host.set_scope(scope)))?;
         let mut data_problems = Vec::new();
         if let Some(path) = &data_dir {
-            let (dir, findings) = DataDir::open(path, host.lock())?;
+            let (dir, findings) = DataDir::open(Arc::new(RealFiles), path, host.lock())?;
             place.directory = dir.identity().filter(|_| place.shares_memory);
             host.node_parts().data_dir.get_or_init(|| dir);
             notes.extend(findings.warnings.into_iter().chain(findings.problems.clone()));

@@ -1,7 +1,7 @@
 //! A deterministic simulation of many nodes and their network, in virtual time.
 //!
 //! Each node is a real [`Engine`](crate::node::engine::Engine) with a real host, and the nodes
-//! exchange real bytes. The simulation replaces only the driver: sockets, DNS, disks and clocks.
+//! exchange real bytes. The simulation replaces only sockets, DNS, clocks and the file system.
 //! The same random seed always gives the same run.
 
 mod address_tests;
@@ -13,7 +13,6 @@ mod cluster;
 mod confirm_tests;
 mod deployment;
 mod deployment_tests;
-mod disk;
 mod driver;
 mod fault_tests;
 mod faults;

@@ -1,16 +1,16 @@
 //! The storage interface of a durable host, and its implementation for the file system.
 
 use std::fmt;
-use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use crate::error::{Error, FileError, InvalidOption};
-use crate::store::held_file::HeldFile;
 use crate::store::lineage::{Lineage, Sample};
-use crate::store::lock_file;
-use crate::store::paths::{create_like, resolve, with_suffix};
+use crate::store::paths::{create_like, with_suffix};
+use crate::sys::file_system::{Access, File, FileSystem, Kind, Rights};
 use crate::sys::files;
+use crate::sys::real_files::RealFiles;
 
 /// The suffixes that are appended to a state file's path for its lock file and its replacement.
 const LOCK_SUFFIX: &str = ".plasmid-lock";
@@ -94,6 +94,7 @@ pub trait Disk: fmt::Debug + Send {
 /// opening the file at the same time.
 #[derive(Debug)]
 pub struct FileDisk {
+    fs: Arc<dyn FileSystem>,
     /// The path is absolute, so it stays valid when the process changes its working directory.
     path: PathBuf,
     /// The current file, once this disk has written it.
@@ -102,7 +103,7 @@ pub struct FileDisk {
     /// The file from `create`, until it replaces the current one or is discarded.
     new: Option<(File, Sample)>,
     lineage: Option<Lineage>,
-    lock: HeldFile,
+    lock: File,
 }
 
 impl FileDisk {
@@ -115,14 +116,18 @@ impl FileDisk {
     /// ([`io::ErrorKind::InvalidFilename`]).
     pub fn open(path: &Path) -> Result<Self, Error> {
         InvalidOption::check_has_files()?;
-        FileDisk::lock(path).map_err(|error| Error::file(Some(path), error))
+        FileDisk::open_on(Arc::new(RealFiles), path)
     }
 
-    fn lock(given: &Path) -> Result<Self, FileError> {
+    pub(crate) fn open_on(fs: Arc<dyn FileSystem>, path: &Path) -> Result<Self, Error> {
+        FileDisk::lock(fs, path).map_err(|error| Error::file(Some(path), error))
+    }
+
+    fn lock(fs: Arc<dyn FileSystem>, given: &Path) -> Result<Self, FileError> {
         let failed = |error: io::Error| FileError::io("open", &error);
         // Resolve symbolic links, so that all links to a file share one lock file, and none of them
         // is replaced.
-        let path = resolve(given).map_err(failed)?;
+        let path = fs.resolve(given).map_err(failed)?;
         if [LOCK_SUFFIX, NEW_SUFFIX]
             .iter()
             .any(|suffix| path.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes()))
@@ -130,18 +135,16 @@ impl FileDisk {
             let text = "this name is reserved: choose another suffix";
             return Err(failed(io::Error::new(io::ErrorKind::InvalidFilename, text)));
         }
-        let state = fs::metadata(&path).ok();
-        check_is_file(given, state.as_ref())?;
-        let lock = lock_file::lock(&with_suffix(&path, LOCK_SUFFIX), state.as_ref());
-        let lock = lock.map_err(|error| explain_missing_directory(error, given, &path))?;
-        Ok(FileDisk {
-            path,
-            current: None,
-            sample: Sample::default(),
-            new: None,
-            lineage: None,
-            lock,
-        })
+        check_is_file(given, fs.stat(&path).ok().map(|found| found.kind))?;
+        let lock = open_lock_file(&*fs, &path)
+            .map_err(|error| explain_missing_directory(&*fs, failed(error), given, &path))?;
+        // All releases lock this file in this way, so they exclude each other.
+        lock.try_lock().map_err(|error| match error.kind() {
+            io::ErrorKind::WouldBlock => FileError::InUse,
+            _ => failed(error),
+        })?;
+        let sample = Sample::default();
+        Ok(FileDisk { fs, path, current: None, sample, new: None, lineage: None, lock })
     }
 
     fn file(&mut self) -> io::Result<(&File, &mut Sample)> {
@@ -153,17 +156,24 @@ impl FileDisk {
     }
 }
 
+fn open_lock_file(fs: &dyn FileSystem, state: &Path) -> io::Result<File> {
+    let path = with_suffix(state, LOCK_SUFFIX);
+    // The target of a link may not exist yet.
+    match fs.create(&fs.resolve(&path)?, Rights::OwnerOf(state)) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => fs.open(&path, Access::Write),
+        created => created,
+    }
+}
+
 /// Refuses a path that names something other than a file, before a lock file is left beside it.
-fn check_is_file(path: &Path, found: Option<&fs::Metadata>) -> Result<(), FileError> {
+fn check_is_file(path: &Path, found: Option<Kind>) -> Result<(), FileError> {
     let last = path.as_os_str().as_encoded_bytes().last();
     let text = match found {
-        Some(found) if found.is_dir() => {
-            return Err(FileError::io(
-                "read",
-                &io::Error::from_raw_os_error(files::IS_A_DIRECTORY),
-            ));
+        Some(Kind::Directory) => {
+            let error = io::Error::from_raw_os_error(files::IS_A_DIRECTORY);
+            return Err(FileError::io("read", &error));
         }
-        Some(found) if !found.is_file() => "it is a device, a pipe or a socket, not a file",
+        Some(Kind::Other) => "it is a device, a pipe or a socket, not a file",
         _ if last.is_some_and(|last| std::path::is_separator(char::from(*last))) => {
             "it names a directory: add the name of a file"
         }
@@ -173,9 +183,14 @@ fn check_is_file(path: &Path, found: Option<&fs::Metadata>) -> Result<(), FileEr
 }
 
 /// Adds the cause to the error of a missing directory, if the path as `given` does not show it.
-fn explain_missing_directory(mut error: FileError, given: &Path, resolved: &Path) -> FileError {
+fn explain_missing_directory(
+    fs: &dyn FileSystem,
+    mut error: FileError,
+    given: &Path,
+    resolved: &Path,
+) -> FileError {
     if let FileError::Io { kind: io::ErrorKind::NotFound, text, .. } = &mut error {
-        if given.is_symlink() {
+        if fs.is_link(given) {
             *text = format!("it links to '{}', whose directory does not exist", resolved.display());
         } else if given.as_os_str().as_encoded_bytes().starts_with(b"~") {
             text.push_str("; only a shell expands ~, so write out the home directory");
@@ -186,39 +201,50 @@ fn explain_missing_directory(mut error: FileError, given: &Path, resolved: &Path
 
 impl Disk for FileDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
-        let bytes = match fs::read(&self.path) {
-            Ok(bytes) => Some(bytes),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+        let (mut bytes, mut found) = (Vec::new(), None);
+        match self.fs.open(&self.path, Access::Read) {
+            Ok(file) => {
+                let stat = file.stat()?;
+                bytes.try_reserve_exact(usize::try_from(stat.len).unwrap_or(usize::MAX))?;
+                file.reader().read_to_end(&mut bytes)?;
+                found = Some(stat);
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
-        };
+        }
+        self.sample = found.as_ref().map(Sample::new).unwrap_or_default();
+        // Through a link, a note could overwrite somebody else's file.
         let lock_path = with_suffix(&self.path, LOCK_SUFFIX);
-        let (lineage, sample) =
-            Lineage::of(bytes.as_deref().unwrap_or_default(), &self.lock, &lock_path).unzip();
-        (self.lineage, self.sample) = (lineage, sample.unwrap_or_default());
-        Ok(bytes)
+        if !self.fs.is_link(&lock_path) && self.lock.is_at(&*self.fs, &lock_path) {
+            self.lineage = Lineage::find(&*self.fs, &self.lock, &bytes, &mut self.sample);
+        }
+        Ok(found.and(Some(bytes)))
     }
 
     fn create(&mut self) -> io::Result<()> {
-        let file = create_like(&with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
-        self.new = Some((file, Sample::default()));
+        let file = create_like(&*self.fs, &with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
+        let sample = Sample::new(&file.stat()?);
+        self.new = Some((file, sample));
         Ok(())
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
         let (file, sample) = self.file()?;
-        files::write_all_at(file, at, bytes).map(|()| sample.on_write(at, bytes))
+        file.write_at(at, bytes).map(|()| sample.on_write(at, bytes))
     }
 
     fn sync(&mut self) -> io::Result<()> {
         let samples = [self.sample, *self.file()?.1];
         if let Some(lineage) = &self.lineage {
-            lineage.note(&self.lock, samples);
+            let _ = lineage.note(samples).write(&*self.fs, &*self.lock);
         }
-        files::sync(self.file()?.0)
+        self.file()?.0.sync()
     }
 
     fn replace(&mut self) -> io::Result<()> {
-        files::replace(&with_suffix(&self.path, NEW_SUFFIX), &self.path, &mut self.current)?;
+        // Not every file system can replace an open file.
+        self.current = None;
+        self.fs.rename_patiently(&with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
         let (file, sample) = self.new.take().unzip();
         (self.current, self.sample) = (file, sample.unwrap_or_default());
         Ok(())
@@ -226,7 +252,7 @@ impl Disk for FileDisk {
 
     fn discard(&mut self) {
         self.new = None;
-        let _ = fs::remove_file(with_suffix(&self.path, NEW_SUFFIX));
+        let _ = self.fs.remove(&with_suffix(&self.path, NEW_SUFFIX));
     }
 
     fn resume(&mut self) -> bool {
@@ -234,11 +260,23 @@ impl Disk for FileDisk {
     }
 
     fn sync_place(&mut self) -> io::Result<()> {
-        let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
-        files::sync_name(self.current.as_ref(), parent.unwrap_or(Path::new(".")))
+        match (&self.current, self.path.parent()) {
+            (Some(file), Some(directory)) => file.sync_name(directory),
+            _ => Ok(()),
+        }
     }
 
     fn lineage(&self) -> Option<u64> {
-        self.lineage.as_ref().map(|lineage| lineage.number)
+        self.lineage.as_ref().map(Lineage::number)
+    }
+}
+
+impl Drop for FileDisk {
+    fn drop(&mut self) {
+        if let Some(lineage) = &self.lineage {
+            let mut note = lineage.note([self.sample; 2]);
+            note.is_closed = true;
+            let _ = note.write(&*self.fs, &*self.lock);
+        }
     }
 }

@@ -1,105 +1,94 @@
-//! Tells a state file that its last host has left from one that was restored or copied.
+//! The [note](crate::store::slot) in the lock file of a state file.
 //!
-//! Before each sync, the host writes a *note* into the lock file: a sample of the state file, and
-//! the time. An older state file lacks that sample. If the lock file was restored with it, that has
-//! another inode, or has changed since its note.
-//!
-//! The note needs no `fsync`. After a reboot, every file starts a new lineage.
+//! The host writes it before each sync. It names the last write by a *sample* of the state file,
+//! which an older file lacks.
 
-use std::fs::{self, File, Metadata};
-use std::io::Read as _;
-use std::ops::RangeInclusive;
-use std::path::Path;
-use std::time::{Duration, UNIX_EPOCH};
-
-use plasmid_core::wire::short_id;
-
-use crate::process::random;
-use crate::sys::{files, wall_clock};
-
-/// How much later than the time in its note a lock file can have changed, in milliseconds. Some
-/// file systems round their times down to seconds.
-const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
+use crate::store::slot::{NOTE_LEN, Note};
+use crate::sys::crc32c;
+use crate::sys::file_system::{File, FileSystem, Stat};
 
 /// The length of each part of a sample. It covers a file's number, or a frame's checksum.
 const SAMPLE_LEN: usize = 32;
 
-/// The number of the lineage, the time, and the offset and hash of two samples.
-type Note = [[u8; 8]; 6];
-
-/// The first bytes of a file, and those of its last write.
+/// The identity of a file, its first bytes, and those of its last write.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
+    identity: [u64; 2],
     parts: [[u8; SAMPLE_LEN]; 2],
     at: u64,
 }
 
 impl Sample {
-    fn of(file: &[u8], at: u64) -> Option<Sample> {
-        let last = file.get(usize::try_from(at).ok()?..)?;
-        Some(Sample { parts: [*file.first_chunk()?, *last.first_chunk()?], at })
+    pub(super) fn new(file: &Stat) -> Sample {
+        Sample { identity: file.identity, ..Sample::default() }
     }
 
     /// Padding does not count, because an older file has it too.
     pub(super) fn on_write(&mut self, at: u64, bytes: &[u8]) {
-        if let Some(&start) = bytes.first_chunk().filter(|start| **start != [0; SAMPLE_LEN]) {
-            *self = Sample { parts: [if at == 0 { start } else { self.parts[0] }, start], at };
+        if let Some(&start) = bytes.first_chunk()
+            && start != [0; SAMPLE_LEN]
+        {
+            let first = if at == 0 { start } else { self.parts[0] };
+            (self.parts, self.at) = ([first, start], at);
         }
+    }
+
+    /// The sample of this file, if it has these `bytes` and its last write was at the offset `at`.
+    fn read(self, bytes: &[u8], at: u64) -> Option<Sample> {
+        let last = bytes.get(usize::try_from(at).ok()?..)?;
+        Some(Sample { parts: [*bytes.first_chunk()?, *last.first_chunk()?], at, ..self })
+    }
+
+    fn checksum(&self) -> u32 {
+        crc32c(&[self.identity.map(u64::to_le_bytes).as_flattened(), self.parts.as_flattened()])
     }
 }
 
 /// The [lineage](crate::Disk::lineage) of one state file.
 #[derive(Debug)]
-pub(super) struct Lineage {
-    pub(super) number: u64,
-    /// A hash of the lock file's inode and of the boot. A disk image can run on many machines.
-    place: u64,
-}
+pub(super) struct Lineage(Note);
 
 impl Lineage {
-    /// Continues the lineage of a state file with these `bytes`, or starts a new one. Also returns
-    /// a sample of the file. Returns `None` if the lock file takes no notes.
-    pub(super) fn of(bytes: &[u8], mut lock: &File, lock_path: &Path) -> Option<(Lineage, Sample)> {
-        let (named, held) = (fs::symlink_metadata(lock_path).ok()?, lock.metadata().ok()?);
-        // Through a link, a note could overwrite somebody else's file.
-        let is_link = !named.is_file() || files::identity(&named) != files::identity(&held);
-        if is_link || ![0, size_of::<Note>() as u64].contains(&held.len()) {
+    /// Continues the lineage of a state file with these `bytes`, and completes its `sample`. Or
+    /// starts a new lineage. Returns `None` if the lock file takes no notes.
+    pub(super) fn find(
+        fs: &dyn FileSystem,
+        lock: &File,
+        bytes: &[u8],
+        sample: &mut Sample,
+    ) -> Option<Lineage> {
+        if ![0, NOTE_LEN as u64].contains(&lock.stat().ok()?.len) {
             return None;
         }
-        let [device, inode] = files::origin(&held);
-        let boot = short_id(device, files::boot_id().unwrap_or_default().as_bytes());
-        let place = short_id(boot, &inode.to_le_bytes());
-
-        let mut note = Note::default();
-        let _ = lock.read_exact(note.as_flattened_mut());
-        let [number, noted_ms, samples @ ..] = note.map(u64::from_le_bytes);
-        let last = Lineage { number, place };
-        let find = |it: &[u64]| Sample::of(bytes, it[0]).filter(|found| last.hash(found) == it[1]);
-        let (lineage, sample) = match samples.chunks(2).find_map(find) {
-            Some(sample) if is_untouched(&held, noted_ms) => (last, sample),
-            _ => (Lineage { number: random().ok()?, place }, Sample::default()),
-        };
-        lineage.note(lock, [sample; 2]).then_some((lineage, sample))
+        let mut predecessor = None;
+        if let Some(note) = Note::read(&**lock) {
+            let found = find_sample(&note, *sample, bytes);
+            if note.may_continue(fs, &**lock, found.is_some()) {
+                (predecessor, *sample) = (Some(note), found?);
+            }
+        }
+        let lineage = Lineage(Note::begin(fs, &**lock, predecessor).ok()?);
+        lineage.note([*sample; 2]).write(fs, &**lock).ok()?;
+        Some(lineage)
     }
 
-    /// Notes that the state file has one of these samples. They differ while a new file is about to
-    /// replace the old one. Returns whether the note was written.
-    pub(super) fn note(&self, lock: &File, [old, new]: [Sample; 2]) -> bool {
-        let now_ms = wall_clock().as_millis() as u64;
-        let words = [self.number, now_ms, old.at, self.hash(&old), new.at, self.hash(&new)];
-        let note: Note = words.map(u64::to_le_bytes);
-        files::write_all_at(lock, 0, note.as_flattened()).is_ok()
+    pub(super) const fn number(&self) -> u64 {
+        self.0.slot
     }
 
-    fn hash(&self, sample: &Sample) -> u64 {
-        short_id(self.place, sample.parts.as_flattened())
+    /// The note for a state file that has one of these samples. They differ while a new file is
+    /// about to replace the old one.
+    pub(super) fn note(&self, [old, new]: [Sample; 2]) -> Note {
+        let mut note = self.0;
+        let checksums = u64::from(old.checksum()) << 32 | u64::from(new.checksum());
+        note.last_write = [old.at, new.at, checksums];
+        note
     }
 }
 
-/// Whether the last change of a lock file was the write of its note. `cp -a` and `tar` set the time
-/// of the last write back, and a plain `cp` sets it to the present.
-fn is_untouched(lock: &Metadata, noted_ms: u64) -> bool {
-    let changed = Duration::from_nanos(files::changed_ns(lock));
-    let delay_ms = (changed.as_millis() as u64).wrapping_sub(noted_ms) as i64;
-    DELAY_MS.contains(&delay_ms) && lock.modified().ok() == UNIX_EPOCH.checked_add(changed)
+/// Returns the one of the two samples in `note` that the `file` with these `bytes` has.
+fn find_sample(note: &Note, file: Sample, bytes: &[u8]) -> Option<Sample> {
+    let [old_at, new_at, checksums] = note.last_write;
+    let find = |at, checksum| file.read(bytes, at).filter(|found| found.checksum() == checksum);
+    find(old_at, (checksums >> 32) as u32).or(find(new_at, checksums as u32))
 }

@@ -7,7 +7,7 @@
 //! and tries again at each later call. No change is dropped, so no version gets other content. Any
 //! other error disables the store for good, because the disk itself is then in doubt.
 
-#[cfg(test)]
+#[cfg(all(test, feature = "node"))]
 mod tests;
 
 use std::time::Duration;

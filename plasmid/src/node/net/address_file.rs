@@ -4,12 +4,13 @@
 //! stopped, even if the node was evicted meanwhile.
 
 use std::fs;
-use std::io::{self, Write as _};
+use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use crate::store::paths::{create_like, resolve, with_suffix};
-use crate::sys::files;
+use crate::store::paths::{create_like, with_suffix};
+use crate::sys::file_system::FileSystem as _;
+use crate::sys::real_files::RealFiles;
 
 const SUFFIX: &str = ".peers";
 
@@ -18,9 +19,9 @@ pub(crate) fn path_beside(host: &Path) -> PathBuf {
     let beside_link = with_suffix(host, SUFFIX);
     // If `host` is a link, the second release wrote the address file beside that link.
     let path = if beside_link.exists() {
-        resolve(&beside_link)
+        RealFiles.resolve(&beside_link)
     } else {
-        resolve(host).map(|host| with_suffix(&host, SUFFIX))
+        RealFiles.resolve(host).map(|host| with_suffix(&host, SUFFIX))
     };
     // If the path cannot be resolved, the state file does not open either.
     path.unwrap_or(beside_link)
@@ -37,9 +38,9 @@ pub(crate) fn read(path: &Path) -> Vec<SocketAddr> {
 pub(crate) fn write(path: &Path, addresses: &[SocketAddr]) -> io::Result<()> {
     let text: String = addresses.iter().map(|address| format!("{address}\n")).collect();
     let new = with_suffix(path, ".new");
-    let written = create_like(&new, &path.with_extension(""))
-        .and_then(|mut file| file.write_all(text.as_bytes()))
-        .and_then(|()| files::replace(&new, path, &mut None));
+    let written = create_like(&RealFiles, &new, &path.with_extension(""))
+        .and_then(|file| file.append(text.as_bytes()))
+        .and_then(|()| RealFiles.rename_patiently(&new, path));
     // This is only cleanup, so its error is ignored.
     written.inspect_err(|_| drop(fs::remove_file(&new)))
 }

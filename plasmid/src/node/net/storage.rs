@@ -12,7 +12,7 @@ use crate::store::open_store::Store;
 use crate::sys::wall_clock;
 
 /// Writes the received shared keys to the data directory.
-pub(super) fn append(host: &Host) -> Result<Stored, Error> {
+pub(crate) fn append(host: &Host) -> Result<Stored, Error> {
     let Some(dir) = host.node_parts().data_dir() else { return Ok(Stored::default()) };
     Ok(match dir.save(host.lock()) {
         Ok(()) => Stored { is_stored: true, is_oversized: dir.is_oversized(), ..Stored::default() },
@@ -20,8 +20,27 @@ pub(super) fn append(host: &Host) -> Result<Stored, Error> {
     })
 }
 
+/// Syncs the host's state file, if it `has_file`, and its data directory.
+pub(crate) fn sync(
+    host: &Host,
+    has_file: bool,
+    copies: bool,
+    wall: Duration,
+) -> Result<Stored, Error> {
+    let mut stored = if has_file { store_file(host, copies, wall)? } else { Stored::default() };
+    match host.node_parts().data_dir().map(|dir| dir.maintain(host.lock())) {
+        Some(Ok(findings)) => {
+            stored.data_problems = Some(findings.problems);
+            stored.warnings.extend(findings.warnings);
+        }
+        Some(Err(error)) => stored.data_problems = Some(problem(host, error)?),
+        None => {}
+    }
+    Ok(stored)
+}
+
 /// Ticks a host that has a file, which stores its own changes. `copies` adds all others.
-pub(crate) fn store_file(host: &Host, copies: bool, wall: Duration) -> Result<Stored, Error> {
+fn store_file(host: &Host, copies: bool, wall: Duration) -> Result<Stored, Error> {
     let result = host.tick_at(wall);
     let result =
         result.and_then(|()| if copies { host.with_store(Store::store_copies) } else { Ok(()) });
@@ -62,10 +81,7 @@ impl Syncer {
         let (Job::Sync { copies, addresses }, host) = (job, &self.host) else {
             return Ok(Stored::default());
         };
-        let mut stored = match self.has_file {
-            true => store_file(host, *copies, wall_clock())?,
-            false => Stored::default(),
-        };
+        let mut stored = sync(host, self.has_file, *copies, wall_clock())?;
         if let Some((path, written)) = &mut self.address_file
             && addresses != written
             && !addresses.is_empty()
@@ -76,14 +92,6 @@ impl Syncer {
                     stored.warnings.push(format!("cannot write {}: {error}", path.display()))
                 }
             }
-        }
-        match host.node_parts().data_dir().map(|dir| dir.maintain(host.lock())) {
-            Some(Ok(findings)) => {
-                stored.data_problems = Some(findings.problems);
-                stored.warnings.extend(findings.warnings);
-            }
-            Some(Err(error)) => stored.data_problems = Some(problem(host, error)?),
-            None => {}
         }
         Ok(stored)
     }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::node::simulation::checks::{SECOND, with_seeds};
-use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::fake_disk::FakeDisk;
 
 const MEMBER: usize = 0;
 const READER: usize = 1;
@@ -75,7 +75,7 @@ fn a_node_with_nothing_to_hand_over_closes_at_once_beside_a_frozen_peer() {
     // The frozen member has sent the key, or has confirmed it.
     for (writer, has_file) in [(MEMBER, false), (READER, false), (MEMBER, true)] {
         let mut cluster = machine(&[MEMBER]);
-        cluster.nodes[READER].disk = has_file.then(MemoryDisk::default);
+        cluster.nodes[READER].disk = has_file.then(FakeDisk::default);
         cluster.start(READER);
         cluster.advance(SECOND);
         cluster.set_flag(writer, "flag");
@@ -177,7 +177,7 @@ fn a_lone_writer_warns_unless_its_disk_has_the_write() {
     for (has_dir, is_full) in [(false, false), (true, false), (true, true)] {
         let mut cluster = machine(&[MEMBER]);
         cluster.exit(MEMBER);
-        cluster.nodes[WRITER].dir = has_dir.then(MemoryDir::default);
+        cluster.nodes[WRITER].dir = has_dir.then(FakeDisk::default);
         cluster.start(WRITER);
         cluster.nodes[WRITER].set_disk_full(is_full);
         cluster.set_flag(WRITER, "flag");

@@ -13,9 +13,9 @@ use crate::node::engine::Purpose;
 use crate::node::engine::io::{Ends, Job, LinkId};
 use crate::node::options::NodeOptions;
 use crate::node::seeds::{FIRST_PORT, Seed};
-use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::network::Network;
 use crate::node::simulation::process::{Node, SharedRing, Socket};
+use crate::sys::fake_disk::FakeDisk;
 
 /// The number of seed nodes. They have the lowest indices.
 pub(super) const SEEDS: usize = 3;
@@ -120,10 +120,9 @@ impl<C> World<C> {
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             can_borrow: false,
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
-            disk: (at % 2 == 1).then(MemoryDisk::default),
+            disk: (at % 2 == 1).then(FakeDisk::default),
             dir: None,
             disk_time: DISK_TIME,
-            is_disk_full: false,
             ending: None,
             former: Vec::new(),
             is_powered_off: false,

@@ -8,8 +8,8 @@ use crate::error::Error;
 use crate::node::engine::Purpose;
 use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::cluster::Task;
-use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::fake_disk::FakeDisk;
 use crate::wait::quorum::Quorum;
 
 const ROUND_TRIP: Duration = Duration::from_micros(450);
@@ -161,7 +161,7 @@ fn a_refused_own_key_fails_the_wait_for_its_version() {
 fn members_that_do_not_listen_confirm_to_each_other_and_to_the_command() {
     let mut cluster = cluster(5, |cluster| {
         cluster.nodes[1..].iter_mut().for_each(|node| node.port = None);
-        cluster.nodes[3].dir = Some(MemoryDir::default());
+        cluster.nodes[3].dir = Some(FakeDisk::default());
         cluster.nodes[4].config.limits.value_bytes = 1000;
     });
     let (result, time) = confirm(&mut cluster, 1, 8, Some(4));
@@ -175,8 +175,8 @@ fn members_that_do_not_listen_confirm_to_each_other_and_to_the_command() {
 fn the_command_waits_for_a_slow_disk_and_hears_of_a_full_one() {
     for has_file in [true, false] {
         let mut cluster = cluster(2, |cluster| match has_file {
-            true => cluster.nodes[1].disk = Some(MemoryDisk::default()),
-            false => cluster.nodes[1].dir = Some(MemoryDir::default()),
+            true => cluster.nodes[1].disk = Some(FakeDisk::default()),
+            false => cluster.nodes[1].dir = Some(FakeDisk::default()),
         });
         cluster.nodes[1].disk_time = 3 * SECOND;
         let (result, time) = command(&mut cluster, "slow", 8, true);
@@ -212,7 +212,7 @@ fn a_confirmed_delete_outlives_its_writer_although_the_ledgers_overflow() {
     let keys = || (0..8400).map(|n| format!("key-{n}"));
     let mut cluster = cluster(3, |cluster| {
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 8300);
-        cluster.nodes[2].dir = Some(MemoryDir::default());
+        cluster.nodes[2].dir = Some(FakeDisk::default());
     });
     cluster.set_flag(0, "revoked");
     cluster.advance(SECOND);
@@ -241,7 +241,7 @@ fn the_keys_of_a_large_import_stay_deleted_after_the_importer_has_ended() {
     let keys = || (0..8400).map(|n| format!("key-{n}"));
     let mut cluster = cluster(2, |cluster| {
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 100);
-        cluster.nodes[1].dir = Some(MemoryDir::default());
+        cluster.nodes[1].dir = Some(FakeDisk::default());
     });
     let node = &mut cluster.nodes[2];
     node.id = [Host::VISITOR_PREFIX, b"import"].concat();
@@ -265,7 +265,7 @@ fn the_keys_of_a_large_import_stay_deleted_after_the_importer_has_ended() {
 
 #[test]
 fn an_eviction_is_confirmed_only_when_the_peer_has_it() {
-    let mut cluster = cluster(2, |cluster| cluster.nodes[1].disk = Some(MemoryDisk::default()));
+    let mut cluster = cluster(2, |cluster| cluster.nodes[1].disk = Some(FakeDisk::default()));
     cluster.close_node(1);
     let node = &mut cluster.nodes[2];
     node.id = [Host::VISITOR_PREFIX, b"evict"].concat();
@@ -290,7 +290,7 @@ fn a_peer_that_lacks_a_live_key_never_objects_to_it() {
     let mut cluster = cluster(3, |cluster| {
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 2);
         cluster.nodes[1].config.limits.value_bytes = 100;
-        cluster.nodes[1].dir = Some(MemoryDir::default());
+        cluster.nodes[1].dir = Some(FakeDisk::default());
     });
     cluster.write_flag(0, "large", 5000);
     let host = cluster.host(0).expect("a node").clone();

@@ -11,9 +11,9 @@ use crate::node::engine::Purpose;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::checks::{SECOND, has_converged};
 use crate::node::simulation::cluster::DISK_TIME;
-use crate::node::simulation::disk::MemoryDir;
 use crate::node::simulation::process::Node;
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::fake_disk::FakeDisk;
 
 pub(super) const MACHINES: usize = 6;
 
@@ -154,7 +154,7 @@ impl Deployment {
     /// Starts a process with a new id.
     pub(super) fn start_process(&mut self, pod: usize, listens: bool) -> usize {
         let has_dir = self.cluster.rng.u8(..3) == 0;
-        self.start_as(pod, listens, |node| node.dir = has_dir.then(MemoryDir::default))
+        self.start_as(pod, listens, |node| node.dir = has_dir.then(FakeDisk::default))
     }
 
     /// Starts a process on the first free port of a machine.

@@ -10,12 +10,12 @@ use plasmid_core::{Change, Filter};
 
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ends, Event, Found, Job, Now, Stored};
-use crate::node::net::storage::store_file;
+use crate::node::net::storage;
 use crate::node::seeds::{ANY_PORT, FIRST_PORT, Seed};
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
-use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::process::{Process, Socket};
 use crate::node::simulation::tcp::{Cluster, Segment};
+use crate::sys::fake_disk::FakeDisk;
 
 /// The start of every value that a simulated program writes. The time of the write follows.
 const MARKER: &[u8] = b"written at ";
@@ -179,14 +179,18 @@ impl Cluster {
     }
 
     fn store(&mut self, at: usize, job: &Job, wall: Duration) -> Stored {
+        let host = self.process(at).host.clone();
         let node = &mut self.nodes[at];
-        match (job, &node.process) {
-            (Job::Sync { copies, addresses }, Some(process)) if node.disk.is_some() => {
-                node.former.clone_from(addresses);
-                store_file(&process.host, *copies, wall).expect("an open host")
+        let stored = match job {
+            Job::Append => storage::append(&host),
+            Job::Sync { copies, addresses } => {
+                if node.disk.is_some() {
+                    node.former.clone_from(addresses);
+                }
+                storage::sync(&host, node.disk.is_some(), *copies, wall)
             }
-            _ => Stored { is_stored: node.append(), ..Stored::default() },
-        }
+        };
+        stored.expect("an open host")
     }
 
     fn seed_addresses(&self) -> Vec<SocketAddr> {
@@ -238,9 +242,11 @@ impl Cluster {
 
     /// Calls the engine, which must never wait for the disk.
     fn call<R>(&mut self, at: usize, work: impl FnOnce(&mut Engine, Now) -> R) -> R {
-        let (now, syncs) = (self.time(at), self.nodes[at].disk.as_ref().map(MemoryDisk::syncs));
-        let result = work(&mut self.process(at).engine, now);
-        assert_eq!(self.nodes[at].disk.as_ref().map(MemoryDisk::syncs), syncs, "the engine syncs");
+        let (now, process) = (self.time(at), self.process(at));
+        let calls = |process: &Process| process.disks.iter().map(FakeDisk::calls).sum::<u64>();
+        let before = calls(process);
+        let result = work(&mut process.engine, now);
+        assert_eq!(calls(process), before, "the engine uses the disk");
         result
     }
 
@@ -345,7 +351,6 @@ impl Cluster {
                 // A full disk fails here, as it does for the program.
                 let _ = self.process(at).host.close();
                 self.ring_bells(at);
-                self.nodes[at].append();
                 self.nodes[at].ending = Some((ending, self.now));
                 self.exit(at);
             }

@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use crate::node::simulation::checks::{SECOND, has_converged};
 use crate::node::simulation::cluster::DISK_TIME;
-use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
 use crate::node::simulation::oracle::{Oracle, REMEMBERED};
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::fake_disk::{FakeDisk, Manners};
 
 const MACHINES: usize = 3;
 
@@ -25,6 +25,7 @@ pub(super) enum Life {
     AllClose,
     /// A signal without a close is the same to a node.
     AllAreKilled,
+    PowerFails,
     EndsBehindPartition,
     LongPause,
     LongPartition,
@@ -37,7 +38,7 @@ pub(super) enum Life {
 }
 
 impl Life {
-    pub(super) const ALL: [Life; 16] = [
+    pub(super) const ALL: [Life; 17] = [
         Life::OnlySeedRestarts,
         Life::SeedIsSilent,
         Life::StartOverlapsLastClose,
@@ -45,6 +46,7 @@ impl Life {
         Life::WorkersAreRecycled,
         Life::AllClose,
         Life::AllAreKilled,
+        Life::PowerFails,
         Life::EndsBehindPartition,
         Life::LongPause,
         Life::LongPartition,
@@ -63,6 +65,7 @@ impl Life {
             Life::StartOverlapsLastClose
             | Life::AllClose
             | Life::AllAreKilled
+            | Life::PowerFails
             | Life::EndsBehindPartition => storage != Storage::None,
             _ => true,
         }
@@ -82,10 +85,15 @@ fn workers(machines: Range<usize>) -> Vec<usize> {
     machines.flat_map(|machine| machine * SLOTS..machine * SLOTS + WORKERS).collect()
 }
 
+/// Returns a disk for each machine. They have the manners of different platforms.
+fn new_disks(seed: u64) -> [FakeDisk; MACHINES] {
+    let manners = |machine| Manners::ALL[(seed as usize + machine) % Manners::ALL.len()];
+    std::array::from_fn(|machine| FakeDisk::new(manners(machine), seed))
+}
+
 /// Three machines with workers. The first machine is the only seed.
 pub(super) struct Service<O> {
     cluster: Cluster,
-    storage: Storage,
     oracle: O,
 }
 
@@ -93,14 +101,15 @@ impl<O: Oracle + Default> Service<O> {
     pub(super) fn new(storage: Storage, seed: u64) -> Self {
         let mut cluster = Cluster::switched_off(MACHINES, SLOTS, seed);
         cluster.network.records = Some(vec![0]);
+        let disks = new_disks(seed);
         let has_ring = cluster.rng.u8(..4) > 0;
         for (at, node) in cluster.nodes.iter_mut().enumerate() {
             (node.config.remembered, node.place.shares_memory) = (REMEMBERED, has_ring);
             node.place.directory = (storage == Storage::Directory && has_ring).then_some(1);
-            node.disk =
-                (storage == Storage::Files && at % SLOTS < WORKERS).then(MemoryDisk::default);
+            node.dir = (storage == Storage::Directory).then(|| disks[at / SLOTS].clone());
+            node.disk = (storage == Storage::Files && at % SLOTS < WORKERS).then(FakeDisk::default);
         }
-        let mut service = Service { cluster, storage, oracle: O::default() };
+        let mut service = Service { cluster, oracle: O::default() };
         service.recover().expect("a new service has no problem");
         service
     }
@@ -176,10 +185,21 @@ impl<O: Oracle + Default> Service<O> {
             }
             Life::LiveCopyIsRestored => {
                 // A slow copy may get only one of the files.
-                let copy = self.cluster.nodes[all[self.cluster.rng.usize(..all.len())]].dir.clone();
+                let dir = self.cluster.nodes[all[self.cluster.rng.usize(..all.len())]].dir.clone();
+                let mut files = dir.expect("a directory").backup();
+                files.retain(|file| file.path.extension().is_some_and(|it| it == "keys"));
                 all.iter().for_each(|at| self.cluster.exit(*at));
-                self.cluster.nodes.iter_mut().for_each(|node| node.dir = None);
-                self.cluster.nodes[0].dir = copy;
+                let disks = new_disks(self.cluster.rng.u64(..1000));
+                disks[0].restore(self.cluster.rng.choice(&files).expect("a file"));
+                for (at, node) in self.cluster.nodes.iter_mut().enumerate() {
+                    node.dir = Some(disks[at / SLOTS].clone());
+                }
+            }
+            Life::PowerFails => {
+                all.iter().for_each(|at| self.cluster.power_off(*at));
+                for node in &self.cluster.nodes {
+                    node.disk.iter().chain(&node.dir).for_each(FakeDisk::cut_power);
+                }
             }
             Life::SlowDisk => {
                 last.iter().for_each(|at| self.cluster.nodes[*at].disk_time = 8 * SECOND);
@@ -235,14 +255,7 @@ impl<O: Oracle + Default> Service<O> {
     /// Starts processes at once, and waits until they are ready.
     fn start(&mut self, nodes: &[usize]) {
         for &at in nodes {
-            if self.storage == Storage::Directory {
-                let siblings = self.cluster.nodes[at / SLOTS * SLOTS..][..SLOTS].iter();
-                let mut files = Vec::from_iter(siblings.flat_map(|it| &it.dir));
-                self.cluster.rng.shuffle(&mut files);
-                self.cluster.nodes[at].dir = Some(MemoryDir::copy_of(files.into_iter()));
-            }
             self.cluster.start(at);
-            self.cluster.nodes[at].append();
             self.oracle.on_start(&self.cluster, at);
         }
         let are_ready = |cluster: &Cluster| nodes.iter().all(|at| cluster.answer(*at).is_some());

@@ -8,6 +8,7 @@ use plasmid_core::MessageKind;
 use crate::host::Host;
 use crate::messages::Messages;
 use crate::node::simulation::checks::SECOND;
+use crate::node::simulation::process::expect_write;
 use crate::node::simulation::tcp::Cluster;
 
 /// The number of deletes that the nodes remember.
@@ -71,16 +72,15 @@ impl Oracle for SharedKeys {
                 0 => keys.set_expiring(&old, "last", SECOND).map(Some),
                 _ => keys.delete(&old),
             };
-            ended.expect("an open host");
+            expect_write(ended);
             self.0.remove(&old);
         }
         // After this purge, no node remembers the delete.
         for number in (0..=REMEMBERED).filter(|_| kind == 2) {
-            keys.delete(format!("{new}/{number}")).expect("an open host");
+            expect_write(keys.delete(format!("{new}/{number}")));
         }
-        keys.set(&new, "on").expect("an open host");
+        expect_write(keys.set(&new, "on"));
         self.0.insert(new.into());
-        cluster.nodes[at].append();
     }
 
     fn problem(&mut self, cluster: &Cluster, at: usize) -> Option<String> {
@@ -158,12 +158,11 @@ pub(super) struct Adds(i64);
 
 impl Oracle for Adds {
     fn write(&mut self, cluster: &mut Cluster, at: usize) {
-        host(cluster, at).totals("hits/").add("a", 1, 3_000 * SECOND).expect("an open host");
+        expect_write(host(cluster, at).totals("hits/").add("a", 1, 3_000 * SECOND));
         self.0 += 1;
         let cleared = host(cluster, at).totals("cleared/");
-        cleared.add("a", 1, 3_000 * SECOND).expect("an open host");
-        if self.0 % 2 == 0 { cleared.clear("a") } else { cleared.clear_all() }
-            .expect("an open host");
+        expect_write(cleared.add("a", 1, 3_000 * SECOND));
+        expect_write(if self.0 % 2 == 0 { cleared.clear("a") } else { cleared.clear_all() });
     }
 
     fn problem(&mut self, cluster: &Cluster, at: usize) -> Option<String> {

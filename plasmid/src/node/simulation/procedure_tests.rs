@@ -6,8 +6,9 @@ use plasmid_core::{Host, Secret};
 
 use crate::node::engine::Purpose;
 use crate::node::simulation::checks::{SECOND, with_seeds};
-use crate::node::simulation::disk::MemoryDir;
+use crate::node::simulation::process::open_data_dir;
 use crate::node::simulation::site::{REMEMBERED, SEEDS, SPARE, Site, WORKERS};
+use crate::sys::fake_disk::FakeDisk;
 
 type Order = [usize; 2];
 type Procedure = fn(&mut Site, Order);
@@ -49,9 +50,9 @@ fn raise_limit(site: &mut Site, order: Order) {
 
 /// Starts one machine from an old copy of a data directory.
 fn restore_backup(site: &mut Site, order: Order) {
-    let (key, mut backup) = (new_key(site), MemoryDir::default());
+    let (key, backup) = (new_key(site), FakeDisk::default());
     site.set(&key, 8, None);
-    backup.save(site.cluster.host(site.workers(order[0])[0]).expect("a worker"));
+    open_data_dir(&backup, site.cluster.host(site.workers(order[0])[0]).expect("a worker"));
     site.delete(&key);
     site.set(&new_key(site), 8, None);
     site.stop(&site.workers(order[0]));

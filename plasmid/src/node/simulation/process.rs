@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::Path;
 use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
@@ -19,9 +20,11 @@ use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose, Setup};
 use crate::node::mailbox::Mailbox;
 use crate::node::seeds::{FIRST_PORT, Seed};
-use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
+use crate::store::data_dir::DataDir;
+use crate::store::disk::FileDisk;
 use crate::store::durable_state::DurableState;
 use crate::sys::Bell;
+use crate::sys::fake_disk::FakeDisk;
 use crate::wait::seen::WaitSeen;
 
 /// The parts of a node that outlive its processes.
@@ -45,11 +48,11 @@ pub(super) struct Node {
     pub(super) can_borrow: bool,
     pub(super) seeds: Vec<Seed>,
     /// The disk with the node's file, if it has one.
-    pub(super) disk: Option<MemoryDisk>,
-    pub(super) dir: Option<MemoryDir>,
+    pub(super) disk: Option<FakeDisk>,
+    /// The disk with its data directory, which other nodes can share.
+    pub(super) dir: Option<FakeDisk>,
     /// The time that each job for the disk takes.
     pub(super) disk_time: Duration,
-    pub(super) is_disk_full: bool,
     /// How the last process has closed its node, and when. `None` if it has not.
     pub(super) ending: Option<(Ending, Duration)>,
     /// The contents of its address file.
@@ -79,6 +82,8 @@ pub(super) struct Process {
     /// The time of the machine's clock, for the host. The driver sets it before the node runs.
     pub(super) clock: Arc<Mutex<Duration>>,
     pub(super) host: Host,
+    /// The disks of its node, as this process sees them.
+    pub(super) disks: Vec<FakeDisk>,
     pub(super) mailbox: Mailbox,
     pub(super) engine: Engine,
     /// The open connections, and with `None` the attempts to open one.
@@ -111,9 +116,11 @@ impl Node {
         let generation = (wall.as_millis() as u64) << 16 | u64::from(rng.u16(..));
         let process = plasmid_core::Process { generation, nonce: rng.u64(..), seed: rng.u64(..) };
         let config = self.config.clone();
-        let host = match &self.disk {
+        let [disk, dir] = [&self.disk, &self.dir].map(|disk| disk.as_ref().map(FakeDisk::spawn));
+        let host = match disk.clone() {
             Some(disk) => {
-                let state = DurableState::on(disk.clone()).with_process(process);
+                let file = FileDisk::open_on(Arc::new(disk), Path::new("/state"));
+                let state = DurableState::on(file.expect("a free file")).with_process(process);
                 Host::open(&self.id, config, state).expect("the file opens")
             }
             None => plasmid_core::Host::new(&self.id, process, config).expect("an id").into(),
@@ -122,7 +129,9 @@ impl Node {
         let shared = clock.clone();
         host.follow_clock(Arc::new(move || *shared.lock().expect("a clock")))
             .expect("an open host");
-        self.dir.iter_mut().for_each(|dir| dir.load(&host));
+        if let Some(dir) = &dir {
+            host.node_parts().data_dir.get_or_init(|| open_data_dir(dir, &host));
+        }
         let others = (FIRST_PORT..FIRST_PORT + ports).filter(|port| Some(*port) != self.port);
         let listens_on = self.port.map(|port| (Ipv4Addr::UNSPECIFIED, port).into());
         let setup = Setup {
@@ -154,6 +163,7 @@ impl Node {
             is_draining: false,
             clock,
             host,
+            disks: disk.into_iter().chain(dir).collect(),
             mailbox,
             engine,
             sockets: BTreeMap::new(),
@@ -172,23 +182,30 @@ impl Node {
         self.process.as_ref().is_some_and(|it| [self.port, it.borrowed_port].contains(&Some(port)))
     }
 
-    /// Lets the disk take no more bytes, or take them again.
-    pub(super) fn set_disk_full(&mut self, is_full: bool) {
-        self.is_disk_full = is_full;
-        self.disk.iter().for_each(|disk| disk.set_full(is_full));
+    /// Lets the disks take no more bytes, or take them again.
+    pub(super) fn set_disk_full(&self, is_full: bool) {
+        for disk in self.disk.iter().chain(&self.dir) {
+            disk.set_free_bytes(is_full.then_some(0));
+        }
     }
 
-    /// Writes the shared keys to the data directory. Returns whether that has worked.
-    pub(super) fn append(&mut self) -> bool {
-        let parts = self.dir.as_mut().zip(self.process.as_ref()).filter(|_| !self.is_disk_full);
-        parts.map(|(dir, process)| dir.save(&process.host)).is_some()
-    }
-
-    /// Kills the process, and returns it. It writes nothing more to its file.
+    /// Kills the process, and returns it. The disks have room for the next one.
     pub(super) fn kill(&mut self) -> Option<Process> {
         let process = self.process.take()?;
-        self.disk = self.disk.as_ref().map(MemoryDisk::detach);
-        self.is_disk_full = false;
+        process.disks.iter().for_each(FakeDisk::kill);
+        self.set_disk_full(false);
         Some(process)
+    }
+}
+
+pub(super) fn open_data_dir(disk: &FakeDisk, host: &Host) -> DataDir {
+    let opened = DataDir::open(Arc::new(disk.clone()), Path::new("/data"), host.lock());
+    opened.expect("a usable directory").0
+}
+
+/// Checks the result of a shared write. One that a full data directory refuses still spreads.
+pub(super) fn expect_write<T>(result: Result<T, Error>) {
+    if let Err(error) = result {
+        assert!(error.is_shortage(), "{error}");
     }
 }

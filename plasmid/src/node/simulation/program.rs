@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::node::mailbox::Mailbox;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::checks::SECOND;
-use crate::node::simulation::process::Wait;
+use crate::node::simulation::process::{Wait, expect_write};
 use crate::node::simulation::tcp::Cluster;
 use crate::wait::seen::WaitSeen;
 
@@ -53,8 +53,7 @@ impl Cluster {
     pub(super) fn write_flag(&mut self, at: usize, key: &str, len: usize) {
         let mut value = (self.now.as_nanos() as u64).to_be_bytes().to_vec();
         value.resize_with(len, || self.rng.u8(..));
-        self.host(at).expect("a running node").shared().set(key, value).expect("an open host");
-        self.nodes[at].append();
+        expect_write(self.host(at).expect("a running node").shared().set(key, value));
     }
 
     /// Waits up to `limit` for `seen`, which covers a write of `key`. Returns the number of peers

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
-use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::fake_disk::FakeDisk;
 
 /// Two machines for two nodes each. Node 0 runs, has the key `sale`, and is the seed.
 fn with_old_node() -> Cluster {
@@ -169,7 +169,7 @@ fn siblings_without_keys_are_no_answer_to_each_other() {
 fn a_node_with_saved_keys_is_ready_within_ten_seconds_and_stays_so() {
     let mut cluster = with_silent_seed();
     cluster.power_off(2);
-    cluster.nodes[0].disk = Some(MemoryDisk::default());
+    cluster.nodes[0].disk = Some(FakeDisk::default());
     cluster.start(0);
     cluster.set_flag(0, "sale");
     cluster.start(0);
@@ -261,7 +261,7 @@ fn a_node_with_a_slow_disk_stores_its_new_id_before_it_is_ready() {
     cluster.start(1);
     cluster.advance(SECOND);
     cluster.exit(1);
-    (cluster.nodes[1].disk, cluster.nodes[1].disk_time) = (Some(MemoryDisk::default()), 3 * SECOND);
+    (cluster.nodes[1].disk, cluster.nodes[1].disk_time) = (Some(FakeDisk::default()), 3 * SECOND);
     cluster.start(1);
     assert!(cluster.run_until(20 * SECOND, |cluster| cluster.answer(1).is_some()));
     let id = cluster.host(1).expect("a node").read(|host| host.id().to_vec()).expect("a host");

@@ -12,7 +12,8 @@ use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::deployment::{
     Deployment, MACHINES, READY_TIMEOUT, REMEMBERED, SLOTS, VALUE_BYTES,
 };
-use crate::node::simulation::disk::MemoryDir;
+use crate::node::simulation::process::expect_write;
+use crate::sys::fake_disk::FakeDisk;
 
 impl Deployment {
     fn new_flag(&self) -> String {
@@ -60,7 +61,7 @@ impl Deployment {
         self.converge();
         let (flag, pod) = (self.flags.remove(0), self.random_pod());
         let at = self.start_script(pod);
-        self.cluster.host(at).expect("a script").shared().delete(&flag).expect("an open host");
+        expect_write(self.cluster.host(at).expect("a script").shared().delete(&flag));
         self.confirm_and_exit(at, &flag);
         self.deleted.push(flag);
     }
@@ -152,7 +153,7 @@ impl Deployment {
         let (worker, offline) = (self.cluster.running()[0], format!("offline-{dead}"));
         self.cluster.set_flag(worker, &dead);
         self.converge();
-        let at = self.start_as(machine, true, |node| node.dir = Some(MemoryDir::default()));
+        let at = self.start_as(machine, true, |node| node.dir = Some(FakeDisk::default()));
         self.wait_ready(&[at]);
         self.cut_off(machine);
         self.cluster.set_flag(at, &offline);
@@ -164,7 +165,7 @@ impl Deployment {
         let deleter = self.cluster.rng.choice(others).expect("a worker");
         for key in [dead.clone()].into_iter().chain((0..=REMEMBERED).map(|n| format!("{dead}{n}")))
         {
-            self.cluster.host(deleter).expect("a worker").shared().delete(key).expect("a host");
+            expect_write(self.cluster.host(deleter).expect("a worker").shared().delete(key));
             self.cluster.wake(deleter);
             self.cluster.advance(SECOND / 100);
         }
@@ -189,7 +190,7 @@ impl Deployment {
     /// seconds, and stays so when it overwrites its keys.
     pub(super) fn restart_alone(&mut self) {
         let machine = self.free_machine();
-        let at = self.start_as(machine, true, |node| node.dir = Some(MemoryDir::default()));
+        let at = self.start_as(machine, true, |node| node.dir = Some(FakeDisk::default()));
         self.wait_ready(&[at]);
         self.stop(&[at]);
         self.cut_off(machine);

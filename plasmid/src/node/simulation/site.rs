@@ -8,8 +8,8 @@ use plasmid_core::Config;
 
 use crate::node::seeds::{ANY_PORT, FIRST_PORT, Seed};
 use crate::node::simulation::checks::{SECOND, has_converged};
-use crate::node::simulation::disk::MemoryDir;
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::fake_disk::FakeDisk;
 
 pub(super) const WORKERS: usize = 4;
 
@@ -24,7 +24,7 @@ pub(super) struct Site {
     pub(super) cluster: Cluster,
     /// The options and the data directory of the workers that start from now on.
     pub(super) config: Config,
-    pub(super) dir: Option<MemoryDir>,
+    pub(super) dir: Option<FakeDisk>,
     /// The keys that all workers must have, and those that none may have.
     pub(super) live: Vec<String>,
     pub(super) dead: Vec<String>,

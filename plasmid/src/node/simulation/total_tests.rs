@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
-use crate::node::simulation::disk::MemoryDir;
 use crate::node::simulation::tcp::Cluster;
+use crate::sys::fake_disk::FakeDisk;
 use crate::totals::Totals;
 
 const MS: Duration = Duration::from_millis(1);
@@ -38,7 +38,7 @@ fn workers(seed: u64, has_dir: bool) -> Cluster {
     let mut cluster = Cluster::switched_off(1, 4, seed);
     for at in 0..4 {
         cluster.nodes[at].disk = None;
-        cluster.nodes[at].dir = has_dir.then(MemoryDir::default);
+        cluster.nodes[at].dir = has_dir.then(FakeDisk::default);
         cluster.start(at);
     }
     let mut cluster = cluster.settle();

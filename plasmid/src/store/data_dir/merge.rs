@@ -1,7 +1,6 @@
 //! Merges the files of other processes. A file that cannot be used is a problem, never an error.
 
-use std::fs::{self, File, Metadata};
-use std::io::{self, ErrorKind, Read as _, Seek as _};
+use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 
 use plasmid_core::internal::sort;
@@ -10,10 +9,9 @@ use plasmid_core::persist;
 use crate::error::Error;
 use crate::lock::Lock;
 use crate::store::data_dir::place::{DAMAGED, KEYS, Place, has_keys, io_error};
-use crate::store::held_file::HeldFile;
 use crate::store::keys_file::{Frames, has_empty_frame};
 use crate::store::paths::with_suffix;
-use crate::sys::files;
+use crate::sys::file_system::{Access, File, FileSystem, Kind};
 
 /// What a look at the other files has found.
 #[derive(Debug, Default)]
@@ -37,18 +35,18 @@ pub(super) enum Company {
 /// One pass through the files.
 #[derive(Debug, Default)]
 pub(super) struct Merge {
-    /// The files of ended processes. Their locks keep other processes from merging them too.
+    /// The files of ended processes. Their claims keep other processes from merging them too.
     orphans: Vec<Other>,
     pub(super) company: Company,
     pub(super) findings: Findings,
-    /// Whether there was no file, or one that is damaged, unreadable or restored.
+    /// Whether a file is damaged or unreadable.
     pub(super) may_lack_writes: bool,
 }
 
 /// The file of another process.
 #[derive(Debug)]
 struct Other {
-    file: HeldFile,
+    file: File,
     path: PathBuf,
     is_orphan: bool,
     damaged_at: Option<usize>,
@@ -61,7 +59,7 @@ impl Merge {
         'listing: loop {
             let (mut merge, mut others) = (Merge::default(), Vec::new());
             for path in place.list()? {
-                match merge.open(&path) {
+                match merge.open(&*place.fs, &path) {
                     // Its keys have moved, perhaps into a new version of a file that is open here.
                     Ok(None) if has_keys(&path) => continue 'listing,
                     Ok(other) => others.extend(other),
@@ -76,7 +74,7 @@ impl Merge {
     pub(super) fn orphans(place: &Place, own: Option<&Path>, host: &Lock) -> Result<Merge, Error> {
         let (mut merge, mut others) = (Merge::default(), Vec::new());
         for path in place.list()?.iter().filter(|path| Some(path.as_path()) != own) {
-            match merge.open(path) {
+            match merge.open(&*place.fs, path) {
                 Ok(other) => others.extend(other.filter(|other| other.is_orphan)),
                 Err(error) => merge.note(error)?,
             }
@@ -85,39 +83,49 @@ impl Merge {
     }
 
     /// Returns `None` if the file is gone.
-    fn open(&mut self, path: &Path) -> Result<Option<Other>, Error> {
-        let (file, is_unclaimed) = match open_and_test_claim(path) {
-            Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => {
+    fn open(&mut self, fs: &dyn FileSystem, path: &Path) -> Result<Option<Other>, Error> {
+        let (file, is_claimed) = match self.claim_or_open(fs, path) {
+            Err(error) if error.kind() == ErrorKind::NotFound && !fs.is_link(path) => {
                 return Ok(None);
             }
             opened => opened.map_err(|error| io_error(path, "read", &error))?,
         };
-        let is_unclaimed = is_unclaimed.unwrap_or_else(|error| {
-            let error = io_error(path, "lock", &error);
-            let advice = "Old files stay, and can bring back deleted keys: use a disk with locks";
-            self.findings.problems.push(format!("{error}. {advice}"));
-            false
-        });
         // A running process also releases a file when a new one has taken its name.
-        let is_orphan = is_unclaimed && file.is_at(path);
+        let is_orphan = is_claimed && file.is_at(fs, path);
         if !is_orphan && has_keys(path) {
-            let is_current = has_empty_frame(&*file);
+            let is_current = has_empty_frame(file.reader());
             let owner = if is_current { Company::ThisRelease } else { Company::EarlierRelease };
             self.company = self.company.max(owner);
         }
         // An unfinished file can hold the room that this process needs.
-        if is_orphan && !has_keys(path) && fs::remove_file(path).is_ok() {
+        if is_orphan && !has_keys(path) && fs.remove(path).is_ok() {
             return Ok(None);
         }
         Ok(Some(Other { file, path: path.into(), is_orphan, damaged_at: None }))
     }
 
+    /// Also returns whether this process has got the claim of the file.
+    fn claim_or_open(&mut self, fs: &dyn FileSystem, path: &Path) -> io::Result<(File, bool)> {
+        // Opening a pipe would block.
+        if fs.stat(path)?.kind != Kind::File {
+            return Err(io::Error::other("it is not a regular file"));
+        }
+        let error = match fs.claim(path) {
+            Ok(file) => return Ok((file, true)),
+            Err(error) => error,
+        };
+        let file = fs.open(path, Access::Read)?;
+        if !matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::NotFound) {
+            let error = io_error(path, "lock", &error);
+            let advice = "Old files stay, and can bring back deleted keys: use a disk with locks";
+            self.findings.problems.push(format!("{error}. {advice}"));
+        }
+        Ok((file, false))
+    }
+
     fn read(mut self, mut others: Vec<Other>, host: &Lock) -> Result<Merge, Error> {
         // In this order, most old values meet their deletes, and need not be set aside.
-        sort::by_cached_key(&mut others, |it| {
-            it.file.metadata().and_then(|file| file.modified()).ok()
-        });
-        self.may_lack_writes |= others.is_empty() || others.iter().any(Other::is_restored);
+        sort::by_cached_key(&mut others, |it| it.file.stat().ok().map(|file| file.modified));
         for other in others {
             let merged = has_keys(&other.path).then(|| merge(&other.file, &other.path, host));
             self.may_lack_writes |= matches!(merged, Some(Ok(Some(_damaged_at))));
@@ -144,10 +152,14 @@ impl Merge {
         Ok(())
     }
 
+    pub(super) fn has_damaged_orphan(&self) -> bool {
+        self.orphans.iter().any(|orphan| orphan.damaged_at.is_some())
+    }
+
     /// The bytes that removing the orphans frees.
     pub(super) fn orphans_len(&self) -> u64 {
         let intact = self.orphans.iter().filter(|orphan| orphan.damaged_at.is_none());
-        intact.flat_map(|orphan| orphan.file.metadata()).map(|file| file.len()).sum()
+        intact.flat_map(|orphan| orphan.file.stat()).map(|file| file.len).sum()
     }
 
     /// Warns that no new file has taken the keys of the orphans, and of the damage in them.
@@ -160,15 +172,16 @@ impl Merge {
         self.findings.warnings.extend(damaged.map(describe).chain([error.to_string()]));
     }
 
-    /// Removes the orphans. Call this when their keys are on the disk, in the file `successor`.
+    /// Removes the orphans. Call this when their keys are on the disk, in a file of the user `owner`.
     /// `take_name` returns whether that file has replaced the orphan with a given path.
     pub(super) fn remove_orphans(
         &mut self,
-        successor: &Metadata,
+        fs: &dyn FileSystem,
+        owner: u32,
         take_name: impl Fn(&Path) -> bool,
     ) {
         for orphan in std::mem::take(&mut self.orphans) {
-            match orphan.remove(successor, &take_name) {
+            match orphan.remove(fs, owner, &take_name) {
                 Ok(warning) => self.findings.warnings.extend(warning),
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 Err(error) => self.findings.problems.push(format!(
@@ -181,27 +194,23 @@ impl Merge {
 }
 
 impl Other {
-    /// Whether the file was created after its last write. `rsync -a` restores files in this way,
-    /// and leaves those of the slots alone, because they are unchanged.
-    fn is_restored(&self) -> bool {
-        self.file.metadata().is_ok_and(|it| it.created().ok() > it.modified().ok())
-    }
-
     /// Returns a warning if the file is kept because of damage.
     fn remove(
         &self,
-        successor: &Metadata,
+        fs: &dyn FileSystem,
+        new_owner: u32,
         take_name: impl Fn(&Path) -> bool,
     ) -> io::Result<Option<String>> {
-        if !files::owner_can_read(&self.file.metadata()?, successor) {
+        // Only root and its owner can read the new file.
+        if ![0, new_owner].contains(&self.file.stat()?.owner) {
             return Err(io::Error::other("it belongs to a user who cannot read the newer files"));
         }
         let Some(at) = self.damaged_at else {
             let is_replaced = has_keys(&self.path) && take_name(&self.path);
-            return if is_replaced { Ok(None) } else { fs::remove_file(&self.path).map(|()| None) };
+            return if is_replaced { Ok(None) } else { fs.remove(&self.path).map(|()| None) };
         };
         let kept = with_suffix(&self.path, DAMAGED);
-        fs::rename(&self.path, &kept)?;
+        fs.rename(&self.path, &kept)?;
         Ok(Some(format!(
             "a file of shared keys is damaged at byte {at}, or is an incomplete copy, so some keys \
              may be missing or old: check the disk, and then delete '{}'",
@@ -212,26 +221,49 @@ impl Other {
 
 /// Gives the files new names if no process uses them, so that a restored copy replaces none.
 pub(super) fn rename_unused(place: &Place) -> Option<()> {
-    let mut paths = place.list().ok()?;
+    let mut unused = Vec::new();
     // Of several processes that close at once, only one gets the first file.
-    sort::ascending(&mut paths);
-    let open = |path: &PathBuf| Merge::default().open(path).ok()?.filter(|it| it.is_orphan);
-    let all: Option<Vec<Other>> = paths.iter().filter(|it| has_keys(it)).map(open).collect();
-    let rename = |it: &Other| fs::rename(&it.path, with_suffix(&place.new_name().ok()?, KEYS)).ok();
-    all?.iter().try_for_each(rename)
+    for path in place.list_with(&[KEYS]).ok()? {
+        let other = Merge::default().open(&*place.fs, &path).ok()??;
+        if !other.is_orphan {
+            return None;
+        }
+        unused.push(other);
+    }
+    for other in &unused {
+        place.fs.rename(&other.path, &place.new_name(KEYS).ok()?).ok()?;
+    }
+    Some(())
 }
 
 /// Adds the keys of a file to `host`. Returns the offset of its first damage.
-fn merge(mut file: &File, path: &Path, host: &Lock) -> Result<Option<usize>, Error> {
+fn merge(file: &File, path: &Path, host: &Lock) -> Result<Option<usize>, Error> {
+    let damaged_at = merge_start(file, u64::MAX, path, host)?;
+    // A power cut can damage the end. The part before that still knows which keys were deleted.
+    if let Some(len) = damaged_at {
+        merge_start(file, len as u64, path, host)?;
+    }
+    Ok(damaged_at)
+}
+
+/// Like [`merge`], for the first `max_len` bytes. Their record of deletes counts only if they have
+/// no damage.
+fn merge_start(
+    file: &File,
+    max_len: u64,
+    path: &Path,
+    host: &Lock,
+) -> Result<Option<usize>, Error> {
     let failed = |error| io_error(path, "read", &error);
-    let open = |part| Frames::new(part).map_err(failed)?.map_err(|it| Error::file(Some(path), it));
-    file.rewind().map_err(failed)?;
-    let (mut merge, mut frames) = (persist::Merge::default(), open(file.take(u64::MAX))?);
+    let open = |len| {
+        let frames = Frames::new(file.reader().take(len)).map_err(failed)?;
+        frames.map_err(|error| Error::file(Some(path), error))
+    };
+    let (mut merge, mut frames) = (persist::Merge::default(), open(max_len)?);
     let len = frames.read(|records| merge.survey(records).is_ok()).map_err(failed)?;
-    // The file of a running process can grow meanwhile.
-    file.rewind().map_err(failed)?;
     let (is_whole, mut result) = (frames.damaged_at.is_none(), Ok(()));
-    let read = open(file.take(len as u64))?.read(|records| {
+    // The file of a running process can grow meanwhile.
+    let read = open(len as u64)?.read(|records| {
         // The survey has found any invalid record.
         result = host.write(|host| _ = merge.apply(host, records, is_whole));
         true
@@ -242,13 +274,4 @@ fn merge(mut file: &File, path: &Path, host: &Lock) -> Result<Option<usize>, Err
         host.write(|host| persist::adopt_shared(host, &objections))??;
     }
     Ok(frames.damaged_at)
-}
-
-/// Also returns whether no process has a claim on the file. If so, none can get one meanwhile.
-fn open_and_test_claim(path: &Path) -> io::Result<(HeldFile, io::Result<bool>)> {
-    // Opening a pipe would block.
-    if !fs::metadata(path)?.is_file() {
-        return Err(io::Error::other("it is not a regular file"));
-    }
-    files::open_and_test_claim(path, HeldFile::new)
 }

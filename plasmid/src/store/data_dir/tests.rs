@@ -1,269 +1,380 @@
-//! Tests with real files. Dropping a `DataDir` without closing it is what `kill -9` does to it.
-
-mod lives;
-mod slots;
+//! Threads, and files that other programs have changed. The simulation searches through the rest.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::{Config, Process, persist};
+use plasmid_core::{Config, Process};
 
-use super::place::Place;
 use super::{DataDir, Findings};
-use crate::lock::Lock;
-use crate::skip::skip;
+use crate::host::Host;
+use crate::store::keys_file;
+use crate::sys::Instant;
+use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
+use crate::sys::file_system::FileSystem;
+use crate::sys::real_files::RealFiles;
 
-/// A directory that is deleted at the end of the test.
-struct Temporary(PathBuf);
+const MINUTE: Duration = Duration::from_secs(60);
 
-impl Temporary {
-    fn new(name: &str) -> Self {
-        Temporary(std::env::temp_dir().join(format!("plasmid-{name}-{}", std::process::id())))
-    }
-
-    fn files(&self) -> Vec<PathBuf> {
-        fs::read_dir(&self.0)
-            .expect("a directory")
-            .map(|one| one.expect("an entry").path())
-            .collect()
-    }
-}
-
-impl Drop for Temporary {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
-fn host(config: Config, id: u64) -> Lock {
-    let process = Process { generation: 1, nonce: id, seed: 1 };
-    Lock::new(plasmid_core::Host::new(&id.to_be_bytes(), process, config).expect("an id"))
-}
-
+/// Dropping a worker is what `kill -9` does to it.
 struct Worker {
-    host: Lock,
-    dir: DataDir,
+    host: Host,
     findings: Findings,
 }
 
 impl Worker {
-    fn start(path: &Path, cluster: &str) -> Self {
-        let host = host(Config { cluster: cluster.into(), ..Config::default() }, 1);
-        let (dir, findings) = DataDir::open(path, &host).expect("a usable directory");
-        Worker { host, dir, findings }
+    fn start(disk: &FakeDisk, id: u64) -> Self {
+        Worker::start_in(Arc::new(disk.clone()), Path::new("/data"), id, Config::default())
     }
 
-    /// Starts a worker that remembers only two deletes, on a volume that `gauge` measures.
-    fn start_on(path: &Path, id: u64, gauge: fn(&Path) -> Option<u64>) -> Self {
-        let host = host(Config { remembered: 2, ..Config::default() }, id);
-        let mut place = Place::create(path, 0).expect("a usable directory");
-        place.gauge = gauge;
-        let (dir, findings) = DataDir::open_at(place, &host).expect("a usable directory");
-        Worker { host, dir, findings }
+    fn start_in(fs: Arc<dyn FileSystem>, path: &Path, id: u64, config: Config) -> Self {
+        let process = Process { generation: 1, nonce: id, seed: 1 };
+        let host =
+            Host::from(plasmid_core::Host::new(&id.to_be_bytes(), process, config).expect("an id"));
+        host.tick_at(Duration::from_secs(1_800_000_000 + id)).expect("an open host");
+        let (dir, findings) = DataDir::open(fs, path, host.lock()).expect("a usable directory");
+        host.node_parts().data_dir.get_or_init(|| dir);
+        Worker { host, findings }
     }
 
-    /// Like [`write`](Worker::write), but does not save. Returns the records for the siblings.
-    fn change(&self, second: u64, key: &[u8], value: Option<&[u8]>) -> Vec<u8> {
-        let write = |host: &mut plasmid_core::Host| {
-            let mut position = persist::SharedPosition::now(host);
-            host.tick(Duration::from_secs(1_800_000_000 + second));
-            host.set_shared(key, value.unwrap_or_default(), None).expect("a valid write");
-            if value.is_none() {
-                host.delete_shared(key).expect("a valid write");
-            }
-            persist::shared_since(host, &mut position).expect("one change")
-        };
-        self.host.write(write).expect("no panic")
-    }
-
-    /// Takes in the write of a sibling, as from the ring: without its ledger, and without saving.
-    fn receive(&self, records: &[u8]) {
-        let taken = self.host.write(|host| persist::salvage_shared(host, records));
-        taken.expect("no panic").expect("valid records");
+    fn dir(&self) -> &DataDir {
+        self.host.node_parts().data_dir().expect("a directory")
     }
 
     fn maintain(&self) -> Findings {
-        self.dir.maintain(&self.host).expect("a working disk")
+        self.dir().maintain(self.host.lock()).expect("a working disk")
     }
 
-    /// Sets a key at the time `second`, or with `None` deletes it.
-    fn write(&mut self, second: u64, key: &[u8], value: Option<&[u8]>) {
-        self.change(second, key, value);
-        self.dir.save(&self.host).expect("a working disk");
+    fn set(&self, key: impl AsRef<[u8]>, len: usize) {
+        self.host.shared().set(key, vec![7; len]).expect("a working disk");
     }
 
     fn keys(&self) -> BTreeMap<Vec<u8>, Vec<u8>> {
-        let entries = |host: &plasmid_core::Host| {
-            let all = host.view().shared_entries().into_iter();
-            all.map(|one| (one.key.into(), one.value.unwrap_or_default().into())).collect()
-        };
-        self.host.read(entries).expect("no panic")
+        self.host.shared().entries().expect("no panic")
     }
 }
 
-#[test]
-fn a_new_process_has_every_write_whatever_the_others_have_done() {
-    let (dir, mut rng) = (Temporary::new("any-order"), Rng::with_seed(1));
-    let (mut workers, mut expected) = (Vec::<Worker>::new(), BTreeMap::new());
-    let mut most = 0;
-    for second in 0..1500 {
-        let at = rng.usize(..workers.len().max(1));
-        match rng.u8(..12) {
-            kind if workers.is_empty() || kind < 2 && workers.len() < 5 => {
-                workers.push(Worker::start(&dir.0, "shop"));
-                assert_eq!(workers[workers.len() - 1].keys(), expected, "step {second}");
-                assert_eq!(dir.files().len(), workers.len());
-                most = most.max(workers.len());
-            }
-            0..=2 => drop(workers.swap_remove(at)),
-            3 => {
-                let Worker { host, dir, .. } = workers.swap_remove(at);
-                dir.close(&host).expect("a working disk");
-            }
-            4 => drop(workers[at].maintain()),
-            kind => {
-                let (key, value) = ([rng.u8(..20)], u64::to_le_bytes(second));
-                workers[at].write(second, &key, (kind < 9).then_some(&value));
-                match kind < 9 {
-                    true => expected.insert(key.into(), value.into()),
-                    false => expected.remove(&key[..]),
-                };
-            }
-        }
-    }
-    assert!(most >= 4 && !expected.is_empty());
+fn first_file(disk: &FakeDisk) -> SavedFile {
+    disk.backup().remove(0)
 }
 
 #[test]
-fn processes_that_start_and_end_at_once_lose_nothing() {
-    let dir = Temporary::new("at-once");
-    std::thread::scope(|scope| {
+fn real_processes_that_start_and_end_at_once_lose_nothing() {
+    let path = &std::env::temp_dir().join(format!("plasmid-at-once-{}", std::process::id()));
+    let start = || Worker::start_in(Arc::new(RealFiles), path, 1, Config::default());
+    thread::scope(|scope| {
         for thread in 0..4 {
-            let path = &dir.0;
             scope.spawn(move || {
                 for round in 0..25 {
-                    let mut worker = Worker::start(path, "shop");
+                    let worker = start();
                     assert_eq!(worker.keys().keys().filter(|key| key[0] == thread).count(), round);
-                    worker.write(0, &[thread, round as u8], Some(b"on"));
+                    worker.set([thread, round as u8], 2);
                 }
             });
         }
     });
-    assert_eq!(Worker::start(&dir.0, "shop").keys().len(), 100);
-    assert_eq!(dir.files().len(), 1);
-}
-
-#[test]
-fn a_file_does_not_grow_with_the_writes_and_returns_if_it_is_deleted() {
-    let dir = Temporary::new("growth");
-    let mut worker = Worker::start(&dir.0, "shop");
-    for second in 0..300 {
-        worker.write(second, b"key", Some(&[second as u8; 10_000]));
-        if worker.dir.is_oversized() {
-            worker.maintain();
-        }
-        assert!(fs::metadata(&dir.files()[0]).expect("a file").len() < 100_000);
-    }
-    if fs::remove_dir_all(&dir.0).is_err() {
-        return skip("this file system cannot delete a directory with an open file");
-    }
-    worker.maintain();
-    assert_eq!(Worker::start(&dir.0, "shop").keys(), worker.keys());
-}
-
-#[test]
-fn a_running_process_takes_over_the_last_write_of_a_killed_one() {
-    let dir = Temporary::new("take-over");
-    let survivor = Worker::start(&dir.0, "shop");
-    Worker::start(&dir.0, "shop").write(0, b"sale", Some(b"on"));
-    survivor.maintain();
-    assert_eq!((survivor.keys().len(), dir.files().len()), (1, 1));
+    assert_eq!(start().keys().len(), 100);
+    assert_eq!(RealFiles.list(path).expect("a directory").len(), 1);
+    std::fs::remove_dir_all(path).expect("a directory");
 }
 
 #[test]
 fn clusters_in_one_directory_stay_apart() {
-    let dir = Temporary::new("clusters");
-    Worker::start(&dir.0, "shop").write(0, b"sale", Some(b"on"));
-    assert!(Worker::start(&dir.0, "blog").keys().is_empty());
-    assert_eq!(Worker::start(&dir.0, "shop").keys().len(), 1);
+    let disk = FakeDisk::default();
+    Worker::start(&disk, 1).set("sale", 2);
+    let config = Config { cluster: "blog".into(), ..Config::default() };
+    assert!(
+        Worker::start_in(Arc::new(disk.clone()), Path::new("/data"), 2, config).keys().is_empty()
+    );
+    assert_eq!(Worker::start(&disk, 3).keys().len(), 1);
 }
 
 #[test]
-fn a_damaged_file_is_read_as_far_as_possible_and_kept() {
-    let dir = Temporary::new("damage");
-    let mut worker = Worker::start(&dir.0, "shop");
-    [b"one", b"two", b"six"].into_iter().for_each(|key| worker.write(0, key, Some(b"on")));
-    drop(worker);
-    let path = &dir.files()[0];
-    let mut bytes = fs::read(path).expect("a file");
-    let at = bytes.windows(3).position(|part| part == b"two").expect("the key");
-    bytes[at] ^= 1;
-    fs::write(path, &bytes).expect("a file");
-
-    let worker = Worker::start(&dir.0, "shop");
-    assert_eq!(Vec::from_iter(worker.keys().into_keys()), [b"one", b"six"]);
-    let kept = format!("{}.damaged", path.display());
-    assert!(matches!(&worker.findings.warnings[..], [text] if text.contains(&kept)));
-    assert_eq!(fs::read(kept).expect("the damaged file"), bytes);
+fn a_file_is_written_again_if_it_is_overwritten_or_deleted_with_its_directory() {
+    let disk = FakeDisk::default();
+    let (worker, backup) = (Worker::start(&disk, 1), first_file(&disk));
+    worker.set("sale", 2);
+    disk.restore(&backup);
+    worker.maintain();
+    assert_eq!(Worker::start(&disk, 2).keys(), worker.keys());
+    disk.backup().iter().for_each(|file| disk.remove(&file.path).expect("a file"));
+    disk.remove(Path::new("/data")).expect("a directory");
+    worker.maintain();
+    assert_eq!(Worker::start(&disk, 3).keys(), worker.keys());
 }
 
 #[test]
-fn a_write_does_not_wait_for_a_thread_that_waits_for_the_disk() {
-    let dir = Temporary::new("slow-disk");
-    let worker = Worker::start(&dir.0, "shop");
-    let _turn = worker.dir.turn().expect("an open directory");
-    // The second batch has more changes than the host remembers.
-    for (count, value) in [(1, b"old"), (70_000_u32, b"new")] {
-        let write = |host: &mut plasmid_core::Host| {
-            host.tick(Duration::from_secs(1_800_000_000));
-            (0..count).try_for_each(|at| host.set_shared(&[at as u8], value, None).map(drop))
-        };
-        worker.host.write(write).expect("no panic").expect("valid writes");
-        worker.dir.save(&worker.host).expect("a working disk");
-        assert_eq!(Worker::start(&dir.0, "shop").keys(), worker.keys());
+fn a_damaged_file_is_read_as_far_as_possible_and_kept_and_ends_the_slots() {
+    for has_sibling in [false, true] {
+        let disk = FakeDisk::default();
+        let (worker, sibling) =
+            (Worker::start(&disk, 1), has_sibling.then(|| Worker::start(&disk, 2)));
+        worker.host.totals("hits/").add("alice", 1, MINUTE).expect("room");
+        worker.maintain();
+        let slot = worker.dir().saving().slot.as_ref().map(|it| it.note.slot);
+        ["one", "two", "six"].into_iter().for_each(|key| worker.set(key, 2));
+        drop(worker);
+        let mut file = first_file(&disk);
+        let at = file.bytes.windows(3).position(|part| part == b"two").expect("the key");
+        file.bytes[at] ^= 1;
+        disk.restore(&file);
+
+        let (found_earlier, worker) =
+            (sibling.as_ref().map(Worker::maintain), Worker::start(&disk, 3));
+        assert_eq!(Vec::from_iter(worker.keys().into_keys().skip(1)), [b"one", b"six"]);
+        assert_ne!(worker.dir().saving().slot.as_ref().map(|it| it.note.slot), slot);
+        let kept = format!("{}.damaged", file.path.display());
+        let warnings = &found_earlier.unwrap_or(worker.findings).warnings;
+        assert!(matches!(&warnings[..], [text] if text.contains(&kept)));
+        assert!(
+            disk.backup().iter().any(|it| it.path == Path::new(&kept) && it.bytes == file.bytes)
+        );
     }
 }
 
 #[test]
-fn no_write_is_lost_while_the_file_is_replaced() {
-    let dir = Temporary::new("replacing");
-    let worker = Worker::start(&dir.0, "shop");
-    std::thread::scope(|scope| {
-        let writer = scope.spawn(|| {
-            for key in 0..=255 {
-                let set = |host: &mut plasmid_core::Host| host.set_shared(&[key], b"on", None);
-                worker.host.write(set).expect("no panic").expect("a valid write");
-                worker.dir.save(&worker.host).expect("a working disk");
-                assert_eq!(Worker::start(&dir.0, "shop").keys().len(), usize::from(key) + 1);
-            }
-        });
-        while !writer.is_finished() {
-            let turn = worker.dir.turn().expect("an open directory");
-            worker.dir.replace(&turn, 0, &worker.host).expect("a working disk");
-        }
-    });
-}
-
-#[test]
 fn a_file_that_cannot_be_used_is_a_problem_and_stays() {
-    let dir = Temporary::new("unusable");
-    Worker::start(&dir.0, "shop").write(0, b"sale", Some(b"on"));
-    let [folder, newer] = ["folder.keys", "newer.keys"].map(|name| {
-        PathBuf::from(format!("{}{name}", dir.files()[0].to_string_lossy().replace(".keys", "")))
-    });
-    fs::create_dir(&folder).expect("a directory");
-    fs::write(&newer, b"plasmid shared keys\n\x02\0\0\0").expect("a file");
+    let disk = FakeDisk::default();
+    Worker::start(&disk, 1).set("sale", 2);
+    let stem = first_file(&disk).path.with_extension("");
+    let [folder, newer] =
+        ["folder", "newer"].map(|it| PathBuf::from(format!("{}{it}.keys", stem.display())));
+    disk.create_dir_all(&folder).expect("a directory");
+    let bytes = b"plasmid shared keys\n\x02\0\0\0".into();
+    disk.restore(&SavedFile { path: newer.clone(), bytes, modified: None });
 
-    let mut worker = Worker::start(&dir.0, "shop");
-    worker.write(1, b"more", Some(b"on"));
+    let worker = Worker::start(&disk, 2);
+    worker.set("more", 2);
     assert_eq!(worker.keys().len(), 2);
     for problems in [&worker.findings.problems, &worker.maintain().problems] {
         let names = |path: &Path| problems.iter().any(|one| one.contains(&*path.to_string_lossy()));
         assert!(problems.len() == 2 && names(&folder) && names(&newer), "{problems:?}");
     }
-    fs::remove_dir(folder).and_then(|()| fs::remove_file(newer)).expect("both have stayed");
+    disk.remove(&folder).and_then(|()| disk.remove(&newer)).expect("both have stayed");
     assert_eq!(worker.maintain().problems, [""; 0]);
+}
+
+#[test]
+fn a_purge_holds_beside_the_file_of_a_frozen_worker() {
+    // In a batch, the host forgets the first deletes before it saves. A power cut can tear a file.
+    for (batch_len, torn_end) in [(1, 0), (9, 0), (1, 40)] {
+        let (disk, config) = (FakeDisk::default(), Config { remembered: 2, ..Config::default() });
+        let start = |disk: &FakeDisk, id| {
+            Worker::start_in(Arc::new(disk.clone()), Path::new("/data"), id, config.clone())
+        };
+        let writer = start(&disk, 1);
+        (0..10).for_each(|key| writer.set([key], 2));
+        let frozen = start(&disk, 2);
+        writer.set([0], 3);
+        for batch in Vec::from_iter(1..10).chunks(batch_len) {
+            let delete = |host: &mut plasmid_core::Host| {
+                batch.iter().all(|key| host.delete_shared(&[*key]).is_ok())
+            };
+            assert_eq!(writer.host.change(delete), Ok(true));
+        }
+        let expected = BTreeMap::from([(vec![0], vec![7; 3])]);
+        // The times of the copies decide which one is read first.
+        for times in [[1, 2], [2, 1]] {
+            let copy = FakeDisk::default();
+            for (mut file, time) in disk.backup().into_iter().zip(times) {
+                file.bytes.extend(vec![0; torn_end]);
+                copy.restore(&SavedFile { modified: Some(time * MINUTE), ..file });
+            }
+            assert_eq!(start(&copy, 3).keys(), expected);
+        }
+        drop(writer);
+        frozen.maintain();
+        assert_eq!(frozen.keys(), expected);
+    }
+}
+
+#[test]
+fn a_copy_is_whole_however_long_ago_its_files_were_listed() {
+    for manners in [Manners::Linux, Manners::Windows] {
+        let (disk, mut rng) = (FakeDisk::new(manners, 1), Rng::with_seed(1));
+        let mut workers = vec![Worker::start(&disk, 1), Worker::start(&disk, 2)];
+        let listed = Vec::from_iter(disk.backup().into_iter().map(|file| file.path));
+        for id in 3..40 {
+            // A successor starts before or after the end of a worker.
+            let ended = rng.bool().then(|| workers.remove(0));
+            let ended = if rng.bool() {
+                ended
+            } else {
+                drop(ended);
+                None
+            };
+            workers.resize_with(2, || Worker::start(&disk, id));
+            drop(ended);
+            workers.iter().for_each(|worker| worker.set("page", 100_000 + id as usize));
+            workers.iter().for_each(|worker| drop(worker.maintain()));
+            let copy = FakeDisk::default();
+            disk.backup()
+                .iter()
+                .filter(|it| listed.contains(&it.path))
+                .for_each(|it| copy.restore(it));
+            assert!(Worker::start(&copy, id).keys() == workers[1].keys(), "step {id}");
+        }
+    }
+}
+
+#[test]
+fn a_copy_that_ends_within_its_first_keys_says_so() {
+    let disk = FakeDisk::default();
+    (1..=4).for_each(|id| Worker::start(&disk, id).set([id as u8], 50_000));
+    drop(Worker::start(&disk, 5));
+    let mut file = first_file(&disk);
+    file.bytes.truncate(150_000);
+    disk.restore(&file);
+    disk.set_free_bytes(Some(0));
+    assert!(Worker::start(&disk, 6).findings.warnings[0].contains("incomplete"));
+    disk.set_free_bytes(None);
+    let worker = Worker::start(&disk, 7);
+    assert_eq!(worker.keys().len(), 2);
+    assert!(matches!(&worker.findings.warnings[..], [text] if text.contains("incomplete")));
+}
+
+#[test]
+fn a_copy_that_is_put_back_after_a_close_or_a_restart_replaces_no_newer_write() {
+    for closes in [false, true] {
+        let disk = FakeDisk::default();
+        let worker = Worker::start(&disk, 1);
+        worker.set("sale", 2);
+        let backup = first_file(&disk);
+        worker.host.shared().delete("sale").expect("a working disk");
+        closes.then(|| worker.host.close().expect("a working disk"));
+        drop(worker);
+        drop((!closes).then(|| Worker::start(&disk, 2)));
+        disk.restore(&backup);
+        assert!(Worker::start(&disk, 3).keys().is_empty());
+    }
+}
+
+#[test]
+fn no_name_is_used_again_beside_an_earlier_release() {
+    let disk = FakeDisk::default();
+    let (worker, first) = (Worker::start(&disk, 1), first_file(&disk).path);
+    let path = PathBuf::from(first.to_string_lossy().replace(".keys", "-theirs.keys"));
+    disk.restore(&SavedFile { path: path.clone(), bytes: keys_file::header(), modified: None });
+    let _theirs = disk.claim(&path).expect("a free file");
+    (0..4).for_each(|_| worker.set("page", 100_000));
+    worker.maintain();
+    assert!(disk.stat(&first).is_err());
+}
+
+#[test]
+fn the_last_worker_on_a_full_volume_gets_the_room_of_the_others() {
+    let disk = FakeDisk::default();
+    disk.set_free_bytes(Some(1 << 20));
+    let mut workers = Vec::from_iter((1..=5).map(|id| Worker::start(&disk, id)));
+    let mut refused = 0;
+    for key in 0..30 {
+        refused +=
+            workers.iter().filter(|it| it.host.shared().set([key], [7; 10_000]).is_err()).count();
+    }
+    assert!(refused > 50);
+    workers.drain(..4);
+    workers[0].maintain();
+    drop(workers);
+    // A restart needs only the room for one file.
+    disk.set_free_bytes(Some(320_000));
+    let worker = Worker::start(&disk, 6);
+    assert_eq!((worker.keys().len(), worker.findings.warnings.len()), (30, 0));
+}
+
+#[test]
+fn writes_use_the_room_that_another_program_has_left() {
+    let disk = FakeDisk::default();
+    disk.set_free_bytes(Some(1 << 20));
+    let worker = Worker::start(&disk, 1);
+    worker.set("page", 300_000);
+    worker.set("page", 100_000);
+    disk.set_free_bytes(Some(48_000));
+    worker.set("sale", 2_000);
+    assert!(matches!(&worker.maintain().problems[..], [text] if text.contains("replaced values")));
+    // This worker has no room for a file.
+    let late = Worker::start(&disk, 2);
+    assert_eq!(late.keys(), worker.keys());
+    assert!(late.host.shared().delete("sale").is_err());
+    assert!(late.host.close().is_err_and(|error| error.is_shortage()));
+    // The worker leaves enough for a new file, once the other program takes a little less.
+    assert!(!(0..50).all(|_| worker.host.shared().set("sale", [7; 2_000]).is_ok()));
+    disk.set_free_bytes(Some(disk.free_bytes(Path::new("/")).expect("a number") + 80_000));
+    assert_eq!(worker.maintain().problems, [""; 0]);
+}
+
+#[test]
+fn a_write_does_not_wait_for_a_thread_that_waits_for_the_disk() {
+    let disk = FakeDisk::default();
+    let worker = Worker::start(&disk, 1);
+    let _turn = worker.dir().turn().expect("an open directory");
+    // The second batch has more changes than the host remembers.
+    for (count, value) in [(1, b"old"), (70_000_u32, b"new")] {
+        let write = |host: &mut plasmid_core::Host| {
+            (0..count).all(|at| host.set_shared(&[at as u8], value, None).is_ok())
+        };
+        assert_eq!(worker.host.change(write), Ok(true));
+        assert_eq!(Worker::start(&disk, 2).keys(), worker.keys());
+    }
+}
+
+#[test]
+fn no_write_is_lost_while_the_file_is_replaced() {
+    let disk = FakeDisk::default();
+    let worker = Worker::start(&disk, 1);
+    thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            for key in 0..=255 {
+                worker.set([key], 2);
+                assert_eq!(Worker::start(&disk, 2).keys().len(), usize::from(key) + 1);
+            }
+        });
+        while !writer.is_finished() {
+            let turn = worker.dir().turn().expect("an open directory");
+            worker.dir().replace(&turn, 0, worker.host.lock()).expect("a working disk");
+        }
+    });
+}
+
+#[test]
+fn peers_can_get_only_one_add_that_the_directory_lacks() {
+    let worker = Worker::start(&FakeDisk::default(), 1);
+    let hits = worker.host.totals("hits/");
+    let total = || hits.get("alice").expect("no overflow");
+    thread::scope(|scope| {
+        let _slow_disk = worker.dir().saving();
+        let add = || hits.add("alice", 1, MINUTE).expect("room");
+        let threads = [add; 4].map(|add| scope.spawn(add));
+        while total() == 0 && !threads[0].is_finished() {
+            thread::yield_now();
+        }
+        // The pause only gives the other threads a chance to break the rule.
+        thread::sleep(Duration::from_millis(20));
+        assert_eq!(total(), 1);
+    });
+    assert_eq!(total(), 4);
+}
+
+#[test]
+fn a_loop_of_adds_does_not_overtake_a_waiting_thread() {
+    let (worker, has_added) = (Worker::start(&FakeDisk::default(), 1), AtomicBool::new(false));
+    let dir = worker.dir();
+    thread::scope(|scope| {
+        let first = dir.lock_adds();
+        scope.spawn(|| {
+            let _second = dir.lock_adds();
+            has_added.store(true, Ordering::Relaxed);
+        });
+        let deadline = Instant::now() + MINUTE;
+        while dir.next_to_add.try_lock().is_ok() {
+            assert!(Instant::now() < deadline, "the other thread does not queue");
+            thread::sleep(Duration::from_millis(1));
+        }
+        drop(first);
+        let _third = dir.lock_adds();
+        assert!(has_added.load(Ordering::Relaxed));
+    });
 }

@@ -1,103 +1,47 @@
 //! Tests of races in which another thread changes the host while the store accesses the disk.
 
-use std::fmt;
-use std::io;
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::*;
-use crate::store::disk::Disk;
+use crate::store::disk::FileDisk;
+use crate::sys::fake_disk::FakeDisk;
 
 const MS: Duration = Duration::from_millis(1);
 const HOUR: Duration = Duration::from_secs(3600);
 const START: Duration = Duration::from_secs(500_000 * 3600);
 
-type Bytes = Arc<Mutex<Vec<u8>>>;
-
-/// A callback that simulates another thread.
-type Hook = Box<dyn FnMut() + Send>;
-
-/// An in-memory disk that runs a hook before each operation that writes or syncs.
-#[derive(Clone, Default)]
-struct HookedDisk {
-    current: Arc<Mutex<Option<Bytes>>>,
-    open: Bytes,
-    hook: Arc<Mutex<Option<Hook>>>,
-}
-
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().expect("no thread has panicked")
 }
 
-impl HookedDisk {
-    fn open(&self, nonce: u64, durability: Durability) -> (Arc<Lock>, Store) {
-        *lock(&self.hook) = None;
+/// A disk with one process at a time.
+#[derive(Default)]
+struct Machine(FakeDisk);
+
+impl Machine {
+    /// Kills the last process, and starts another one.
+    fn open(&mut self, nonce: u64, durability: Durability) -> (Arc<Lock>, Store) {
+        self.0.set_hook(None);
+        self.0.kill();
+        self.0 = self.0.spawn();
         let process = Process { generation: 1, nonce, seed: nonce };
-        let state = DurableState { durability, ..DurableState::on(self.clone()) };
+        let file = FileDisk::open_on(Arc::new(self.0.clone()), Path::new("/state"));
+        let state = DurableState { durability, ..DurableState::on(file.expect("a free file")) };
         let opened = Store::open(b"a", process, Config::default(), state);
         let (host, store) = opened.expect("the file opens");
         (Arc::new(host), store)
     }
 
-    /// Installs a hook that runs `work` on the host.
+    /// Runs `work` on the host before each call of the disk, as another thread could.
     fn at_each_call(&self, host: &Arc<Lock>, mut work: impl FnMut(&mut Host) + Send + 'static) {
         let host = Arc::clone(host);
-        let hook = move || host.write(&mut work).expect("no panic");
-        *lock(&self.hook) = Some(Box::new(hook));
-    }
-
-    fn run_hook(&self) {
-        if let Some(hook) = &mut *lock(&self.hook) {
-            hook();
-        }
+        self.0.set_hook(Some(Box::new(move || host.write(&mut work).expect("no panic"))));
     }
 
     /// The sequence number of the current file.
     fn number(&self) -> u64 {
-        let bytes = lock(&self.current).clone().expect("a file");
-        Contents::read(&lock(&bytes)).expect("a valid file").number
-    }
-}
-
-impl Disk for HookedDisk {
-    fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
-        Ok(lock(&self.current).as_ref().map(|bytes| lock(bytes).clone()))
-    }
-
-    fn create(&mut self) -> io::Result<()> {
-        self.run_hook();
-        self.open = Bytes::default();
-        Ok(())
-    }
-
-    fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        self.run_hook();
-        let mut file = lock(&self.open);
-        let (at, len) = (at as usize, file.len());
-        file.resize(len.max(at + bytes.len()), 0);
-        file[at..at + bytes.len()].copy_from_slice(bytes);
-        Ok(())
-    }
-
-    fn sync(&mut self) -> io::Result<()> {
-        self.run_hook();
-        Ok(())
-    }
-
-    fn replace(&mut self) -> io::Result<()> {
-        self.run_hook();
-        *lock(&self.current) = Some(Arc::clone(&self.open));
-        Ok(())
-    }
-
-    fn sync_place(&mut self) -> io::Result<()> {
-        self.run_hook();
-        Ok(())
-    }
-}
-
-impl fmt::Debug for HookedDisk {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("HookedDisk").finish_non_exhaustive()
+        Contents::read(&self.0.backup()[0].bytes).expect("a valid file").number
     }
 }
 
@@ -114,7 +58,7 @@ fn tick(host: &Lock, store: &mut Store, at: Duration) {
 /// already have seen the change.
 #[test]
 fn a_change_during_a_close_is_stored_or_refused() {
-    let disk = HookedDisk::default();
+    let mut disk = Machine::default();
     let (host, mut store) = disk.open(1, Durability::Relaxed);
     let last = Arc::new(Mutex::new(0));
     let accepted = Arc::clone(&last);
@@ -134,7 +78,7 @@ fn a_change_during_a_close_is_stored_or_refused() {
 /// A TTL that was set before the first tick must count from that tick, not from the Unix epoch.
 #[test]
 fn the_first_tick_can_come_while_the_file_is_written() {
-    let disk = HookedDisk::default();
+    let mut disk = Machine::default();
     let (host, mut store) = disk.open(1, Durability::Full);
     host.write(|host| host.set_expiring(b"lease", b"mine", 2 * HOUR))
         .expect("a host")
@@ -157,7 +101,7 @@ fn the_first_tick_can_come_while_the_file_is_written() {
 #[test]
 fn a_tick_can_come_at_any_step_of_a_close() {
     for (step, had_clock) in (0..10).flat_map(|step| [(step, false), (step, true)]) {
-        let disk = HookedDisk::default();
+        let mut disk = Machine::default();
         let (host, mut store) = disk.open(1, Durability::Full);
         if had_clock {
             tick(&host, &mut store, Duration::ZERO);
@@ -212,7 +156,7 @@ fn a_closed_host_produces_no_more_records() {
 /// must delete it.
 #[test]
 fn no_value_outlives_its_deadline_because_the_file_was_replaced() {
-    let disk = HookedDisk::default();
+    let mut disk = Machine::default();
     let (host, mut store) = disk.open(1, Durability::Full);
     tick(&host, &mut store, Duration::ZERO);
     let mut now = START;

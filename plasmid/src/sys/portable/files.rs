@@ -1,5 +1,6 @@
 //! Files without owners, modes or advisory locks.
 
+use std::ffi::OsString;
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, Seek as _, SeekFrom, Write as _};
 #[cfg(windows)]
@@ -7,6 +8,8 @@ use std::os::windows::fs::OpenOptionsExt as _;
 use std::path::Path;
 use std::thread;
 use std::time::Duration;
+
+use crate::sys::file_system::Stat;
 
 // These are error codes of Windows.
 const ACCESS_DENIED: i32 = 5;
@@ -54,20 +57,29 @@ pub(crate) fn sync(file: &File) -> io::Result<()> {
 
 /// Flushing a file also stores its metadata, which on NTFS includes its name. Not every file system
 /// can flush a directory, so that is only tried.
-pub(crate) fn sync_name(file: Option<&File>, directory: &Path) -> io::Result<()> {
+pub(crate) fn sync_name(file: &File, directory: &Path) -> io::Result<()> {
+    let _ = for_directories().write(true).open(directory).and_then(|it| it.sync_all());
+    file.sync_all()
+}
+
+/// Returns options that open a directory as well as a file.
+fn for_directories() -> OpenOptions {
+    #[cfg_attr(not(windows), expect(unused_mut))]
     let mut options = File::options();
     #[cfg(windows)]
     {
         const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
         options.custom_flags(FILE_FLAG_BACKUP_SEMANTICS);
     }
-    let _ = options.write(true).open(directory).and_then(|directory| directory.sync_all());
-    file.map_or(Ok(()), File::sync_all)
+    options
+}
+
+pub(crate) fn preallocate(_: &File, _: u64) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Only NTFS can replace an open file, and only if every program that has it open allows that.
-pub(crate) fn replace(from: &Path, to: &Path, open: &mut Option<File>) -> io::Result<()> {
-    *open = None;
+pub(crate) fn rename_patiently(from: &Path, to: &Path) -> io::Result<()> {
     patiently(|| fs::rename(from, to)).map_err(|error| match error.raw_os_error() {
         // Windows gives this code for an open target too. A writable target rules out the rest.
         Some(ACCESS_DENIED) if is_writable(to) => io::Error::from_raw_os_error(SHARING_VIOLATION),
@@ -107,30 +119,38 @@ pub(crate) fn copy_access(_: &Path, model: &Metadata, file: &File) -> io::Result
     file.set_permissions(model.permissions())
 }
 
-pub(crate) const fn owner_can_read(_: &Metadata, _: &Metadata) -> bool {
-    true
+pub(crate) fn open_to_read(path: &Path) -> io::Result<File> {
+    patiently(|| File::open(path))
+}
+
+pub(crate) fn open_to_write(path: &Path) -> io::Result<File> {
+    match File::options().read(true).write(true).open(path) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => File::open(path),
+        opened => opened,
+    }
+}
+
+/// Opens a file for writing, unless another process has done so. No other one can do so then.
+pub(crate) fn open_to_claim(path: &Path) -> io::Result<File> {
+    let mut only_writer = File::options();
+    #[cfg(windows)]
+    {
+        const FILE_SHARE_READ: u32 = 1;
+        const FILE_SHARE_DELETE: u32 = 4;
+        only_writer.share_mode(FILE_SHARE_READ | FILE_SHARE_DELETE);
+    }
+    match only_writer.read(true).write(true).open(path) {
+        // A deleted file denies access until its last handle is closed.
+        Err(error) if matches!(error.raw_os_error(), Some(SHARING_VIOLATION | ACCESS_DENIED)) => {
+            Err(io::ErrorKind::WouldBlock.into())
+        }
+        opened => opened,
+    }
 }
 
 /// Having the file open for writing is the claim. On Windows, a lock would keep readers out.
 pub(crate) const fn claim(_: &File) -> io::Result<()> {
     Ok(())
-}
-
-pub(crate) fn open_and_test_claim<F>(
-    path: &Path,
-    hold: impl Fn(File) -> F,
-) -> io::Result<(F, io::Result<bool>)> {
-    let mut without_writers = File::options();
-    #[cfg(windows)]
-    {
-        const FILE_SHARE_READ: u32 = 1;
-        const FILE_SHARE_DELETE: u32 = 4;
-        without_writers.share_mode(FILE_SHARE_READ | FILE_SHARE_DELETE);
-    }
-    match without_writers.read(true).open(path) {
-        Ok(file) => Ok((hold(file), Ok(true))),
-        Err(_) => Ok((hold(patiently(|| File::open(path))?), Ok(false))),
-    }
 }
 
 #[cfg(feature = "node")]
@@ -148,21 +168,28 @@ pub(crate) const fn create_pipe(_: &Path) -> Option<io::Result<()>> {
     None
 }
 
-pub(crate) const fn identity(_: &Metadata) -> Option<[u64; 2]> {
-    None
+#[cfg(windows)]
+pub(crate) fn stat(file: &File) -> io::Result<Stat> {
+    let numbers = winapi_util::file::information(file)?;
+    let identity = [numbers.volume_serial_number(), numbers.file_index()];
+    Ok(Stat { identity, ..Stat::portable(&file.metadata()?) })
 }
 
-pub(crate) fn changed_ns(file: &Metadata) -> u64 {
-    nanos(file.modified())
+#[cfg(not(windows))]
+pub(crate) fn stat(file: &File) -> io::Result<Stat> {
+    Ok(Stat::portable(&file.metadata()?))
 }
 
-pub(crate) fn origin(file: &Metadata) -> [u64; 2] {
-    [nanos(file.created()), 0]
+/// Only a handle tells the identity. One without access is in the way of no other.
+pub(crate) fn stat_at(path: &Path) -> io::Result<Stat> {
+    let mut options = for_directories();
+    #[cfg(windows)]
+    options.access_mode(0);
+    stat(&options.read(true).open(path)?)
 }
 
-fn nanos(time: io::Result<std::time::SystemTime>) -> u64 {
-    let since = time.ok().and_then(|it| it.duration_since(std::time::UNIX_EPOCH).ok());
-    since.unwrap_or_default().as_nanos() as u64
+pub(crate) fn host_name() -> OsString {
+    std::env::var_os("COMPUTERNAME").unwrap_or_default()
 }
 
 pub(crate) const fn boot_id() -> Option<String> {

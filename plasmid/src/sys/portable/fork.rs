@@ -12,6 +12,10 @@ impl Registration {
         Registration
     }
 
+    pub(crate) const fn is_closed(&self) -> bool {
+        false
+    }
+
     pub(crate) const fn forget_if_closed(&self, _: &mut Option<impl Descriptor>) {}
 }
 

@@ -1,14 +1,17 @@
 //! The operations on files that the standard library has only for Unix.
 
-use std::fs::{self, File, Metadata, OpenOptions, Permissions, TryLockError};
+use std::ffi::OsString;
+use std::fs::{self, File, Metadata, OpenOptions, Permissions};
 use std::io;
-use std::ops::Deref;
 use std::os::unix::fs::{
     FileExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown,
 };
 use std::path::Path;
+use std::time::Duration;
 
 use nix::errno::Errno;
+
+use crate::sys::file_system::Stat;
 
 /// The operating system's code for a directory in place of a file.
 pub(crate) const IS_A_DIRECTORY: i32 = Errno::EISDIR as i32;
@@ -40,7 +43,7 @@ pub(crate) fn sync(file: &File) -> io::Result<()> {
 
 /// Makes the name durable that `_file` has just got in `directory`. Some file systems, such as
 /// shared folders, cannot sync a directory. Nothing more can be done there.
-pub(crate) fn sync_name(_file: Option<&File>, directory: &Path) -> io::Result<()> {
+pub(crate) fn sync_name(_file: &File, directory: &Path) -> io::Result<()> {
     let directory = File::open(directory)?;
     let synced = directory.sync_all().or_else(|error| sync_plainly(&directory, error));
     synced.or_else(|error| if is_refusal(&error) { Ok(()) } else { Err(error) })
@@ -62,10 +65,19 @@ fn is_refusal(error: &io::Error) -> bool {
     error.raw_os_error().is_some_and(|code| refusals.contains(&Errno::from_raw(code)))
 }
 
-/// Renames a file, and replaces any file at `to`. `_open` is this process's handle of that file,
-/// which a platform may have to close first.
-pub(crate) fn replace(from: &Path, to: &Path, _open: &mut Option<File>) -> io::Result<()> {
+/// No open file is in the way of a rename here.
+pub(crate) fn rename_patiently(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)
+}
+
+#[cfg(target_os = "linux")]
+pub(crate) fn preallocate(file: &File, len: u64) -> io::Result<()> {
+    Ok(rustix::fs::fallocate(file, rustix::fs::FallocateFlags::KEEP_SIZE, 0, len)?)
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn preallocate(_: &File, _: u64) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Makes `options` create a file that only this user can read.
@@ -161,37 +173,26 @@ const fn copy_access_list(_: &Path, _: &File) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether the owner of the file `theirs` can read the private file `ours`.
-pub(crate) fn owner_can_read(theirs: &Metadata, ours: &Metadata) -> bool {
-    theirs.uid() == 0 || theirs.uid() == ours.uid()
+pub(crate) fn open_to_read(path: &Path) -> io::Result<File> {
+    File::open(path)
 }
 
-/// Marks a file that this process writes, until it is closed. Other processes can still read it.
+/// The file may be another user's. Only network file systems need it open for writing to lock it.
+pub(crate) fn open_to_write(path: &Path) -> io::Result<File> {
+    match File::options().read(true).write(true).open(path) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => File::open(path),
+        opened => opened,
+    }
+}
+
+/// Opens a file for a call of [`claim`].
+pub(crate) fn open_to_claim(path: &Path) -> io::Result<File> {
+    open_to_write(path)
+}
+
+/// A lock keeps no reader out here, so it serves as the claim.
 pub(crate) fn claim(file: &File) -> io::Result<()> {
     Ok(file.try_lock()?)
-}
-
-/// Opens a file for reading, and passes it to `hold`. Also returns whether no process has a
-/// [`claim`] on it. If so, none can get one while the file is open.
-pub(crate) fn open_and_test_claim<F: Deref<Target = File>>(
-    path: &Path,
-    hold: impl Fn(File) -> F,
-) -> io::Result<(F, io::Result<bool>)> {
-    let is_unclaimed = |file: &File| match file.try_lock() {
-        Ok(()) => Ok(true),
-        Err(TryLockError::WouldBlock) => Ok(false),
-        Err(TryLockError::Error(error)) => Err(error),
-    };
-    let file = hold(File::open(path)?);
-    let answer = is_unclaimed(&file);
-    // NFS locks only a file that is open for writing.
-    if answer.is_err()
-        && let Ok(file) = File::options().read(true).write(true).open(path).map(hold)
-    {
-        let answer = is_unclaimed(&file);
-        return Ok((file, answer));
-    }
-    Ok((file, answer))
 }
 
 /// Whether a file is a named pipe.
@@ -212,19 +213,27 @@ pub(crate) fn create_pipe(path: &Path) -> Option<io::Result<()>> {
     Some(nix::unistd::mkfifo(path, nix::sys::stat::Mode::S_IRWXU).map_err(io::Error::from))
 }
 
-/// Numbers that tell a file from all others of this machine.
-pub(crate) fn identity(file: &Metadata) -> Option<[u64; 2]> {
-    Some([file.dev(), file.ino()])
+pub(crate) fn stat(file: &File) -> io::Result<Stat> {
+    Ok(describe(&file.metadata()?))
 }
 
-/// The time of the last change of a file, which a restore cannot set.
-pub(crate) fn changed_ns(file: &Metadata) -> u64 {
-    (file.ctime() as u64).wrapping_mul(1_000_000_000).wrapping_add(file.ctime_nsec() as u64)
+pub(crate) fn stat_at(path: &Path) -> io::Result<Stat> {
+    Ok(describe(&fs::metadata(path)?))
 }
 
-/// Numbers in which a file differs from its copies.
-pub(crate) fn origin(file: &Metadata) -> [u64; 2] {
-    [file.dev(), file.ino()]
+fn describe(file: &Metadata) -> Stat {
+    let changed = Duration::new(file.ctime().max(0) as u64, file.ctime_nsec() as u32);
+    Stat {
+        allocated: file.blocks().saturating_mul(512),
+        owner: file.uid(),
+        identity: [file.dev(), file.ino()],
+        changed: if cfg!(target_vendor = "apple") { None } else { Some(changed) },
+        ..Stat::portable(file)
+    }
+}
+
+pub(crate) fn host_name() -> OsString {
+    nix::unistd::gethostname().unwrap_or_default()
 }
 
 /// A text that changes each time the machine starts, if the system tells one.

@@ -50,7 +50,8 @@ impl Registration {
         }
     }
 
-    fn is_closed(&self) -> bool {
+    /// Whether [`close_all`] has closed the descriptor.
+    pub(crate) fn is_closed(&self) -> bool {
         self.slot.is_some() && self.closings != CLOSINGS.load(Ordering::Relaxed)
     }
 }

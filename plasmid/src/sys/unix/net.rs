@@ -36,7 +36,7 @@ pub(crate) const fn keep_alive(time: Duration) -> TcpKeepalive {
 
 /// The name of the machine, or an empty text.
 pub(crate) fn host_name() -> String {
-    nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned()
+    super::files::host_name().to_string_lossy().into_owned()
 }
 
 /// A text that only the processes with this loopback interface share. On Linux, it names the

@@ -1,0 +1,121 @@
+//! The files `*.slot`, by which processes pass on their [slots](crate::store::slot) of totals.
+//!
+//! A process claims such a file before it reads the directory, so it gets all adds of that slot. It
+//! then replaces the file by one of its own. A slot whose file is deleted has no further process.
+
+use std::path::PathBuf;
+
+use plasmid_core::internal::sort;
+use plasmid_core::persist;
+use plasmid_core::wire::ShortId;
+
+use crate::lock::Lock;
+use crate::store::data_dir::place::{Place, SLOT};
+use crate::store::slot::Note;
+use crate::sys::file_system::{Access, File};
+
+/// The slots that a starting process has found, before it has read the keys.
+pub(super) struct FoundSlots {
+    /// A file whose process has ended. This process has claimed it.
+    free: Option<(File, PathBuf)>,
+    notes: Vec<(Note, PathBuf)>,
+}
+
+impl FoundSlots {
+    pub(super) fn find(place: &Place) -> FoundSlots {
+        let mut found = FoundSlots { free: None, notes: Vec::new() };
+        let mut paths = place.list_with(&[SLOT]).unwrap_or_default();
+        // The slot that was used last has the most shares to continue.
+        sort::by_cached_key(&mut paths, |path| place.fs.stat(path).ok().map(|it| it.modified));
+        for path in paths.into_iter().rev() {
+            if found.free.is_none()
+                && let Ok(file) = place.fs.claim(&path)
+                && file.is_at(&*place.fs, &path)
+            {
+                found.free = Some((file, path.clone()));
+            }
+            if let Ok(file) = place.fs.open(&path, Access::Read)
+                && let Some(note) = Note::read(&*file)
+            {
+                found.notes.push((note, path));
+            }
+        }
+        found
+    }
+
+    /// Ends the slots whose last write is not in the directory, which `host` has just read. Later,
+    /// a peer could bring that write without the earlier ones.
+    pub(super) fn end_incomplete(&self, place: &Place, host: &Lock) {
+        for (note, path) in &self.notes {
+            if !has_last_write(host, note) {
+                let _ = place.fs.remove(path);
+            }
+        }
+    }
+
+    /// Deletes the claimed file. Returns its note, if this process may continue that slot.
+    pub(super) fn take(self, place: &Place, host: &Lock) -> Option<Note> {
+        let (file, path) = self.free?;
+        let (fs, note) = (&*place.fs, Note::read(&*file));
+        let note = note.filter(|note| note.may_continue(fs, &*file, has_last_write(host, note)));
+        // This fails if a process has ended the slot meanwhile.
+        fs.remove(&path).ok()?;
+        note
+    }
+}
+
+fn has_last_write(host: &Lock, note: &Note) -> bool {
+    let [key, version, _] = note.last_write;
+    version == 0 || host.read(|host| persist::has_shared_write(host, (key, version))) == Ok(true)
+}
+
+/// Ends all slots. A running process keeps its own, and soon creates its file again.
+pub(super) fn end_all(place: &Place) {
+    for path in place.list_with(&[SLOT]).unwrap_or_default() {
+        let _ = place.fs.remove(&path);
+    }
+}
+
+/// The claimed file of this process's slot.
+#[derive(Debug)]
+pub(super) struct SlotFile {
+    file: File,
+    path: PathBuf,
+    pub(super) note: Note,
+}
+
+impl SlotFile {
+    /// Creates a file that has no note yet, and waits for the disk.
+    pub(super) fn create(place: &Place, predecessor: Option<Note>) -> Option<SlotFile> {
+        let (file, path) = place.create_and_claim(SLOT).ok()?;
+        // No power cut may bring the file of the predecessor back.
+        let synced = file.sync_name(&place.path);
+        match synced.and_then(|()| Note::begin(&*place.fs, &*file, predecessor)) {
+            Ok(note) => Some(SlotFile { file, path, note }),
+            Err(_) => {
+                let _ = place.fs.remove(&path);
+                None
+            }
+        }
+    }
+
+    /// Notes that the directory has all writes of this process up to `last_write`, if it has any.
+    pub(super) fn note(&mut self, place: &Place, last_write: Option<(ShortId, u64)>) {
+        if let Some((key, version)) = last_write {
+            self.note.last_write = [key, version, 0];
+        }
+        if self.note.write(&*place.fs, &*self.file).is_err() {
+            self.erase();
+        }
+    }
+
+    /// Keeps later processes from continuing this slot, until the next note.
+    pub(super) fn erase(&self) {
+        let _ = self.file.set_len(0);
+    }
+
+    /// Whether another process has deleted the file.
+    pub(super) fn is_gone(&self, place: &Place) -> bool {
+        !self.file.is_at(&*place.fs, &self.path)
+    }
+}

@@ -1,0 +1,188 @@
+//! The interface through which the state file, the data directory and their slots reach the disk.
+//!
+//! [`RealFiles`](super::real_files::RealFiles) implements it for programs. The tests run the same
+//! callers on a fake disk.
+
+use std::ffi::OsString;
+use std::fmt::Debug;
+use std::io::{self, Read};
+use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// The files of one machine, as one process sees them.
+///
+/// A power cut can lose written bytes until [`OpenFile::sync`]. It can undo a creation, a rename
+/// or a removal until [`OpenFile::sync_name`].
+pub(crate) trait FileSystem: Debug + Send + Sync + RefUnwindSafe {
+    fn open(&self, path: &Path, access: Access) -> io::Result<File>;
+
+    /// Creates a file for reading and writing. Fails if the name is taken.
+    fn create(&self, path: &Path, rights: Rights<'_>) -> io::Result<File>;
+
+    /// Opens a file, and *claims* it until it is closed. Only one process can have the claim, but
+    /// others can still read the file. Fails with `WouldBlock` if another process has the claim.
+    fn claim(&self, path: &Path) -> io::Result<File>;
+
+    /// Describes the file at `path`, or the target of a symbolic link.
+    fn stat(&self, path: &Path) -> io::Result<Stat>;
+
+    fn is_link(&self, path: &Path) -> bool;
+
+    /// Returns an absolute path without symbolic links, even if the file does not exist yet. So it
+    /// names the same file after the working directory or a link has changed.
+    fn resolve(&self, path: &Path) -> io::Result<PathBuf>;
+
+    fn list(&self, directory: &Path) -> io::Result<Vec<OsString>>;
+
+    fn create_dir_all(&self, path: &Path) -> io::Result<()>;
+
+    /// Renames a file, and replaces any file at `to`. Not every system can replace an open file.
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
+
+    /// Like [`rename`](FileSystem::rename), but waits a moment for a program that is in the way.
+    fn rename_patiently(&self, from: &Path, to: &Path) -> io::Result<()>;
+
+    fn remove(&self, path: &Path) -> io::Result<()>;
+
+    /// The bytes that can surely still be written to the volume of `path`, if the volume tells.
+    fn free_bytes(&self, path: &Path) -> Option<u64>;
+
+    /// A text that changes each time the machine starts. Only Linux tells one.
+    fn boot_id(&self) -> Option<String>;
+
+    fn host_name(&self) -> OsString;
+
+    /// The clock that stamps the files, as the time since the Unix epoch.
+    fn now(&self) -> Duration;
+
+    fn sleep(&self, time: Duration);
+
+    /// A number for a name that no other process chooses.
+    fn random(&self) -> io::Result<u64>;
+}
+
+/// An open file. Its claim and its lock end when it is dropped, or when this process ends.
+pub(crate) type File = Box<dyn OpenFile>;
+
+pub(crate) trait OpenFile: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
+    fn read_at(&self, at: u64, buffer: &mut [u8]) -> io::Result<usize>;
+
+    fn write_at(&self, at: u64, bytes: &[u8]) -> io::Result<()>;
+
+    /// Writes at the present end of the file, even if another program has moved that.
+    fn append(&self, bytes: &[u8]) -> io::Result<()>;
+
+    /// Sets the length, and frees all disk space beyond it.
+    fn set_len(&self, len: u64) -> io::Result<()>;
+
+    /// Gives the file disk space for `len` bytes, without changing its length. Only Linux can.
+    fn preallocate(&self, len: u64) -> io::Result<()>;
+
+    /// Makes the contents durable.
+    fn sync(&self) -> io::Result<()>;
+
+    /// Makes the name durable that this file has just got, and all other names in `directory`.
+    fn sync_name(&self, directory: &Path) -> io::Result<()>;
+
+    fn stat(&self) -> io::Result<Stat>;
+
+    /// Takes the [claim](FileSystem::claim) of a file that this process has just created.
+    fn claim(&self) -> io::Result<()>;
+
+    /// Locks the file, or fails with `WouldBlock`. On Windows, no other process can read it then.
+    fn try_lock(&self) -> io::Result<()>;
+}
+
+impl dyn OpenFile {
+    /// Reads the file from its start.
+    pub(crate) fn reader(&self) -> impl Read {
+        Reader { file: self, at: 0 }
+    }
+
+    /// Whether `path` still names this file.
+    pub(crate) fn is_at(&self, fs: &dyn FileSystem, path: &Path) -> bool {
+        match (fs.stat(path), self.stat()) {
+            (Ok(named), Ok(open)) => named.identity == open.identity,
+            _ => false,
+        }
+    }
+}
+
+struct Reader<'a> {
+    file: &'a dyn OpenFile,
+    at: u64,
+}
+
+impl Read for Reader<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let len = self.file.read_at(self.at, buffer)?;
+        self.at += len as u64;
+        Ok(len)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    Read,
+    /// Reading and writing. If the process may not write the file, it can only read it.
+    Write,
+}
+
+/// Who owns a new file, and who can read it. Only a privileged process can give a file away.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Rights<'a> {
+    /// Only the owner of this directory can read it.
+    PrivateIn(&'a Path),
+    /// It has the usual permissions, and the owner of this file if that exists.
+    OwnerOf(&'a Path),
+    /// It has the owner and the permissions of this file, if that exists.
+    Like(&'a Path),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    File,
+    Directory,
+    /// A device, a pipe or a socket.
+    Other,
+}
+
+/// What a file system tells about a file. The times count from the Unix epoch.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stat {
+    pub(crate) kind: Kind,
+    pub(crate) len: u64,
+    /// The bytes of disk space that the file has.
+    pub(crate) allocated: u64,
+    /// The id of the user. It is 0 for root, and on a platform without owners.
+    pub(crate) owner: u32,
+    /// The numbers of the volume and of the file. No two files have the same at once.
+    pub(crate) identity: [u64; 2],
+    /// The time of the last write. A program that restores a backup can set it.
+    pub(crate) modified: Duration,
+    /// The time of the last change of any kind, which no program can set. `None` on macOS and
+    /// Windows. They do not need it to tell files apart, because they never reuse an identity.
+    pub(crate) changed: Option<Duration>,
+}
+
+impl Stat {
+    /// Converts the part of a file's metadata that every platform has.
+    pub(super) fn portable(file: &std::fs::Metadata) -> Stat {
+        let kind = match (file.is_file(), file.is_dir()) {
+            (true, _) => Kind::File,
+            (_, true) => Kind::Directory,
+            _ => Kind::Other,
+        };
+        let modified = file.modified().unwrap_or(std::time::UNIX_EPOCH);
+        Stat {
+            kind,
+            len: file.len(),
+            allocated: file.len(),
+            owner: 0,
+            identity: [0; 2],
+            modified: modified.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),
+            changed: None,
+        }
+    }
+}
