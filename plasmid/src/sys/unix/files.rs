@@ -241,12 +241,11 @@ pub(crate) fn boot_id() -> Option<String> {
     std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()
 }
 
-/// The bytes that this process can still write to the volume of `path`, if the volume tells.
+/// The bytes that any user can still write to the volume of `path`, if the volume tells. Root may
+/// get more, but no number says how much: ext4 also counts blocks as free that nobody gets.
 pub(crate) fn free_bytes(path: &Path) -> Option<u64> {
     let volume = nix::sys::statvfs::statvfs(path).ok().filter(|volume| volume.blocks() > 0)?;
-    let is_root = nix::unistd::geteuid().is_root();
-    let blocks = if is_root { volume.blocks_free() } else { volume.blocks_available() };
-    u64::try_from(u128::from(blocks) * u128::from(volume.fragment_size())).ok()
+    u64::try_from(u128::from(volume.blocks_available()) * u128::from(volume.fragment_size())).ok()
 }
 
 /// The error of a write to a full volume.
