@@ -10,6 +10,8 @@
 //! | `net` and `spawn`, for nodes | `unix` | `windows` | none |
 //! | `memory`, for nodes | Linux: `unix::memory`. Others: `no_memory` | `no_memory` | none |
 //!
+//! The store reaches `files` through the interface in [`file_system`].
+//!
 //! A constant such as `HAS_FILES` states what a platform lacks. So all platforms compile the same
 //! callers, and the linker drops the code that one of them cannot reach.
 //!

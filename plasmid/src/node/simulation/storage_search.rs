@@ -1,0 +1,408 @@
+//! The processes of one machine on the fake disk, and the random steps of their lives.
+//!
+//! Any step can also come between two calls that another step makes on the disk. So processes
+//! race, are killed, and lose their power at every moment. Each step checks its own result.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use fastrand::Rng;
+use plasmid_core::{Config, Process, persist};
+
+use crate::error::{Error, FileError};
+use crate::host::Host;
+use crate::node::simulation::storage_model::{Model, Writes, raise};
+use crate::store::data_dir::DataDir;
+use crate::store::disk::FileDisk;
+use crate::store::durable_state::DurableState;
+use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
+use crate::sys::file_system::FileSystem as _;
+
+pub(super) const DAY: Duration = Duration::from_secs(86_400);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Storage {
+    Directory,
+    /// A directory whose hosts remember only two deletes. That leaves no room for totals.
+    ForgetfulDirectory,
+    StateFile,
+}
+
+/// A process with an open host.
+pub(super) struct Worker {
+    pub(super) disk: FakeDisk,
+    pub(super) host: Host,
+    /// The writes that this process has read at its start, or saved since.
+    saved: Writes,
+}
+
+impl Worker {
+    /// Starts the process with this `number` on a disk.
+    pub(super) fn start(disk: FakeDisk, storage: Storage, number: u64) -> Result<Worker, Error> {
+        let process = Process { generation: number, nonce: number, seed: number };
+        let (mut config, fs) = (Config::default(), Arc::new(disk.clone()));
+        if storage == Storage::ForgetfulDirectory {
+            config.remembered = 2;
+        }
+        let host = if storage == Storage::StateFile {
+            let file = FileDisk::open_on(fs, Path::new("/state"))?;
+            Host::open("a", config, DurableState::on(file).with_process(process))?
+        } else {
+            let host = Host::from(plasmid_core::Host::new(&number.to_be_bytes(), process, config)?);
+            host.tick_at(time_of(number))?;
+            let (dir, _) = DataDir::open(fs, Path::new("/var/data"), host.lock())?;
+            host.node_parts().data_dir.get_or_init(|| dir);
+            host
+        };
+        Ok(Worker { disk, host, saved: Writes::new() })
+    }
+
+    /// Does what a node does each second.
+    pub(super) fn sync(&self) -> Result<(), Error> {
+        let dir = self.host.node_parts().data_dir();
+        dir.map_or(Ok(()), |dir| dir.maintain(self.host.lock()).map(drop))
+    }
+
+    /// The keys and the totals of the host, each with the number of its write.
+    pub(super) fn found(&self) -> Writes {
+        let (mut found, totals) = (Writes::new(), self.host.totals("hits/"));
+        for (key, value) in self.host.shared().entries().expect("no panic") {
+            if key.starts_with(b"key") {
+                let number = u64::from_le_bytes(*value.first_chunk().expect("a number"));
+                found.insert(String::from_utf8_lossy(&key).into(), number);
+            }
+        }
+        for name in totals.names().expect("no panic") {
+            let number = totals.get(&name).expect("no overflow") as u64;
+            found.insert(String::from_utf8_lossy(&name).into(), number);
+        }
+        found
+    }
+
+    /// The slot that has added to the total `name`. The key of a pack ends with it and four digits.
+    fn slot_of(&self, name: &str) -> Option<String> {
+        let mut keys = self.host.shared().entries().expect("no panic").into_iter();
+        let (key, _) = keys.find(|(_, value)| String::from_utf8_lossy(value).contains(name))?;
+        Some(String::from_utf8_lossy(&key[..key.len() - 4]).into())
+    }
+}
+
+fn time_of(number: u64) -> Duration {
+    Duration::from_secs(1_800_000_000 + number)
+}
+
+#[derive(Clone)]
+pub(super) struct Search {
+    pub(super) disk: FakeDisk,
+    pub(super) storage: Storage,
+    state: Arc<Mutex<State>>,
+}
+
+pub(super) struct State {
+    pub(super) rng: Rng,
+    pub(super) model: Model,
+    /// The processes that are not within a step.
+    pub(super) idle: Vec<Worker>,
+    /// The disks of all processes that were started.
+    started: Vec<FakeDisk>,
+    /// The most processes that have run at once.
+    pub(super) most: usize,
+    /// Each backup, with the writes that it must have.
+    pub(super) backups: Vec<(Vec<SavedFile>, Writes)>,
+    /// Whether a process gets the writes of the others at once, as through the ring.
+    has_ring: bool,
+    /// Whether the disk may refuse a call.
+    has_fault: bool,
+    /// The number of the last write or process. It is also the time, in seconds.
+    number: u64,
+}
+
+impl Search {
+    pub(super) fn new(storage: Storage, manners: Manners, seed: u64) -> Search {
+        let mut rng = Rng::with_seed(seed);
+        let state = State {
+            has_ring: storage == Storage::ForgetfulDirectory || rng.bool(),
+            rng,
+            model: Model::default(),
+            idle: Vec::new(),
+            started: Vec::new(),
+            most: 0,
+            backups: Vec::new(),
+            has_fault: false,
+            number: 0,
+        };
+        Search { disk: FakeDisk::new(manners, seed), storage, state: Arc::new(Mutex::new(state)) }
+    }
+
+    pub(super) fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().expect("no step has panicked")
+    }
+
+    fn below(&self, end: usize) -> usize {
+        self.state().rng.usize(..end)
+    }
+
+    pub(super) fn next_number(&self) -> u64 {
+        let mut state = self.state();
+        state.number += 1;
+        state.number
+    }
+
+    fn running(&self) -> usize {
+        self.state().started.iter().filter(|disk| disk.is_alive()).count()
+    }
+
+    /// Runs random steps, and others within them. The disk works again afterwards.
+    pub(super) fn run(&self, steps: usize) {
+        let (search, rarity) = (self.clone(), [8, 40, 200][self.below(3)]);
+        self.disk.set_hook(Some(Box::new(move || {
+            if search.below(rarity) == 0 {
+                search.step();
+            }
+        })));
+        for _ in 0..steps {
+            if self.below(20) == 0 { self.restore() } else { self.step() }
+        }
+        self.disk.set_hook(None);
+        self.mend_disk();
+    }
+
+    fn step(&self) {
+        match self.below(40) {
+            0..6 if self.running() < 4 => self.start(),
+            0..16 => self.with_worker(Search::write),
+            16..23 if self.storage != Storage::ForgetfulDirectory => {
+                self.with_worker(|search, worker| _ = search.add(worker, DAY));
+            }
+            16..28 => self.with_worker(Search::sync),
+            28..31 => self.with_worker(Search::close),
+            31..33 => self.kill(),
+            33 => {
+                self.disk.cut_power();
+                let model = &mut self.state().model;
+                model.saved.clone_from(&model.synced);
+            }
+            34..36 => {
+                let mut state = self.state();
+                let backup = (self.disk.backup(), state.model.saved.clone());
+                state.backups.push(backup);
+            }
+            36 => {
+                self.state().has_fault = true;
+                match self.below(3) {
+                    0 => self.disk.fail_in(Some(self.below(50) as u32)),
+                    1 => self.disk.set_free_bytes(Some(0)),
+                    _ => self.disk.set_free_bytes(Some(self.below(200_000) as u64)),
+                }
+            }
+            _ => self.mend_disk(),
+        }
+    }
+
+    fn mend_disk(&self) {
+        self.disk.fail_in(None);
+        self.disk.set_free_bytes(None);
+    }
+
+    /// Starts a process, which must have all saved writes.
+    pub(super) fn start(&self) {
+        let (disk, due) = (self.disk.spawn(), self.state().model.saved.clone());
+        self.state().started.push(disk.clone());
+        let (running, most) = (self.running(), self.state().most);
+        self.state().most = most.max(running);
+        let started = Worker::start(disk.clone(), self.storage, self.next_number());
+        match started {
+            _ if !disk.is_alive() => {}
+            Ok(mut worker) => {
+                let dir = worker.host.node_parts().data_dir();
+                // The process has reported that it could not read a file.
+                if dir.is_some() && disk.has_failed() {
+                    return disk.kill();
+                }
+                self.state().model.check(&worker.found(), &due);
+                // A host gives its file up after an I/O error.
+                let has_file = |it: &Worker| it.disk.is_alive() && !it.disk.has_failed();
+                let has_sibling = self.state().idle.iter().any(has_file);
+                assert!(dir.is_some() || !has_sibling, "two hosts have one file");
+                worker.saved = due;
+                self.state().idle.push(worker);
+            }
+            Err(error) => {
+                let is_in_use = matches!(error, Error::File { error: FileError::InUse, .. });
+                // A directory opens even on a full volume.
+                let lacks_room = self.storage == Storage::StateFile && error.is_shortage();
+                assert!(is_in_use || lacks_room || disk.has_failed(), "{error}");
+                disk.kill();
+            }
+        }
+    }
+
+    /// Lets a random process take a step. It is not idle meanwhile.
+    pub(super) fn with_worker(&self, step: impl FnOnce(&Search, &mut Worker)) {
+        let mut state = self.state();
+        let (alive, ended) =
+            std::mem::take(&mut state.idle).into_iter().partition(|it| it.disk.is_alive());
+        let count = Vec::len(&alive);
+        state.idle = alive;
+        let at = state.rng.usize(..count.max(1));
+        let worker = (count > 0).then(|| state.idle.swap_remove(at));
+        drop(state);
+        drop::<Vec<Worker>>(ended);
+        if let Some(mut worker) = worker {
+            step(self, &mut worker);
+            self.state().idle.push(worker);
+        }
+    }
+
+    /// Whether a call has succeeded. Only a fault or the end of its process excuses an error.
+    fn has_succeeded<T>(&self, worker: &Worker, result: &Result<T, Error>) -> bool {
+        if let Err(error) = result {
+            assert!(self.state().has_fault || !worker.disk.is_alive(), "{error}");
+        }
+        result.is_ok() && worker.disk.is_alive()
+    }
+
+    /// Sets or deletes a key. Large values make the files be replaced.
+    fn write(&self, worker: &mut Worker) {
+        let (key, number) = (format!("key{}", self.below(6)), self.next_number());
+        let value = number.to_le_bytes().repeat([1, 100, 3_000][self.below(3)]);
+        let is_delete = self.below(3) == 0;
+        if is_delete {
+            self.state().model.deleted.insert(key.clone(), number);
+        }
+        self.change(worker, &key, number, |host| {
+            // A delete is sure to be a write only if the host has the key.
+            let result = host.change(|host| {
+                host.set_shared(key.as_bytes(), &value, None)?;
+                if is_delete { host.delete_shared(key.as_bytes()).map(drop) } else { Ok(()) }
+            });
+            Ok(result??)
+        });
+    }
+
+    /// Adds to a new total, and returns the slot of the process. The process must have all earlier
+    /// adds of that slot.
+    pub(super) fn add(&self, worker: &mut Worker, ttl: Duration) -> Option<String> {
+        let number = self.next_number();
+        let name = format!("add{number}.");
+        self.change(worker, &name, number, |host| {
+            host.totals("hits/").add(&name, number as i64, ttl).map(drop)
+        });
+        if !worker.disk.is_alive() {
+            return None;
+        }
+        let (slot, found) = (worker.slot_of(&name)?, worker.found());
+        let model = &mut self.state().model;
+        let adds = model.slots.entry(slot.clone()).or_default();
+        let missing = adds.iter().find(|add| !found.contains_key(*add));
+        assert_eq!(missing, None, "a process continues a slot without all its adds");
+        if ttl == DAY {
+            adds.push(name);
+        } else {
+            for writes in [&mut model.saved, &mut model.synced, &mut worker.saved] {
+                writes.remove(&name);
+            }
+        }
+        Some(slot)
+    }
+
+    /// Makes the write with this `number`, and passes it on to the other processes.
+    fn change(
+        &self,
+        worker: &mut Worker,
+        key: &str,
+        number: u64,
+        write: impl FnOnce(&Host) -> Result<(), Error>,
+    ) {
+        let lock = worker.host.lock();
+        let tick = |host: &mut plasmid_core::Host| {
+            host.tick(time_of(number));
+            persist::SharedPosition::now(host)
+        };
+        let mut position = lock.write(tick).expect("no panic");
+        if self.has_succeeded(worker, &write(&worker.host)) {
+            let (write, model) = (Writes::from([(key.into(), number)]), &mut self.state().model);
+            raise(&mut worker.saved, &write);
+            raise(&mut model.saved, &write);
+            if self.storage == Storage::StateFile {
+                raise(&mut model.synced, &write);
+            }
+        }
+        let records = lock.write(|host| persist::shared_since(host, &mut position));
+        let state = self.state();
+        if state.has_ring
+            && worker.disk.is_alive()
+            && let Ok(Some(records)) = records
+        {
+            for sibling in &state.idle {
+                let taken = sibling.host.lock().write(|it| persist::salvage_shared(it, &records));
+                taken.expect("no panic").expect("valid records");
+            }
+        }
+    }
+
+    pub(super) fn sync(&self, worker: &mut Worker) {
+        if self.has_succeeded(worker, &worker.sync()) {
+            raise(&mut self.state().model.synced, &worker.saved);
+        }
+    }
+
+    pub(super) fn close(&self, worker: &mut Worker) {
+        let has_written = worker.host.read(|host| host.shared_write_count() > 0) == Ok(true);
+        if self.has_succeeded(worker, &worker.host.close()) && has_written {
+            raise(&mut self.state().model.synced, &worker.saved);
+        }
+        worker.disk.kill();
+    }
+
+    /// Kills a process, even one that is within a step.
+    fn kill(&self) {
+        let state = &mut *self.state();
+        state.started.retain(FakeDisk::is_alive);
+        state.rng.choice(&state.started).into_iter().for_each(FakeDisk::kill);
+    }
+
+    pub(super) fn end_all(&self, closes: bool) {
+        let workers = std::mem::take(&mut self.state().idle);
+        for mut worker in workers {
+            if closes && worker.disk.is_alive() {
+                self.close(&mut worker);
+            }
+            worker.disk.kill();
+        }
+    }
+
+    /// Puts a backup back in one of the ways of the usual tools, after all processes have ended.
+    fn restore(&self) {
+        let count = self.state().backups.len();
+        if count == 0 {
+            return;
+        }
+        self.end_all(self.below(2) == 0);
+        self.end_all(false);
+        let at = count - 1 - self.below(count.min(3));
+        let (backup, writes) = self.state().backups[at].clone();
+        let [keeps_times, is_in_place, skips_unchanged, only_data] =
+            [(); 4].map(|()| self.below(2) == 0);
+        let is_data = |it: &SavedFile| it.path.extension().is_none_or(|it| it == "keys");
+        let is_chosen = |it: &&SavedFile| is_data(it) || !only_data;
+        let present = self.disk.backup();
+        for file in present.iter().filter(is_chosen) {
+            let is_unchanged = skips_unchanged && backup.contains(file);
+            let is_overwritten = is_in_place && backup.iter().any(|it| it.path == file.path);
+            if !is_unchanged && !is_overwritten {
+                self.disk.remove(&file.path).expect("a file");
+            }
+        }
+        for file in backup.iter().filter(is_chosen) {
+            if !(skips_unchanged && present.contains(file)) {
+                let modified = if keeps_times { file.modified } else { None };
+                self.disk.restore(&SavedFile { modified, ..file.clone() });
+            }
+        }
+        self.disk.sync_all();
+        let model = &mut self.state().model;
+        (model.saved, model.synced) = (writes.clone(), writes);
+    }
+}

@@ -1,0 +1,160 @@
+//! Checks the promises of `docs/reference/storage.md` on the fake disk, with every platform's manners.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use fastrand::Rng;
+use plasmid_core::persist;
+
+use crate::node::simulation::checks::{SECOND, with_seeds};
+use crate::node::simulation::storage_search::{DAY, Search, Storage, Worker};
+use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
+
+fn search(storage: Storage) {
+    with_seeds(400, |seed| {
+        let manners = Manners::ALL[seed as usize % Manners::ALL.len()];
+        let search = Search::new(storage, manners, seed);
+        search.run(120);
+        check_at_rest(&search);
+        if storage != Storage::ForgetfulDirectory {
+            check_restart(&search);
+        }
+    });
+}
+
+#[test]
+fn a_data_directory_keeps_its_promises() {
+    search(Storage::Directory);
+}
+
+#[test]
+fn a_data_directory_brings_back_no_key_whose_delete_is_forgotten() {
+    search(Storage::ForgetfulDirectory);
+}
+
+#[test]
+fn a_state_file_keeps_its_promises() {
+    search(Storage::StateFile);
+}
+
+fn files_with(disk: &FakeDisk, suffix: &str) -> Vec<SavedFile> {
+    let mut files = disk.backup();
+    files.retain(|file| file.path.to_string_lossy().ends_with(suffix));
+    files
+}
+
+fn state_len(worker: &Worker) -> usize {
+    worker.host.read(|host| persist::all_shared_len(host.view())).expect("no panic") as usize
+}
+
+/// A calm directory has one small file for each process. Each has all keys of its process.
+fn check_at_rest(search: &Search) {
+    search.start();
+    let mut state = search.state();
+    state.idle.retain(|worker| worker.disk.is_alive());
+    let (workers, most) = (&state.idle, state.most);
+    if search.storage == Storage::StateFile {
+        return;
+    }
+    workers.iter().for_each(|worker| worker.sync().expect("a working disk"));
+    let files = files_with(&search.disk, ".keys");
+    assert_eq!((files.len(), files_with(&search.disk, ".new").len()), (workers.len(), 0));
+    let slots = files_with(&search.disk, ".slot").len();
+    assert!(slots <= most || !state.backups.is_empty(), "{slots} slots for {most} processes");
+    for file in files {
+        let copy = FakeDisk::default();
+        copy.restore(&file);
+        let found = Worker::start(copy, search.storage, 1).expect("a backup").found();
+        let mut writers = workers.iter().filter(|worker| worker.found() == found);
+        let is_small = writers.any(|it| file.bytes.len() <= 2 * state_len(it) + (64 << 10));
+        assert!(is_small, "a file is too large, or has not the keys of any process");
+    }
+}
+
+/// Restarts and changes of the owner cost no slot, as far as the platform can tell them.
+fn check_restart(search: &Search) {
+    let manners = search.disk.manners();
+    let mut slots = BTreeSet::new();
+    search.end_all(true);
+    for _ in 0..5 {
+        let (closes, changes_owner, ttl): (bool, bool, Duration) = {
+            let rng = &mut search.state().rng;
+            (rng.bool(), rng.bool(), if rng.bool() { DAY } else { SECOND })
+        };
+        search.start();
+        search.with_worker(|search, worker| {
+            // A process takes its first slot when it holds totals.
+            search.add(worker, DAY);
+            search.sync(worker);
+            slots.insert(search.add(worker, ttl));
+        });
+        search.end_all(closes || !manners.is_linux());
+        if changes_owner && manners != Manners::LinuxOnZfs {
+            search.disk.change_owner();
+        }
+    }
+    assert_eq!(slots.len(), 1, "{manners:?}");
+}
+
+#[test]
+fn deleting_keys_helps_workers_that_have_filled_their_volume() {
+    with_seeds(24, |seed| {
+        let (disk, mut rng) = (FakeDisk::default(), Rng::with_seed(seed));
+        disk.set_free_bytes(Some(rng.u64(200_000..2_000_000)));
+        let start = |number| Worker::start(disk.spawn(), Storage::Directory, number);
+        let workers = Vec::from_iter((1..=rng.u64(1..=3)).flat_map(start));
+        let sync_all = || workers.iter().filter(|worker| worker.sync().is_ok()).count();
+        // All workers make each write, so each file has all keys.
+        let mut write = |key: usize, len: Option<usize>| {
+            let is_stored = |worker: &Worker| match len {
+                Some(len) => worker.host.shared().set(format!("key{key}"), vec![7; len]).is_ok(),
+                None => worker.host.shared().delete(format!("key{key}")).is_ok(),
+            };
+            if rng.u8(..20) == 0 {
+                sync_all();
+            }
+            workers.iter().filter(|worker| is_stored(worker)).count() == workers.len()
+        };
+        assert!((0..200).all(|at| write(at % 2, Some(10_000))), "rewrites need no further room");
+        let count = (0..).find(|key| !write(*key, Some(10_000))).expect("a full volume");
+        (count / 10..=count).for_each(|key| _ = write(key, None));
+        sync_all();
+        assert_eq!(sync_all(), workers.len());
+        assert!(write(0, Some(8)));
+        workers.iter().for_each(|worker| worker.disk.kill());
+        assert_eq!(start(9).expect("a start").found().len(), (count / 10).max(1));
+    });
+}
+
+#[test]
+fn a_file_has_a_limit_although_no_sync_comes() {
+    let worker = Worker::start(FakeDisk::default(), Storage::Directory, 1).expect("a start");
+    for number in 0..50 {
+        worker.host.shared().set("key", [number; 100_000]).expect("room");
+        let used: usize = worker.disk.backup().iter().map(|file| file.bytes.len()).sum();
+        assert!(used <= 3 * state_len(&worker) + (1 << 20));
+    }
+}
+
+#[test]
+fn after_a_failed_save_writes_leave_the_disk_to_the_timer() {
+    for manners in Manners::ALL {
+        let disk = FakeDisk::new(manners, 1);
+        let worker = Worker::start(disk.spawn(), Storage::Directory, 1).expect("a start");
+        let (calls, hits) = (|| worker.disk.calls(), worker.host.totals("hits/"));
+        let cost_of_hits = |are_stored: bool| {
+            let before = calls();
+            (0..1_000).for_each(|_| assert_eq!(hits.add("a", 1, DAY).is_ok(), are_stored));
+            calls() - before
+        };
+        let usual = cost_of_hits(true);
+        disk.set_free_bytes(Some(0));
+        assert!(cost_of_hits(false) < usual);
+        disk.set_free_bytes(None);
+        worker.sync().expect("room");
+        cost_of_hits(true);
+        worker.disk.kill();
+        let next = Worker::start(disk.spawn(), Storage::Directory, 2).expect("a start");
+        assert_eq!(next.found()["a"], 3_000);
+    }
+}
