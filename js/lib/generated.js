@@ -99,6 +99,7 @@
  * @property {number} membersStopped
  * @property {number} verdicts
  * @property {number} refutedReports
+ * @property {number} loading
  * @property {number} behindSeconds
  * @property {number} behindMembers
  * @property {number} ownKeys
@@ -114,6 +115,7 @@
  * @property {number} ringTooLarge
  * @property {number} ringGaps
  * @property {number} dismissedConnections
+ * @property {number} failingSeeds
  * @property {number} problems
  * @property {number} rounds
  * @property {number} bytesIn

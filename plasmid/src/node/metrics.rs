@@ -12,6 +12,7 @@ use crate::node::stats::{Counts, Stats};
 struct Sample {
     network: Stats,
     engine: Counts,
+    is_loading: bool,
     /// The number of members of which this node lacks updates that it knows to exist.
     incomplete: u64,
     /// The number of members, indexed by their state.
@@ -22,6 +23,7 @@ struct Sample {
     /// The totals and the shares: how many there are, and their limit.
     totals: [(u64, u64); 2],
     memory: u64,
+    failing_seeds: u64,
     problems: u64,
     skipped: u64,
     shared_refusals: u64,
@@ -65,6 +67,12 @@ const METRICS: &[Metric] = &[
         help: "The reports that this node has seen their member refute, or has refuted itself.",
         label: "",
         series: &[("refuted_reports", "", |s| s.engine.judgements.refuted)],
+    },
+    Metric {
+        name: "loading",
+        help: "1 while this node is not ready and a peer's state is on its way to it, and else 0.",
+        label: "",
+        series: &[("loading", "", |s| u64::from(s.is_loading))],
     },
     Metric {
         name: "behind_seconds",
@@ -135,6 +143,12 @@ const METRICS: &[Metric] = &[
         help: "The connections that this node has closed because it had too many.",
         label: "",
         series: &[("dismissed_connections", "", |s| s.engine.dismissed)],
+    },
+    Metric {
+        name: "failing_seeds",
+        help: "The seeds that do not resolve, do not answer, or close the connection.",
+        label: "",
+        series: &[("failing_seeds", "", |s| s.failing_seeds)],
     },
     Metric {
         name: "problems",
@@ -233,6 +247,8 @@ impl Node {
         Sample {
             network: self.stats(),
             engine: self.mailbox.stats(),
+            is_loading: self.mailbox.status(|status| status.progress.is_loading),
+            failing_seeds: self.mailbox.status(|status| status.problems.seeds.len() as u64),
             problems: self.problems().len() as u64,
             storage_errors: self.host.node_parts().storage_errors(),
             ..self.host.read(sample_host).unwrap_or_default()

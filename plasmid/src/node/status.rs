@@ -34,6 +34,8 @@ pub(crate) struct Progress {
     /// Whether the node has started with shared keys, has received some, or has the state of a
     /// settled node.
     pub(crate) has_state: bool,
+    /// Whether the node still searches, and a state is on its way to it.
+    pub(crate) is_loading: bool,
     /// Whether every seed has closed the connection without an answer.
     pub(crate) is_rejected: bool,
     /// The number of seeds from `join` that this result takes into account.

@@ -254,6 +254,136 @@ fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
     assert!(cluster.progress(5).is_settled);
 }
 
+/// Two machines for three nodes each. Nodes 0 and 1 are the seed, and have a state of 2 MB that
+/// takes four seconds to reach the other machine.
+fn with_large_state(seed: u64) -> Cluster {
+    let mut cluster = Cluster::switched_off(2, 3, seed);
+    (cluster.network.bandwidth, cluster.network.records) = (500_000, Some(vec![0]));
+    for at in [0, 1] {
+        // A node without seeds has another phase on its card.
+        if seed.is_multiple_of(2) {
+            cluster.nodes[at].seeds.clear();
+        }
+        cluster.start(at);
+    }
+    (0..500).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
+    cluster.advance(SECOND);
+    cluster
+}
+
+/// Checks that each node is loading in every millisecond until it has all of the large state, and
+/// no longer once it is ready.
+fn check_loads(cluster: &mut Cluster, nodes: &[usize]) {
+    let has_all = |it: &Cluster, at| (0..500).all(|n| it.has_flag(at, &n.to_string()));
+    for _ in 0..20_000 {
+        for &at in nodes {
+            let progress = cluster.progress(at);
+            assert!(progress.is_loading || has_all(cluster, at), "node {at}: {progress:?}");
+        }
+        if nodes.iter().all(|at| cluster.answer(*at).is_some()) {
+            return assert!(nodes.iter().all(|at| !cluster.progress(*at).is_loading));
+        }
+        cluster.advance(SECOND / 1000);
+    }
+    panic!("the nodes are not ready");
+}
+
+#[test]
+fn workers_that_meet_each_other_first_are_loading_until_they_have_the_state() {
+    with_seeds(24, |seed| {
+        let mut cluster = with_large_state(seed);
+        let workers = &[3, 4, 5][..1 + seed as usize % 3];
+        cluster.network.lookup_time = SECOND;
+        workers.iter().for_each(|at| cluster.start(*at));
+        cluster.advance(SECOND * 9 / 10);
+        for progress in workers.iter().map(|at| cluster.progress(*at)) {
+            assert!(!progress.is_loading && progress.has_met_peer == (workers.len() > 1));
+        }
+        // The first bytes of the state arrive meanwhile.
+        cluster.advance(SECOND * 3 / 10);
+        check_loads(&mut cluster, workers);
+    });
+}
+
+#[test]
+fn a_worker_is_loading_from_its_start_if_a_sibling_is() {
+    with_seeds(8, |seed| {
+        let mut cluster = with_large_state(seed);
+        cluster.start(3);
+        cluster.advance(SECOND);
+        cluster.start(4);
+        cluster.advance(SECOND / 100);
+        check_loads(&mut cluster, &[3, 4]);
+    });
+}
+
+#[test]
+fn a_worker_keeps_loading_when_its_source_is_replaced() {
+    with_seeds(8, |seed| {
+        // Node 0 sends the state, and node 3 fetches it for its machine.
+        for (killed, workers) in [(0, &[3, 4][..]), (3, &[4])] {
+            let mut cluster = with_large_state(seed);
+            for at in [3, 4] {
+                cluster.start(at);
+                cluster.advance(SECOND);
+            }
+            cluster.exit(killed);
+            check_loads(&mut cluster, workers);
+        }
+    });
+}
+
+#[test]
+fn a_node_is_loading_from_the_first_bytes_of_a_slow_seed() {
+    let mut cluster = with_large_state(1);
+    cluster.network.bandwidth = 20_000;
+    cluster.start(3);
+    let has_bytes = |it: &Cluster| it.mailbox(3).stats().network.bytes_in > 0;
+    while !has_bytes(&cluster) {
+        cluster.advance(SECOND / 1000);
+    }
+    assert!(cluster.progress(3).is_loading);
+}
+
+#[test]
+fn a_node_is_loading_from_a_member_that_calls_it() {
+    let mut cluster = with_large_state(1);
+    cluster.network.lookup_time = 60 * SECOND;
+    cluster.start(3);
+    cluster.join(0, 1);
+    cluster.advance(SECOND / 2);
+    check_loads(&mut cluster, &[3]);
+}
+
+#[test]
+fn a_node_stops_loading_when_no_source_is_left() {
+    let mut cluster = with_large_state(1);
+    cluster.start(3);
+    cluster.advance(SECOND);
+    [0, 1].into_iter().for_each(|at| cluster.exit(at));
+    cluster.advance(4 * SECOND);
+    assert!(cluster.answer(3).is_none() && !cluster.progress(3).is_loading);
+}
+
+#[test]
+fn a_node_that_only_waits_for_a_seed_is_not_loading() {
+    for is_frozen in [true, false] {
+        let mut cluster = with_old_node();
+        match is_frozen {
+            true => cluster.pause(0, 60 * SECOND),
+            false => cluster.power_off(0),
+        }
+        // This sibling is settled, and has nothing.
+        cluster.nodes[3].seeds.clear();
+        cluster.start(3);
+        cluster.advance(SECOND);
+        cluster.start(2);
+        cluster.advance(SECOND / 5);
+        assert!(!cluster.run_until(30 * SECOND, |it| it.progress(2).is_loading));
+        assert_eq!(cluster.answer(2), None);
+    }
+}
+
 #[test]
 fn a_node_with_a_slow_disk_stores_its_new_id_before_it_is_ready() {
     let mut cluster = with_old_node();

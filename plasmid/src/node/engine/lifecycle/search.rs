@@ -14,11 +14,14 @@
 //!
 //! A large state crosses the network once, even if all workers of a machine start together. The
 //! oldest one fetches it, and each node *downloads* on one connection.
+//!
+//! A searching node is *loading* while a state is on its way to it. A silent seed is no such sign,
+//! so a program can wait for the state without waiting for a machine that is off.
 
 use std::time::Duration;
 
-use plasmid_core::Status;
 use plasmid_core::internal::FlatMap;
+use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -30,7 +33,7 @@ use crate::node::engine::links::link::{CloseReason, Hold, Link};
 use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::identity::Identity;
 use crate::node::engine::membership::roster::{Member, Roster};
-use crate::node::engine::times::{GIVE_UP, MAX_BREAK, MAX_SEARCH};
+use crate::node::engine::times::{EAGER_RETRY, GIVE_UP, MAX_BREAK, MAX_SEARCH};
 use crate::node::status::Progress;
 
 /// The number of connections on which a node asks for a round when peers have settled.
@@ -222,9 +225,23 @@ impl Search {
             self.set_phase(phase, cx);
         }
         self.progress.has_state |= self.has_synced();
+        self.progress.is_loading = !phase.is_settled() && self.expects_state(discovery, cx);
         self.progress.is_rejected = !phase.is_settled() && discovery.is_rejected();
         (self.progress.is_joined, self.progress.waits_for) = (is_joined, waits_for);
         Ok(())
+    }
+
+    /// Whether a state is on its way to this node.
+    fn expects_state(&self, discovery: &Discovery, cx: &Context) -> bool {
+        // The next connection continues a download, and a sibling passes on what it has fetched.
+        let has_recent_part = self.part.as_ref().is_some_and(|(at, _)| cx.now < *at + EAGER_RETRY);
+        // A settled member's state can also come in a later round, or through a sibling.
+        let is_source = |it: &Member| {
+            let is_running = it.state == MemberState::Alive && !discovery.is_refused_by(it);
+            is_running && it.card.phase.is_settled()
+        };
+        let has_source = !self.has_synced() && cx.roster.up().any(is_source);
+        has_recent_part || has_source || cx.links.iter().any(is_in_first_round)
     }
 
     /// Leaves the download to a sibling, or ends it. Gives up all other first rounds meanwhile.
@@ -297,6 +314,13 @@ impl Search {
             waits(settled, "")
         }
     }
+}
+
+/// Whether the peer has begun to send its state. Any program can answer at a local port.
+fn is_in_first_round(link: &Link) -> bool {
+    // A long first message names its sender only when it is complete.
+    let is_remote_answer = link.is_outbound() && !link.ends.is_local() && link.received.is_some();
+    link.rounds() == 0 && (link.member().is_some() || is_remote_answer)
 }
 
 fn is_settled(link: &Link, roster: &Roster) -> bool {
