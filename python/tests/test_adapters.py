@@ -6,6 +6,7 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import tomllib
 from pathlib import Path
 from types import SimpleNamespace
@@ -66,14 +67,17 @@ def test_the_storage_counts_with_the_strategies_of_the_installed_version(cluster
 class Searching:
     """A node that never gets ready, with a clock that only its waits advance."""
 
-    def __init__(self, loads_for: float) -> None:
-        self.now, self._loads_for = 0.0, loads_for
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, loads_from: float, until: float) -> None:
+        self.now, self._loads_from, self._until = 0.0, loads_from, until
         host = plasmid.Host("a")
         self.totals, self.close = host.totals, host.close
+        nodes = SimpleNamespace(from_env=lambda *_, **__: self)
+        clock = SimpleNamespace(monotonic=lambda: self.now)
+        monkeypatch.setattr("plasmid._adapters.node.Node", nodes)
+        monkeypatch.setattr("plasmid._adapters.node.time", clock)
 
     def stats(self) -> dict[str, int]:
-        peers, rounds = int(self._loads_for > 0), int(0 < self._loads_for <= self.now)
-        return {"behind_members": 0, "bytes_in": 100, "peers": peers, "rounds": rounds}
+        return {"loading": self._loads_from <= self.now < self._until}
 
     def wait_ready(self, timeout: float) -> bool:
         self.now += timeout
@@ -86,14 +90,32 @@ class Searching:
 def test_after_a_moment_a_hit_waits_only_for_counts_that_are_arriving(
     first_hit: float, loads_for: float, answer: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    node = Searching(loads_for)
-    nodes = SimpleNamespace(from_env=lambda *_, **__: node)
-    monkeypatch.setattr("plasmid._adapters.node.Node", nodes)
-    monkeypatch.setattr("plasmid._adapters.node.time", SimpleNamespace(monotonic=lambda: node.now))
-    storage = PlasmidStorage()
+    node, storage = Searching(monkeypatch, 0, loads_for), PlasmidStorage()
     node.now = first_hit
     assert [storage.incr("key", 60) for _ in range(2)] == [1, 2]
     assert node.now == pytest.approx(answer, abs=0.15)
+
+
+def test_hits_wait_again_when_a_slow_seed_starts_to_send(monkeypatch: pytest.MonkeyPatch) -> None:
+    node, storage = Searching(monkeypatch, 1, 5), PlasmidStorage()
+    storage.incr("key", 60)
+    node.now = 1
+    storage.incr("key", 60)
+    assert node.now == pytest.approx(5, abs=0.15)
+
+
+async def test_an_async_hit_never_waits_in_the_loop(monkeypatch: pytest.MonkeyPatch) -> None:
+    node, storage, threads = Searching(monkeypatch, 0, 0), AsyncPlasmidStorage(), set[int]()
+
+    def wait_ready(_timeout: float) -> None:
+        threads.add(threading.get_ident())
+        raise plasmid.TimedOutError
+
+    monkeypatch.setattr(node, "wait_ready", wait_ready)
+    node.now = 1
+    assert [await storage.incr("key", 60) for _ in range(2)] == [1, 2]
+    assert threads
+    assert threading.get_ident() not in threads
 
 
 def test_hits_beside_a_silent_seed_add_up(cluster: str) -> None:

@@ -130,13 +130,10 @@ class AsyncPlasmidStorage(async_base.Storage, _AsyncSlidingWindow):
     ) -> None:
         super().__init__(uri, wrap_exceptions=wrap_exceptions)
         self._storage = PlasmidStorage(uri, **options)
+        self._node = self._storage._node
 
     def __repr__(self) -> str:
-        return f"plasmid.limits.AsyncPlasmidStorage({self._storage._node!r})"
-
-    async def _started(self) -> PlasmidStorage:
-        await self._storage._node.view_async()
-        return self._storage
+        return f"plasmid.limits.AsyncPlasmidStorage({self._node!r})"
 
     def close(self) -> None:
         """Close the node of this process, which hands its counts over. An ordinary exit does so."""
@@ -149,36 +146,35 @@ class AsyncPlasmidStorage(async_base.Storage, _AsyncSlidingWindow):
     async def incr(
         self, key: str, expiry: int, amount: int = 1, *, elastic_expiry: bool = False
     ) -> int:
-        return (await self._started()).incr(key, expiry, amount, elastic_expiry=elastic_expiry)
+        incr = self._storage.incr
+        return await self._node.run(incr, key, expiry, amount, elastic_expiry=elastic_expiry)
 
     async def get(self, key: str) -> int:
-        return (await self._started()).get(key)
+        return await self._node.run(self._storage.get, key)
 
     async def get_expiry(self, key: str) -> float:
-        return (await self._started()).get_expiry(key)
+        return await self._node.run(self._storage.get_expiry, key)
 
     async def check(self) -> bool:
-        try:
-            return (await self._started()).check()
-        except Error:
-            return False
+        return await self._node.run(self._storage.check)
 
     async def reset(self) -> int:
-        return (await self._started()).reset()
+        return await self._node.run(self._storage.reset)
 
     async def clear(self, key: str) -> None:
-        (await self._started()).clear(key)
+        await self._node.run(self._storage.clear, key)
 
     async def acquire_sliding_window_entry(
         self, key: str, limit: int, expiry: int, amount: int = 1
     ) -> bool:
-        return (await self._started()).acquire_sliding_window_entry(key, limit, expiry, amount)
+        acquire = self._storage.acquire_sliding_window_entry
+        return await self._node.run(acquire, key, limit, expiry, amount)
 
     async def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
-        return (await self._started()).get_sliding_window(key, expiry)
+        return await self._node.run(self._storage.get_sliding_window, key, expiry)
 
     async def clear_sliding_window(self, key: str, expiry: int) -> None:
-        (await self._started()).clear_sliding_window(key, expiry)
+        await self._node.run(self._storage.clear_sliding_window, key, expiry)
 
 
 def _windows(key: str, expiry: int) -> tuple[str, str, float]:

@@ -1,7 +1,6 @@
 """How every adapter starts and ends its node."""
 
 import asyncio
-import contextlib
 import dataclasses
 import os
 import threading
@@ -15,12 +14,11 @@ from ..errors import TimedOutError
 from . import uvicorn
 
 _View = TypeVar("_View")
+_Result = TypeVar("_Result")
 
 # No call waits for the cluster beyond this many seconds after the start of its node.
 MAX_WAIT = 20.0
 _STEP = 0.05
-# A node that has received this many bytes is getting a state.
-_MORE_THAN_REFUSALS = 65_536
 
 
 @dataclasses.dataclass
@@ -28,6 +26,7 @@ class _Running(Generic[_View]):
     node: Node[bytes]
     view: _View
     started_at: float
+    # Whether the node is ready, or has had all of its time for that.
     has_waited: bool = False
 
 
@@ -35,7 +34,8 @@ class AdapterNode(Generic[_View]):
     """Gives an adapter one node in each process. That ends with this object, or with the process.
 
     `attach` makes the adapter's view of a new node. Neither it nor the view may refer to the
-    adapter, which would then never be freed. A new node has `patience` seconds to find its cluster.
+    adapter, which would then never be freed. A new node has `patience` seconds to get ready. After
+    that, a call waits only while the node is loading a state.
     """
 
     def __init__(
@@ -69,35 +69,39 @@ class AdapterNode(Generic[_View]):
             return running
 
     def view(self) -> _View:
-        """Return the view of this process's node. The first call waits for the cluster."""
+        """Return the view of this process's node. A new node can make this wait."""
         running = self._running.get(os.getpid()) or self.start()
-        if not running.has_waited:
-            self._wait(running.node, running.started_at)
-            running.has_waited = True
+        while not running.has_waited:
+            age = time.monotonic() - running.started_at
+            is_patient = age < self._patience or running.node.stats()["loading"]
+            if age >= MAX_WAIT or _is_ready(running.node, _STEP if is_patient else 0):
+                running.has_waited = True
+            elif not is_patient:
+                break
         return running.view
 
     async def view_async(self) -> _View:
         """Do the same as `view`, without blocking the event loop."""
+        return await self.run(self.view)
+
+    async def run(self, call: Callable[..., _Result], *arguments: Any, **named: Any) -> _Result:
+        """Call a function that uses `view`. While that can wait, the call runs in a thread."""
         running = self._running.get(os.getpid())
         if running and running.has_waited:
-            return running.view
-        return await asyncio.to_thread(self.view)
+            return call(*arguments, **named)
+        return await asyncio.to_thread(call, *arguments, **named)
 
     def close(self) -> None:
         """Close the node of this process. The next use starts another one."""
         _close(self._running)
 
-    def _wait(self, node: Node[bytes], started_at: float) -> None:
-        def allowed() -> float:
-            stats = node.stats()
-            has_source = stats["peers"] > 0 or stats["bytes_in"] > _MORE_THAN_REFUSALS
-            is_loading = stats["behind_members"] > 0 or (has_source and stats["rounds"] == 0)
-            return MAX_WAIT if is_loading else self._patience
 
-        while time.monotonic() - started_at < allowed():
-            with contextlib.suppress(TimedOutError):
-                node.wait_ready(_STEP)
-                return
+def _is_ready(node: Node[bytes], timeout: float) -> bool:
+    try:
+        node.wait_ready(timeout)
+    except TimedOutError:
+        return False
+    return True
 
 
 def _close(by_process: dict[int, _Running[Any]]) -> None:
