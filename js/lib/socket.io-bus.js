@@ -17,6 +17,9 @@ const PARTS = 'parts/'
 /** How long after the start a request can wait for the cluster, in milliseconds. */
 const PATIENCE_MS = 2000
 
+/** While the node is loading a state, a request waits up to this many times as long. */
+const MAX_WAITS = 10
+
 /**
  * One server in one namespace.
  * @typedef {object} Subscriber
@@ -52,7 +55,7 @@ class Bus {
       if (String(key).startsWith(PREFIX)) this.#node.delete(key)
     }
     const endSearch = () => (this.search = undefined)
-    this.search = this.#node.waitReady({ timeout: PATIENCE_MS }).then(endSearch, endSearch)
+    this.search = this.#waitReady(MAX_WAITS).then(endSearch, endSearch)
     // This must run before the listener that closes all nodes.
     process.prependListener('exit', this.#onExit)
     this.#dispatch()
@@ -114,6 +117,15 @@ class Bus {
     } catch (error) {
       if (Object(error).code !== 'ERR_PLASMID_LIMIT') throw error
       for (const part of split(bytes)) this.#node.broadcast(PREFIX + PARTS + recipient, part)
+    }
+  }
+
+  /** @param {number} waits The number of times that this can wait for `PATIENCE_MS`. */
+  async #waitReady(waits) {
+    try {
+      await this.#node.waitReady({ timeout: PATIENCE_MS })
+    } catch {
+      if (waits > 1 && this.#node.stats().loading) await this.#waitReady(waits - 1)
     }
   }
 

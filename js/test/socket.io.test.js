@@ -117,6 +117,19 @@ test('the first request of a server waits for its node', async (t) => {
   assert.equal((await REQUESTS.fetchSockets(serve(t, cluster))).length, 1)
 })
 
+for (const [loadsFor, waits] of [
+  [0, 1],
+  [3, 4],
+  [99, 10],
+]) {
+  test(`a request waits ${waits} times for a node that loads during ${loadsFor}`, async (t) => {
+    const { mock } = t.mock.method(Node.prototype, 'waitReady', () => Promise.reject(new Error()))
+    t.mock.method(Node.prototype, 'stats', () => ({ loading: +(mock.callCount() <= loadsFor) }))
+    await REQUESTS.fetchSockets(serve(t))
+    assert.equal(mock.callCount(), waits)
+  })
+}
+
 const ENDS = { exits: 'process.exit()', 'is killed': 'process.kill(process.pid, "SIGKILL")' }
 
 for (const [name, end] of Object.entries(ENDS)) {
