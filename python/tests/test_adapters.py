@@ -8,8 +8,10 @@ import subprocess
 import sys
 import threading
 import tomllib
+from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 from common import ROOT, TIMEOUT, wait_until
@@ -20,6 +22,7 @@ from limits.util import parse
 
 import plasmid
 from plasmid._adapters.extras import OLDEST
+from plasmid._adapters.node import AdapterNode
 from plasmid.limits import AsyncPlasmidStorage, PlasmidStorage
 
 PACKAGES = [(extra, *package) for extra in OLDEST for package in OLDEST[extra].items()]
@@ -127,6 +130,73 @@ def test_hits_beside_a_silent_seed_add_up(cluster: str) -> None:
         wait_until(lambda: [storage.get(limit.key_for()) for storage in both] == [2, 2])
     for storage in both:
         storage.close()
+
+
+CLEARS: dict[str, Callable[[Any], Any]] = {
+    "clear": lambda storage: storage.clear("key"),
+    "reset": lambda storage: storage.reset(),
+}
+if "sliding-window-counter" in STRATEGIES:
+    CLEARS["window"] = lambda storage: storage.clear_sliding_window("key", 60)
+
+
+@pytest.mark.parametrize("call", CLEARS)
+def test_a_clear_waits_for_a_ready_node_or_changes_nothing(
+    call: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    node, storage = Searching(monkeypatch, 0, 0), PlasmidStorage()
+    storage.incr("key", 60)
+    with pytest.raises(plasmid.TimedOutError):
+        CLEARS[call](storage)
+    assert (round(node.now), storage.get("key")) == (20, 1)
+
+
+@pytest.mark.parametrize("call", CLEARS)
+async def test_a_job_whose_seed_refuses_fails_to_clear(cluster: str, call: str) -> None:
+    job = AsyncPlasmidStorage(f"plasmid://{cluster}", seeds=[":1"])
+    with pytest.raises(plasmid.TimedOutError, match="refuses"):
+        await CLEARS[call](job)
+    job.close()
+
+
+@pytest.mark.parametrize("call", CLEARS)
+def test_a_job_without_seeds_or_a_worker_clears_alone(cluster: str, call: str) -> None:
+    job = PlasmidStorage(f"plasmid://{cluster}")
+    CLEARS[call](job)
+    job.close()
+    worker = PlasmidStorage(f"plasmid://{cluster}", seeds=[":1"])
+    worker.incr("key", 60)
+    CLEARS[call](worker)
+    worker.close()
+
+
+KILLED_JOB = """
+import os, signal, sys, plasmid.limits
+job = plasmid.limits.PlasmidStorage(sys.argv[1], shared_memory=False)
+job.clear("key")
+os.kill(os.getpid(), signal.SIGKILL)
+"""
+
+
+def test_the_members_have_the_clear_of_a_job_when_it_returns(cluster: str) -> None:
+    worker = PlasmidStorage(f"plasmid://{cluster}")
+    worker.incr("key", 3600)
+    command = [sys.executable, "-c", KILLED_JOB, f"plasmid://{cluster}"]
+    assert subprocess.run(command, timeout=TIMEOUT).returncode == -signal.SIGKILL
+    assert worker.get("key") == 0
+    worker.close()
+
+
+def test_a_job_that_loses_its_cluster_fails_to_confirm(cluster: str) -> None:
+    with plasmid.Node(cluster) as seed:
+        job = AdapterNode(cluster, {"seeds": [seed.address]}, lambda node: node, 0)
+        node = job.ready_view()
+        confirmation = job.confirmation()
+        confirmation.__enter__()
+    wait_until(lambda: node.stats()["failing_seeds"] == 1)
+    with pytest.raises(plasmid.TimedOutError, match="no other member"):
+        confirmation.__exit__(None, None, None)
+    job.close()
 
 
 RAISES = """

@@ -52,6 +52,23 @@ async def test_two_channel_layers_share_their_groups(layers: list[ChannelLayer])
         await one.receive(far)
 
 
+async def test_a_flush_empties_the_groups_of_another_layer(layers: list[ChannelLayer]) -> None:
+    one, other = layers
+    channel = await other.new_channel()
+    await other.group_add("room", channel)
+    await one.flush()
+    await one.group_send("room", {"type": "unseen"})
+    await one.send(channel, {"type": "direct"})
+    assert await other.receive(channel) == {"type": "direct"}
+
+
+async def test_a_flush_that_reaches_no_seed_fails(cluster: str) -> None:
+    layer = ChannelLayer(cluster, seeds=[":1"])
+    with pytest.raises(plasmid.TimedOutError, match="refuses"):
+        await layer.flush()
+    await layer.close()
+
+
 async def test_a_full_channel_warns(
     layers: list[ChannelLayer], caplog: pytest.LogCaptureFixture
 ) -> None:

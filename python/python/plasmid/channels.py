@@ -131,7 +131,12 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
         (await self._node.view_async()).publish(verb, group, channel.encode(), channel)
 
     async def flush(self) -> None:
-        (await self._node.view_async()).publish("flush", "", b"")
+        await asyncio.to_thread(self._flush)
+
+    def _flush(self) -> None:
+        worker = self._node.ready_view()
+        with self._node.confirmation():
+            worker.publish("flush", "", b"")
 
     async def close(self) -> None:
         """Close the node of this process. The next use starts another one."""

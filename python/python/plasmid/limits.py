@@ -8,9 +8,12 @@ from ._adapters import extras
 
 extras.require("limits")
 
+import asyncio
+import contextlib
 import math
 import time
 import urllib.parse
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from limits.aio.storage import base as async_base
@@ -92,10 +95,23 @@ class PlasmidStorage(Storage, _SlidingWindow):
         return True
 
     def reset(self) -> int:
-        return self._node.view().clear_all()
+        with self._clearing() as counts:
+            return counts.clear_all()
 
     def clear(self, key: str) -> None:
-        self._node.view().clear(key)
+        with self._clearing() as counts:
+            counts.clear(key)
+
+    @contextlib.contextmanager
+    def _clearing(self) -> Iterator[Counts]:
+        # A clear ends only the counts that the node knows.
+        counts = self._node.ready_view()
+        if counts.has_counted:
+            # This process serves requests, which must not wait for other machines.
+            yield counts
+        else:
+            with self._node.confirmation():
+                yield counts
 
     def acquire_sliding_window_entry(
         self, key: str, limit: int, expiry: int, amount: int = 1
@@ -116,12 +132,13 @@ class PlasmidStorage(Storage, _SlidingWindow):
         return count, left if count else 0.0, counts.get(current), left + expiry
 
     def clear_sliding_window(self, key: str, expiry: int) -> None:
-        for name in _windows(key, expiry)[:2]:
-            self._node.view().clear(name)
+        with self._clearing() as counts:
+            for name in _windows(key, expiry)[:2]:
+                counts.clear(name)
 
 
 class AsyncPlasmidStorage(async_base.Storage, _AsyncSlidingWindow):
-    """The same for `limits.aio`. No call asks a peer, so only a new node makes one wait."""
+    """The same for `limits.aio`. A call that can wait runs in a thread."""
 
     STORAGE_SCHEME = ["async+plasmid"]  # noqa: RUF012
 
@@ -159,10 +176,10 @@ class AsyncPlasmidStorage(async_base.Storage, _AsyncSlidingWindow):
         return await self._node.run(self._storage.check)
 
     async def reset(self) -> int:
-        return await self._node.run(self._storage.reset)
+        return await asyncio.to_thread(self._storage.reset)
 
     async def clear(self, key: str) -> None:
-        await self._node.run(self._storage.clear, key)
+        await asyncio.to_thread(self._storage.clear, key)
 
     async def acquire_sliding_window_entry(
         self, key: str, limit: int, expiry: int, amount: int = 1
@@ -174,7 +191,7 @@ class AsyncPlasmidStorage(async_base.Storage, _AsyncSlidingWindow):
         return await self._node.run(self._storage.get_sliding_window, key, expiry)
 
     async def clear_sliding_window(self, key: str, expiry: int) -> None:
-        await self._node.run(self._storage.clear_sliding_window, key, expiry)
+        await asyncio.to_thread(self._storage.clear_sliding_window, key, expiry)
 
 
 def _windows(key: str, expiry: int) -> tuple[str, str, float]:

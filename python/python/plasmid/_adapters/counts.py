@@ -33,8 +33,10 @@ class Counts:
         self._local: dict[bytes, tuple[int, float]] = {}
         self._lock = threading.Lock()
         self._warned_at = -math.inf
+        self.has_counted = False
 
     def add(self, key: str, amount: int, seconds: float) -> int:
+        self.has_counted = True
         name = _name(key)
         local, left = self._local_count(name)
         try:

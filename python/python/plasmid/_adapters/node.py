@@ -1,12 +1,13 @@
 """How every adapter starts and ends its node."""
 
 import asyncio
+import contextlib
 import dataclasses
 import os
 import threading
 import time
 import weakref
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Generic, TypeVar
 
 from .._native import Node
@@ -16,7 +17,7 @@ from . import uvicorn
 _View = TypeVar("_View")
 _Result = TypeVar("_Result")
 
-# No call waits for the cluster beyond this many seconds after the start of its node.
+# The seconds that a new node has to get ready, and that members have to confirm a change.
 MAX_WAIT = 20.0
 _STEP = 0.05
 
@@ -91,6 +92,22 @@ class AdapterNode(Generic[_View]):
             return call(*arguments, **named)
         return await asyncio.to_thread(call, *arguments, **named)
 
+    def ready_view(self) -> _View:
+        """Return the view once the node has the state of its cluster, or raise `TimedOutError`."""
+        running = self.start()
+        running.node.wait_ready(max(0, running.started_at + MAX_WAIT - time.monotonic()))
+        return running.view
+
+    @contextlib.contextmanager
+    def confirmation(self) -> Iterator[None]:
+        """Wait until all live members have the changes of the block, or raise `TimedOutError`."""
+        node = self.start().node
+        _check_contact(node)
+        yield
+        node.wait_seen(peers="all", timeout=MAX_WAIT)
+        # That wait also ends when the last member has failed.
+        _check_contact(node)
+
     def close(self) -> None:
         """Close the node of this process. The next use starts another one."""
         _close(self._running)
@@ -102,6 +119,14 @@ def _is_ready(node: Node[bytes], timeout: float) -> bool:
     except TimedOutError:
         return False
     return True
+
+
+def _check_contact(node: Node[bytes]) -> None:
+    """Raise if the node is alone, although its seeds say that it should not be."""
+    stats = node.stats()
+    if stats["members_alive"] == 1 and stats["failing_seeds"] > 0:
+        problems = "; ".join(node.report()["problems"])
+        raise TimedOutError(f"no other member can confirm the change: {problems}")
 
 
 def _close(by_process: dict[int, _Running[Any]]) -> None:
