@@ -160,7 +160,8 @@ impl FakeDisk {
             return Ok(self.volume());
         }
         self.calls.fetch_add(1, Ordering::Relaxed);
-        if let Ok(mut hook) = self.hook.try_lock()
+        if !std::thread::panicking()
+            && let Ok(mut hook) = self.hook.try_lock()
             && let Some(hook) = &mut *hook
         {
             hook();

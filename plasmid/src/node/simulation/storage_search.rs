@@ -55,6 +55,7 @@ impl Worker {
             host.node_parts().data_dir.get_or_init(|| dir);
             host
         };
+        host.keep_warnings();
         Ok(Worker { disk, host, saved: Writes::new() })
     }
 
@@ -139,7 +140,7 @@ impl Search {
         self.state.lock().expect("no step has panicked")
     }
 
-    fn below(&self, end: usize) -> usize {
+    pub(super) fn below(&self, end: usize) -> usize {
         self.state().rng.usize(..end)
     }
 
@@ -178,29 +179,36 @@ impl Search {
             16..28 => self.with_worker(Search::sync),
             28..31 => self.with_worker(Search::close),
             31..33 => self.kill(),
-            33 => {
-                self.disk.cut_power();
-                let model = &mut self.state().model;
-                model.saved.clone_from(&model.synced);
-            }
-            34..36 => {
-                let mut state = self.state();
-                let backup = (self.disk.backup(), state.model.saved.clone());
-                state.backups.push(backup);
-            }
-            36 => {
-                self.state().has_fault = true;
-                match self.below(3) {
-                    0 => self.disk.fail_in(Some(self.below(50) as u32)),
-                    1 => self.disk.set_free_bytes(Some(0)),
-                    _ => self.disk.set_free_bytes(Some(self.below(200_000) as u64)),
-                }
-            }
+            33 => self.cut_power(),
+            34 => self.disk.sync_all(),
+            35 => self.back_up(),
+            36 => self.break_disk(),
             _ => self.mend_disk(),
         }
     }
 
-    fn mend_disk(&self) {
+    pub(super) fn cut_power(&self) {
+        self.disk.cut_power();
+        let model = &mut self.state().model;
+        model.saved.clone_from(&model.synced);
+    }
+
+    pub(super) fn back_up(&self) {
+        let mut state = self.state();
+        let backup = (self.disk.backup(), state.model.saved.clone());
+        state.backups.push(backup);
+    }
+
+    pub(super) fn break_disk(&self) {
+        self.state().has_fault = true;
+        match self.below(4) {
+            0 => self.disk.set_free_bytes(Some(0)),
+            1 => self.disk.set_free_bytes(Some(self.below(200_000) as u64)),
+            _ => self.disk.fail_in(Some(self.below(20) as u32)),
+        }
+    }
+
+    pub(super) fn mend_disk(&self) {
         self.disk.fail_in(None);
         self.disk.set_free_bytes(None);
     }
@@ -374,14 +382,14 @@ impl Search {
     }
 
     /// Puts a backup back in one of the ways of the usual tools, after all processes have ended.
-    fn restore(&self) {
+    pub(super) fn restore(&self) {
         let count = self.state().backups.len();
         if count == 0 {
             return;
         }
         self.end_all(self.below(2) == 0);
         self.end_all(false);
-        let at = count - 1 - self.below(count.min(3));
+        let at = count - 1 - self.below(count.min(2)) * self.below(2);
         let (backup, writes) = self.state().backups[at].clone();
         let [keeps_times, is_in_place, skips_unchanged, only_data] =
             [(); 4].map(|()| self.below(2) == 0);

@@ -1,7 +1,6 @@
 //! Checks the promises of `docs/reference/storage.md` on the fake disk, with every platform's manners.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid_core::persist;
@@ -18,6 +17,7 @@ fn search(storage: Storage) {
         check_at_rest(&search);
         if storage != Storage::ForgetfulDirectory {
             check_restart(&search);
+            (0..8).for_each(|_| lose_adds(&search));
         }
     });
 }
@@ -77,16 +77,13 @@ fn check_restart(search: &Search) {
     let mut slots = BTreeSet::new();
     search.end_all(true);
     for _ in 0..5 {
-        let (closes, changes_owner, ttl): (bool, bool, Duration) = {
-            let rng = &mut search.state().rng;
-            (rng.bool(), rng.bool(), if rng.bool() { DAY } else { SECOND })
-        };
+        let [closes, changes_owner, is_brief] = [(); 3].map(|()| search.below(2) == 0);
         search.start();
         search.with_worker(|search, worker| {
             // A process takes its first slot when it holds totals.
             search.add(worker, DAY);
             search.sync(worker);
-            slots.insert(search.add(worker, ttl));
+            slots.insert(search.add(worker, if is_brief { SECOND } else { DAY }));
         });
         search.end_all(closes || !manners.is_linux());
         if changes_owner && manners != Manners::LinuxOnZfs {
@@ -94,6 +91,39 @@ fn check_restart(search: &Search) {
         }
     }
     assert_eq!(slots.len(), 1, "{manners:?}");
+}
+
+/// Leaves the disk without some adds of a slot. Random steps seldom get that far. The start and the
+/// add of the next process check the result.
+fn lose_adds(search: &Search) {
+    let add = || search.with_worker(|search, worker| _ = search.add(worker, DAY));
+    search.start();
+    add();
+    search.disk.sync_all();
+    search.back_up();
+    if search.below(3) == 0 {
+        search.end_all(search.below(2) == 0);
+        search.start();
+    }
+    if search.below(2) == 0 {
+        search.break_disk();
+    }
+    add();
+    if search.below(2) == 0 {
+        search.with_worker(Search::sync);
+    }
+    search.mend_disk();
+    if search.below(2) == 0 {
+        search.with_worker(Search::sync);
+    }
+    match search.below(4) {
+        0 => search.end_all(false),
+        1 => search.cut_power(),
+        _ => search.restore(),
+    }
+    search.start();
+    add();
+    search.end_all(true);
 }
 
 #[test]
