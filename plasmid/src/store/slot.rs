@@ -123,7 +123,14 @@ impl Note {
     pub(super) fn write(&self, fs: &dyn FileSystem, file: &dyn OpenFile) -> io::Result<()> {
         let (now_ms, [a, b, c]) = (fs.now().as_millis() as u64, self.last_write);
         let words = [self.slot, now_ms, self.origin << 1 | u64::from(self.is_closed), a, b, c];
-        file.write_at(0, words.map(u64::to_le_bytes).as_flattened())
+        let written = file.write_at(0, words.map(u64::to_le_bytes).as_flattened());
+        // The former note names an earlier write, which a backup can have too.
+        written.inspect_err(|_| Note::erase(file))
+    }
+
+    /// Keeps later processes from continuing the slot, until the next note.
+    pub(super) fn erase(file: &dyn OpenFile) {
+        let _ = file.set_len(0);
     }
 }
 

@@ -105,18 +105,21 @@ fn lose_adds(search: &Search) {
         search.end_all(search.below(2) == 0);
         search.start();
     }
-    if search.below(2) == 0 {
+    // The disk fails during an add, during a sync, or not at all.
+    let fault = search.below(3);
+    if fault == 0 {
         search.break_disk();
     }
     add();
-    if search.below(2) == 0 {
+    if fault == 1 {
+        search.break_disk();
         search.with_worker(Search::sync);
     }
     search.mend_disk();
-    if search.below(2) == 0 {
+    if fault == 1 || search.below(3) == 0 {
         search.with_worker(Search::sync);
     }
-    match search.below(4) {
+    match search.below(3) {
         0 => search.end_all(false),
         1 => search.cut_power(),
         _ => search.restore(),

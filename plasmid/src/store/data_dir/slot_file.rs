@@ -104,14 +104,11 @@ impl SlotFile {
         if let Some((key, version)) = last_write {
             self.note.last_write = [key, version, 0];
         }
-        if self.note.write(&*place.fs, &*self.file).is_err() {
-            self.erase();
-        }
+        let _ = self.note.write(&*place.fs, &*self.file);
     }
 
-    /// Keeps later processes from continuing this slot, until the next note.
     pub(super) fn erase(&self) {
-        let _ = self.file.set_len(0);
+        Note::erase(&*self.file);
     }
 
     /// Whether another process has deleted the file.
