@@ -387,8 +387,10 @@ impl Search {
         if count == 0 {
             return;
         }
-        self.end_all(self.below(2) == 0);
-        self.end_all(false);
+        // A process can start within the end of another one.
+        while self.running() > 0 {
+            self.end_all(self.below(2) == 0);
+        }
         let at = count - 1 - self.below(count.min(2)) * self.below(2);
         let (backup, writes) = self.state().backups[at].clone();
         let [keeps_times, is_in_place, skips_unchanged, only_data] =

@@ -68,13 +68,23 @@ impl OwnFile {
             is_synced: true,
         };
         if place.list_with(&[KEYS])?.is_empty() {
-            // The directory can be new, and so can those above it. Not each may be readable.
-            for above in place.path.ancestors().skip(1) {
-                let _ = new.file.sync_name(above);
-            }
+            new.sync_names_above().map_err(failed)?;
         }
         new.fill(&view).map_err(failed)?;
         Ok(new)
+    }
+
+    /// Makes the directory durable, which can be new. So can those above it.
+    fn sync_names_above(&self) -> io::Result<()> {
+        use io::ErrorKind::{PermissionDenied, ReadOnlyFilesystem};
+        for directory in self.place.path.ancestors().skip(1) {
+            match self.file.sync_name(directory) {
+                // No process of this service has created anything there.
+                Err(error) if matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem) => {}
+                result => result?,
+            }
+        }
+        Ok(())
     }
 
     fn fill(&mut self, view: &View) -> io::Result<()> {
