@@ -68,7 +68,7 @@ mod node_parts;
 mod options;
 mod process;
 mod secrets;
-#[cfg(test)]
+#[cfg(all(test, feature = "node"))]
 mod skip;
 mod store;
 mod sys;
