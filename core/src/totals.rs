@@ -10,10 +10,10 @@ mod legacy;
 mod pace;
 mod packs;
 mod record;
+mod records;
 mod share;
 mod shelf;
 mod store;
-mod strays;
 mod text;
 mod total;
 
@@ -34,9 +34,9 @@ use crate::state::events::Event;
 use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
 use crate::totals::pace::Pace;
+use crate::totals::packs::PLACE_BITS;
 use crate::totals::record::{Clear, Fact, GRACE_MS, Name, Reach, Record};
 use crate::totals::share::{Base, Share, Window, Writer};
-use crate::totals::shelf::PLACE_BITS;
 use crate::totals::store::Store;
 use crate::totals::text::SUFFIX_LEN;
 use crate::totals::total::{Sum, Total};
@@ -133,7 +133,7 @@ impl Totals {
 
     fn read_map(&mut self, copy: &Replica, from: u64) {
         for (_, name, fact) in legacy::read_map(copy.log.after(from)) {
-            self.store.index.merge(name, fact, None);
+            self.store.index.merge(name, fact, false);
         }
     }
 
@@ -145,16 +145,15 @@ impl Totals {
             return;
         }
         self.store.drop_gone(state);
-        self.store.index.strays();
         if visitors::has_prefix(state.id()) {
             return;
         }
         // These writes fail if the host is full or cannot write. The next upkeep tries again.
         if self.pace.take_repair(state) {
-            let strays = self.store.index.strays().overdue();
+            let strays = self.store.index.records.overdue_strays();
             if self.store.adopt(data, self.shelf(data), strays).is_ok() {
-                self.store.index.strays().on_packed();
-                if self.store.index.strays().all().is_empty() {
+                self.store.index.records.on_repaired();
+                if self.store.index.records.strays().is_empty() {
                     self.old_keys.delete_due(data);
                 }
             }
@@ -164,7 +163,7 @@ impl Totals {
 
     /// Writes the records that are in no pack, without waiting for the upkeep.
     pub(crate) fn pack_strays(&mut self, data: &mut Data) {
-        let strays = self.store.index.strays().all();
+        let strays = self.store.index.records.strays();
         if !strays.is_empty() && !data.state.is_untimed() {
             let _ = self.store.adopt(data, self.shelf(data), strays);
         }
@@ -237,7 +236,7 @@ impl Totals {
         let share = share.and_then(|share| share.plus(amount)).ok_or(Error::Overflow)?;
         let value = narrow(sum.value + i128::from(amount))?;
         let is_replaced = |it: &Share| it.turn == share.turn || it.turn < share.base.until;
-        let replaces = line.iter().rfind(|it| it.share().is_some_and(is_replaced)).map(Arc::as_ptr);
+        let replaces = line.iter().rfind(|it| it.share().is_some_and(is_replaced)).map(|it| it.id);
         let name = Name { whole: &whole, prefix_len: prefix.len() };
         self.store.put(data, self.shelf(data), (name, Fact::Share(share)), replaces).map(|()| value)
     }
@@ -283,7 +282,7 @@ impl Totals {
             ended = ended.max(Some(record));
             old.extend(legacy::cleared(record));
         }
-        let Some(ended) = ended.map(Arc::as_ptr) else { return Ok(()) };
+        let Some(ended) = ended.map(|it| it.id) else { return Ok(()) };
         Limit::Version.check(clear.before, 0, MAX_VERSION)?;
         let known = self.store.index.clears().get(&whole, reach).unwrap_or(clear);
         clear.keep_ms = clear.keep_ms.max(known.keep_ms).min(MAX_VERSION);

@@ -5,7 +5,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::flat::FlatSet;
-use crate::totals::record::{Clear, Fact, Name, Reach, Record, weight};
+use crate::totals::record::{Clear, Fact, Name, Reach, Record, RecordId, weight};
+use crate::totals::records::Records;
 
 #[derive(Debug, Default)]
 pub(super) struct Clears {
@@ -32,17 +33,13 @@ impl Clears {
         if reach == Reach::Name { &self.names } else { &self.prefixes }.get(name)?.clear()
     }
 
-    pub(super) fn owns(&self, record: &Arc<Record>, its_reach: Reach) -> bool {
-        let all = if its_reach == Reach::Name { &self.names } else { &self.prefixes };
-        all.get(&record.whole).is_some_and(|it| Arc::ptr_eq(it, record))
-    }
-
     /// Joins a clear with the known one of its name, and returns the result.
     pub(super) fn join(
         &mut self,
         name: Name<'_>,
         new: Clear,
-        replaced: &mut Vec<Arc<Record>>,
+        records: &mut Records,
+        replaced: &mut Vec<RecordId>,
     ) -> &Arc<Record> {
         let old = self.get(name.whole, new.reach);
         let Clear { before, keep_ms, .. } = old.unwrap_or(new);
@@ -52,9 +49,8 @@ impl Clears {
         self.lens.extend((new.reach == Reach::Prefix).then_some(name.whole.len()));
         let all = if new.reach == Reach::Name { &mut self.names } else { &mut self.prefixes };
         if old != Some(new) {
-            let (whole, prefix_len) = (Arc::<[u8]>::from(name.whole), name.prefix_len);
-            let record = Record { whole: whole.clone(), prefix_len, fact: Fact::Clear(new) };
-            replaced.extend(all.insert(whole, record.into()));
+            let record = records.create(name.whole.into(), name.prefix_len, Fact::Clear(new));
+            replaced.extend(all.insert(record.whole.clone(), record).map(|old| old.id));
         }
         &all[name.whole]
     }
@@ -64,11 +60,18 @@ impl Clears {
         self.names.values().filter(|it| it.whole.starts_with(prefix))
     }
 
-    pub(super) fn drop_where(&mut self, mut is_gone: impl FnMut(&[u8], Clear) -> bool) {
+    pub(super) fn drop_where(
+        &mut self,
+        records: &mut Records,
+        mut is_gone: impl FnMut(&[u8], Clear) -> bool,
+    ) {
         for all in [&mut self.names, &mut self.prefixes] {
             all.retain(|name, record| {
                 let is_gone = record.clear().is_none_or(|clear| is_gone(name, clear));
-                self.weight -= if is_gone { weight(name) } else { 0 };
+                if is_gone {
+                    self.weight -= weight(name);
+                    records.remove(record.id);
+                }
                 !is_gone
             });
         }

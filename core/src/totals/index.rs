@@ -2,7 +2,7 @@
 //!
 //! The index grows by joins. So a record can arrive twice or late, and its pack can disappear.
 
-use alloc::sync::{Arc, Weak};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::hash::BuildHasher as _;
 use core::slice;
@@ -11,9 +11,9 @@ use hashbrown::HashTable;
 
 use crate::maps::log::index::KeyHasher;
 use crate::totals::clears::Clears;
-use crate::totals::record::{Clear, Fact, Name, Reach, Record, weight};
+use crate::totals::record::{Clear, Fact, Name, Reach, RecordId, weight};
+use crate::totals::records::Records;
 use crate::totals::share::Share;
-use crate::totals::strays::Strays;
 use crate::totals::total::{Tally, Total};
 
 /// A review looks this often at the records that have expired only by a doubtful clock.
@@ -24,7 +24,7 @@ pub(super) struct Index {
     totals: HashTable<Total>,
     hasher: KeyHasher,
     clears: Clears,
-    strays: Strays,
+    pub(super) records: Records,
     /// The weight of all shares.
     weight: usize,
     /// The number of totals that had ended at the last review, and are still kept.
@@ -34,17 +34,17 @@ pub(super) struct Index {
     due_ms: u64,
     /// Spare memory for a merge.
     line: Vec<Share>,
-    replaced: Vec<Arc<Record>>,
+    replaced: Vec<RecordId>,
 }
 
 impl Index {
     pub(super) fn new(hasher: KeyHasher) -> Self {
-        let (totals, clears, strays, line, replaced) = Default::default();
+        let (totals, clears, records, line, replaced) = Default::default();
         Index {
             totals,
             hasher,
             clears,
-            strays,
+            records,
             weight: 0,
             ended: 0,
             ended_weight: 0,
@@ -72,47 +72,35 @@ impl Index {
         self.totals.find(self.hasher.hash_one(name), |total| total.name() == name)
     }
 
-    /// Records that a pack with this record is gone.
-    pub(super) fn on_unpacked(&mut self, record: Arc<Record>) {
-        self.strays.note(record);
-    }
-
-    /// Brings the list of strays up to date, and returns it.
-    pub(super) fn strays(&mut self) -> &mut Strays {
-        let mut strays = core::mem::take(&mut self.strays);
-        strays.prune(|record| match record.fact {
-            Fact::Share(share) => self.get(&record.whole).is_some_and(|it| it.owns(record, &share)),
-            Fact::Clear(clear) => self.clears.owns(record, clear.reach),
-        });
-        self.strays = strays;
-        &mut self.strays
-    }
-
     /// The totals that start with a prefix.
     pub(super) fn below(&self, prefix: &[u8]) -> impl Iterator<Item = &Total> {
         self.totals.iter().filter(|total| total.name().starts_with(prefix))
     }
 
-    /// Takes in a fact. If the index then has just this version, its record is added to `pack`.
+    /// Takes in a fact. If the index then has just this version, returns the id of its record.
+    /// `is_packed` is whether the host can rely on the pack that the fact comes from.
     pub(super) fn merge(
         &mut self,
         name: Name<'_>,
         fact: Fact,
-        pack: Option<&mut Vec<Weak<Record>>>,
-    ) {
-        if self.strays.is_full() {
-            self.strays();
-        }
-        let records = match (self.clear_of(name, fact), fact) {
+        is_packed: bool,
+    ) -> Option<RecordId> {
+        let joined = match (self.clear_of(name, fact), fact) {
             (Some((whole, prefix_len, clear)), _) => slice::from_ref(self.clears.join(
                 Name { whole: &whole, prefix_len },
                 clear,
+                &mut self.records,
                 &mut self.replaced,
             )),
             (None, Fact::Clear(clear)) => {
                 let clear = self.apply(name.whole, clear);
                 self.due_ms = self.due_ms.min(clear.keep_ms);
-                slice::from_ref(self.clears.join(name, clear, &mut self.replaced))
+                slice::from_ref(self.clears.join(
+                    name,
+                    clear,
+                    &mut self.records,
+                    &mut self.replaced,
+                ))
             }
             (None, Fact::Share(share)) => {
                 let hash = |name: &[u8]| self.hasher.hash_one(name);
@@ -120,7 +108,13 @@ impl Index {
                 let entry = self.totals.entry(hash(name.whole), is_it, |it| hash(it.name()));
                 let total = entry.or_insert_with(|| Total::new(name.whole)).into_mut();
                 let (shares, windows) = (total.shares().len(), total.tallies().len());
-                let line = total.merge(name.prefix_len, share, &mut self.line, &mut self.replaced);
+                let line = total.merge(
+                    name.prefix_len,
+                    share,
+                    &mut self.records,
+                    &mut self.line,
+                    &mut self.replaced,
+                );
                 self.weight += weight(name.whole) * total.shares().len();
                 self.weight -= weight(name.whole) * shares;
                 let may_race = total.tallies().len() > windows.max(1);
@@ -128,14 +122,22 @@ impl Index {
                 &total.shares()[line]
             }
         };
-        if let Some(pack) = pack {
-            pack.extend(records.iter().find(|it| it.fact == fact).map(Arc::downgrade));
+        let id = joined.iter().find(|it| it.fact == fact).map(|it| it.id);
+        if is_packed && let Some(id) = id {
+            self.records.on_packed(id);
         }
-        let mut replaced = self.replaced.drain(..);
-        for record in records.iter().filter(|record| Arc::weak_count(record) == 0) {
-            self.strays.note(record.clone());
-            self.strays.keep_replaced(&mut replaced);
+        let mut has_stray = false;
+        for record in joined {
+            has_stray |= self.records.list_if_stray(record.id);
         }
+        for old in self.replaced.drain(..) {
+            if has_stray {
+                self.records.remove_after_repair(old);
+            } else {
+                self.records.remove(old);
+            }
+        }
+        id
     }
 
     /// Returns the name of another clear that makes a fact needless, and a version of that clear
@@ -160,12 +162,12 @@ impl Index {
         let mut is_emptied = |total: &mut Total| {
             let is_gone =
                 |it: &Tally| (it.window.stamp < before).then(|| outlast(it.keep_ms)).is_some();
-            self.weight -= total.drop_windows(is_gone) * weight(total.name());
+            self.weight -= total.drop_windows(&mut self.records, is_gone) * weight(total.name());
             total.shares().is_empty()
         };
         if reach == Reach::Prefix {
             self.totals.retain(|total| !(total.name().starts_with(name) && is_emptied(total)));
-            self.clears.drop_where(|whole, it| {
+            self.clears.drop_where(&mut self.records, |whole, it| {
                 let is_gone = it.reach == Reach::Name && it.before <= before;
                 (is_gone && whole.starts_with(name)).then(|| outlast(it.keep_ms)).is_some()
             });
@@ -196,8 +198,9 @@ impl Index {
         };
         (self.ended, self.ended_weight) = (0, 0);
         self.totals.retain(|total| {
-            let dropped = total
-                .drop_windows(|it| is_gone(it.window.start_ms, it.window.end_ms, it.expiry_ms()));
+            let dropped = total.drop_windows(&mut self.records, |it| {
+                is_gone(it.window.start_ms, it.window.end_ms, it.expiry_ms())
+            });
             self.weight -= dropped * weight(total.name());
             if total.tallies().len() > 1 {
                 prolonged.extend(total.prolonged(now_ms));
@@ -209,12 +212,16 @@ impl Index {
             }
             last.is_some()
         });
-        self.clears
-            .drop_where(|_, it| is_gone(it.before.min(it.keep_ms), 0, Fact::Clear(it).expiry_ms()));
+        self.clears.drop_where(&mut self.records, |_, it| {
+            is_gone(it.before.min(it.keep_ms), 0, Fact::Clear(it).expiry_ms())
+        });
         if self.totals.len() <= self.totals.capacity() / 4 {
             self.totals.shrink_to(2 * self.totals.len(), |it| self.hasher.hash_one(it.name()));
         }
+        self.records.shrink();
         self.due_ms = due_ms;
-        prolonged.iter().for_each(|it| self.merge(it.name(), it.fact, None));
+        for (record, share) in prolonged {
+            self.merge(record.name(), Fact::Share(share), false);
+        }
     }
 }

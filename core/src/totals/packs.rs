@@ -2,7 +2,7 @@
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
-use alloc::sync::{Arc, Weak};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::hash::BuildHasher as _;
 
@@ -10,8 +10,12 @@ use crate::shared::key::Withheld;
 use crate::state::view::View;
 use crate::totals::index::Index;
 use crate::totals::pace::IDLE_MS;
-use crate::totals::record::{Fact, Name, Record};
+use crate::totals::record::{Fact, Name, Record, RecordId};
+use crate::totals::records::Records;
 use crate::totals::{legacy, text};
+
+/// The number of a pack has its slot above these bits.
+pub(super) const PLACE_BITS: u32 = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct Pack {
@@ -22,7 +26,7 @@ pub(super) struct Pack {
     pub(super) len: usize,
     pub(super) count: usize,
     /// The records for which the host relies on this pack. Some can be outdated.
-    records: Vec<Weak<Record>>,
+    ids: Vec<RecordId>,
     /// The expiry times of its first and of its last record.
     pub(super) expiries_ms: (u64, u64),
     /// The host's elapsed time when the value has arrived.
@@ -33,50 +37,56 @@ pub(super) struct Pack {
 impl Pack {
     /// An estimate of the bytes that are still needed. It is too high until the pack is pruned.
     pub(super) const fn needed_len(&self) -> usize {
-        self.len / self.count * self.records.len()
+        self.len / self.count * self.ids.len()
     }
 
     pub(super) const fn needed_count(&self) -> usize {
-        self.records.len()
+        self.ids.len()
     }
 
     /// The number of needed records that no other pack has.
-    pub(super) fn sole_count(&self) -> usize {
-        self.records.iter().filter(|record| record.weak_count() == 1).count()
+    pub(super) fn sole_count(&self, records: &Records) -> usize {
+        self.ids.iter().filter(|id| records.pack_count(**id) == Some(1)).count()
     }
 
-    pub(super) fn prune(&mut self) {
-        self.records.retain(|record| record.strong_count() > 0);
+    pub(super) fn prune(&mut self, records: &Records) {
+        self.ids.retain(|id| records.get(*id).is_some());
     }
 
     /// Whether the pack has no record that is still needed.
-    pub(super) fn is_free(&mut self) -> bool {
-        while self.records.pop_if(|record| record.strong_count() == 0).is_some() {}
-        self.records.is_empty()
+    pub(super) fn is_free(&mut self, records: &Records) -> bool {
+        while self.ids.pop_if(|id| records.get(*id).is_none()).is_some() {}
+        self.ids.is_empty()
     }
 
-    pub(super) fn has(&self, record: *const Record) -> bool {
-        self.records.iter().any(|it| it.as_ptr() == record)
+    pub(super) fn has(&self, id: RecordId) -> bool {
+        self.ids.contains(&id)
     }
 
     /// Stops relying on this pack for the records that another one has too.
-    pub(super) fn drop_duplicates(&mut self) {
-        self.records.retain(|record| record.weak_count() == 1);
+    pub(super) fn drop_duplicates(&mut self, records: &mut Records) {
+        self.ids.retain(|id| {
+            let is_sole = records.pack_count(*id) == Some(1);
+            if !is_sole {
+                records.on_unpacked(*id);
+            }
+            is_sole
+        });
     }
 
-    pub(super) fn records(&self) -> impl Iterator<Item = Arc<Record>> {
-        self.records.iter().filter_map(Weak::upgrade)
+    /// The records of this pack that are still needed.
+    pub(super) fn needed(&self, records: &Records) -> impl Iterator<Item = Arc<Record>> {
+        self.ids.iter().filter_map(|id| records.get(*id)).cloned()
     }
 
-    /// Tells the index that this pack is gone.
-    fn release(self, index: &mut Index) {
-        let records = self.records.into_iter().filter_map(|record| record.upgrade());
-        records.for_each(|record| index.on_unpacked(record));
+    /// Stops relying on this pack, because it is gone.
+    fn release(&self, records: &mut Records) {
+        self.ids.iter().for_each(|id| records.on_unpacked(*id));
     }
 }
 
 /// The packs of one prefix, by the numbers at the ends of their keys.
-pub(super) type Numbered = BTreeMap<u64, Pack>;
+type Numbered = BTreeMap<u64, Pack>;
 
 #[derive(Debug, Default)]
 pub(super) struct Packs {
@@ -84,8 +94,20 @@ pub(super) struct Packs {
 }
 
 impl Packs {
-    pub(super) fn of(&mut self, prefix: &[u8]) -> Option<&mut Numbered> {
-        self.prefixes.get_mut(prefix)
+    pub(super) fn get(&mut self, prefix: &[u8], number: u64) -> Option<&mut Pack> {
+        self.prefixes.get_mut(prefix)?.get_mut(&number)
+    }
+
+    /// The packs of one prefix and slot, with their numbers.
+    pub(super) fn of_slot(
+        &mut self,
+        prefix: &[u8],
+        slot: u64,
+    ) -> impl Iterator<Item = (u64, &mut Pack)> {
+        let first = slot << PLACE_BITS;
+        let numbers = first..=first + ((1 << PLACE_BITS) - 1);
+        let packs = self.prefixes.get_mut(prefix).map(|packs| packs.range_mut(numbers));
+        packs.unwrap_or_default().map(|(number, pack)| (*number, pack))
     }
 
     /// Each pack, with its prefix and its number.
@@ -124,7 +146,7 @@ impl Packs {
             let ((first_ms, last_ms), expiry_ms) = (pack.expiries_ms, fact.expiry_ms());
             pack.expiries_ms = (first_ms.min(expiry_ms), last_ms.max(expiry_ms));
             pack.count += 1;
-            index.merge(name, fact, version.map(|_| &mut pack.records));
+            pack.ids.extend(index.merge(name, fact, version.is_some()));
         };
         text::read(prefix, value, &mut take);
         legacy::read_pack(value, &mut take);
@@ -134,7 +156,7 @@ impl Packs {
             Some(packs) => packs.insert(number, pack),
             None => self.prefixes.entry(prefix.into()).or_default().insert(number, pack),
         };
-        old.into_iter().for_each(|old| old.release(index));
+        old.into_iter().for_each(|old| old.release(&mut index.records));
         true
     }
 
@@ -146,7 +168,7 @@ impl Packs {
             let is_gone = |number: &u64, pack: &mut Pack| match view
                 .shared_key(&text::key(prefix, *number))
             {
-                _ if pack.expiries_ms.1 <= now_ms => pack.is_free(),
+                _ if pack.expiries_ms.1 <= now_ms => pack.is_free(&index.records),
                 Some(held) => held.withheld == Some(Withheld::Displaced),
                 // A write shows only when a state file has it.
                 None => pack.since_ms + IDLE_MS <= view.elapsed_ms,
@@ -154,7 +176,9 @@ impl Packs {
             let gone = Vec::from_iter(
                 packs.iter_mut().filter_map(|(at, it)| is_gone(at, it).then_some(*at)),
             );
-            gone.iter().filter_map(|at| packs.remove(at)).for_each(|pack| pack.release(index));
+            gone.iter()
+                .filter_map(|at| packs.remove(at))
+                .for_each(|pack| pack.release(&mut index.records));
             !packs.is_empty()
         });
     }
@@ -168,6 +192,8 @@ impl Packs {
                 self.read(index, view, (held.key, value), Some(held.gossiped_version()));
             }
         }
-        old.into_values().flat_map(Numbered::into_values).for_each(|pack| pack.release(index));
+        old.into_values()
+            .flat_map(Numbered::into_values)
+            .for_each(|pack| pack.release(&mut index.records));
     }
 }

@@ -1,8 +1,8 @@
 //! What a host can know about totals: shares and clears.
 //!
-//! The [index](super::index) owns each record, and each [pack](super::packs) that has the record
-//! points to it weakly. So a pack can see that a record is outdated, and the index can see that a
-//! record is in no pack.
+//! A record never changes. A newer version of it is another record, with another id. Each
+//! [pack](super::packs) lists the ids of its records, and [`records`](super::records) tells which
+//! of them the host still needs.
 
 use alloc::sync::Arc;
 
@@ -56,11 +56,15 @@ impl Fact {
     }
 }
 
+/// Names a record within one process, which never uses the number again.
+pub(super) type RecordId = u64;
+
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Record {
     pub(super) whole: Arc<[u8]>,
     pub(super) prefix_len: usize,
     pub(super) fact: Fact,
+    pub(super) id: RecordId,
 }
 
 impl Record {

@@ -13,12 +13,9 @@ use crate::error::Error;
 use crate::shared::Precedence;
 use crate::sort;
 use crate::totals::index::Index;
-use crate::totals::packs::{Pack, Packs};
-use crate::totals::record::{Fact, Record};
+use crate::totals::packs::{PLACE_BITS, Pack, Packs};
+use crate::totals::record::{Fact, Record, RecordId};
 use crate::totals::text;
-
-/// The number of a pack has its slot above these bits.
-pub(super) const PLACE_BITS: u32 = 16;
 
 const MAX_PACK_BYTES: u64 = 64 << 10;
 
@@ -73,7 +70,7 @@ impl Shelf<'_> {
         &mut self,
         whole: &[u8],
         fact: &Fact,
-        replaces: Option<*const Record>,
+        replaces: Option<RecordId>,
     ) -> Result<(), Error> {
         let same = replaces.and_then(|old| {
             self.packs().find(|(_, it)| it.needed_count() == 1 && it.has(old)).map(|it| it.0)
@@ -106,10 +103,7 @@ impl Shelf<'_> {
     }
 
     fn packs(&mut self) -> impl Iterator<Item = (u64, &mut Pack)> {
-        let first = self.slot << PLACE_BITS;
-        let numbers = first..=first + ((1 << PLACE_BITS) - 1);
-        let packs = self.packs.of(self.prefix).map(|packs| packs.range_mut(numbers));
-        packs.unwrap_or_default().map(|(number, pack)| (*number, pack))
+        self.packs.of_slot(self.prefix, self.slot)
     }
 
     fn half(&self) -> usize {
@@ -121,11 +115,11 @@ impl Shelf<'_> {
     fn survey(&mut self) -> (u64, usize) {
         let (half, mut unused, mut small) = (self.half(), self.slot << PLACE_BITS, 0);
         let mut oldest_free = None;
-        for (number, pack) in self.packs() {
+        for (number, pack) in self.packs.of_slot(self.prefix, self.slot) {
             unused += u64::from(number == unused);
             if pack.needed_len() >= half {
                 continue;
-            } else if !pack.is_free() {
+            } else if !pack.is_free(&self.index.records) {
                 small += 1;
             } else if oldest_free.is_none_or(|(version, _)| pack.version < version) {
                 oldest_free = Some((pack.version, number));
@@ -139,9 +133,10 @@ impl Shelf<'_> {
         let ((mut next, mut small), half) = (self.survey(), self.half());
         if small > MAX_SMALL_PACKS {
             // A new process does not know which packs its predecessor has merged.
-            let mut packs = Vec::from_iter(self.packs().filter(|(_, it)| it.needed_len() < half));
+            let packs = self.packs.of_slot(self.prefix, self.slot);
+            let mut packs = Vec::from_iter(packs.filter(|(_, it)| it.needed_len() < half));
             sort::by_key(&mut packs, |(number, it)| (it.count, *number));
-            packs.into_iter().for_each(|(_, pack)| pack.drop_duplicates());
+            packs.into_iter().for_each(|(_, pack)| pack.drop_duplicates(&mut self.index.records));
             (next, small) = self.survey();
         }
         if small < MAX_SMALL_PACKS {
@@ -153,14 +148,20 @@ impl Shelf<'_> {
         self.packs().filter_map(|(_, it)| tier(it)).for_each(|tier| counts[tier as usize] += 1);
         let fullest = (0..usize::BITS).max_by_key(|tier| counts[*tier as usize]);
         let (mut merged, mut records) = (Vec::new(), Vec::new());
-        for (number, pack) in self.packs().filter(|(_, it)| tier(it) == fullest) {
-            merged.push(number);
-            records.extend(pack.records());
+        for (number, pack) in self.packs.of_slot(self.prefix, self.slot) {
+            if tier(pack) == fullest {
+                merged.push(number);
+                records.extend(pack.needed(&self.index.records));
+            }
         }
         self.prune_one(TIER * records.len());
         // After a failure, the small packs keep the records that no new pack has.
         let _ = self.pack(records);
-        self.packs().filter(|it| merged.contains(&it.0)).for_each(|(_, it)| it.drop_duplicates());
+        for (number, pack) in self.packs.of_slot(self.prefix, self.slot) {
+            if merged.contains(&number) {
+                pack.drop_duplicates(&mut self.index.records);
+            }
+        }
         self.survey().0
     }
 
@@ -169,10 +170,11 @@ impl Shelf<'_> {
     fn prune_one(&mut self, effort: usize) {
         let count = self.packs().count();
         let mut rng = self.data.state.rng.fork();
-        if let Some((_, pack)) = self.packs().nth(rng.u64(..count as u64) as usize)
+        let mut packs = self.packs.of_slot(self.prefix, self.slot);
+        if let Some((_, pack)) = packs.nth(rng.u64(..count as u64) as usize)
             && rng.u64(..=pack.needed_count() as u64) <= effort as u64
         {
-            pack.prune();
+            pack.prune(&self.index.records);
         }
     }
 

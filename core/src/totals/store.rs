@@ -16,9 +16,10 @@ use crate::sort;
 use crate::state::view::View;
 use crate::totals::index::Index;
 use crate::totals::pace::IDLE_MS;
-use crate::totals::packs::{Pack, Packs};
-use crate::totals::record::{Fact, Name, Record};
-use crate::totals::shelf::{Draft, PLACE_BITS, Shelf, max_pack_len};
+use crate::totals::packs::{PLACE_BITS, Pack, Packs};
+use crate::totals::record::{Fact, Name, Record, RecordId};
+use crate::totals::records::Records;
+use crate::totals::shelf::{Draft, Shelf, max_pack_len};
 use crate::totals::text::SUFFIX_LEN;
 use crate::wire::bounds::MAX_ID_BYTES;
 
@@ -70,7 +71,7 @@ impl Store {
         data: &mut Data,
         slot: u64,
         (name, fact): (Name<'_>, Fact),
-        replaces: Option<*const Record>,
+        replaces: Option<RecordId>,
     ) -> Result<(), Error> {
         let prefix = self.prefix_for(name);
         self.shelf(data, prefix, slot).put(name.whole, &fact, replaces)
@@ -82,13 +83,13 @@ impl Store {
         &mut self,
         data: &mut Data,
         (name, clear): (Name<'_>, Fact),
-        ended: *const Record,
+        ended: RecordId,
     ) -> Option<Result<(), Error>> {
         let (prefix, number, pack) = self.packs.iter().find(|(prefix, _, it)| {
             name.whole.starts_with(prefix) && !it.is_legacy && it.has(ended)
         })?;
         let (prefix, mut draft) = (&name.whole[..prefix.len()], Draft::default());
-        for record in pack.records().filter(|it| Arc::as_ptr(it) != ended) {
+        for record in pack.needed(&self.index.records).filter(|it| it.id != ended) {
             draft.add(&record.whole[prefix.len()..], &record.fact);
         }
         draft.add(&name.whole[prefix.len()..], &clear);
@@ -132,14 +133,14 @@ impl Store {
             let idle_ms = if it.expiries_ms.0 <= now_ms { IDLE_MS } else { patience_ms };
             !it.is_legacy && now_ms < it.expiries_ms.1 && it.since_ms + idle_ms <= elapsed_ms
         }));
-        idle.iter_mut().for_each(|(.., pack)| pack.prune());
+        idle.iter_mut().for_each(|(.., pack)| pack.prune(&self.index.records));
         // All hosts keep a duplicate in the larger pack.
         sort::by_key(&mut idle, |(at, number, it)| (it.needed_count(), it.version, *at, *number));
         let (mut wasteful, mut abandoned) = (Vec::<Place>::new(), Vec::<Place>::new());
         for (prefix, number, pack) in idle {
             let is_old = pack.since_ms + ABANDONED_MS <= elapsed_ms;
-            if is_wasteful(pack, now_ms) {
-                pack.drop_duplicates();
+            if is_wasteful(pack, &self.index.records, now_ms) {
+                pack.drop_duplicates(&mut self.index.records);
                 wasteful.push((prefix.into(), number));
             } else if is_old && pack.len < half && number >> PLACE_BITS != slot {
                 abandoned.push((prefix.into(), number));
@@ -148,8 +149,10 @@ impl Store {
         wasteful.iter().try_for_each(|place| self.rewrite(data, place))?;
         if abandoned.len() > MAX_ABANDONED {
             let mut records = Vec::new();
-            for place in &abandoned {
-                records.extend(self.at(place).iter().flat_map(|pack| pack.records()));
+            for (prefix, number) in &abandoned {
+                if let Some(pack) = self.packs.get(prefix, *number) {
+                    records.extend(pack.needed(&self.index.records));
+                }
             }
             self.adopt(data, slot, records)?;
             abandoned.iter().try_for_each(|place| self.rewrite(data, place))?;
@@ -159,19 +162,14 @@ impl Store {
 
     /// Keeps only the records of a pack that no other one has. The process of its slot may have
     /// used the key again meanwhile, and that write must win.
-    fn rewrite(&mut self, data: &mut Data, place: &Place) -> Result<(), Error> {
-        let (Some(pack), mut draft) = (self.at(place), Draft::default()) else { return Ok(()) };
-        pack.drop_duplicates();
-        pack.records().for_each(|it| draft.add(&it.whole[place.0.len()..], &it.fact));
-        self.shelf(data, &place.0, place.1 >> PLACE_BITS).write(
-            place.1,
-            &draft,
-            Precedence::Yielding,
-        )
-    }
-
-    fn at(&mut self, (prefix, number): &Place) -> Option<&mut Pack> {
-        self.packs.of(prefix)?.get_mut(number)
+    fn rewrite(&mut self, data: &mut Data, (prefix, number): &Place) -> Result<(), Error> {
+        let Some(pack) = self.packs.get(prefix, *number) else { return Ok(()) };
+        pack.drop_duplicates(&mut self.index.records);
+        let mut draft = Draft::default();
+        for record in pack.needed(&self.index.records) {
+            draft.add(&record.whole[prefix.len()..], &record.fact);
+        }
+        self.shelf(data, prefix, number >> PLACE_BITS).write(*number, &draft, Precedence::Yielding)
     }
 
     fn shelf<'a>(&'a mut self, data: &'a mut Data, prefix: &'a [u8], slot: u64) -> Shelf<'a> {
@@ -191,8 +189,8 @@ impl Store {
 }
 
 /// Each rewrite sends the rest of the pack to all hosts again, so it must free enough.
-fn is_wasteful(pack: &Pack, now_ms: u64) -> bool {
-    let waste = pack.count - pack.sole_count();
+fn is_wasteful(pack: &Pack, records: &Records, now_ms: u64) -> bool {
+    let waste = pack.count - pack.sole_count(records);
     let has_expired = pack.expiries_ms.0 <= now_ms && waste > 0;
     2 * waste >= pack.count || has_expired && (8 * waste >= pack.count || pack.len <= CHEAP_BYTES)
 }

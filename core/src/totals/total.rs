@@ -4,7 +4,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use crate::totals::record::{Fact, GRACE_MS, Record};
+use crate::totals::record::{Fact, GRACE_MS, Record, RecordId};
+use crate::totals::records::Records;
 use crate::totals::share::{self, Share, Window};
 
 /// A total at one time. It depends only on the shares and the time, so hosts agree on it.
@@ -65,10 +66,6 @@ impl Total {
         &self.shares[self.find((slot, Some(window)))]
     }
 
-    pub(super) fn owns(&self, record: &Arc<Record>, its_share: &Share) -> bool {
-        self.shares[self.find(its_share.line())].iter().any(|it| Arc::ptr_eq(it, record))
-    }
-
     fn find(&self, line: (u64, Option<Window>)) -> Range<usize> {
         let line_of = |it: &Record| it.share().map(Share::line);
         let start = self.shares.partition_point(|it| line_of(it) < Some(line));
@@ -94,9 +91,9 @@ impl Total {
         sum
     }
 
-    /// Returns new versions of the shares that hosts must keep for longer, because their windows
-    /// end later ones.
-    pub(super) fn prolonged(&self, now_ms: u64) -> Vec<Record> {
+    /// Returns the shares that hosts must keep for longer, because their windows end later ones.
+    /// Each comes with its new version.
+    pub(super) fn prolonged(&self, now_ms: u64) -> Vec<(Arc<Record>, Share)> {
         let mut firsts: Vec<(&Tally, u64)> = Vec::new();
         for tally in self.tallies.iter().filter(|it| now_ms < it.expiry_ms()) {
             match firsts.iter_mut().find(|(first, _)| tally.window.stamp < first.window.end_ms) {
@@ -111,7 +108,7 @@ impl Total {
         let prolong = |(first, keep_ms): (&Tally, u64)| {
             self.shares.iter().find_map(|it| {
                 let share = it.share().filter(|share| share.window == first.window)?;
-                Some(self.record(it.prefix_len, Share { keep_ms, ..*share }))
+                Some((it.clone(), Share { keep_ms, ..*share }))
             })
         };
         firsts.into_iter().filter_map(prolong).collect()
@@ -123,8 +120,9 @@ impl Total {
         &mut self,
         prefix_len: usize,
         share: Share,
+        records: &mut Records,
         line: &mut Vec<Share>,
-        replaced: &mut Vec<Arc<Record>>,
+        replaced: &mut Vec<RecordId>,
     ) -> Range<usize> {
         let Range { start, mut end } = self.find(share.line());
         line.clear();
@@ -135,22 +133,19 @@ impl Total {
         let old = line.first().map(|first| (first.window, share::amount(line)));
         share::enter(line, share);
         self.count(old, line);
-        // An unchanged share keeps its record, because packs point to that.
+        // An unchanged share keeps its record, because packs list the id of that.
         for (at, share) in (start..).zip(&*line) {
             match (at..end).find(|at| self.shares[*at].share() == Some(share)) {
                 Some(held) => self.shares.swap(at, held),
                 None => {
-                    self.shares.insert(at, self.record(prefix_len, *share).into());
+                    let new = records.create(self.name.clone(), prefix_len, Fact::Share(*share));
+                    self.shares.insert(at, new);
                     end += 1;
                 }
             }
         }
-        replaced.extend(self.shares.drain(start + line.len()..end));
+        replaced.extend(self.shares.drain(start + line.len()..end).map(|it| it.id));
         start..start + line.len()
-    }
-
-    fn record(&self, prefix_len: usize, share: Share) -> Record {
-        Record { whole: self.name.clone(), prefix_len, fact: Fact::Share(share) }
     }
 
     /// Updates the tallies after a change of a line, which had the `old` window and amount.
@@ -176,13 +171,18 @@ impl Total {
     }
 
     /// Drops some windows. Returns the number of their shares.
-    pub(super) fn drop_windows(&mut self, mut is_gone: impl FnMut(&Tally) -> bool) -> usize {
+    pub(super) fn drop_windows(
+        &mut self,
+        records: &mut Records,
+        mut is_gone: impl FnMut(&Tally) -> bool,
+    ) -> usize {
         let Total { shares, tallies, .. } = self;
         let before = (tallies.len(), shares.len());
         tallies.retain(|tally| !is_gone(tally));
         if tallies.len() < before.0 {
             let stays = |it: &Share| tallies.binary_search_by_key(&it.window, |t| t.window).is_ok();
-            shares.retain(|it| it.share().is_some_and(stays));
+            let gone = shares.extract_if(.., |it| !it.share().is_some_and(stays));
+            gone.for_each(|it| records.remove(it.id));
         }
         before.1 - shares.len()
     }

@@ -1,0 +1,146 @@
+//! The records that a host still needs, by their ids, and the number of packs that have each.
+//!
+//! A *stray* is a record that is in no pack, so a newcomer would not get it. That happens while
+//! records move between packs. Usually the new pack is just still under way.
+
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::mem;
+
+use hashbrown::HashTable;
+
+use crate::totals::record::{Fact, Record, RecordId};
+
+#[derive(Debug)]
+struct Entry {
+    id: RecordId,
+    record: Arc<Record>,
+    /// The number of packs on which the host relies for this record.
+    packs: u32,
+    /// Whether a stray has replaced the record.
+    is_replaced: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Records {
+    entries: HashTable<Entry>,
+    last_id: RecordId,
+    /// Each stray, with the value that `searches` had when it became one.
+    strays: BTreeMap<RecordId, u64>,
+    /// The number of calls of [`overdue_strays`](Records::overdue_strays).
+    searches: u64,
+    /// The records that strays have replaced, since and before the last repair. Their packs must
+    /// stay until the strays are in packs too.
+    replaced: [Vec<RecordId>; 2],
+}
+
+impl Records {
+    /// Makes a record with a new id.
+    pub(super) fn create(
+        &mut self,
+        whole: Arc<[u8]>,
+        prefix_len: usize,
+        fact: Fact,
+    ) -> Arc<Record> {
+        self.last_id += 1;
+        let id = self.last_id;
+        let record = Arc::new(Record { whole, prefix_len, fact, id });
+        let entry = Entry { id, record: record.clone(), packs: 0, is_replaced: false };
+        self.entries.insert_unique(hash(id), entry, |it| hash(it.id));
+        record
+    }
+
+    /// Forgets a record that is outdated or has expired.
+    pub(super) fn remove(&mut self, id: RecordId) {
+        if let Ok(entry) = self.entries.find_entry(hash(id), |it| it.id == id) {
+            entry.remove();
+            self.strays.remove(&id);
+        }
+    }
+
+    /// Like [`remove`](Records::remove), for a record that a stray has replaced. If it is in a
+    /// pack, it stays until a repair has written the stray.
+    pub(super) fn remove_after_repair(&mut self, id: RecordId) {
+        match self.entry_mut(id) {
+            Some(entry) if entry.packs > 0 => {
+                entry.is_replaced = true;
+                self.replaced[0].push(id);
+            }
+            _ => self.remove(id),
+        }
+    }
+
+    /// Records that the overdue strays are in packs.
+    pub(super) fn on_repaired(&mut self) {
+        self.replaced.swap(0, 1);
+        mem::take(&mut self.replaced[0]).into_iter().for_each(|id| self.remove(id));
+    }
+
+    /// Frees the room of records that are gone.
+    pub(super) fn shrink(&mut self) {
+        if self.entries.len() <= self.entries.capacity() / 4 {
+            self.entries.shrink_to(2 * self.entries.len(), |it| hash(it.id));
+        }
+    }
+
+    /// Returns a record, if the host still needs it.
+    pub(super) fn get(&self, id: RecordId) -> Option<&Arc<Record>> {
+        self.entry(id).map(|entry| &entry.record)
+    }
+
+    /// The number of packs that have a record. `None` if the host no longer needs it.
+    pub(super) fn pack_count(&self, id: RecordId) -> Option<u32> {
+        self.entry(id).map(|entry| entry.packs)
+    }
+
+    /// Records that the host relies on one more pack for a record.
+    pub(super) fn on_packed(&mut self, id: RecordId) {
+        if let Some(entry) = self.entry_mut(id) {
+            entry.packs += 1;
+            self.strays.remove(&id);
+        }
+    }
+
+    /// Records that the host relies on one pack less for a record.
+    pub(super) fn on_unpacked(&mut self, id: RecordId) {
+        if let Some(entry) = self.entry_mut(id) {
+            entry.packs -= 1;
+            self.list_if_stray(id);
+        }
+    }
+
+    /// Lists a record among the strays, if it is one. Returns whether it is.
+    pub(super) fn list_if_stray(&mut self, id: RecordId) -> bool {
+        let is_stray = self.entry(id).is_some_and(|it| it.packs == 0 && !it.is_replaced);
+        if is_stray && !self.strays.contains_key(&id) {
+            self.strays.insert(id, self.searches);
+        }
+        is_stray
+    }
+
+    pub(super) fn strays(&self) -> Vec<Arc<Record>> {
+        self.strays.keys().filter_map(|id| self.get(*id)).cloned().collect()
+    }
+
+    /// Returns the records that were strays at the last call too.
+    pub(super) fn overdue_strays(&mut self) -> Vec<Arc<Record>> {
+        let overdue = self.strays.iter().filter(|(_, since)| **since < self.searches);
+        let overdue = overdue.filter_map(|(id, _)| self.get(*id)).cloned().collect();
+        self.searches += 1;
+        overdue
+    }
+
+    fn entry(&self, id: RecordId) -> Option<&Entry> {
+        self.entries.find(hash(id), |it| it.id == id)
+    }
+
+    fn entry_mut(&mut self, id: RecordId) -> Option<&mut Entry> {
+        self.entries.find_mut(hash(id), |it| it.id == id)
+    }
+}
+
+/// The host chooses the ids itself, so their hash needs no secret.
+const fn hash(id: RecordId) -> u64 {
+    id.wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}
