@@ -385,6 +385,8 @@ impl Host {
     /// Concurrent writes are ordered by the clocks of their hosts ([`tick`](Host::tick)). But a
     /// write always wins over the writes that its host has seen.
     ///
+    /// A key that holds [totals](Host::add_to_total) keeps its value and its version.
+    ///
     /// ```
     /// # use plasmid_core::{Config, Host, Process};
     /// # fn main() -> Result<(), plasmid_core::Error> {
@@ -408,14 +410,12 @@ impl Host {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
-        let version = self.data.set_shared(key, value, ttl)?;
-        if !self.data.state.events.is_empty() {
-            self.pass_on();
-            // An import can have replaced a pack by an older one.
-            self.totals.pack_strays(&mut self.data);
-            self.pass_on();
-        }
-        Ok(version)
+        let result = match self.totals.intercept(&mut self.data, key, value) {
+            Some(result) => result,
+            None => self.data.set_shared(key, value, ttl),
+        };
+        self.pass_on();
+        result
     }
 
     /// Deletes a shared key. Returns the version of this write, or `None` if the key has no value
@@ -425,10 +425,15 @@ impl Host {
     /// yet. Any other host changes nothing if it returns `None`, unless it drops a value that it
     /// has set aside.
     ///
+    /// A key that holds [totals](Host::add_to_total) keeps its value and its version.
+    ///
     /// # Errors
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        if let Some(result) = self.totals.intercept(&mut self.data, key, b"") {
+            return result.map(Some);
+        }
         let result = self.data.shared.delete(&mut self.data.state, &mut self.data.sinks, key);
         self.pass_on();
         result

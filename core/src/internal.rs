@@ -172,6 +172,9 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        if let Some(result) = self.totals.intercept(&mut self.data, key, b"") {
+            return result.map(Some);
+        }
         let result = self.data.shared.take(&mut self.data.state, &mut self.data.sinks, key);
         self.pass_on();
         result
@@ -211,16 +214,19 @@ impl Host {
         version > self.data.own().max_version && self.data.state.could_be_shared(version)
     }
 
-    /// Returns the new warnings about shared keys that a clock or a limit has cost.
+    /// Returns the new warnings about shared keys.
     pub fn take_warnings(&mut self) -> Vec<String> {
-        self.data.shared.take_warnings(&self.data.state)
+        let mut warnings = self.data.shared.take_warnings(&self.data.state);
+        warnings.extend(self.totals.take_warning(&self.data.state));
+        warnings
     }
 
-    /// Returns only a warning about ignored peers, or about writes that a wrong time may have cost.
+    /// Returns only a warning about ignored peers, or about shared writes that may have no effect.
     /// The program can see the other problems in the counters of a host without a node.
     pub fn take_lost_writes(&mut self) -> Option<String> {
         let Data { state, shared, .. } = &mut self.data;
-        self.ignored.take_warning(state).or_else(|| shared.take_lost_writes(state))
+        let warning = self.ignored.take_warning(state).or_else(|| shared.take_lost_writes(state));
+        warning.or_else(|| self.totals.take_warning(state))
     }
 
     /// Describes the shared keys that this host has set aside, if there are any.

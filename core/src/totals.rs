@@ -3,6 +3,9 @@
 //! A total is the sum of one [share] for each *slot* that has added to it. One process at a time
 //! has a slot, and continues the shares of its predecessor. Shares and clears live in shared keys,
 //! the [packs]. So each add is a shared write, and spreads and lasts like any other.
+//!
+//! Programs see the packs, but must not be able to lose a total through them. So a call on the
+//! shared map leaves a pack as it is.
 
 mod clears;
 mod index;
@@ -29,6 +32,7 @@ use crate::error::{Error, Limit};
 use crate::maps::copy::Replica;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
+use crate::shared::losses::Tally;
 use crate::sort;
 use crate::state::events::Event;
 use crate::state::sink::{Sink as _, Storage};
@@ -84,6 +88,8 @@ pub(crate) struct Totals {
     lineage: Option<u64>,
     pace: Pace,
     old_keys: legacy::OwnKeys,
+    /// The calls on the shared map that have left a pack as it is, and the key of the last one.
+    spared: (Tally, Vec<u8>),
 }
 
 // What the host passes on.
@@ -95,6 +101,7 @@ impl Totals {
             lineage: None,
             pace: Pace::default(),
             old_keys: Default::default(),
+            spared: Default::default(),
         }
     }
 
@@ -108,7 +115,8 @@ impl Totals {
         match event {
             Event::SharedWrite { version, key, value } => {
                 // A delete comes from another host's upkeep, which must not postpone this one's.
-                if self.store.read(&data.state, (key, value), *version) && !value.is_empty() {
+                let is_new = self.store.read(&data.state, (key, value), *version).is_some();
+                if is_new && !value.is_empty() {
                     self.pace.on_arrival(&data.state);
                 }
             }
@@ -184,6 +192,43 @@ impl Totals {
             Room { limit: Limit::Totals, used: index.len() as u64, max: keys - keys / 8 },
             Room { limit: Limit::Shares, used: index.weight() as u64, max: shares },
         ]
+    }
+}
+
+// The program's calls on the shared map.
+impl Totals {
+    /// Takes the place of a set or a delete, if the key holds a pack. Returns the version of that
+    /// pack, or `None` for any other key. The value of a delete is empty.
+    ///
+    /// The pack stays, because its writer may have put newer records there. If the value is a pack
+    /// too, as in an import, its records go to the shelves of this process.
+    #[inline]
+    pub(crate) fn intercept(
+        &mut self,
+        data: &mut Data,
+        key: &[u8],
+        value: &[u8],
+    ) -> Option<Result<u64, Error>> {
+        let version = self.store.pack_version(&data.state, key)?;
+        if value.starts_with(text::PACK) || value.starts_with(legacy::PACK) {
+            let ids = self.store.read(&data.state, (key, value), None).unwrap_or_default();
+            let result = self.store.adopt(data, self.shelf(data), self.store.unpacked(&ids));
+            return Some(result.map(|()| version));
+        }
+        let (tally, last) = &mut self.spared;
+        (tally.count, *last) = (tally.count + 1, key.into());
+        Some(Ok(version))
+    }
+
+    /// Returns the warning about the calls that have left a pack as it is, if one is due.
+    pub(crate) fn take_warning(&mut self, view: &View) -> Option<String> {
+        let count = self.spared.0.take(view.elapsed_ms)?;
+        let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
+        Some(format!(
+            "the shared key '{}'{more} was not deleted or overwritten, because it holds totals. To \
+             end totals, call their `clear` or `clear_all`",
+            self.spared.1.escape_ascii()
+        ))
     }
 }
 

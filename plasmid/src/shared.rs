@@ -37,6 +37,9 @@ impl Host {
 ///
 /// A host that starts without a file has no shared keys until it has gossiped. Do not write
 /// defaults at startup: they would overwrite the cluster's current values.
+///
+/// Some keys hold [totals](Host::totals). A set or a delete leaves such a key as it is, and the
+/// host warns.
 #[derive(Clone, Copy, Debug)]
 pub struct Shared<'a> {
     pub(crate) host: &'a Host,

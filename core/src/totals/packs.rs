@@ -117,20 +117,21 @@ impl Packs {
     }
 
     /// Takes in a write of a shared key. One that has lost to another has no `version`, and still
-    /// brings its records. Returns whether the write is new.
+    /// brings its records. Returns `None` unless the write is new. Otherwise returns the records of
+    /// the write that the key does not keep: this one, or the earlier one.
     pub(super) fn read(
         &mut self,
         index: &mut Index,
         view: &View,
         (key, value): (&[u8], &[u8]),
         version: Option<u64>,
-    ) -> bool {
-        let Some((prefix, number)) = text::split_key(key) else { return false };
+    ) -> Option<Vec<RecordId>> {
+        let (prefix, number) = text::split_key(key)?;
         let hash = view.hasher.hash_one(value);
         let held = self.prefixes.get(prefix).and_then(|packs| packs.get(&number));
         // A host reads its own writes at once, and hears of them again when they are stored.
         if held.is_some_and(|held| Some(held.version) == version && held.hash == hash) {
-            return false;
+            return None;
         }
         let version = version.filter(|it| held.is_none_or(|held| held.version <= *it));
         let mut pack = Pack {
@@ -150,14 +151,17 @@ impl Packs {
         };
         text::read(prefix, value, &mut take);
         legacy::read_pack(value, &mut take);
+        if version.is_none() {
+            return Some(pack.ids);
+        }
         let old = match self.prefixes.get_mut(prefix) {
-            _ if version.is_none() => None,
             packs if pack.count == 0 => packs.and_then(|packs| packs.remove(&number)),
             Some(packs) => packs.insert(number, pack),
             None => self.prefixes.entry(prefix.into()).or_default().insert(number, pack),
         };
-        old.into_iter().for_each(|old| old.release(&mut index.records));
-        true
+        let old = old.unwrap_or_default();
+        old.release(&mut index.records);
+        Some(old.ids)
     }
 
     /// Forgets the packs that have expired with all their records, and those that other keys with

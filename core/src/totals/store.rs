@@ -20,7 +20,7 @@ use crate::totals::packs::{PLACE_BITS, Pack, Packs};
 use crate::totals::record::{Fact, Name, Record, RecordId};
 use crate::totals::records::Records;
 use crate::totals::shelf::{Draft, Shelf, max_pack_len};
-use crate::totals::text::SUFFIX_LEN;
+use crate::totals::text::{self, SUFFIX_LEN};
 use crate::wire::bounds::MAX_ID_BYTES;
 
 /// A process has shelves for this many prefixes. Its further totals go to the empty prefix.
@@ -52,17 +52,32 @@ impl Store {
         }
     }
 
+    /// Takes in a write of a shared key, as [`Packs::read`] does.
     pub(super) fn read(
         &mut self,
         view: &View,
         write: (&[u8], &[u8]),
         version: Option<u64>,
-    ) -> bool {
+    ) -> Option<Vec<RecordId>> {
         self.packs.read(&mut self.index, view, write, version)
     }
 
     pub(super) fn read_all(&mut self, view: &View) {
         self.packs.read_all(&mut self.index, view);
+    }
+
+    /// If a key holds a pack that has not expired, returns the version of its write.
+    pub(super) fn pack_version(&mut self, view: &View, key: &[u8]) -> Option<u64> {
+        let (prefix, number) = text::split_key(key)?;
+        let pack = self.packs.get(prefix, number)?;
+        (view.shared_now() < pack.expiries_ms.1).then_some(pack.version)
+    }
+
+    /// Returns those of these records that are still needed, and in no pack.
+    pub(super) fn unpacked(&self, ids: &[RecordId]) -> Vec<Arc<Record>> {
+        let records = &self.index.records;
+        let ids = ids.iter().filter(|id| records.pack_count(**id) == Some(0));
+        ids.filter_map(|id| records.get(*id)).cloned().collect()
     }
 
     /// Writes a new fact to a shelf of `slot`.

@@ -12,7 +12,7 @@ pub(super) const SUFFIX_LEN: usize = 17;
 /// An upper bound for the bytes of a pack with one record, beside three for each byte of its name.
 const PACK_OVERHEAD: usize = 248;
 
-const PACK: &[u8] = b"\"totals ";
+pub(super) const PACK: &[u8] = b"\"totals ";
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
 
 /// A quick test that the key of every pack passes.

@@ -15,7 +15,7 @@ impl Host {
     }
 
     /// Takes the next warning that the host has [kept](Host::keep_warnings). A warning is about
-    /// messages that the host has ignored, or about shared writes that a wrong time may have cost.
+    /// messages that the host has ignored, or about shared writes that may have no effect.
     ///
     /// Call this until it returns `None`, about once a second and after [`close`](Host::close).
     /// Warnings do not pile up: the host has at most one of each kind a minute. The host of a node

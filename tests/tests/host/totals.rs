@@ -3,9 +3,9 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use plasmid_core::{Config, Error, Host, Limit, Limits, MemberState, Process};
+use plasmid_core::{Config, Error, Host, Limit, Limits, MemberState, Process, persist};
 
-use plasmid_tests::values::{share, share_key};
+use plasmid_tests::values::{UPKEEP_END_MS, receive_write, share, share_key};
 
 use crate::host::gossip;
 
@@ -94,27 +94,88 @@ fn a_total_outlives_its_writer_for_survivors_and_newcomers() {
     }
 }
 
+/// Returns the key and the value of the first pack.
+fn pack(host: &Host) -> (Vec<u8>, Vec<u8>) {
+    let pack = host.view().shared_entries()[0];
+    (pack.key.into(), pack.value.unwrap_or_default().into())
+}
+
+fn time_ms(second: u64) -> u64 {
+    (START + second) * 1000
+}
+
+/// Returns the total that a store has if the host is killed now. It is read 30 seconds later.
+fn stored(host: &Host) -> i64 {
+    let mut next = start("next", 1, 30, Limits::default());
+    for records in persist::all_shared(host.view()) {
+        persist::adopt_shared(&mut next, &records).expect("valid records");
+    }
+    assert_ne!(next.view().shared_len(), 0, "all packs are deleted or have expired");
+    get(&next)
+}
+
+fn visitor() -> Host {
+    let id = [Host::VISITOR_PREFIX, b"v"].concat();
+    let mut visitor = Host::new(&id, process("v", 1), Config::default()).expect("a valid id");
+    tick(&mut visitor, 0);
+    visitor
+}
+
+/// The caller holds an outdated version of the pack, so it could not even write the shares again.
 #[test]
-fn a_deleted_pack_is_written_again() {
-    let (mut a, mut b) = (host("a"), host("b"));
+fn a_call_on_the_shared_map_leaves_a_pack_alone_and_warns() {
+    let calls: [fn(&mut Host, &[u8]) -> bool; 4] = [
+        |host, key| host.delete_shared(key).is_ok_and(|version| version.is_some()),
+        |host, key| host.take_shared(key).is_ok_and(|version| version.is_some()),
+        |host, key| host.set_shared(key, b"0", None).is_ok(),
+        |host, key| host.set_shared(key, b"0", Some(MINUTE)).is_ok(),
+    ];
+    for (call, mut b) in calls.into_iter().flat_map(|call| [(call, host("b")), (call, visitor())]) {
+        let mut a = host("a");
+        a.set_slot(7 << 32);
+        add(&mut a, 7);
+        sync(&mut b, &mut a);
+        add(&mut a, 10);
+        tick(&mut b, 1);
+        assert!(call(&mut b, &pack(&a).0));
+        assert_eq!((stored(&b), b.shared_write_count()), (7, 0));
+        let warning = b.take_lost_writes().expect("a warning");
+        assert!(warning.contains("'hits/#") && warning.contains("`clear_all`"), "{warning}");
+    }
+}
+
+#[test]
+fn a_key_that_only_looks_like_that_of_a_pack_is_ordinary() {
+    let (mut a, key) = (host("a"), share_key(b"hits/", 1));
     add(&mut a, 7);
-    sync(&mut a, &mut b);
-    let key = b.view().shared_entries()[0].key.to_vec();
-    b.delete_shared(&key).expect("a host that can write");
-    wait(&mut b, 1..11);
-    assert_eq!(get(&newcomer("c", &mut b, 11)), 7);
+    for value in [b"1", b"2"] {
+        a.set_shared(&key, value, None).expect("room");
+        assert_eq!(a.view().get_shared(&key), Some(&value[..]));
+    }
+    a.delete_shared(&key).expect("a host that can write");
+    assert_eq!((a.take_lost_writes(), a.view().get_shared(&key)), (None, None));
+}
+
+/// The new pack is usually still under way.
+#[test]
+fn a_share_that_the_upkeep_has_moved_is_written_again_only_after_a_while() {
+    let mut a = host("a");
+    add(&mut a, 7);
+    let key = pack(&a).0;
+    receive_write(&mut a, &key, None, time_ms(1), UPKEEP_END_MS);
+    assert_eq!(a.view().shared_len(), 0);
+    wait(&mut a, 1..20);
+    assert_eq!(stored(&a), 7);
 }
 
 #[test]
 fn a_visitor_reads_totals_and_repairs_nothing() {
-    let (mut a, id) = (host("a"), [Host::VISITOR_PREFIX, b"v"].concat());
-    let mut visitor = Host::new(&id, process("v", 1), Config::default()).expect("a valid id");
+    let (mut a, mut visitor) = (host("a"), visitor());
     add(&mut a, 7);
     sync(&mut visitor, &mut a);
-    let key = a.view().shared_entries()[0].key.to_vec();
-    visitor.delete_shared(&key).expect("a host that can write");
+    receive_write(&mut visitor, &pack(&a).0, None, time_ms(1), 0);
     wait(&mut visitor, 0..30);
-    assert_eq!((get(&visitor), visitor.shared_write_count()), (7, 1));
+    assert_eq!((get(&visitor), visitor.shared_write_count()), (7, 0));
 }
 
 #[test]
@@ -479,6 +540,15 @@ fn an_import_of_older_packs_takes_nothing_back_even_if_the_host_then_dies() {
     }
     let a = Host::restore(&a.snapshot(), process("a", 2), Config::default()).expect("a snapshot");
     assert_eq!(get(&a), 900);
+}
+
+#[test]
+fn an_import_adds_the_shares_of_a_pack_to_those_that_its_key_holds() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    add(&mut a, 7);
+    add(&mut b, 10);
+    a.set_shared(&pack(&a).0, &pack(&b).1, Some(MINUTE)).expect("room");
+    assert_eq!((stored(&a), a.take_lost_writes()), (17, None));
 }
 
 #[test]

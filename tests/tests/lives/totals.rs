@@ -5,6 +5,7 @@ use std::time::Duration;
 use plasmid_core::MemberState;
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::reader::Reader;
+use plasmid_tests::values::{UPKEEP_END_MS, receive_write};
 use plasmid_tests::world::checkers::TotalRule::{Agreed, Clears, Ends, Freed, Lasts, Once, Small};
 use plasmid_tests::world::checkers::{TotalRule, Totals};
 use plasmid_tests::world::totals::{self, add_to};
@@ -128,6 +129,13 @@ fn set_clock(world: &mut World, at: usize, ahead_ms: i64) {
     world.tick(at);
 }
 
+/// Lets a host without a file receive the delete of its last pack.
+fn delete_pack(world: &mut World, at: usize, end_ms: u64) {
+    let (view, time_ms) = (world.view(at), world.now_ms + 1);
+    let pack = view.shared_entries().pop().expect("a pack");
+    receive_write(&mut world[at], pack.key, None, time_ms, end_ms);
+}
+
 #[test]
 fn the_state_does_not_grow_with_the_adds() {
     let world = &mut hosts(2);
@@ -172,12 +180,13 @@ fn the_state_does_not_grow_with_the_survivors() {
     let world = &mut hosts(6);
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
-    let key = world.view(1).shared_entries()[0].key.to_vec();
-    world[1].delete_shared(&key).expect("a host that can write");
-    world.all_rounds(1 << 16);
-    (0..30).for_each(|_| world.advance(1000));
-    lives::settle(world, 0);
-    assert_eq!(world.view(1).shared_len(), 1);
+    for end_ms in [0, UPKEEP_END_MS] {
+        delete_pack(world, 1, end_ms);
+        world.all_rounds(1 << 16);
+        (0..30).for_each(|_| world.advance(1000));
+        lives::settle(world, 0);
+        assert_eq!(world.view(1).shared_len(), 1);
+    }
 }
 
 #[test]
@@ -371,13 +380,12 @@ fn a_restored_file_takes_no_add_back_whatever_its_host_does_next() {
 fn deletes_of_packs_do_not_postpone_a_repair() {
     let world = &mut hosts(2);
     add_to(world, 0, "alice", DAY);
-    let key = world.view(0).shared_entries()[0].key.to_vec();
     let others = [1, 2, 3, 4, 5].map(|number| format!("hits/#800000000000000{number}"));
     for other in &others {
         world[1].set_shared(other.as_bytes(), b"0", None).expect("room");
     }
     lives::settle(world, 0);
-    world[0].delete_shared(&key).expect("a host that can write");
+    delete_pack(world, 0, UPKEEP_END_MS);
     // Only the first host ticks, so only it can repair.
     for other in others {
         world[1].delete_shared(other.as_bytes()).expect("a host that can write");
