@@ -514,6 +514,8 @@ impl SharedMap {
             && (1..=MAX_ID_BYTES).contains(&key.len())
             && held.map_or(0, SharedKey::gossiped_version).max(floor) < version_at(until);
         if is_possible || held.is_some_and(SharedKey::is_set_aside) {
+            // Peers take the end 1 for that of a `set_until`, whose caller knows what it deletes.
+            let end_ms = if end_ms == 1 { 2 } else { end_ms };
             self.write(
                 state,
                 sink,

@@ -5,7 +5,8 @@
 //! the [packs]. So each add is a shared write, and spreads and lasts like any other.
 //!
 //! Programs see the packs, but must not be able to lose a total through them. So a call on the
-//! shared map leaves a pack as it is.
+//! shared map leaves a pack as it is. If the caller's host lacks the pack, the hosts that have it
+//! undo the write.
 
 mod clears;
 mod index;
@@ -114,10 +115,16 @@ impl Totals {
     pub(crate) fn on_event(&mut self, data: &mut Data, event: &Event) {
         match event {
             Event::SharedWrite { version, key, value } => {
+                let Some(ids) = self.store.read(&data.state, (key, value), *version) else {
+                    return;
+                };
                 // A delete comes from another host's upkeep, which must not postpone this one's.
-                let is_new = self.store.read(&data.state, (key, value), *version).is_some();
-                if is_new && !value.is_empty() {
+                if !value.is_empty() {
                     self.pace.on_arrival(&data.state);
+                }
+                if !data.state.is_untimed() && !visitors::has_prefix(data.state.id()) {
+                    // After a failure, the upkeep writes the records.
+                    let _ = self.store.undo_foreign_write(data, self.shelf(data), key, &ids);
                 }
             }
             Event::Advanced { copy, from, .. } => self.read_map(copy, *from),

@@ -16,6 +16,7 @@ use crate::totals::index::Index;
 use crate::totals::packs::{PLACE_BITS, Pack, Packs};
 use crate::totals::record::{Fact, Record, RecordId};
 use crate::totals::text;
+use crate::wire::bounds::MAX_VERSION;
 
 const MAX_PACK_BYTES: u64 = 64 << 10;
 
@@ -41,6 +42,11 @@ impl Draft {
     pub(super) fn add(&mut self, name: &[u8], fact: &Fact) {
         text::put(&mut self.value, name, fact);
         self.expiry_ms = self.expiry_ms.max(fact.expiry_ms());
+    }
+
+    /// Lets the pack expire a millisecond before its last record, as no usual one does.
+    pub(super) fn make_foreign(&mut self) {
+        self.expiry_ms = self.expiry_ms.min(MAX_VERSION) - 1;
     }
 
     /// Adds a further record, if it fits.
@@ -178,7 +184,15 @@ impl Shelf<'_> {
         }
     }
 
-    fn pack(&mut self, mut records: Vec<Arc<Record>>) -> Result<(), Error> {
+    fn pack(&mut self, records: Vec<Arc<Record>>) -> Result<(), Error> {
+        self.drafts(records).iter().try_for_each(|draft| {
+            let number = self.survey().0;
+            self.write(number, draft, Precedence::Now)
+        })
+    }
+
+    /// Divides records among as few packs as possible.
+    pub(super) fn drafts(&self, mut records: Vec<Arc<Record>>) -> Vec<Draft> {
         // Records with similar ends go together, so that most packs simply expire.
         sort::by(&mut records, |a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
         records.dedup();
@@ -191,9 +205,6 @@ impl Shelf<'_> {
                 drafts.push(draft);
             }
         }
-        drafts.iter().try_for_each(|draft| {
-            let number = self.survey().0;
-            self.write(number, draft, Precedence::Now)
-        })
+        drafts
     }
 }

@@ -17,11 +17,11 @@ use crate::state::view::View;
 use crate::totals::index::Index;
 use crate::totals::pace::IDLE_MS;
 use crate::totals::packs::{PLACE_BITS, Pack, Packs};
-use crate::totals::record::{Fact, Name, Record, RecordId};
+use crate::totals::record::{Fact, GRACE_MS, Name, Record, RecordId};
 use crate::totals::records::Records;
 use crate::totals::shelf::{Draft, Shelf, max_pack_len};
 use crate::totals::text::{self, SUFFIX_LEN};
-use crate::wire::bounds::MAX_ID_BYTES;
+use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 
 /// A process has shelves for this many prefixes. Its further totals go to the empty prefix.
 const MAX_PREFIXES: usize = 16;
@@ -78,6 +78,44 @@ impl Store {
         let records = &self.index.records;
         let ids = ids.iter().filter(|id| records.pack_count(**id) == Some(0));
         ids.filter_map(|id| records.get(*id)).cloned().collect()
+    }
+
+    /// Writes a key again if it holds a *foreign* write that costs a record. `left_out` are the
+    /// records of the write that this one has won over.
+    ///
+    /// Totals write a pack so that it expires with its last record, and they drop a record from it
+    /// only if another pack has that. A write with any other expiry time is foreign. It comes from
+    /// a program, so no other pack is under way.
+    ///
+    /// All hosts undo it under the same key. So they leave only one pack, and a store never has the
+    /// foreign write in its place.
+    pub(super) fn undo_foreign_write(
+        &mut self,
+        data: &mut Data,
+        slot: u64,
+        key: &[u8],
+        left_out: &[RecordId],
+    ) -> Result<(), Error> {
+        let Some((prefix, number)) = text::split_key(key) else { return Ok(()) };
+        let mut records = self.unpacked(left_out);
+        let pack = self.packs.get(prefix, number);
+        match judge(&data.state, key, pack.as_deref()) {
+            Verdict::Safe => return Ok(()),
+            Verdict::Foreign if records.is_empty() => return Ok(()),
+            Verdict::Foreign | Verdict::EndsEarly => {}
+        }
+        if let Some(pack) = pack {
+            records.extend(pack.needed(&self.index.records));
+        }
+        if records.iter().all(|it| it.whole.starts_with(prefix)) {
+            let mut shelf = self.shelf(data, prefix, number >> PLACE_BITS);
+            if let [draft] = &mut shelf.drafts(records.clone())[..] {
+                // Another host can have newer records of this key, and must then undo this write.
+                draft.make_foreign();
+                return shelf.write(number, draft, Precedence::Yielding);
+            }
+        }
+        self.adopt(data, slot, records)
     }
 
     /// Writes a new fact to a shelf of `slot`.
@@ -200,6 +238,37 @@ impl Store {
             self.prefixes.push(prefix.into());
         }
         prefix
+    }
+}
+
+/// What the write that a key holds means for the records of that key.
+enum Verdict {
+    /// The records that it lacks have moved to other packs, or have expired.
+    Safe,
+    /// The records that it lacks may be nowhere else.
+    Foreign,
+    /// It is foreign, and also expires before its own records.
+    EndsEarly,
+}
+
+/// Judges the write that a key holds. `pack` has its records, if it has any.
+fn judge(view: &View, key: &[u8], pack: Option<&Pack>) -> Verdict {
+    let Some(held) = view.shared_key(key).filter(|it| it.withheld.is_none()) else {
+        return Verdict::Safe;
+    };
+    let Some(write) = held.write().filter(|it| !it.is_stub()) else { return Verdict::Safe };
+    // A pack with another version is a write of this host that waits for the disk. The first format
+    // has other expiry times.
+    if pack.is_some_and(|it| it.version != held.version || it.is_legacy) {
+        return Verdict::Safe;
+    }
+    let usual_ms = pack.map_or(0, |it| it.expiries_ms.1).clamp(1, MAX_VERSION);
+    if write.end_ms == usual_ms {
+        Verdict::Safe
+    } else if (1..usual_ms.saturating_sub(GRACE_MS)).contains(&write.end_ms) {
+        Verdict::EndsEarly
+    } else {
+        Verdict::Foreign
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests the totals of hosts without nodes.
 
 use std::ops::Range;
+use std::sync::Arc;
 use std::time::Duration;
 
 use plasmid_core::{Config, Error, Host, Limit, Limits, MemberState, Process, persist};
@@ -154,6 +155,83 @@ fn a_key_that_only_looks_like_that_of_a_pack_is_ordinary() {
     }
     a.delete_shared(&key).expect("a host that can write");
     assert_eq!((a.take_lost_writes(), a.view().get_shared(&key)), (None, None));
+}
+
+#[test]
+fn a_host_undoes_at_once_what_a_program_elsewhere_has_done_to_a_pack() {
+    let mut a = host("a");
+    add(&mut a, 7);
+    let (key, older) = pack(&a);
+    add(&mut a, 10);
+    let (newest, its_end_ms) = (pack(&a).1, time_ms(62));
+    let writes: [(Option<&[u8]>, u64); 6] = [
+        (None, 0),
+        (None, its_end_ms),
+        (Some(b"0"), 0),
+        (Some(b"0"), its_end_ms),
+        (Some(&older), its_end_ms + 1),
+        (Some(&newest), time_ms(5)),
+    ];
+    for (value, end_ms) in writes {
+        let mut b = newcomer("b", &mut a, 0);
+        receive_write(&mut b, &key, value, time_ms(1), end_ms);
+        assert_eq!((stored(&b), b.shared_write_count()), (17, 1), "{value:?} until {end_ms}");
+    }
+}
+
+/// The owner has used the key again, and the node does not know that yet.
+#[test]
+fn the_delete_of_a_node_never_looks_like_one_of_the_upkeep() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    add(&mut a, 7);
+    let key = pack(&a).0;
+    receive_write(&mut b, &key, None, time_ms(0) - 1, UPKEEP_END_MS);
+    b.follow_clock(Arc::new(|| Duration::from_secs(START + 1)));
+    assert_eq!(b.delete_shared(&key), Ok(None));
+    sync(&mut a, &mut b);
+    assert_eq!(stored(&a), 7);
+}
+
+/// The hosts hold different versions of the pack.
+#[test]
+fn hosts_that_undo_one_delete_lose_no_add_and_need_no_further_key() {
+    let mut a = host("a");
+    a.set_slot(7 << 32);
+    add(&mut a, 7);
+    let mut b = newcomer("b", &mut a, 0);
+    add(&mut a, 10);
+    let key = pack(&a).0;
+    // The second delete is the later one, so the write of `b` wins.
+    receive_write(&mut a, &key, None, time_ms(1), 0);
+    receive_write(&mut b, &key, None, time_ms(2), 0);
+    sync(&mut a, &mut b);
+    assert_eq!([&a, &b].map(|it| (stored(it), it.view().shared_len())), [(17, 1); 2]);
+    assert_eq!([&a, &b].map(Host::shared_write_count), [4, 1]);
+}
+
+#[test]
+fn the_files_of_a_pack_and_of_its_delete_merge_in_any_order_without_a_loss() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    add(&mut a, 7);
+    receive_write(&mut b, &pack(&a).0, None, time_ms(1), 0);
+    for writers in [[&a, &b], [&b, &a]] {
+        let mut next = host("c");
+        for records in writers.into_iter().flat_map(|it| persist::all_shared(it.view())) {
+            persist::adopt_shared(&mut next, &records).expect("valid records");
+        }
+        assert_eq!(stored(&next), 7);
+    }
+}
+
+#[test]
+fn a_full_pack_that_replaces_another_costs_neither_its_shares() {
+    let limits = Limits { value_bytes: 100, ..Limits::default() };
+    let [mut a, mut b] = ["a", "b"].map(|id| start(id, 1, 0, limits));
+    add(&mut a, 7);
+    add(&mut b, 10);
+    let key = pack(&a).0;
+    receive_write(&mut a, &key, Some(&pack(&b).1), time_ms(1), time_ms(63));
+    assert_eq!(stored(&a), 17);
 }
 
 /// The new pack is usually still under way.
