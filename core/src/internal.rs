@@ -221,7 +221,7 @@ impl Host {
         warnings
     }
 
-    /// Returns only a warning about ignored peers, or about shared writes that may have no effect.
+    /// Returns only a warning about ignored peers, or about shared keys that may be wrong.
     /// The program can see the other problems in the counters of a host without a node.
     pub fn take_lost_writes(&mut self) -> Option<String> {
         let Data { state, shared, .. } = &mut self.data;

@@ -2,7 +2,8 @@
 //!
 //! Start with [`SharedKey`], which is one key. [`SharedMap`] decides which writes take effect, and
 //! [`keys`] stores them. [`remembered`] decides which deleted and expiring keys a host keeps. The
-//! [`ledger`] stops a value from returning after its delete is forgotten.
+//! [`ledger`] stops a value from returning after its delete is forgotten, and [`revivals`] warns
+//! where it cannot.
 
 mod blocks;
 pub(crate) mod key;
@@ -16,6 +17,7 @@ mod ranking;
 mod read;
 pub(crate) mod refusal;
 mod remembered;
+pub(crate) mod revivals;
 mod spans;
 mod stamp;
 mod stubs;
@@ -41,6 +43,7 @@ use crate::shared::losses::{Losses, Overruled};
 use crate::shared::own_writes::{OwnWrites, Successor};
 use crate::shared::refusal::Refusal;
 use crate::shared::remembered::{Expiring, Remembered, Retention};
+use crate::shared::revivals::Revivals;
 use crate::shared::stamp::{stamp, version_at};
 use crate::shared::vouch::PAGE_LEN;
 use crate::state::clock::{Clock, Step};
@@ -99,6 +102,7 @@ pub(crate) struct SharedMap {
     keys: Keys,
     own_writes: OwnWrites,
     losses: Losses,
+    revivals: Revivals,
     /// The entries of this host's writes that become visible when they are stored.
     unsaved: BTreeMap<Box<[u8]>, Vec<u8>>,
     /// The number of sets and deletes that this process has made.
@@ -120,6 +124,7 @@ impl SharedMap {
             keys: Keys::new(config),
             own_writes: OwnWrites::default(),
             losses: Losses::default(),
+            revivals: Revivals::default(),
             unsaved: BTreeMap::new(),
             writes: 0,
             last_write: None,
@@ -238,6 +243,7 @@ impl SharedMap {
 
     /// Admits a write from a store, which is never refused.
     pub(crate) fn adopt(&mut self, state: &mut State, stored: &SharedKey<'_>) {
+        self.revivals.note_stored(stored.version);
         // This fails only for a record without an entry, or for a collision of short ids.
         let _ = self.admit(state, shared_short_id(state.cluster, stored.key), stored, Via::Store);
     }
@@ -643,8 +649,9 @@ impl SharedMap {
         if self.unsaved.get(new.key).is_some_and(is_last) {
             self.unsaved.remove(new.key);
         }
-        self.adopt(state, new);
-        sink.on_shared_shown(state, shared_short_id(state.cluster, new.key), new.version);
+        let short = shared_short_id(state.cluster, new.key);
+        let _ = self.admit(state, short, new, Via::Store);
+        sink.on_shared_shown(state, short, new.version);
     }
 }
 
@@ -716,6 +723,13 @@ impl SharedMap {
         if let Some(objections) = Extensions::objections(message) {
             objections.for_each(|one| self.accept_objection(state, sink, one));
         }
+        self.revivals.note_ledger(message);
+    }
+
+    /// The values below this version [may have been deleted](revivals), if the sender of a message
+    /// lacks them.
+    pub(crate) fn suspect_below(&self, message: &Message<'_>) -> u64 {
+        self.revivals.bound(&message.sender)
     }
 
     /// Sets a value aside to which a peer has objected.
@@ -757,10 +771,20 @@ impl SharedMap {
     }
 
     /// Records the refusal in a message, and takes over its spans if the host may. `has_all` is
-    /// whether the message has shown that this host lacks no shared write of the sender.
-    pub(crate) fn learn(&mut self, state: &mut State, message: &Message<'_>, has_all: bool) {
+    /// whether the message has shown that this host lacks no shared write of the sender. `suspects`
+    /// are the [old values](revivals) that the sender lacks.
+    pub(crate) fn learn(
+        &mut self,
+        state: &mut State,
+        message: &Message<'_>,
+        has_all: bool,
+        suspects: &[revivals::Value],
+    ) {
         if let Some(refused) = message.refused.filter(|refused| *refused.writer == *state.id()) {
             note_refusal(state, Refusal::new(refused.writer, message.sender.id, refused.ahead_ms));
+        }
+        if !suspects.is_empty() {
+            self.revivals.note_suspects(&message.sender, suspects);
         }
         let section = Extensions::ledger(message);
         if message.kind == Kind::SynAck {
@@ -772,6 +796,10 @@ impl SharedMap {
             Kind::Syn | Kind::Ack => has_all,
             Kind::SynAck => page.nonce == state.nonce,
         };
+        // A push shows nothing of what its sender lacks.
+        if may_take && message.kind != Kind::Ack && suspects.is_empty() {
+            self.revivals.on_agreement(state, &message.sender, page.forgotten);
+        }
         if may_take {
             self.inherit_ledger(state, page.forgotten, Span::all(page.spans));
         }
@@ -846,6 +874,7 @@ impl SharedMap {
         let refusals = state.shared.refusals.clone();
         let ahead = self.keys.remembered().ahead_len() as u64;
         let mut warnings = self.losses.take_warnings(elapsed_ms, max, ahead, &refusals);
+        warnings.extend(self.revivals.take_warning(elapsed_ms));
         let has_set_aside = self.keys.remembered().dead().is_some();
         if !core::mem::replace(&mut self.losses.has_set_aside, has_set_aside) {
             warnings.extend(self.set_aside_problem(state));
@@ -859,7 +888,7 @@ impl SharedMap {
             self.losses.untimed.note_time(now_ms);
         }
         let elapsed_ms = state.elapsed_ms;
-        self.losses.take_lost_writes(elapsed_ms)
+        self.losses.take_lost_writes(elapsed_ms).or_else(|| self.revivals.take_warning(elapsed_ms))
     }
 
     /// Describes the keys that are set aside, if there are any.

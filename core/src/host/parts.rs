@@ -14,7 +14,7 @@ use crate::round::grant::{Backlog, Grant};
 use crate::round::terms::{Pushes, Terms};
 use crate::round::{Plan, Standing};
 use crate::shared::losses::FIRST_REAL_MS;
-use crate::shared::vouch;
+use crate::shared::{revivals, vouch};
 use crate::state::events::Event;
 use crate::state::view::View;
 use crate::stream::control::ReceivedPush;
@@ -73,6 +73,7 @@ impl Host {
             source: (state.has_whole_copies() && sinks.outbox.relays(tally.peer)).then(source),
             permanent_keys: shared.remembered().permanent,
             oldest_recent: shared.remembered().oldest_recent(),
+            suspect_below: shared.suspect_below(message),
             rates: sinks.flow.as_deref().map(Flow::rates),
             facts: self.messages.on_message(&self.data, message, tally.seed),
         }
@@ -143,7 +144,7 @@ impl Host {
         if answer.message.is_some() {
             shared.on_answered(state, message.sender.short);
         }
-        shared.learn(state, message, answer.has_all_shared);
+        shared.learn(state, message, answer.has_all_shared, &answer.suspects);
         self.unheard.clear();
         self.messages.close(&mut state.view, message, answer.seed);
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
@@ -258,6 +259,8 @@ pub(super) fn extend_answer<'a>(
     if terms.is_read_only() {
         return out;
     }
+    let lacked = found.missing.iter().map(|missing| (missing.short, missing.copy));
+    answer.suspects = revivals::suspects(lacked, applied.suspect_below);
     out.objections = view.shared.ledger().objections_for(message.sender.short);
     if is_syn && !visitors::has_prefix(message.sender.id) {
         // The grant of a visitor has removed some of the keys that the peer lacks.

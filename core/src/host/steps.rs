@@ -6,6 +6,7 @@ use crate::messages::section::Facts;
 use crate::round::Plan;
 use crate::round::answer::Report;
 use crate::round::apply::Tally;
+use crate::shared::revivals;
 use crate::stream::control::ReceivedPush;
 use crate::stream::lack::Lack;
 use crate::stream::outbox::Source;
@@ -34,6 +35,8 @@ pub struct Applied {
     pub(crate) permanent_keys: u64,
     /// The (version, short id) below which a key with a TTL stays only for its late expiry.
     pub(crate) oldest_recent: (u64, ShortId),
+    /// The version below which a value that the peer lacks may have been deleted.
+    pub(crate) suspect_below: u64,
     /// The rates of the host before this message, if it has flow control.
     pub(crate) rates: Option<Rates>,
     pub(crate) facts: Facts,
@@ -63,6 +66,8 @@ pub struct Answer {
     pub(crate) is_first_ledger: bool,
     /// Whether the received message has shown that this host has all shared writes of the peer.
     pub(crate) has_all_shared: bool,
+    /// The values that the peer lacks, and whose deletes it may have forgotten.
+    pub(crate) suspects: Vec<revivals::Value>,
     /// Set if the received message was a push.
     pub(crate) push: Option<ReceivedPush>,
     /// On a stream, the updates that the received message has shown the peer to lack.

@@ -14,6 +14,11 @@ use crate::wire::short::ShortId;
 /// The number of spans that every host keeps. It is part of the protocol.
 pub(crate) const MAX_SPANS: usize = 8192;
 
+/// Whether a table may have dropped spans. A full one shrinks again when its spans join.
+pub(super) const fn may_have_overflowed(outline: Outline) -> bool {
+    outline.len >= MAX_SPANS as u64 / 2
+}
+
 /// The place of a span in the table: (key, 0, 0), or (0, writer, from).
 type Place = (ShortId, ShortId, u64);
 

@@ -6,6 +6,7 @@
 use alloc::vec::Vec;
 
 use crate::shared::ledger::Ledger;
+use crate::shared::spans::may_have_overflowed;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
@@ -43,7 +44,14 @@ pub(crate) fn for_answer<'a>(
     let theirs = Extensions::ledger(syn).map(|section| section.outline);
     let lacking = theirs.map_or(0, |theirs| ledger.spans.outline().len.saturating_sub(theirs.len));
     let max_len = budget.min(PAGE_LEN + lacking as usize * MAX_LINE_LEN);
-    Some(section(ledger, has_page.then_some(syn.sender.nonce), theirs, max_len, seed))
+    let (mut out, max_len) =
+        section(ledger, has_page.then_some(syn.sender.nonce), theirs, max_len, seed);
+    if !has_page && may_have_overflowed(out.outline) {
+        // The peer needs `forgotten` for a warning. The wrong nonce keeps it from taking the page.
+        let nonce = !syn.sender.nonce;
+        out.page = Some(Page { forgotten: ledger.forgotten, nonce, spans: Vec::new() });
+    }
+    Some((out, max_len))
 }
 
 /// Builds a section, which has a page if there is a `nonce` for it. `seed` picks the first span.

@@ -1,4 +1,4 @@
-//! The warnings of a host about ignored messages, and about shared writes that it may have lost.
+//! The warnings of a host about ignored messages, and about shared keys that may be wrong.
 
 use std::sync::atomic::Ordering;
 
@@ -15,7 +15,8 @@ impl Host {
     }
 
     /// Takes the next warning that the host has [kept](Host::keep_warnings). A warning is about
-    /// messages that the host has ignored, or about shared writes that may have no effect.
+    /// messages that the host has ignored, about shared writes that may have no effect, or about
+    /// stored keys that may have been deleted.
     ///
     /// Call this until it returns `None`, about once a second and after [`close`](Host::close).
     /// Warnings do not pile up: the host has at most one of each kind a minute. The host of a node

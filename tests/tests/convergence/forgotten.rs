@@ -214,6 +214,87 @@ fn a_writer_needs_one_span_for_any_number_of_deletes() {
     assert_eq!(set_aside(&away), ["guest"]);
 }
 
+/// More keys than the ledger has spans.
+const TOKENS: usize = 8_200;
+
+/// Returns a member, and the state of one that is switched off. Both have the keys of a job that
+/// was killed before its span had spread.
+fn tokens_of_a_killed_job(time: &Time) -> (Host, [Stored; 3]) {
+    let [mut job, mut member, mut away] = ["job", "member", "away"].map(|id| time.start(id));
+    (0..TOKENS).for_each(|key| _ = set(&mut job, &format!("token/{key}")));
+    for records in persist::all_shared(job.view()) {
+        persist::salvage_shared(&mut member, &records).expect("valid records");
+    }
+    set(&mut member, "kept");
+    rounds(&mut away, &mut member, 1);
+    (member, Disk::new(&mut away).forms(&mut away))
+}
+
+fn delete_tokens(member: &mut Host) {
+    (0..TOKENS).for_each(|key| delete(member, &format!("token/{key}")));
+    overflow(member);
+}
+
+#[test]
+fn a_host_that_brings_keys_back_from_its_store_warns_with_their_number() {
+    const NEW_KEYS: usize = 2_000;
+    let time = Time::new();
+    let (mut member, stored) = tokens_of_a_killed_job(&time);
+    delete_tokens(&mut member);
+    // With so many keys, a round on a stream finds the tokens only in its later messages.
+    (0..NEW_KEYS).for_each(|key| _ = set(&mut member, &format!("new/{key}")));
+    let member = Stored::Snapshot(member.snapshot());
+    let meetings: [fn(&mut Host, &mut Host); 3] = [
+        |back, member| rounds(back, member, 1),
+        // Only the second Syn knows its peer, and so has the objections.
+        |back, member| rounds(member, back, 3),
+        |back, member| _ = datagrams(back, member, 60_000, 5),
+    ];
+    for (form, meet) in stored.iter().zip(meetings) {
+        let mut member = time.restore("member", &member, 0);
+        let mut back = time.restore("away", form, 0);
+        let mut sibling = time.restore("sibling", &stored[1], 0);
+        let mut warnings = Vec::new();
+        for _ in 0..50 {
+            rounds(&mut back, &mut sibling, 2);
+            meet(&mut back, &mut member);
+            warnings.extend(back.take_lost_writes());
+        }
+        let count = member.view().shared_len() - NEW_KEYS - ["kept"].len();
+        assert_eq!(set_aside(&back).len(), TOKENS - count, "the warning must omit these");
+        let [warning] = &warnings[..] else { panic!("{warnings:?}") };
+        assert!(warning.contains(&format!(" {count} shared keys")), "{warning}");
+        assert!(warning.contains("'token/") && member.take_lost_writes().is_none(), "{warning}");
+    }
+}
+
+#[test]
+fn restarts_and_deploys_with_a_full_ledger_cause_no_warning() {
+    let time = Time::new();
+    let mut member = tokens_of_a_killed_job(&time).0;
+    delete_tokens(&mut member);
+    for form in 0..3 {
+        // The peer is down for a while, and lacks a key that the member has stored.
+        let mut peer = time.start("peer");
+        rounds(&mut peer, &mut member, 2);
+        let stored_peer = Disk::new(&mut peer).forms(&mut peer);
+        set(&mut member, &format!("missed/{form}"));
+        overflow(&mut member);
+        member = time.restore("member", &Disk::new(&mut member).forms(&mut member)[form], 0);
+        let (mut peer, mut new) = (time.restore("peer", &stored_peer[form], 0), time.start("new"));
+        rounds(&mut member, &mut peer, 3);
+        rounds(&mut new, &mut member, 3);
+        // Neither is a key suspect that a partition has held up.
+        set(&mut member, &format!("late/{form}"));
+        overflow(&mut peer);
+        rounds(&mut member, &mut peer, 3);
+        for host in [&mut member, &mut peer, &mut new] {
+            assert!(has(host, &format!("missed/{form}")));
+            assert_eq!(host.take_lost_writes(), None);
+        }
+    }
+}
+
 #[test]
 fn a_successor_whose_clock_is_set_back_loses_no_write() {
     let time = Time::new();

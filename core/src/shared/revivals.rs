@@ -1,0 +1,125 @@
+//! Notices when a host brings values back from its store whose deletes the cluster has forgotten.
+//!
+//! A full [ledger](super::ledger) drops spans. Its host then cannot tell a deleted value from one
+//! that has never arrived, and accepts both. The sender cannot tell either, so it warns.
+//!
+//! A stored value is *suspect* if a peer with such a ledger lacks it, and has forgotten later
+//! writes. That peer may still object to it. So the sender counts only when the two hosts agree.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::mem;
+
+use crate::shared::losses::Tally;
+use crate::shared::spans::may_have_overflowed;
+use crate::state::held::Held;
+use crate::state::view::View;
+use crate::wire::extensions::Extensions;
+use crate::wire::ledger::LedgerSection;
+use crate::wire::message::{Kind, Message, Sender};
+use crate::wire::short::ShortId;
+
+/// The version of a value, and the short id of its key.
+pub(crate) type Value = (u64, ShortId);
+
+/// Returns the suspects among the copies that a peer lacks. `bound` is that of
+/// [`Revivals::bound`].
+pub(crate) fn suspects<'a>(
+    lacked: impl Iterator<Item = (ShortId, Held<'a>)>,
+    bound: u64,
+) -> Vec<Value> {
+    let mut values = Vec::new();
+    for (short, held) in lacked {
+        if let Held::Key(key) = held
+            && key.version < bound
+            && key.write().is_some_and(|write| write.is_permanent())
+        {
+            values.push((key.version, short));
+        }
+    }
+    values
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Revivals {
+    /// The highest version from a store. It is 0 again once the host agrees with a peer that has
+    /// forgotten later writes.
+    newest_stored: u64,
+    /// The nonces of the peers with a full ledger, until the host agrees with them. Each has the
+    /// highest version that the peer has forgotten. Only the first messages of a round tell that.
+    peers: BTreeMap<u64, u64>,
+    suspects: BTreeSet<Value>,
+    /// The highest version that a peer which lacks suspects has forgotten.
+    forgotten: u64,
+    /// The suspects to which no peer has objected, and the key of the last one.
+    revived: (Tally, Vec<u8>),
+}
+
+impl Revivals {
+    /// Records that a store has brought a write.
+    pub(super) fn note_stored(&mut self, version: u64) {
+        self.newest_stored = self.newest_stored.max(version);
+    }
+
+    /// Records whether the sender of a message has a full ledger.
+    pub(super) fn note_ledger(&mut self, message: &Message<'_>) {
+        if self.newest_stored > 0
+            && message.kind != Kind::Ack
+            && let Some(LedgerSection { outline, page: Some(page) }) = Extensions::ledger(message)
+            && may_have_overflowed(outline)
+        {
+            self.peers.insert(message.sender.nonce, page.forgotten);
+        }
+    }
+
+    /// The values below this version are suspect if the peer lacks them.
+    pub(super) fn bound(&self, peer: &Sender<'_>) -> u64 {
+        let forgotten = self.peers.get(&peer.nonce).copied().unwrap_or(0);
+        forgotten.min(self.newest_stored.saturating_add(1))
+    }
+
+    /// Records the [`suspects`] that a peer lacks.
+    pub(super) fn note_suspects(&mut self, peer: &Sender<'_>, suspects: &[Value]) {
+        self.suspects.extend(suspects);
+        self.forgotten = self.forgotten.max(self.peers.get(&peer.nonce).copied().unwrap_or(0));
+    }
+
+    /// Records that the host has all values of a peer, and that the peer lacks no suspect. The peer
+    /// has `forgotten` writes up to this version.
+    pub(super) fn on_agreement(&mut self, view: &View, peer: &Sender<'_>, forgotten: u64) {
+        self.peers.remove(&peer.nonce);
+        // A peer that has forgotten less can be a process with the same old store.
+        if self.forgotten <= forgotten {
+            self.count_suspects(view);
+            if self.newest_stored < forgotten {
+                (self.newest_stored, self.peers) = Default::default();
+            }
+        }
+    }
+
+    fn count_suspects(&mut self, view: &View) {
+        let (tally, last) = &mut self.revived;
+        for (version, short) in mem::take(&mut self.suspects) {
+            if let Some(key) = view.shared.get(short).filter(|it| it.gossiped_version() == version)
+            {
+                (tally.count, *last) = (tally.count + 1, key.key.into());
+            }
+        }
+    }
+
+    pub(super) fn take_warning(&mut self, elapsed_ms: u64) -> Option<String> {
+        let (count, key) = (self.revived.0.take(elapsed_ms)?, self.revived.1.escape_ascii());
+        let keys = match count {
+            1 => format!("1 shared key, '{key}',"),
+            _ => format!("{count} shared keys, such as '{key}',"),
+        };
+        Some(format!(
+            "this host has brought {keys} from its data directory, state file or snapshot into a \
+             cluster that lacked them. They may have been deleted: the cluster has seen too many \
+             deletes since to tell. Check the keys, and delete them again if so. To avoid this, \
+             remove the stored state of a host that was away for long before you start it"
+        ))
+    }
+}
