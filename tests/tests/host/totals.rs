@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use plasmid_core::persist::{Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_core::{Config, Error, Host, Limit, Limits, MemberState, Process, persist};
 
 use plasmid_tests::values::{UPKEEP_END_MS, receive_write, share, share_key};
@@ -221,6 +222,31 @@ fn the_files_of_a_pack_and_of_its_delete_merge_in_any_order_without_a_loss() {
         }
         assert_eq!(stored(&next), 7);
     }
+}
+
+/// A durable host shows its own write only when that is stored.
+#[test]
+fn a_power_cut_between_a_stored_delete_and_its_undoing_loses_no_add() {
+    let recovery = |generation| {
+        Recovery::new(b"b", process("b", generation), Config::default(), Durability::Full)
+            .expect("a valid id")
+    };
+    let (mut a, mut b) = (host("a"), recovery(1).finish().expect("a new host"));
+    tick(&mut b, 0);
+    while let Some(unsaved) = persist::unsaved(&mut b) {
+        persist::saved(&mut b, unsaved);
+    }
+    add(&mut a, 7);
+    sync(&mut b, &mut a);
+    let checkpoint = Checkpoint::new(&mut b);
+    receive_write(&mut b, &pack(&a).0, None, time_ms(1), 0);
+    let delete = StoredCopies::new(&checkpoint).update(b.view());
+
+    let mut next = recovery(2);
+    for records in checkpoint.records().chain([delete]) {
+        next.read(&records).expect("valid records");
+    }
+    assert_eq!((b.view().shared_len(), stored(&next.finish().expect("a whole file"))), (0, 7));
 }
 
 #[test]
