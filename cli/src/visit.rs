@@ -146,6 +146,15 @@ impl Visit {
         self.node.host()
     }
 
+    /// Makes shared writes. Prints the warning of the host if one of them has no effect.
+    pub(crate) fn write<R>(&self, work: impl FnOnce(&mut plasmid::core::Host) -> R) -> Result<R> {
+        let (result, warning) = self.host().change(|host| (work(host), host.take_lost_writes()))?;
+        if let Some(warning) = warning {
+            tell(&format!("warning: {warning}"));
+        }
+        Ok(result)
+    }
+
     pub(crate) fn id(&self) -> Result<Vec<u8>> {
         Ok(self.host().read(|host| host.id().to_vec())?)
     }

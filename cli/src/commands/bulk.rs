@@ -183,7 +183,7 @@ fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
              it is safe to run the command again"
         ));
         let write = |host: &mut Host| step.iter().map(|edit| edit.write(host)).collect();
-        let writes: Result<Writes> = visit.host().change(write)?;
+        let writes: Result<Writes> = visit.write(write)?;
         // One silent member must not keep the rest of the file from the others.
         let quorum = if is_last { quorum } else { Quorum { all: false, machines: 0 } };
         let confirmed = writes.and_then(|it| confirm(visit, &it, quorum)).map_err(|failure| {

@@ -31,7 +31,7 @@ pub(crate) fn set(
     if let Some((_, cause)) = visit.host().read(|it| bounds.first_excess(it.view(), &entries))? {
         return Err(Failure::usage(cause));
     }
-    let version = visit.host().change(|host| host.set_shared(key, &entries[0].value, ttl))?;
+    let version = visit.write(|host| host.set_shared(key, &entries[0].value, ttl))?;
     confirm(visit, &Writes::from([(key.to_vec(), version.map_err(Failure::usage)?)]), quorum)
 }
 
@@ -46,7 +46,7 @@ pub(crate) fn read_value(value: &OsStr, limit: &Bound) -> Result<Vec<u8>> {
 
 /// Deletes a key. Returns the number of members that have confirmed it.
 pub(crate) fn delete(visit: &Visit, key: &[u8], quorum: Quorum) -> Result<usize> {
-    let (had_value, version) = visit.host().change(|host| {
+    let (had_value, version) = visit.write(|host| {
         let had_value = host.delete_shared(key).map(|version| version.is_some());
         (had_value, host.view().shared_write(key).map(|write| write.version))
     })?;

@@ -20,3 +20,11 @@ fn total_prints_the_adds_of_running_and_closed_members() {
     let json: serde_json::Value = cluster.run("total hits/bob --json").ok().parse().expect("JSON");
     assert!(json["total"] == -5 && json["ttl_ms"].as_u64() > Some(3_000_000), "{json}");
 }
+
+#[test]
+fn a_delete_leaves_the_keys_of_totals_and_says_so() {
+    let cluster = Cluster::of(1);
+    cluster.host().totals("hits/").add("alice", 3, Duration::from_secs(3_600)).expect("a share");
+    cluster.run("delete --prefix hits/").fails(0, "because it holds totals");
+    assert_eq!(cluster.run("total hits/alice").ok(), "3\n");
+}
