@@ -14,7 +14,6 @@ use crate::totals::record::{Fact, Record, RecordId};
 
 #[derive(Debug)]
 struct Entry {
-    id: RecordId,
     record: Arc<Record>,
     /// The number of packs on which the host relies for this record.
     packs: u32,
@@ -46,14 +45,14 @@ impl Records {
         self.last_id += 1;
         let id = self.last_id;
         let record = Arc::new(Record { whole, prefix_len, fact, id });
-        let entry = Entry { id, record: record.clone(), packs: 0, is_replaced: false };
-        self.entries.insert_unique(hash(id), entry, |it| hash(it.id));
+        let entry = Entry { record: record.clone(), packs: 0, is_replaced: false };
+        self.entries.insert_unique(hash(id), entry, |it| hash(it.record.id));
         record
     }
 
     /// Forgets a record that is outdated or has expired.
     pub(super) fn remove(&mut self, id: RecordId) {
-        if let Ok(entry) = self.entries.find_entry(hash(id), |it| it.id == id) {
+        if let Ok(entry) = self.entries.find_entry(hash(id), |it| it.record.id == id) {
             entry.remove();
             self.strays.remove(&id);
         }
@@ -80,7 +79,7 @@ impl Records {
     /// Frees the room of records that are gone.
     pub(super) fn shrink(&mut self) {
         if self.entries.len() <= self.entries.capacity() / 4 {
-            self.entries.shrink_to(2 * self.entries.len(), |it| hash(it.id));
+            self.entries.shrink_to(2 * self.entries.len(), |it| hash(it.record.id));
         }
     }
 
@@ -132,11 +131,11 @@ impl Records {
     }
 
     fn entry(&self, id: RecordId) -> Option<&Entry> {
-        self.entries.find(hash(id), |it| it.id == id)
+        self.entries.find(hash(id), |it| it.record.id == id)
     }
 
     fn entry_mut(&mut self, id: RecordId) -> Option<&mut Entry> {
-        self.entries.find_mut(hash(id), |it| it.id == id)
+        self.entries.find_mut(hash(id), |it| it.record.id == id)
     }
 }
 
