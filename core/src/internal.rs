@@ -125,6 +125,11 @@ impl Host {
         self.totals.set_lineage(lineage);
     }
 
+    /// Whether a shared key holds totals. No call on the shared map changes such a key.
+    pub fn is_pack(&self, key: &[u8]) -> bool {
+        self.totals.is_pack(&self.data, key)
+    }
+
     /// How many totals and how many shares the host holds, each with its limit.
     pub fn room_of_totals(&self) -> [Room; 2] {
         self.totals.rooms(&self.config().limits)

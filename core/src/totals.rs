@@ -204,6 +204,10 @@ impl Totals {
 
 // The program's calls on the shared map.
 impl Totals {
+    pub(crate) fn is_pack(&self, data: &Data, key: &[u8]) -> bool {
+        self.store.pack_version(&data.state, key).is_some()
+    }
+
     /// Takes the place of a set or a delete, if the key holds a pack. Returns the version of that
     /// pack, or `None` for any other key. The value of a delete is empty.
     ///
