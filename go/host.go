@@ -228,5 +228,5 @@ func (h *Host) SetSecrets(secrets ...string) error {
 	})
 }
 
-// Version returns the version of the linked library, such as "0.1.3".
+// Version returns the version of the linked library, such as "0.1.4".
 func Version() string { return C.GoString(C.plasmid_version()) }

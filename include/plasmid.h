@@ -3394,13 +3394,13 @@ plasmid_status plasmid_node_metrics_bytes(const plasmid_node *node,
 #define PLASMID_VERSION_MINOR 1
 
 /** The patch version of this header. */
-#define PLASMID_VERSION_PATCH 3
+#define PLASMID_VERSION_PATCH 4
 
 /** The version of this header as one number, for comparisons: 0x010203 is 1.2.3. */
-#define PLASMID_VERSION_NUMBER 259
+#define PLASMID_VERSION_NUMBER 260
 
 /**
- * Return the version of the linked library, such as `"0.1.3"`. The string is static and
+ * Return the version of the linked library, such as `"0.1.4"`. The string is static and
  * NUL-terminated.
  */
 PLASMID_API const char *plasmid_version(void);
