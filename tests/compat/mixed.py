@@ -131,9 +131,6 @@ def add_npm_package(release: Release) -> None:
         del package["unpkg"], package["jsdelivr"], package["exports"]["."]["module"]
         path.write_text(json.dumps(package))
     (release.mixed / "js/node_modules").symlink_to(ROOT / "js/node_modules")
-    # The release's own sources import the types of Socket.IO.
-    (release.home / "node_modules").unlink(missing_ok=True)
-    (release.home / "node_modules").symlink_to(ROOT / "js/node_modules")
     (release.mixed / "examples/node_modules").mkdir()
     (release.mixed / "examples/node_modules/plasmid").symlink_to(release.mixed / "js")
 

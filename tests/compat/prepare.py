@@ -9,7 +9,7 @@ from commands import CommandError
 try:
     for release in releases.RELEASES:
         releases.build(release)
-    for release in releases.FULL_RELEASES:
+    for release in releases.SUITE_RELEASES:
         mixed.create(release)
 except CommandError as error:
     sys.exit(str(error))

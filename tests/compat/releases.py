@@ -64,6 +64,8 @@ RELEASES = [
 
 # The releases whose interfaces and messages are checked too.
 FULL_RELEASES = [release for release in RELEASES if not release.stored_data_only]
+# Only these two run their own tests, examples and demo, because CI has no time for more.
+SUITE_RELEASES = OLDEST, NEWEST = FULL_RELEASES[0], FULL_RELEASES[-1]
 COMMAND_RELEASES = [release for release in RELEASES if release.has_command]
 TOTALS_RELEASES = [release for release in RELEASES if release.has_totals]
 CRATES = ["plasmid-core", "plasmid"]
@@ -100,21 +102,21 @@ BUILT = CACHE / "cargo" / "debug"
 
 
 def own_tests(release: Release, pattern: str) -> list[Path]:
-    """Return the files and folders of a release that no later release has unchanged.
+    """Return the files and folders of a release that match a pattern.
 
-    Most tests stay the same for several releases. Each version of a test needs to run only once.
+    Each version of a test needs to run only once. So an older release omits those that the newest
+    one has unchanged.
     """
 
     def contents(path: Path) -> dict[Path, bytes]:
         files = [file for file in [path, *path.rglob("*")] if file.is_file()]
         return {file.relative_to(path): file.read_bytes() for file in files}
 
-    later = RELEASES[RELEASES.index(release) + 1 :]
     return [
         path
         for path in sorted(release.source.glob(pattern))
-        if contents(path)
-        not in (contents(one.source / path.relative_to(release.source)) for one in later)
+        if release == NEWEST
+        or contents(path) != contents(NEWEST.source / path.relative_to(release.source))
     ]
 
 

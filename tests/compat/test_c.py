@@ -1,4 +1,4 @@
-"""The C and C++ programs of each release work with today's library, and the ABI is the same."""
+"""The C and C++ programs of a release work with today's library, and the ABI is the same."""
 
 import os
 import re
@@ -10,13 +10,14 @@ import pytest
 import races
 from c_programs import compile_program, todays_lib
 from commands import ROOT, CommandError, run
-from releases import FULL_RELEASES, own_tests
+from releases import FULL_RELEASES, SUITE_RELEASES, own_tests
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+each_suite = pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 
 TEST_PROGRAMS = [
     pytest.param(release, f"tests/c/{path.name}", id=f"{release}-{path.name}")
-    for release in FULL_RELEASES
+    for release in SUITE_RELEASES
     for path in own_tests(release, "tests/c/*.c*")
     if "int main(" in path.read_text() and path.name not in left_out.C | races.C
 ]
@@ -71,7 +72,7 @@ def test_the_library_keeps_its_soname_and_its_symbols(release):
     assert symbols(release.lib) - symbols(todays_lib("c")) == set()
 
 
-@each_release
+@each_suite
 def test_programs_load_todays_library(build):
     assert f"=> {todays_lib('c')}/" in run("ldd", build("examples/two_hosts.c"))
 
@@ -88,14 +89,14 @@ def test_program(build, name, tmp_path_factory):
         run(program, second, cwd=second)
 
 
-@each_release
+@each_suite
 @pytest.mark.parametrize("name", ["two_hosts.c", "two_hosts.cpp"])
 def test_two_hosts_agree(build, name):
     printed = run(build(f"examples/{name}"))
     assert printed == "a knows that b's shape is round\nb knows that a's color is red\n"
 
 
-@each_release
+@each_suite
 @pytest.mark.parametrize("name", ["member.c", "member.cpp"])
 def test_a_member_prints_its_writes(build, name, cluster):
     with Popen([build(f"examples/{name}"), cluster, "on"], stdout=PIPE, text=True) as member:
@@ -108,4 +109,4 @@ def test_a_member_prints_its_writes(build, name, cluster):
 
 def test_only_existing_programs_are_left_out():
     for name in left_out.C | races.C:
-        assert any((release.source / "tests/c" / name).exists() for release in FULL_RELEASES), name
+        assert any((release.source / "tests/c" / name).exists() for release in SUITE_RELEASES), name

@@ -1,4 +1,4 @@
-"""The demo of each release, with processes in all its languages, runs on today's packages."""
+"""The demo of a release, with processes in all its languages, runs on today's packages."""
 
 import shutil
 import sys
@@ -7,10 +7,10 @@ import pytest
 from c_programs import compile_program, todays_lib
 from commands import ROOT, run
 from go_programs import go
-from releases import BUILT, CARGO_SETTINGS, FULL_RELEASES
+from releases import BUILT, CARGO_SETTINGS, SUITE_RELEASES
 
 
-@pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+@pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 def test_the_demo_runs(release):
     demo, programs = release.mixed / "examples/demo", release.mixed / "target/examples"
     programs.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""The Go tests and programs of each release work with today's package, whose API is no smaller."""
+"""The Go tests and programs of a release work with today's package, whose API is no smaller."""
 
 import re
 import shutil
@@ -7,7 +7,7 @@ import left_out
 import pytest
 from commands import HERE, ROOT, run
 from go_programs import SETTINGS, go
-from releases import COMMAND_RELEASES
+from releases import COMMAND_RELEASES, NEWEST
 from repeats import is_repeat
 
 pytestmark = pytest.mark.skipif(not shutil.which("go"), reason="go is not installed")
@@ -31,20 +31,17 @@ def repeats(release):
     return names_in(path for path in paths if is_repeat(release, f"go/{path.name}", *helpers))
 
 
-TESTED = [release for release in COMMAND_RELEASES if not is_repeat(release, "go/*_test.go")]
-
-
-@pytest.mark.parametrize("release", TESTED, ids=str)
-def test_tests_and_examples_pass(release, tmp_path):
+def test_tests_and_examples_of_the_newest_release_pass(tmp_path):
+    """If CI runs all of them anyway, they must still compile in a module of their own."""
     member = tmp_path / "member"
-    go(release, "build", "-o", member, "../examples/member.go")
-    omitted = {*left_out.GO, *repeats(release)}
+    go(NEWEST, "build", "-o", member, "../examples/member.go")
+    omitted = {*left_out.GO, *repeats(NEWEST)}
     skip = f"-skip=^({'|'.join(sorted(omitted))})$"
-    printed = go(release, "test", "-v", "-count=1", "-vet=off", skip, ".", f"-member={member}")
+    printed = go(NEWEST, "test", "-v", "-count=1", "-vet=off", skip, ".", f"-member={member}")
     passed = set(re.findall(r"^--- PASS: (Test\w+)", printed, re.MULTILINE))
-    assert passed == names_of_tests(release) - omitted
-    assert passed
-    assert set(left_out.GO) < set().union(*map(names_of_tests, COMMAND_RELEASES))
+    assert passed == names_of_tests(NEWEST) - omitted
+    assert passed or is_repeat(NEWEST, "go/*_test.go")
+    assert set(left_out.GO) < names_of_tests(NEWEST)
 
 
 @pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)

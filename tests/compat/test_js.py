@@ -1,4 +1,4 @@
-"""The JavaScript tests of each release pass with today's package, whose types are no smaller."""
+"""The JavaScript tests of a release pass with today's package, whose types are no smaller."""
 
 import json
 import re
@@ -9,7 +9,7 @@ import pytest
 import races
 from commands import HERE, ROOT, run
 from released_tests import js_files, run_js
-from releases import FULL_RELEASES
+from releases import FULL_RELEASES, SUITE_RELEASES
 
 pytestmark = pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
@@ -19,7 +19,7 @@ TSC = [MODULES / ".bin/tsc", "--typeRoots", MODULES / "@types"]
 
 TEST_FILES = [
     pytest.param(release, name, id=f"{release}-{name}")
-    for release in FULL_RELEASES
+    for release in SUITE_RELEASES
     for name in js_files(release)
     if name not in races.JAVASCRIPT
 ]
@@ -51,6 +51,9 @@ def todays_declarations(tmp_path_factory):
 
 @each_release
 def test_exports_methods_and_options_remain(release, todays_declarations, tmp_path):
+    # The release's own sources import the types of Socket.IO.
+    (release.home / "node_modules").unlink(missing_ok=True)
+    (release.home / "node_modules").symlink_to(MODULES)
     index = declare(release.source / "js", tmp_path / "old")
     shutil.copytree(todays_declarations, tmp_path / "new")
     values = re.findall(r"^export \{ (?:\w+ as )?(\w+) \}", index, re.MULTILINE)
@@ -82,5 +85,5 @@ def test_exports_methods_and_options_remain(release, todays_declarations, tmp_pa
 def test_only_existing_tests_are_left_out():
     for entry in left_out.JAVASCRIPT | races.JAVASCRIPT:
         name, _, title = entry.partition("::")
-        paths = [release.source / "js/test" / name for release in FULL_RELEASES]
+        paths = [release.source / "js/test" / name for release in SUITE_RELEASES]
         assert any(path.exists() and title in path.read_text() for path in paths), entry

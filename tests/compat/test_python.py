@@ -1,4 +1,4 @@
-"""The Python tests of each release pass with today's package, whose interface is no smaller."""
+"""The Python tests of a release pass with today's package, whose interface is no smaller."""
 
 import re
 import runpy
@@ -10,7 +10,7 @@ import python_api
 import races
 from commands import CACHE, ROOT, run
 from released_tests import python_files, run_python
-from releases import FULL_RELEASES
+from releases import FULL_RELEASES, SUITE_RELEASES
 from remote import Remote
 
 import plasmid
@@ -108,23 +108,23 @@ def test_typed_programs_still_pass_mypy(release):
         f"--cache-dir={CACHE / 'mypy'}",
     ]
     path = {"MYPYPATH": str(ROOT / "python/python")}
-    run(sys.executable, "-m", "mypy", *flags, *programs, cwd=release.mixed, env=path)
+    run(sys.executable, "-m", "mypy", *flags, *programs, cwd=release.source, env=path)
 
 
-@pytest.mark.parametrize("release", list(filter(python_files, FULL_RELEASES)), ids=str)
+@pytest.mark.parametrize("release", list(filter(python_files, SUITE_RELEASES)), ids=str)
 def test_the_tests_pass(release):
     flags = [f"--deselect=python/tests/{entry}" for entry in left_out.PYTHON | races.PYTHON]
     run_python(release, *flags, *(f"python/tests/{name}" for name in python_files(release)))
 
 
-@each_release
+@pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_factory, monkeypatch):
     def without_sizes(transcript):
         return SIZES.sub(lambda found: found[1] + re.sub(r"[1-9]\d*", "N", found[2]), transcript)
 
     # Later releases have no interpreter in Python, so they use the last one.
     so_far = FULL_RELEASES[: FULL_RELEASES.index(release) + 1]
-    interpreters = [one.mixed / "python/tests/transcript.py" for one in so_far]
+    interpreters = [one.source / "python/tests/transcript.py" for one in so_far]
     *_, interpreter = (path for path in interpreters if path.exists())
     monkeypatch.syspath_prepend(interpreter.parent)
     play = runpy.run_path(str(interpreter))["run"]
@@ -142,5 +142,5 @@ def test_only_existing_tests_are_left_out():
     for entry in left_out.PYTHON | races.PYTHON:
         name, _, test = entry.partition("::")
         definition = f"def {test.partition('[')[0]}(" if test else ""
-        paths = [release.source / "python/tests" / name for release in FULL_RELEASES]
+        paths = [release.source / "python/tests" / name for release in SUITE_RELEASES]
         assert any(path.exists() and definition in path.read_text() for path in paths), entry

@@ -8,7 +8,7 @@ import races
 from c_programs import compile_program, todays_lib
 from commands import ROOT, CommandError, run
 from released_tests import js_files, python_files, run_js, run_python
-from releases import FULL_RELEASES, own_tests
+from releases import SUITE_RELEASES, own_tests
 
 ATTEMPTS = 5
 
@@ -16,7 +16,7 @@ ATTEMPTS = 5
 def each_entry(entries, folder, files_of):
     """Run a test for each entry, with each release that has its own version of that file."""
     cases = []
-    for release in FULL_RELEASES:
+    for release in SUITE_RELEASES:
         files = [one for one in files_of(release) if (release.commit, one) not in races.SUPERSEDED]
         for entry in entries:
             name, _, test = entry.partition("::")
@@ -52,7 +52,7 @@ def test_js(release, name, test, retry):
 
 @pytest.mark.parametrize(
     ("release", "name"),
-    [(one, name) for one in FULL_RELEASES for name in races.C if own_tests(one, f"tests/c/{name}")],
+    [(one, name) for one in SUITE_RELEASES for name in races.C if own_tests(one, f"tests/c/{name}")],
     ids=str,
 )
 def test_c(release, name, retry, tmp_path):

@@ -1,4 +1,4 @@
-"""The Rust examples and tests of each release pass with today's crates, whose API is no smaller."""
+"""The Rust examples and tests of a release pass with today's crates, whose API is no smaller."""
 
 import re
 import shutil
@@ -7,7 +7,7 @@ import left_out
 import pytest
 import rust_api
 from commands import ROOT, TODAYS_COMMAND, run
-from releases import CARGO_SETTINGS, CRATES, FULL_RELEASES, describe_crates
+from releases import CARGO_SETTINGS, CRATES, FULL_RELEASES, SUITE_RELEASES, describe_crates
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
 
@@ -23,7 +23,7 @@ def description(request, descriptions):
     return descriptions[request.param]
 
 
-@each_release
+@pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 def test_examples_and_tests_pass(release):
     """This includes the tests of the command and of the agent, if the release has them."""
     workspace = release.mixed / "rust"
