@@ -12,6 +12,9 @@ BYTES = "pins the bytes or sizes of the messages that a host sends, which may ga
 # In python/tests. A test with parameters can be named by the start of its id.
 PYTHON = {
     "test_stubs.py": REPOSITORY,
+    "test_operations.py": REPOSITORY,
+    "test_adapters.py::test_the_oldest_version_is_declared_tested_and_documented": REPOSITORY,
+    "test_adapters.py::test_after_a_moment_a_hit_waits_only_for_counts_that_are_arriving": PRIVATE,
     "test_package.py::test_the_package_has_the_version_of_the_repository": REPOSITORY,
     "test_package.py::test_pip_finds_the_package_in_the_root_of_the_repository": REPOSITORY,
     "test_package.py::test_the_package_contains_the_licences_of_its_parts": REPOSITORY,

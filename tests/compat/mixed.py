@@ -15,6 +15,7 @@ from releases import PROFILE, Release, own_tests
 from repeats import is_repeat
 
 FROM_THE_RELEASE = [
+    "README.md",
     "examples",
     "include",
     "js/README.md",

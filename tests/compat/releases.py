@@ -19,6 +19,9 @@ class Release:
     has_totals: bool = False
     # If true, some files of a data directory lack the writes of the other processes.
     has_lagging_files: bool = False
+    # If true, the release has the second format of totals, with `*.slot` files and hashes in locks.
+    has_slots: bool = False
+    has_gossipers: bool = False
 
     def __str__(self) -> str:
         return self.commit
@@ -60,6 +63,7 @@ RELEASES = [
     Release("b7c1191", has_command=True),
     Release("e15881b9", has_command=True),
     Release("25858cfb", has_command=True, has_totals=True, has_lagging_files=True),
+    Release("5af267ac", has_command=True, has_totals=True, has_slots=True, has_gossipers=True),
 ]
 
 # The releases whose interfaces and messages are checked too.
