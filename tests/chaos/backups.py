@@ -84,8 +84,7 @@ def copy_slowly(directory: Path, copy: Path, wait: Callable[[], None]) -> None:
             (copy / path.name).write_bytes(start + file.read(size - len(start)))
 
 
-# A slow copy misses the files that the last release renames.
-@fault(3, is_alone=True, seconds=(0,), suits=lambda plan: can_restore(plan) and not plan.old)
+@fault(3, is_alone=True, seconds=(0,), suits=can_restore)
 def restore_live_copy(cluster: Cluster, rng: Random) -> Iterator[None]:
     """A slow program copies a data directory while the workers rewrite its files."""
     slot, since = slot_with_directory(cluster, rng), time.time()

@@ -12,7 +12,7 @@ from layout import Layout, Slot
 from patience import pauses
 from plan import Plan
 from process import Process
-from testbed import LAST_RELEASE, Machine
+from testbed import Machine
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
@@ -75,13 +75,7 @@ class Cluster:
 
         # A durable node may refuse to start on a full disk.
         slots = [one for one in slots if not (one.is_durable and one.machine in self.full_disks)]
-        processes = [self.add_process(slot, is_old) for slot in slots]
-        # Once a node of the last release is ready, it treats every message as new. So the
-        # nodes whose files hold old messages must run before it does.
-        has_old = any(process.build == LAST_RELEASE for process in processes)
-        first = [process for process in processes if has_old and process.slot.is_durable]
-        each(start, first)
-        each(start, [process for process in processes if process not in first])
+        each(start, [self.add_process(slot, is_old) for slot in slots])
 
     def add_process(self, slot: Slot, is_old: bool | None = None) -> Process:
         """Return a process that is yet to be loaded. By default, the plan chooses its release."""

@@ -291,8 +291,6 @@ class Dump(Event):
     # The totals, and the span in which each ends by the node's clock.
     totals: dict[str, int]
     ends: dict[str, tuple[float, float]]
-    # The last release sees only the adds of its own processes.
-    sees_all_adds: bool = True
 
 
 KINDS = {kind.__name__: kind for kind in Event.__subclasses__()}

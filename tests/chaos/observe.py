@@ -69,7 +69,7 @@ def delivery(cluster: Cluster) -> None:
 def sibling_reads(cluster: Cluster, rng: random.Random) -> None:
     """Let a process write, and its siblings read at once, whatever has hit the other ones."""
     plan, settled = cluster.plan, [one for one in cluster.undisturbed() if one.settled_id]
-    if plan.old or plan.no_ring or plan.limit or not settled:
+    if plan.no_ring or plan.limit or not settled:
         return
     writer = rng.choice(settled)
     ring = [one for one in settled if one.slot.machine is writer.slot.machine]

@@ -44,14 +44,6 @@ class Plan:
     deadline: int = 180
 
 
-def breaks_last_release(plan: Plan) -> bool:
-    """Whether a plan can meet a known defect of the last release, and so must run without it."""
-    # Its lagging files bring back the keys whose deletes the nodes have forgotten.
-    forgets_deletes = plan.data_dirs > 0 and plan.limit in ("deletes", "ttl_keys", "displaced")
-    # With a clock that is behind, it brings back a value that an expired one has replaced.
-    return forgets_deletes or plan.skew != 0
-
-
 def choose(seed: int) -> Plan:
     rng = random.Random(seed)
     limit = rng.choice([""] * len(LIMITS) + LIMITS)
@@ -79,7 +71,7 @@ def choose(seed: int) -> Plan:
     if limit in ("ttl_keys", "displaced"):
         # A state file can lag behind a delete by seconds. The guide then lets a lease return.
         plan = replace(plan, durable=0)
-    return replace(plan, old=0) if breaks_last_release(plan) else plan
+    return plan
 
 
 def parse(words: list[str]) -> Plan:
@@ -89,6 +81,4 @@ def parse(words: list[str]) -> Plan:
     for name, _, text in (word.partition("=") for word in settings if word != "plain"):
         kind = Plan.__annotations__[name]
         plan = replace(plan, **{name: bool(int(text)) if kind is bool else kind(text)})
-    if plan.old and breaks_last_release(plan):
-        raise ValueError("this plan meets a known defect of the last release: add old=0")
     return plan

@@ -17,12 +17,9 @@ def test_the_fixed_runs_have_every_fault_and_limit():
     assert any(one.old and one.secret and one.data_dirs for one in FIXED)
 
 
-def test_seeds_reach_every_limit_and_spare_the_last_release():
+def test_seeds_reach_every_limit_beside_the_last_release():
     plans = [plan.choose(seed) for seed in range(500)]
-    assert {one.limit for one in plans} == {"", *LIMITS}
-    mixed = [one for one in plans if one.old]
-    assert mixed
-    assert not any(map(plan.breaks_last_release, mixed))
+    assert {one.limit for one in plans if one.old} == {"", *LIMITS}
 
 
 def test_seeds_reach_every_fault():

@@ -196,7 +196,6 @@ class Worker(logging.Handler):
             "resident_bytes": pages * os.sysconf("SC_PAGE_SIZE"),
             "totals": self.counting.read(),
             "ends": self.counting.ends(self.shim.skew),
-            "sees_all_adds": hasattr(self.counting.totals, "clear_all"),
         }
 
     def close_node(self) -> None:

@@ -52,7 +52,7 @@ def different_totals(dumps: list[Dump]) -> Violations:
 
 
 def different_states(dumps: list[Dump]) -> Violations:
-    yield from different_totals([dump for dump in dumps if dump.sees_all_adds])
+    yield from different_totals(dumps)
     first, running = dumps[0], sorted(dump.id for dump in dumps)
     for dump in dumps:
         states = [state_of(one) | {"ballast": one.ballast} for one in (dump, first)]

@@ -38,15 +38,6 @@ def missing(read: Counted | Dump | Restored, adds: Iterable[Added]) -> Violation
             yield read, f"lacks the add of process {add.process} to the total {add.name}"
 
 
-def is_today(history: History, add: Added) -> bool:
-    return history.life(add).spawned.build == "today"
-
-
-def missing_at(history: History, dumps: Iterable[Dump], adds: Iterable[Added]) -> Violations:
-    dump = max(dumps, key=lambda dump: dump.sees_all_adds)
-    return missing(dump, (add for add in adds if dump.sees_all_adds or not is_today(history, add)))
-
-
 def uncounted(history: History) -> Violations:
     """An add counts in its process at once. It outlives the process if that has passed it on."""
     # `fallen` checks the reads after the first one, and `diverged` the other nodes.
@@ -64,7 +55,7 @@ def uncounted(history: History) -> Violations:
             if closed.at < checkpoint.at and history.life(closed).store:
                 safe[history.life(closed)] = closed.since
         adds = (add for add in history.of(Added) if add.at < safe.get(history.life(add), 0))
-        yield from missing_at(history, checkpoint.dumps.values(), adds)
+        yield from missing(next(iter(checkpoint.dumps.values())), adds)
 
 
 def unstored(history: History) -> Violations:
@@ -75,11 +66,10 @@ def unstored(history: History) -> Violations:
         has_room = "full_disk" not in history.faults_of(life, saved)
         return "data_dir" in life.spawned.options and has_room and life.was_calm(add.at, saved)
 
-    # The last release stores its adds only when it closes.
-    added = [add for add in history.of(Added) if is_today(history, add)]
+    added = history.of(Added)
     stored = list(filter(is_saved, added))
     for checkpoint in history.checkpoints:
-        yield from missing_at(history, checkpoint.dumps.values(), stored)
+        yield from missing(next(iter(checkpoint.dumps.values())), stored)
     for backup in history.of(Restored):
         running = history.last_checkpoint(backup.since).dumps
         writers = {life for life in running if backup.store in (None, life.store)}
