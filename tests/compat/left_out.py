@@ -9,6 +9,9 @@ REPOSITORY = "checks the repository, not the interface"
 PRIVATE = "uses a private name"
 BYTES = "pins the bytes or sizes of the messages that a host sends, which may gain sections"
 
+# These files of 737c5e8 take a minute each, and the newest release has the same checks.
+SUPERSEDED = ["js/test/memory.test.js", "tests/c/node_starts.c"]
+
 # In python/tests. A test with parameters can be named by the start of its id.
 PYTHON = {
     "test_stubs.py": REPOSITORY,
@@ -47,20 +50,8 @@ JAVASCRIPT = {
 
 # In the Rust crates, by the name that Cargo prints.
 RUST = {
-    "members::only_a_dead_member_is_evicted": (
+    "command::members::only_a_dead_member_is_evicted": (
         "pins the bytes of `members --json`, which may gain fields. test_command.py compares them"
-    ),
-    "watch::the_time_limit_ends_a_stubborn_child_and_the_run_is_repeated": (
-        "leaves its command running for ever, so only today's version of it runs"
-    ),
-    "documents::an_invalid_file_changes_nothing_and_the_error_names_the_line": (
-        "pins a wrong result: that `[]` and an export with further fields are refused"
-    ),
-    "imports::other_input_gets_its_line_and_its_cause": (
-        "pins the wording of an error that does not name its field"
-    ),
-    "keys::all_names_the_member_that_has_not_confirmed": (
-        "pins a wrong result: that a member which does not listen never confirms a write"
     ),
 }
 

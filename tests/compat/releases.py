@@ -5,6 +5,7 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
+import left_out
 from commands import CACHE, HERE, ROOT, run
 
 
@@ -109,18 +110,22 @@ def own_tests(release: Release, pattern: str) -> list[Path]:
     """Return the files and folders of a release that match a pattern.
 
     Each version of a test needs to run only once. So an older release omits those that the newest
-    one has unchanged.
+    one has unchanged, or has superseded.
     """
 
     def contents(path: Path) -> dict[Path, bytes]:
         files = [file for file in [path, *path.rglob("*")] if file.is_file()]
         return {file.relative_to(path): file.read_bytes() for file in files}
 
+    paths = sorted(release.source.glob(pattern))
+    if release == NEWEST:
+        return paths
+    names = [str(path.relative_to(release.source)) for path in paths]
     return [
-        path
-        for path in sorted(release.source.glob(pattern))
-        if release == NEWEST
-        or contents(path) != contents(NEWEST.source / path.relative_to(release.source))
+        release.source / name
+        for name in names
+        if name not in left_out.SUPERSEDED
+        if contents(release.source / name) != contents(NEWEST.source / name)
     ]
 
 

@@ -7,7 +7,6 @@ from subprocess import PIPE, Popen
 import c_abi
 import left_out
 import pytest
-import races
 from c_programs import compile_program, todays_lib
 from commands import ROOT, CommandError, run
 from releases import FULL_RELEASES, SUITE_RELEASES, own_tests
@@ -19,7 +18,7 @@ TEST_PROGRAMS = [
     pytest.param(release, f"tests/c/{path.name}", id=f"{release}-{path.name}")
     for release in SUITE_RELEASES
     for path in own_tests(release, "tests/c/*.c*")
-    if "int main(" in path.read_text() and path.name not in left_out.C | races.C
+    if "int main(" in path.read_text() and path.name not in left_out.C
 ]
 
 
@@ -108,5 +107,5 @@ def test_a_member_prints_its_writes(build, name, cluster):
 
 
 def test_only_existing_programs_are_left_out():
-    for name in left_out.C | races.C:
+    for name in left_out.C:
         assert any((release.source / "tests/c" / name).exists() for release in SUITE_RELEASES), name

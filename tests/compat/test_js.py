@@ -9,7 +9,7 @@ import pytest
 import races
 from commands import HERE, ROOT, run
 from released_tests import js_files, run_js
-from releases import FULL_RELEASES, SUITE_RELEASES
+from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES
 
 pytestmark = pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
@@ -21,13 +21,13 @@ TEST_FILES = [
     pytest.param(release, name, id=f"{release}-{name}")
     for release in SUITE_RELEASES
     for name in js_files(release)
-    if name not in races.JAVASCRIPT
+    if release != OLDEST or name not in races.JAVASCRIPT
 ]
 
 
 @pytest.mark.parametrize(("release", "name"), TEST_FILES)
 def test_file(release, name):
-    entries = [entry.partition("::") for entry in left_out.JAVASCRIPT | races.JAVASCRIPT]
+    entries = [entry.partition("::") for entry in left_out.JAVASCRIPT]
     titles = [title for file, _, title in entries if file == name]
     # A test also runs if the pattern matches one of its ancestors, the first of which is `<root>`.
     others = f"^(?!(?:<root>|{'|'.join(map(re.escape, titles))})$)"
@@ -83,7 +83,7 @@ def test_exports_methods_and_options_remain(release, todays_declarations, tmp_pa
 
 
 def test_only_existing_tests_are_left_out():
-    for entry in left_out.JAVASCRIPT | races.JAVASCRIPT:
+    for entry in left_out.JAVASCRIPT:
         name, _, title = entry.partition("::")
         paths = [release.source / "js/test" / name for release in SUITE_RELEASES]
         assert any(path.exists() and title in path.read_text() for path in paths), entry

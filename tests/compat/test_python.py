@@ -10,7 +10,7 @@ import python_api
 import races
 from commands import CACHE, ROOT, run
 from released_tests import python_files, run_python
-from releases import FULL_RELEASES, SUITE_RELEASES
+from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES
 from remote import Remote
 
 import plasmid
@@ -113,7 +113,8 @@ def test_typed_programs_still_pass_mypy(release):
 
 @pytest.mark.parametrize("release", list(filter(python_files, SUITE_RELEASES)), ids=str)
 def test_the_tests_pass(release):
-    flags = [f"--deselect=python/tests/{entry}" for entry in left_out.PYTHON | races.PYTHON]
+    entries = left_out.PYTHON | (races.PYTHON if release == OLDEST else {})
+    flags = [f"--deselect=python/tests/{entry}" for entry in entries]
     run_python(release, *flags, *(f"python/tests/{name}" for name in python_files(release)))
 
 
@@ -139,7 +140,7 @@ def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_fact
 
 
 def test_only_existing_tests_are_left_out():
-    for entry in left_out.PYTHON | races.PYTHON:
+    for entry in left_out.PYTHON:
         name, _, test = entry.partition("::")
         definition = f"def {test.partition('[')[0]}(" if test else ""
         paths = [release.source / "python/tests" / name for release in SUITE_RELEASES]
