@@ -36,6 +36,9 @@ PYTHON = {
     ),
 }
 
+# In tests/transcripts. The last interpreter in Python lacks the commands of these transcripts.
+TRANSCRIPTS = ["gossiper.txt", "messages.txt", "totals.txt"]
+
 # In js/test.
 JAVASCRIPT = {
     "recordings.test.js": BYTES,

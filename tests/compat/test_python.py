@@ -130,6 +130,7 @@ def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_fact
     monkeypatch.syspath_prepend(interpreter.parent)
     play = runpy.run_path(str(interpreter))["run"]
     paths = sorted(release.mixed.glob("tests/transcripts/*.txt"))
+    paths = [path for path in paths if path.name not in left_out.TRANSCRIPTS]
     assert paths
     for path in paths:
         script = path.read_text()
