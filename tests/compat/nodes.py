@@ -1,5 +1,6 @@
 """Clusters of real processes, each with the package of a release or today's."""
 
+import random
 import time
 from collections.abc import Callable
 from typing import Self
@@ -61,6 +62,13 @@ class Cluster:
             assert process.run("member.refusals()") == {}, f"{id} has refused messages"
             return process.run("member.take_failed()")
 
+    def kill_all(self) -> None:
+        """Kill all at once, so that none merges the files of the others."""
+        for process in self.running.values():
+            process.process.kill()
+        while self.running:
+            self.running.popitem()[1].kill()
+
     def write(self, id: str, key: str, value: str | None, shared: bool = False) -> int:
         """Set a key, or delete it if the value is None. Return the version."""
         target = "node.shared" if shared else "node.host"
@@ -81,6 +89,9 @@ class Cluster:
             refusals = process.run("member.refusals()")
             assert not refusals, f"{id} ({process.build}) has refused messages: {refusals}"
 
+    def wait(self, check: Callable[[], None]) -> None:
+        eventually(check, self.check_refusals)
+
     def wait_for_states(self, **others: str) -> None:
         """Wait until each node sees all running nodes alive, and the `others` in their states."""
 
@@ -90,7 +101,7 @@ class Cluster:
                 states = process.run("member.states()")
                 assert states == expected, f"{id} sees {states}"
 
-        eventually(check, self.check_refusals)
+        self.wait(check)
 
     def wait_for_keys(self) -> None:
         """Wait until each node has exactly the expected keys."""
@@ -99,7 +110,7 @@ class Cluster:
             for id in self.running:
                 self.check_keys(id)
 
-        eventually(check, self.check_refusals)
+        self.wait(check)
 
     def check_keys(self, id: str) -> None:
         maps = self.running[id].run("member.maps()")
@@ -114,3 +125,20 @@ class Cluster:
     def __exit__(self, *_: object) -> None:
         for process in self.running.values():
             process.kill()
+
+
+def write_and_delete(nodes: Cluster, large_bytes: int) -> None:
+    """Let every node write, and then change and delete keys that all others have."""
+    ids = list(nodes.running)
+    for id in ids:
+        large = random.Random(id).randbytes(large_bytes // 2).hex()
+        values = {"kept": id, "changed": "1", "deleted": "1", "large": large}
+        for key, value in values.items():
+            nodes.write(id, key, value)
+            nodes.write(id, f"{id}/{key}", value, shared=True)
+    nodes.wait_for_keys()
+    for id, other in zip(ids, reversed(ids), strict=True):
+        for key, value in [("changed", id), ("deleted", None)]:
+            nodes.write(id, key, value)
+            nodes.write(id, f"{other}/{key}", value, shared=True)
+    nodes.wait_for_keys()

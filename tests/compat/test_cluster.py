@@ -1,11 +1,10 @@
 """Nodes and hosts of each release work together with today's, as real processes."""
 
-import random
 import time
 from collections import Counter
 
 import pytest
-from nodes import TIMEOUT, Cluster
+from nodes import TIMEOUT, Cluster, write_and_delete
 from releases import FULL_RELEASES
 from remote import TODAY, Remote
 
@@ -29,26 +28,6 @@ def nodes(cluster, secrets):
 def builds(request, release):
     """Return the build that opens a connection or a round, and the build that answers."""
     return (release, TODAY) if request.param == "old calls new" else (TODAY, release)
-
-
-def large(seed, length):
-    return random.Random(seed).randbytes(length // 2).hex()
-
-
-def write_and_delete(nodes, large_bytes):
-    """Let every node write, and then change and delete keys that all others have."""
-    ids = list(nodes.running)
-    for id in ids:
-        values = {"kept": id, "changed": "1", "deleted": "1", "large": large(id, large_bytes)}
-        for key, value in values.items():
-            nodes.write(id, key, value)
-            nodes.write(id, f"{id}/{key}", value, shared=True)
-    nodes.wait_for_keys()
-    for id, other in zip(ids, reversed(ids), strict=True):
-        for key, value in [("changed", id), ("deleted", None)]:
-            nodes.write(id, key, value)
-            nodes.write(id, f"{other}/{key}", value, shared=True)
-    nodes.wait_for_keys()
 
 
 def wait_seen(nodes):

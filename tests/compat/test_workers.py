@@ -43,13 +43,6 @@ class Workers(Cluster):
             self.write(id, f"replaced/{at}", f"turn {self.turn}", shared=True)
         self.wait_for_keys()
 
-    def kill(self):
-        """Kill all at once, so that none merges the files of the others."""
-        for process in self.running.values():
-            process.process.kill()
-        while self.running:
-            self.running.popitem()[1].kill()
-
     def read(self, build, files):
         """Return the shared keys that a node finds in a copy of some files."""
         self.copy.mkdir()
@@ -85,7 +78,7 @@ def test_lagging_files_open_whole_and_go_back(release, workers):
         workers.join([release] * WORKERS)
         workers.work()
         workers.work()
-        workers.kill()
+        workers.kill_all()
         if any(workers.lags(release, file) for file in workers.directory.glob("*.keys")):
             break
     else:
@@ -93,7 +86,7 @@ def test_lagging_files_open_whole_and_go_back(release, workers):
     for build in [TODAY, release]:
         workers.join([build] * WORKERS)
         workers.work()
-        workers.kill()
+        workers.kill_all()
         workers.check_directory(release, TODAY)
 
 
@@ -106,5 +99,5 @@ def test_old_and_new_workers_share_a_directory(release, workers, order):
     workers.work()
     workers.stop("worker 0")
     workers.work()
-    workers.kill()
+    workers.kill_all()
     workers.check_directory(release, TODAY)
