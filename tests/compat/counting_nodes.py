@@ -1,0 +1,72 @@
+"""Clusters of nodes that add to totals."""
+
+import time
+
+from nodes import TIMEOUT, Cluster
+from remote import TODAY
+
+HOUR_MS = 3_600_000
+# Each total has its own TTL, in hours.
+HOURS = {"plain": 1, "negative": 2, "large": 24 * 31, 'é/#" ': 3, "cleared": 4, "begun again": 5}
+UNITS = dict.fromkeys(HOURS, 1) | {"negative": -1, "large": 1 << 50}
+
+
+class Counting(Cluster):
+    """Nodes, and the totals that they must have. Each add has a bit of its own."""
+
+    def __init__(self, name):
+        super().__init__(name, [])
+        self.totals, self.old_totals, self.bit, self.began = {}, {}, 1, time.time()
+        # The totals that each node must have. For most nodes, that is `self.totals` itself.
+        self.seen = {}
+
+    def join(self, id, build, **options):
+        self.addresses.pop(id, None)
+        # A release without slots sees only the adds of that release, and all clears.
+        self.seen[id] = self.totals if build is TODAY or build.has_slots else self.old_totals
+        process = self.start(id, build, list(self.running), **options)
+        process.run("node.wait_ready(timeout=limit); hits = node.totals('hits/')", limit=TIMEOUT)
+
+    def add(self, id, names=HOURS):
+        for name in names:
+            amount = UNITS[name] * self.bit
+            self.totals[name] = self.totals.get(name, 0) + amount
+            if self.seen[id] is not self.totals:
+                self.seen[id][name] = self.seen[id].get(name, 0) + amount
+            arguments = (name, amount, HOURS[name] * HOUR_MS)
+            total = self.running[id].run("hits.add(*arguments)", arguments=arguments)
+            assert total == self.seen[id][name], name
+        self.bit *= 2
+        self.wait_for_totals()
+
+    def clear(self, id):
+        for name in ["cleared", "begun again"]:
+            self.running[id].run("hits.clear(name)", name=name)
+            del self.totals[name]
+            self.old_totals.pop(name, None)
+        self.wait_for_totals()
+        self.add(id, ["begun again"])
+
+    def check_totals(self):
+        for id, process in self.running.items():
+            found = process.run("{it: (hits.get(it), hits.ttl_ms(it)) for it in hits.names()}")
+            assert {name: total for name, (total, _) in found.items()} == self.seen[id], id
+            age_ms = (time.time() - self.began) * 1000
+            for name, (_, ttl_ms) in found.items():
+                assert abs(HOURS[name] * HOUR_MS - ttl_ms) <= age_ms, f"the end of {name} on {id}"
+
+    def wait_for_totals(self):
+        self.wait(self.check_totals)
+
+    def fill(self, build, **options):
+        """Leave one node, which has shares of its own, and packs of two ended workers."""
+        self.join("keeper", build, **options)
+        for id in ["closed", "killed"]:
+            self.join(id, build)
+            self.wait_for_totals()
+            self.add(id)
+        self.stop("closed")
+        self.running.pop("killed").kill()
+        self.wait_for_states(killed="failed")
+        self.add("keeper")
+        self.clear("keeper")
