@@ -1,0 +1,115 @@
+"""The gossipers of a release and today's form one cluster. The test carries their datagrams."""
+
+import random
+from collections import defaultdict
+from contextlib import suppress
+
+import pytest
+from nodes import Cluster, write_and_delete
+from releases import RELEASES
+from remote import TODAY, Remote
+
+STEP_MS = 100
+# Only a failing test takes this many steps in one wait.
+STEPS = 1200
+LOSS = 0.05
+
+
+class Gossipers(Cluster):
+    """Gossipers in virtual time. The address of each is its id."""
+
+    def __init__(self, secrets):
+        super().__init__("gossipers", secrets)
+        self.now_ms, self.inboxes, self.rng = 1_800_000_000_000, defaultdict(list), random.Random(0)
+
+    def join(self, id, build):
+        """Start a gossiper whose only seed is the previous one."""
+        seeds = list(self.running)[-1:]
+        options = {"secrets": self.secrets, "seed": len(self.running)}
+        process = self.running[id] = Remote(build)
+        process.run("from gossiping import Gossiping")
+        process.run("member = Gossiping(id, seeds, **options)", id=id, seeds=seeds, options=options)
+        process.run("node = member.node; host = node.host")
+        self.expected[id] = {}
+
+    def step(self):
+        self.now_ms += STEP_MS
+        for id, process in self.running.items():
+            arguments = (self.now_ms, self.inboxes.pop(id, []))
+            for address, datagram in process.run("member.step(*arguments)", arguments=arguments):
+                if self.rng.random() >= LOSS:
+                    self.inboxes[address].append((id, datagram))
+
+    def wait(self, check):
+        for _ in range(STEPS):
+            self.step()
+            with suppress(AssertionError):
+                check()
+                break
+        self.check_refusals()
+        check()
+
+    def wait_for_value(self, code, expected, ids):
+        def check():
+            for id in ids:
+                assert self.running[id].run(code) == expected, id
+
+        self.wait(check)
+
+
+@pytest.fixture(params=[release for release in RELEASES if release.has_gossipers], ids=str)
+def release(request):
+    return request.param
+
+
+@pytest.fixture(params=["old calls new", "new calls old"])
+def builds(request, release):
+    return [TODAY, release] if request.param == "old calls new" else [release, TODAY]
+
+
+@pytest.fixture(params=[[], ["5e" * 32]], ids=["open", "secret"])
+def members(request):
+    with Gossipers(request.param) as members:
+        yield members
+
+
+# Between four members, other paths could hide a direction that does not work.
+@pytest.mark.parametrize("ids", ["ab", "abcd"])
+def test_keys_messages_and_totals_reach_all_members(builds, members, ids):
+    for at, id in enumerate(ids):
+        members.join(id, builds[at % 2])
+    members.wait_for_states()
+    write_and_delete(members, large_bytes=10_000)
+
+    for process in members.running.values():
+        process.run("reader = host.messages(timeout=0); hits = host.totals('hits/')")
+    for at, process in enumerate(members.running.values()):
+        process.run("hits.add('all', amount, 3_600_000)", amount=4**at)
+        process.run("for number in '123': host.broadcast('all', number)")
+    members.wait_for_value("hits.get('all')", sum(4**at for at in range(len(ids))), ids)
+
+    # This is twice the failure timeout, so a wrong report has time to appear.
+    for _ in range(20_000 // STEP_MS):
+        members.step()
+    for id, process in members.running.items():
+        heard = process.run("[(one.sender, one.value) for one in reader.drain()]")
+        by_sender = sorted((one for one in heard if one[0] != id), key=lambda one: one[0])
+        assert by_sender == [(sender, number) for sender in ids if sender != id for number in "123"]
+    assert members.take_failed() == set()
+    members.check_refusals()
+
+
+def test_a_silent_member_fails_and_a_leaving_one_hands_over(builds, members):
+    for id, build in [("stays", builds[0]), ("silent", builds[1]), ("leaves", builds[1])]:
+        members.join(id, build)
+    members.wait_for_states()
+    members.running.pop("silent").kill()
+    members.wait_for_states(silent="failed")
+    assert members.take_failed() == {"silent"}
+
+    members.write("leaves", "last", "write", shared=True)
+    members.running["leaves"].run("host.leave()")
+    members.wait_for_value("member.gossiper.has_left", True, ["leaves"])
+    # The member that stays has confirmed, so it needs no further step.
+    assert members.running["stays"].run("host.presence('leaves')") == "left"
+    members.check_keys("stays")
