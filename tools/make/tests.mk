@@ -11,7 +11,7 @@ long-suites := test-chaos test-simulations test-random test-python-deep test-pow
 	test-oldest-python test-oldest-js check-platforms docs
 deep-suites := test-large test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
 compat-parts := python js c rust cluster stored browser go demo fleet directories command agent \
-	totals messages workers gossipers races
+	totals slots messages workers gossipers races
 linters := lint-rust lint-python lint-js lint-go
 
 # Runs the suites $(1) beside each other, also after a failure. $(2) has further variables.

@@ -1,0 +1,140 @@
+"""Old and new processes use each other's slots and lock files, and lose no add and no key.
+
+A process may continue a slot of the other build, or take a new one. Both keep the totals exact.
+"""
+
+import shutil
+
+import pytest
+from counting_nodes import Counting
+from releases import RELEASES
+from remote import TODAY, Remote, RemoteError
+
+pytestmark = pytest.mark.parametrize(
+    "release", [release for release in RELEASES if release.has_slots], ids=str
+)
+each_store = pytest.mark.parametrize("option", ["path", "data_dir"])
+
+
+class Storing(Counting):
+    """Nodes that add to totals, and write keys beside them."""
+
+    def work(self, id):
+        """Add a key, replace one and delete one. Then add to all totals."""
+        for key in [f"keys/{self.bit}", "keys/replaced", f"keys/deleted {self.bit}"]:
+            self.write(id, key, str(self.bit), shared=True)
+        self.write(id, f"keys/deleted {self.bit}", None, shared=True)
+        self.add(id)
+        self.wait_for_keys()
+
+    def check_keys(self, id):
+        # The other shared keys are the packs of the totals.
+        assert self.running[id].run("dict(node.shared.items('keys/'))") == self.expected["shared"]
+
+    def open(self, id, build, **store):
+        """Start a node, which must have all totals and keys when it is ready."""
+        self.join(id, build, **store)
+        self.check_totals()
+        self.check_keys(id)
+
+    def end(self, id, ending):
+        if ending == "killed":
+            self.running.pop(id).kill()
+        else:
+            self.stop(id)
+
+
+@pytest.fixture
+def nodes(cluster):
+    with Storing(cluster) as nodes:
+        yield nodes
+
+
+@pytest.fixture(params=["upgrade", "roll back"])
+def builds(request, release):
+    return (release, TODAY) if request.param == "upgrade" else (TODAY, release)
+
+
+@each_store
+@pytest.mark.parametrize("ending", ["closed", "killed"])
+def test_the_builds_take_turns_with_one_store(release, nodes, option, ending, scratch):
+    """No peer runs, so each process has only the files. Each build also follows itself."""
+    for turn, build in enumerate([release, release, TODAY, TODAY, release, release, TODAY]):
+        if turn == 2:
+            assert list(scratch.glob("*.plasmid-lock" if option == "path" else "store/*.slot"))
+        nodes.open("worker", build, **{option: str(scratch / "store")})
+        nodes.work("worker")
+        if turn in (1, 3):
+            nodes.clear("worker")
+        nodes.end("worker", ending)
+
+
+def test_old_and_new_workers_share_a_directory_and_its_slots(builds, nodes, scratch):
+    before, after = builds
+    workers = {"a": before, "b": before, "c": after, "d": after}
+    for id, build in workers.items():
+        nodes.open(id, build, data_dir=str(scratch))
+        nodes.work(id)
+    assert list(scratch.glob("*.slot"))
+
+    # Each of these ends frees a slot, and the next worker has the other build.
+    for id, ending in [("a", "closed"), ("b", "killed"), ("c", "closed"), ("d", "killed")]:
+        nodes.end(id, ending)
+        nodes.open(f"{id}2", after if workers[id] is before else before, data_dir=str(scratch))
+        nodes.work(f"{id}2")
+    # The workers run at the same time, so two that had one slot would overwrite each other's adds.
+    for id in nodes.running:
+        nodes.add(id, ["plain"])
+
+    nodes.kill_all()
+    for build in builds:
+        nodes.open("reader", build, data_dir=str(scratch))
+        nodes.end("reader", "killed")
+
+
+def test_one_build_keeps_the_other_from_its_state_file(builds, nodes, scratch):
+    (before, after), path = builds, str(scratch / "state")
+    nodes.open("worker", before, path=path)
+    nodes.work("worker")
+    with Remote(after) as other, pytest.raises(RemoteError, match="InUseError"):
+        other.run("plasmid.Node(name, 'worker', path=path)", name=nodes.name, path=path)
+    nodes.work("worker")
+    nodes.end("worker", "killed")
+    nodes.open("worker", after, path=path)
+    nodes.work("worker")
+
+
+@each_store
+@pytest.mark.parametrize("restored", ["all files", "only the data"])
+def test_a_backup_of_the_other_build_takes_back_no_add(builds, nodes, option, restored, scratch):
+    """A peer has a later add of the backup's slot. The restored process must not overwrite it."""
+    before, after = builds
+    volume, backup = scratch / "volume", scratch / "backup"
+    store, peer = {option: str(volume / "store")}, {"path": str(scratch / "peer")}
+    volume.mkdir()
+    for _ in range(2):
+        nodes.open("worker", before, **store)
+        nodes.work("worker")
+        nodes.stop("worker")
+    shutil.copytree(volume, backup)
+    in_the_backup = dict(nodes.totals)
+
+    nodes.open("worker", before, **store)
+    nodes.open("peer", before, **peer)
+    nodes.add("worker")
+    nodes.stop("peer")
+    nodes.stop("worker")
+
+    for file in list(volume.rglob("*.keys")):
+        file.unlink()
+    kept = shutil.ignore_patterns("*.slot", "*.plasmid-lock") if restored != "all files" else None
+    shutil.copytree(backup, volume, ignore=kept, dirs_exist_ok=True)
+    nodes.join("worker", after, **store)
+    nodes.seen["worker"] = in_the_backup
+    nodes.check_totals()
+    nodes.work("worker")
+
+    nodes.join("peer", before, **peer)
+    nodes.seen["worker"] = nodes.totals
+    nodes.wait_for_totals()
+    nodes.wait_for_keys()
