@@ -4,9 +4,10 @@ A process may continue a slot of the other build, or take a new one. Both keep t
 """
 
 import shutil
+from contextlib import ExitStack
 
 import pytest
-from counting_nodes import Counting
+from counting_nodes import HOUR_MS, Counting
 from releases import RELEASES
 from remote import TODAY, Remote, RemoteError
 
@@ -82,11 +83,30 @@ def test_old_and_new_workers_share_a_directory_and_its_slots(builds, nodes, scra
         nodes.end(id, ending)
         nodes.open(f"{id}2", after if workers[id] is before else before, data_dir=str(scratch))
         nodes.work(f"{id}2")
-    # The workers run at the same time, so two that had one slot would overwrite each other's adds.
-    for id in nodes.running:
-        nodes.add(id, ["plain"])
 
     nodes.kill_all()
+    for build in builds:
+        nodes.open("reader", build, data_dir=str(scratch))
+        nodes.end("reader", "killed")
+
+
+def test_workers_that_are_cut_off_never_use_the_same_slot(builds, nodes, scratch):
+    """Two workers in one slot would overwrite each other's adds, because neither sees the other."""
+    for _ in range(2):
+        nodes.open("first", builds[0], data_dir=str(scratch))
+        nodes.work("first")
+        nodes.stop("first")
+    options = {"data_dir": str(scratch), "listen": "", "shared_memory": False}
+    with ExitStack() as stack:
+        workers = [stack.enter_context(Remote(build)) for build in builds * 2]
+        for at, worker in enumerate(workers):
+            arguments = (nodes.name, f"worker {at}")
+            worker.run("node = plasmid.Node(*it, **options)", it=arguments, options=options)
+            worker.run("node.wait_ready(); hits = node.totals('hits/')")
+        for at, worker in enumerate(workers):
+            amount = nodes.bit << at
+            worker.run("hits.add('plain', amount, ttl_ms)", amount=amount, ttl_ms=HOUR_MS)
+            nodes.totals["plain"] += amount
     for build in builds:
         nodes.open("reader", build, data_dir=str(scratch))
         nodes.end("reader", "killed")
@@ -112,6 +132,7 @@ def test_a_backup_of_the_other_build_takes_back_no_add(builds, nodes, option, re
     volume, backup = scratch / "volume", scratch / "backup"
     store, peer = {option: str(volume / "store")}, {"path": str(scratch / "peer")}
     volume.mkdir()
+    nodes.open("peer", before, **peer)
     for _ in range(2):
         nodes.open("worker", before, **store)
         nodes.work("worker")
@@ -120,7 +141,6 @@ def test_a_backup_of_the_other_build_takes_back_no_add(builds, nodes, option, re
     in_the_backup = dict(nodes.totals)
 
     nodes.open("worker", before, **store)
-    nodes.open("peer", before, **peer)
     nodes.add("worker")
     nodes.stop("peer")
     nodes.stop("worker")
@@ -129,12 +149,15 @@ def test_a_backup_of_the_other_build_takes_back_no_add(builds, nodes, option, re
         file.unlink()
     kept = shutil.ignore_patterns("*.slot", "*.plasmid-lock") if restored != "all files" else None
     shutil.copytree(backup, volume, ignore=kept, dirs_exist_ok=True)
-    nodes.join("worker", after, **store)
-    nodes.seen["worker"] = in_the_backup
-    nodes.check_totals()
-    nodes.work("worker")
+    # Only the first of these two processes can notice the restore.
+    for _ in range(2):
+        nodes.join("worker", after, **store)
+        nodes.seen["worker"] = in_the_backup
+        nodes.check_totals()
+        nodes.work("worker")
+        nodes.stop("worker")
 
+    nodes.join("worker", after, **store)
     nodes.join("peer", before, **peer)
-    nodes.seen["worker"] = nodes.totals
     nodes.wait_for_totals()
     nodes.wait_for_keys()
