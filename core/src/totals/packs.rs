@@ -98,6 +98,10 @@ impl Packs {
         self.prefixes.get_mut(prefix)?.get_mut(&number)
     }
 
+    pub(super) fn peek(&self, prefix: &[u8], number: u64) -> Option<&Pack> {
+        self.prefixes.get(prefix)?.get(&number)
+    }
+
     /// The packs of one prefix and slot, with their numbers.
     pub(super) fn of_slot(
         &mut self,

@@ -67,9 +67,9 @@ impl Store {
     }
 
     /// If a key holds a pack that has not expired, returns the version of its write.
-    pub(super) fn pack_version(&mut self, view: &View, key: &[u8]) -> Option<u64> {
+    pub(super) fn pack_version(&self, view: &View, key: &[u8]) -> Option<u64> {
         let (prefix, number) = text::split_key(key)?;
-        let pack = self.packs.get(prefix, number)?;
+        let pack = self.packs.peek(prefix, number)?;
         (view.shared_now() < pack.expiries_ms.1).then_some(pack.version)
     }
 
