@@ -183,7 +183,10 @@ impl DataDir {
         {
             let number = slot.note.slot;
             let mut saving = self.saving();
-            saving.slot = Some(slot);
+            // Somebody may only have moved the former file, and could put it back.
+            if let Some(former) = saving.slot.replace(slot) {
+                former.erase();
+            }
             saving.note(&self.place);
             host.write(|host| host.set_slot(number))?;
         }

@@ -111,7 +111,7 @@ impl SlotFile {
         Note::erase(&*self.file);
     }
 
-    /// Whether another process has deleted the file.
+    /// Whether another process has deleted or moved the file.
     pub(super) fn is_gone(&self, place: &Place) -> bool {
         !self.file.is_at(&*place.fs, &self.path)
     }

@@ -108,6 +108,17 @@ fn a_file_is_written_again_if_it_is_overwritten_or_deleted_with_its_directory() 
 }
 
 #[test]
+fn a_slot_has_only_one_note_after_its_file_was_moved_away() {
+    let disk = FakeDisk::default();
+    let worker = Worker::start(&disk, 1);
+    worker.host.totals("hits/").add("alice", 1, MINUTE).expect("room");
+    worker.maintain();
+    disk.rename(&disk.backup()[1].path, Path::new("/moved.slot")).expect("a file");
+    worker.maintain();
+    assert_eq!(Vec::from_iter(disk.backup()[1..].iter().map(|it| it.bytes.len())), [48, 0]);
+}
+
+#[test]
 fn a_damaged_file_is_read_as_far_as_possible_and_kept_and_ends_the_slots() {
     for has_sibling in [false, true] {
         let disk = FakeDisk::default();
