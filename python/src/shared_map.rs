@@ -155,7 +155,7 @@ impl SharedMap {
         }
     }
 
-    /// Delete the first key in sorted order, and return `(key, value)`. The keys that hold totals
+    /// Delete the first key in sorted order, and return `(key, value)`. Keys that hold totals
     /// stay. Raises `KeyError` if the map has no other key, and the errors of `set`.
     fn popitem<'py>(&self, py: Python<'py>) -> PyResult<(Text, Bound<'py, PyAny>)> {
         let first = self.host.change_detached(py, |host| {
@@ -209,7 +209,7 @@ impl SharedMap {
         })?)
     }
 
-    /// Delete all keys that are currently in this host's copy of the shared map. The keys that hold
+    /// Delete all keys that are currently in this host's copy of the shared map. Keys that hold
     /// totals stay.
     ///
     /// Raises the errors of `set`.

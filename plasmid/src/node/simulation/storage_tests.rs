@@ -1,4 +1,4 @@
-//! Checks the promises of `docs/reference/storage.md` on the fake disk, with every platform's manners.
+//! Checks the promises of `docs/reference/storage.md` on the fake disk, for every platform.
 
 use std::collections::BTreeSet;
 

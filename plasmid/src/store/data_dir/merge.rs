@@ -172,7 +172,7 @@ impl Merge {
         self.findings.warnings.extend(damaged.map(describe).chain([error.to_string()]));
     }
 
-    /// Removes the orphans. Call this when their keys are on the disk, in a file of the user `owner`.
+    /// Removes the orphans. Call this when a file of the user `owner` has their keys on the disk.
     /// `take_name` returns whether that file has replaced the orphan with a given path.
     pub(super) fn remove_orphans(
         &mut self,
