@@ -170,6 +170,17 @@ def test_a_job_without_seeds_or_a_worker_clears_alone(cluster: str, call: str) -
     worker.close()
 
 
+def test_an_older_worker_that_has_only_read_clears_alone(
+    cluster: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    worker = PlasmidStorage(f"plasmid://{cluster}", seeds=[":1"])
+    with pytest.raises(plasmid.TimedOutError):
+        worker.clear("key")
+    monkeypatch.setattr(AdapterNode, "age", lambda _: 20.0)
+    worker.clear("key")
+    worker.close()
+
+
 KILLED_JOB = """
 import os, signal, sys, plasmid.limits
 job = plasmid.limits.PlasmidStorage(sys.argv[1], shared_memory=False)

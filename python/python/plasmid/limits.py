@@ -21,7 +21,7 @@ from limits.errors import ConfigurationError
 from limits.storage import Storage, base
 
 from ._adapters.counts import Counts
-from ._adapters.node import AdapterNode
+from ._adapters.node import MAX_WAIT, AdapterNode
 from .errors import Error
 
 __all__ = ["AsyncPlasmidStorage", "PlasmidStorage"]
@@ -106,8 +106,8 @@ class PlasmidStorage(Storage, _SlidingWindow):
     def _clearing(self) -> Iterator[Counts]:
         # A clear ends only the counts that the node knows.
         counts = self._node.ready_view()
-        if counts.has_counted:
-            # This process serves requests, which must not wait for other machines.
+        if counts.has_counted or self._node.age() >= MAX_WAIT:
+            # This is no one-off job. It serves requests, which must not wait for other machines.
             yield counts
         else:
             with self._node.confirmation():

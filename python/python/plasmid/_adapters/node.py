@@ -92,10 +92,14 @@ class AdapterNode(Generic[_View]):
             return call(*arguments, **named)
         return await asyncio.to_thread(call, *arguments, **named)
 
+    def age(self) -> float:
+        """Return the seconds since the start of this process's node."""
+        return time.monotonic() - self.start().started_at
+
     def ready_view(self) -> _View:
         """Return the view once the node has the state of its cluster, or raise `TimedOutError`."""
         running = self.start()
-        running.node.wait_ready(max(0, running.started_at + MAX_WAIT - time.monotonic()))
+        running.node.wait_ready(max(0, MAX_WAIT - self.age()))
         return running.view
 
     @contextlib.contextmanager
