@@ -204,15 +204,14 @@ impl Disk for FileDisk {
         let (mut bytes, mut found) = (Vec::new(), None);
         match self.fs.open(&self.path, Access::Read) {
             Ok(file) => {
-                let stat = file.stat()?;
-                bytes.try_reserve_exact(usize::try_from(stat.len).unwrap_or(usize::MAX))?;
+                bytes.try_reserve_exact(usize::try_from(file.stat()?.len).unwrap_or(usize::MAX))?;
                 file.reader().read_to_end(&mut bytes)?;
-                found = Some(stat);
+                found = Some(Sample::new(&file)?);
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
         }
-        self.sample = found.as_ref().map(Sample::new).unwrap_or_default();
+        self.sample = found.unwrap_or_default();
         // Through a link, a note could overwrite somebody else's file.
         let lock_path = with_suffix(&self.path, LOCK_SUFFIX);
         if !self.fs.is_link(&lock_path) && self.lock.is_at(&*self.fs, &lock_path) {
@@ -223,7 +222,7 @@ impl Disk for FileDisk {
 
     fn create(&mut self) -> io::Result<()> {
         let file = create_like(&*self.fs, &with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
-        let sample = Sample::new(&file.stat()?);
+        let sample = Sample::new(&file)?;
         self.new = Some((file, sample));
         Ok(())
     }

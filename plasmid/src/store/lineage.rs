@@ -3,24 +3,26 @@
 //! The host writes it before each sync. It names the last write by a *sample* of the state file,
 //! which an older file lacks.
 
-use crate::store::slot::{NOTE_LEN, Note};
+use std::io;
+
+use crate::store::slot::{NOTE_LEN, Note, fingerprint};
 use crate::sys::crc32c;
-use crate::sys::file_system::{File, FileSystem, Stat};
+use crate::sys::file_system::{File, FileSystem};
 
 /// The length of each part of a sample. It covers a file's number, or a frame's checksum.
 const SAMPLE_LEN: usize = 32;
 
-/// The identity of a file, its first bytes, and those of its last write.
+/// The fingerprint of a file, its first bytes, and those of its last write.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
-    identity: [u64; 2],
+    fingerprint: u64,
     parts: [[u8; SAMPLE_LEN]; 2],
     at: u64,
 }
 
 impl Sample {
-    pub(super) fn new(file: &Stat) -> Sample {
-        Sample { identity: file.identity, ..Sample::default() }
+    pub(super) fn new(file: &File) -> io::Result<Sample> {
+        Ok(Sample { fingerprint: fingerprint(&**file)?, ..Sample::default() })
     }
 
     /// Padding does not count, because an older file has it too.
@@ -40,7 +42,7 @@ impl Sample {
     }
 
     fn checksum(&self) -> u32 {
-        crc32c(&[self.identity.map(u64::to_le_bytes).as_flattened(), self.parts.as_flattened()])
+        crc32c(&[&self.fingerprint.to_le_bytes(), self.parts.as_flattened()])
     }
 }
 

@@ -11,30 +11,26 @@
 //! | There is no note. | The process has failed to save, or was of an earlier release. |
 //! | The note names another file, boot or machine. | A copy, a clone, or a power cut |
 //! | The file was modified at another time than its note says. | A plain `cp` |
-//! | The file has lost its preallocated space, and has changed. | `cp -a`, `tar` or `rsync -a` |
 //! | The data lacks the last write that the note names. | Only the data was restored. |
-//! | The process has not closed, and the system tells no boot. | A kill, or any of the above |
+//! | The file is neither *untouched* nor *final*. | `cp -a`, `tar`, `rsync -a` or `restic` |
 //!
-//! `chown` and `chmod` leave a file its space, so they are no sign. A file system that cannot
-//! preallocate tells only that the file has changed, and any change then counts.
+//! A file is untouched if the note was its last change, in this boot. Only Linux can tell that.
 //!
-//! macOS and Windows tell no boot, and preallocate nothing. But each process creates a new file,
-//! whose identity is part of its note. So no backup of a closed slot fits the files of a later one.
+//! A file is final if its process has closed, and the file system tells it from all files before
+//! and after it. Each process creates a new slot file or state file, and its note names that file.
+//! So no backup of a final note fits the files of a later process. A change of the owner or the
+//! mode is no sign then. After a kill, nothing tells such a change from a restore in place.
 
 use std::io::{self, Read as _};
 use std::ops::RangeInclusive;
 
 use plasmid_core::wire::short_id;
 
-use crate::sys::file_system::{FileSystem, OpenFile, Stat};
+use crate::sys::file_system::{FileSystem, OpenFile};
 
 /// How much later than the time in its note a file can have been modified, in milliseconds. Some
 /// file systems round their times down to seconds.
 const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
-
-/// The disk space that the file of a note gets. A copy gets only what its bytes need, and so does
-/// a file that a program overwrites.
-const PREALLOCATED: u64 = 16 << 10;
 
 /// A note has six numbers. Earlier releases leave a lock file of any other length alone.
 pub(super) const NOTE_LEN: usize = 48;
@@ -59,16 +55,15 @@ pub(super) struct Note {
 struct Signs {
     has_other_origin: bool,
     has_other_time: bool,
-    is_overwritten: bool,
     lacks_last_write: bool,
-    is_closed: bool,
-    knows_boot: bool,
+    is_untouched: bool,
+    is_final: bool,
 }
 
 impl Signs {
     const fn allow_to_continue(self) -> bool {
-        let is_copy = self.has_other_origin || self.has_other_time || self.is_overwritten;
-        !is_copy && !self.lacks_last_write && (self.is_closed || self.knows_boot)
+        let is_restored = self.has_other_origin || self.has_other_time || self.lacks_last_write;
+        !is_restored && (self.is_untouched || self.is_final)
     }
 }
 
@@ -81,7 +76,6 @@ impl Note {
     }
 
     /// Whether this process may continue the slot of this note, which it has read from `file`.
-    /// This call takes the file's preallocated space, so a second one would say no.
     pub(super) fn may_continue(
         &self,
         fs: &dyn FileSystem,
@@ -90,32 +84,28 @@ impl Note {
     ) -> bool {
         let Ok(found) = file.stat() else { return false };
         let delay_ms = (found.modified.as_millis() as u64).wrapping_sub(self.written_ms) as i64;
-        let has_changed = found.changed.is_some_and(|changed| changed != found.modified);
         let signs = Signs {
-            has_other_origin: self.origin != origin(fs, &found),
+            has_other_origin: origin(fs, file).ok() != Some(self.origin),
             has_other_time: !DELAY_MS.contains(&delay_ms),
-            is_overwritten: has_changed && !was_preallocated(file, &found),
             lacks_last_write: !has_last_write,
-            is_closed: self.is_closed,
-            knows_boot: fs.boot_id().is_some(),
+            is_untouched: found.changed == Some(found.modified) && fs.boot_id().is_some(),
+            is_final: self.is_closed && file.birth().is_some(),
         };
         signs.allow_to_continue()
     }
 
-    /// Prepares `file` for the notes of this process. It continues the slot of a `predecessor`, or
+    /// Returns the first note of this process for `file`. It continues the slot of a `predecessor`, or
     /// takes a new one.
     pub(super) fn begin(
         fs: &dyn FileSystem,
         file: &dyn OpenFile,
         predecessor: Option<Note>,
     ) -> io::Result<Note> {
-        let _ = file.preallocate(PREALLOCATED);
         let (slot, last_write) = match predecessor {
             Some(note) => (note.slot, note.last_write),
             None => (fs.random()?, LastWrite::default()),
         };
-        let origin = origin(fs, &file.stat()?);
-        Ok(Note { slot, last_write, is_closed: false, written_ms: 0, origin })
+        Ok(Note { slot, last_write, is_closed: false, written_ms: 0, origin: origin(fs, file)? })
     }
 
     /// Writes the note with the present time. It needs no sync: after a power cut, an older note
@@ -134,17 +124,16 @@ impl Note {
     }
 }
 
-/// A hash of a file's identity and of the boot, in 63 bits. A disk image can run on many machines,
-/// so the machine's name stands in for a boot that is unknown.
-fn origin(fs: &dyn FileSystem, file: &Stat) -> u64 {
-    let machine = fs.boot_id().map_or_else(|| fs.host_name(), Into::into);
-    let [volume, number] = file.identity;
-    short_id(short_id(volume, machine.as_encoded_bytes()), &number.to_le_bytes()) >> 1
+/// A number in which a file differs from its copies.
+pub(super) fn fingerprint(file: &dyn OpenFile) -> io::Result<u64> {
+    let [volume, number] = file.stat()?.identity;
+    let words = [number, file.birth().unwrap_or(0)];
+    Ok(short_id(volume, words.map(u64::to_le_bytes).as_flattened()))
 }
 
-/// File systems count the space of a file in different ways. So this frees the space beyond the
-/// file's end, and looks at the difference.
-fn was_preallocated(file: &dyn OpenFile, before: &Stat) -> bool {
-    let after = file.set_len(before.len).and_then(|()| file.stat());
-    after.is_ok_and(|after| after.allocated + PREALLOCATED / 2 <= before.allocated)
+/// A hash of a file and of the boot, in 63 bits. A disk image can run on many machines, so the
+/// machine's name stands in for a boot that is unknown.
+fn origin(fs: &dyn FileSystem, file: &dyn OpenFile) -> io::Result<u64> {
+    let machine = fs.boot_id().map_or_else(|| fs.host_name(), Into::into);
+    Ok(short_id(fingerprint(file)?, machine.as_encoded_bytes()) >> 1)
 }

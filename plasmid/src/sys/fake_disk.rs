@@ -16,7 +16,7 @@ use std::time::Duration;
 
 pub(crate) use self::volume::Manners;
 use self::volume::{FileKey, Handle, Volume};
-use crate::sys::file_system::{Access, File, FileSystem, Kind, OpenFile, Rights, Stat};
+use crate::sys::file_system::{Access, File, FileSystem, FreeSpace, Kind, OpenFile, Rights, Stat};
 
 type Hook = Box<dyn FnMut() + Send>;
 
@@ -127,7 +127,6 @@ impl FakeDisk {
         volume.now += Duration::from_secs(1);
         let file = volume.find(path).or_else(|_| volume.create(path, Kind::File));
         let inode = volume.touch(file.expect("a directory"));
-        inode.preallocated = 0;
         inode.contents = Default::default();
         inode.contents.write(0, bytes);
         inode.modified = modified.unwrap_or(inode.modified);
@@ -279,9 +278,18 @@ impl FileSystem for FakeDisk {
         Ok(())
     }
 
-    fn free_bytes(&self, _: &Path) -> Option<u64> {
+    fn free_space(&self, _: &Path) -> Option<FreeSpace> {
         let volume = self.call().ok()?;
-        if volume.manners.is_windows() { None } else { Some(volume.free_bytes()) }
+        let free = volume.free_bytes();
+        match volume.manners {
+            // ext4 keeps some room for root, and counts further room that nobody gets.
+            Manners::Linux => Some(FreeSpace {
+                for_all: free.saturating_sub(100 << 10),
+                for_root: free.saturating_add(16 << 20),
+            }),
+            Manners::LinuxOnNfs | Manners::MacOs => Some(FreeSpace { for_all: free, for_root: 0 }),
+            Manners::Windows | Manners::WindowsOnShare => None,
+        }
     }
 
     fn boot_id(&self) -> Option<String> {
@@ -346,19 +354,7 @@ impl OpenFile for FakeFile {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        let mut volume = self.disk.call()?;
-        let inode = volume.touch(self.file);
-        inode.preallocated = 0;
-        inode.contents.set_len(len as usize);
-        Ok(())
-    }
-
-    fn preallocate(&self, len: u64) -> io::Result<()> {
-        let mut volume = self.disk.call()?;
-        if volume.manners != Manners::Linux || volume.room_of(self.file) < len {
-            return Err(ErrorKind::Unsupported.into());
-        }
-        volume.touch(self.file).preallocated = len;
+        self.disk.call()?.touch(self.file).contents.set_len(len as usize);
         Ok(())
     }
 
@@ -377,6 +373,10 @@ impl OpenFile for FakeFile {
 
     fn stat(&self) -> io::Result<Stat> {
         Ok(self.disk.call()?.stat(self.file))
+    }
+
+    fn birth(&self) -> Option<u64> {
+        if self.disk.manners() == Manners::LinuxOnNfs { None } else { Some(self.file) }
     }
 
     fn claim(&self) -> io::Result<()> {

@@ -45,8 +45,8 @@ pub(crate) trait FileSystem: Debug + Send + Sync + RefUnwindSafe {
 
     fn remove(&self, path: &Path) -> io::Result<()>;
 
-    /// The bytes that can surely still be written to the volume of `path`, if the volume tells.
-    fn free_bytes(&self, path: &Path) -> Option<u64>;
+    /// The room on the volume of `path`, if the volume tells.
+    fn free_space(&self, path: &Path) -> Option<FreeSpace>;
 
     /// A text that changes each time the machine starts. Only Linux tells one.
     fn boot_id(&self) -> Option<String>;
@@ -73,11 +73,7 @@ pub(crate) trait OpenFile: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Writes at the present end of the file, even if another program has moved that.
     fn append(&self, bytes: &[u8]) -> io::Result<()>;
 
-    /// Sets the length, and frees all disk space beyond it.
     fn set_len(&self, len: u64) -> io::Result<()>;
-
-    /// Gives the file disk space for `len` bytes, without changing its length. Only Linux can.
-    fn preallocate(&self, len: u64) -> io::Result<()>;
 
     /// Makes the contents durable.
     fn sync(&self) -> io::Result<()>;
@@ -86,6 +82,10 @@ pub(crate) trait OpenFile: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     fn sync_name(&self, directory: &Path) -> io::Result<()>;
 
     fn stat(&self) -> io::Result<Stat>;
+
+    /// A number that tells this file from all earlier and later ones with its identity, if the file
+    /// system has one. No program can set it.
+    fn birth(&self) -> Option<u64>;
 
     /// Takes the [claim](FileSystem::claim) of a file that this process has just created.
     fn claim(&self) -> io::Result<()>;
@@ -140,6 +140,15 @@ pub(crate) enum Rights<'a> {
     Like(&'a Path),
 }
 
+/// The free bytes of a volume.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FreeSpace {
+    /// Those that every user can write.
+    pub(crate) for_all: u64,
+    /// Those that the volume counts for root, if this process is root. It may not get all of them.
+    pub(crate) for_root: u64,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     File,
@@ -153,16 +162,13 @@ pub(crate) enum Kind {
 pub(crate) struct Stat {
     pub(crate) kind: Kind,
     pub(crate) len: u64,
-    /// The bytes of disk space that the file has.
-    pub(crate) allocated: u64,
     /// The id of the user. It is 0 for root, and on a platform without owners.
     pub(crate) owner: u32,
     /// The numbers of the volume and of the file. No two files have the same at once.
     pub(crate) identity: [u64; 2],
     /// The time of the last write. A program that restores a backup can set it.
     pub(crate) modified: Duration,
-    /// The time of the last change of any kind, which no program can set. `None` on macOS and
-    /// Windows. They do not need it to tell files apart, because they never reuse an identity.
+    /// The time of the last change of any kind, which no program can set. `None` on Windows.
     pub(crate) changed: Option<Duration>,
 }
 
@@ -178,7 +184,6 @@ impl Stat {
         Stat {
             kind,
             len: file.len(),
-            allocated: file.len(),
             owner: 0,
             identity: [0; 2],
             modified: modified.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),

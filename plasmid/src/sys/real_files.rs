@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
-use crate::sys::file_system::{Access, File, FileSystem, OpenFile, Rights, Stat};
+use crate::sys::file_system::{Access, File, FileSystem, FreeSpace, OpenFile, Rights, Stat};
 use crate::sys::fork::Registration;
 use crate::sys::{NO_ENTROPY, files, fill_random, wall_clock};
 
@@ -39,6 +39,10 @@ impl FileSystem for RealFiles {
             (Rights::Like(_), Some(model)) => files::copy_access(model_path, &model, &file)?,
             (_, Some(model)) => files::copy_owner(&model, &file)?,
             (_, None) => {}
+        }
+        // No process locks a state file itself, so a forked child may keep it open.
+        if matches!(rights, Rights::Like(_)) {
+            return Ok(HeldFile::with(None, file));
         }
         Ok(HeldFile::boxed(file))
     }
@@ -99,8 +103,8 @@ impl FileSystem for RealFiles {
         fs::remove_file(path)
     }
 
-    fn free_bytes(&self, path: &Path) -> Option<u64> {
-        files::free_bytes(path)
+    fn free_space(&self, path: &Path) -> Option<FreeSpace> {
+        files::free_space(path)
     }
 
     fn boot_id(&self) -> Option<String> {
@@ -140,7 +144,7 @@ fn metadata_if_any(path: &Path) -> io::Result<Option<Metadata>> {
 #[derive(Debug)]
 struct HeldFile {
     /// Declared before `file`, so that it is dropped first.
-    registration: Registration,
+    registration: Option<Registration>,
     /// `None` only while it is dropped.
     file: Option<fs::File>,
     /// The id of the process that has opened the file.
@@ -149,14 +153,19 @@ struct HeldFile {
 
 impl HeldFile {
     fn boxed(file: fs::File) -> File {
-        let registration = Registration::new(&file);
+        HeldFile::with(Some(Registration::new(&file)), file)
+    }
+
+    fn with(registration: Option<Registration>, file: fs::File) -> File {
         Box::new(HeldFile { registration, file: Some(file), process: std::process::id() })
     }
 
     /// Fails in a forked child, where the number of the descriptor can belong to another file.
     fn file(&self) -> io::Result<&fs::File> {
         match &self.file {
-            Some(file) if !self.registration.is_closed() => Ok(file),
+            Some(file) if !self.registration.as_ref().is_some_and(Registration::is_closed) => {
+                Ok(file)
+            }
             _ => Err(io::Error::other("the file belongs to the parent process")),
         }
     }
@@ -185,10 +194,6 @@ impl OpenFile for HeldFile {
         self.file()?.set_len(len)
     }
 
-    fn preallocate(&self, len: u64) -> io::Result<()> {
-        files::preallocate(self.file()?, len)
-    }
-
     fn sync(&self) -> io::Result<()> {
         files::sync(self.file()?)
     }
@@ -199,6 +204,10 @@ impl OpenFile for HeldFile {
 
     fn stat(&self) -> io::Result<Stat> {
         files::stat(self.file()?)
+    }
+
+    fn birth(&self) -> Option<u64> {
+        files::birth(self.file().ok()?)
     }
 
     fn claim(&self) -> io::Result<()> {
@@ -214,7 +223,9 @@ impl OpenFile for HeldFile {
 /// has the descriptor. A child must not unlock, because that would release its parent's lock.
 impl Drop for HeldFile {
     fn drop(&mut self) {
-        self.registration.forget_if_closed(&mut self.file);
+        if let Some(registration) = &self.registration {
+            registration.forget_if_closed(&mut self.file);
+        }
         if self.process == std::process::id()
             && let Some(file) = &self.file
         {

@@ -85,8 +85,9 @@ fn check_restart(search: &Search) {
             search.sync(worker);
             slots.insert(search.add(worker, if is_brief { SECOND } else { DAY }));
         });
-        search.end_all(closes || !manners.is_linux());
-        if changes_owner && manners != Manners::LinuxOnZfs {
+        let closes = closes || !manners.is_linux();
+        search.end_all(closes);
+        if changes_owner && closes && manners != Manners::LinuxOnNfs {
             search.disk.change_owner();
         }
     }

@@ -21,6 +21,9 @@ pub(super) const SLOT: &str = ".slot";
 
 const MAX_QUEUE_MS: u32 = 1000;
 
+/// ext4 counts up to this many bytes as free that not even root gets.
+const KEPT_BY_EXT4: u64 = 16 << 20;
+
 #[derive(Debug)]
 pub(super) struct Place {
     pub(super) fs: Arc<dyn FileSystem>,
@@ -52,9 +55,10 @@ impl Place {
         self.fs.stat(&self.path).is_ok()
     }
 
-    /// The free bytes of the volume. One that does not tell counts as endless.
+    /// The bytes that this process can still write. A volume that does not tell counts as endless.
     pub(super) fn free_bytes(&self) -> u64 {
-        self.fs.free_bytes(&self.path).unwrap_or(u64::MAX)
+        let Some(free) = self.fs.free_space(&self.path) else { return u64::MAX };
+        free.for_all.max(free.for_root.saturating_sub(KEPT_BY_EXT4))
     }
 
     /// If not all processes have room to replace their files of `len` bytes at once, waits a while

@@ -313,7 +313,7 @@ fn writes_use_the_room_that_another_program_has_left() {
     assert!(late.host.close().is_err_and(|error| error.is_shortage()));
     // The worker leaves enough for a new file, once the other program takes a little less.
     assert!(!(0..50).all(|_| worker.host.shared().set("sale", [7; 2_000]).is_ok()));
-    disk.set_free_bytes(Some(disk.free_bytes(Path::new("/")).expect("a number") + 80_000));
+    disk.set_free_bytes(Some(worker.dir().place.free_bytes() + 80_000));
     assert_eq!(worker.maintain().problems, [""; 0]);
 }
 

@@ -15,10 +15,10 @@ const BLOCK: u64 = 4096;
 /// The ways in which platforms differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Manners {
-    /// With glibc or with musl. No file has a time of birth, because musl tells none.
+    /// With glibc or with musl, as root on ext4.
     Linux,
-    /// Linux on a file system that cannot preallocate.
-    LinuxOnZfs,
+    /// Linux on a file system that has no times of birth.
+    LinuxOnNfs,
     MacOs,
     /// It tells no free space, opens no directory, and keeps readers from a locked file.
     Windows,
@@ -28,11 +28,11 @@ pub(crate) enum Manners {
 
 impl Manners {
     pub(crate) const ALL: [Manners; 5] =
-        [Self::Linux, Self::LinuxOnZfs, Self::MacOs, Self::Windows, Self::WindowsOnShare];
+        [Self::Linux, Self::LinuxOnNfs, Self::MacOs, Self::Windows, Self::WindowsOnShare];
 
-    /// Only Linux tells its boot and the time of a change, and reuses the numbers of files.
+    /// Only Linux tells its boot, and reuses the numbers of files.
     pub(crate) const fn is_linux(self) -> bool {
-        matches!(self, Manners::Linux | Manners::LinuxOnZfs)
+        matches!(self, Manners::Linux | Manners::LinuxOnNfs)
     }
 
     pub(crate) const fn is_windows(self) -> bool {
@@ -47,7 +47,6 @@ pub(super) type FileKey = u64;
 pub(super) struct Inode {
     pub(super) kind: Kind,
     pub(super) contents: Contents,
-    pub(super) preallocated: u64,
     number: u64,
     pub(super) modified: Duration,
     pub(super) changed: Duration,
@@ -55,7 +54,7 @@ pub(super) struct Inode {
 
 impl Inode {
     fn allocated(&self) -> u64 {
-        self.preallocated.max(self.contents.bytes.len() as u64).next_multiple_of(BLOCK)
+        (self.contents.bytes.len() as u64).next_multiple_of(BLOCK)
     }
 }
 
@@ -147,7 +146,7 @@ impl Volume {
             number = (1..).find(|number| !used.contains(number)).expect("a free number");
         }
         let (contents, now) = (Contents::default(), self.now);
-        let inode = Inode { kind, contents, preallocated: 0, number, modified: now, changed: now };
+        let inode = Inode { kind, contents, number, modified: now, changed: now };
         self.files.insert(key, inode);
         key
     }
@@ -192,7 +191,7 @@ impl Volume {
     }
 
     /// The size up to which a file can grow.
-    pub(super) fn room_of(&self, file: FileKey) -> u64 {
+    fn room_of(&self, file: FileKey) -> u64 {
         if self.capacity == Some(0) {
             return 0;
         }
@@ -221,11 +220,10 @@ impl Volume {
         Stat {
             kind: inode.kind,
             len: inode.contents.bytes.len() as u64,
-            allocated: inode.allocated(),
             owner: 0,
             identity: [1, inode.number],
             modified: inode.modified,
-            changed: self.manners.is_linux().then_some(inode.changed),
+            changed: if self.manners.is_windows() { None } else { Some(inode.changed) },
         }
     }
 

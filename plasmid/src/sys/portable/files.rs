@@ -9,7 +9,7 @@ use std::path::Path;
 use std::thread;
 use std::time::Duration;
 
-use crate::sys::file_system::Stat;
+use crate::sys::file_system::{FreeSpace, Stat};
 
 // These are error codes of Windows.
 const ACCESS_DENIED: i32 = 5;
@@ -74,8 +74,9 @@ fn for_directories() -> OpenOptions {
     options
 }
 
-pub(crate) fn preallocate(_: &File, _: u64) -> io::Result<()> {
-    Err(io::ErrorKind::Unsupported.into())
+/// NTFS never reuses the number of a file.
+pub(crate) const fn birth(_: &File) -> Option<u64> {
+    if cfg!(windows) { Some(0) } else { None }
 }
 
 /// Only NTFS can replace an open file, and only if every program that has it open allows that.
@@ -196,7 +197,7 @@ pub(crate) const fn boot_id() -> Option<String> {
     None
 }
 
-pub(crate) const fn free_bytes(_: &Path) -> Option<u64> {
+pub(crate) const fn free_space(_: &Path) -> Option<FreeSpace> {
     None
 }
 

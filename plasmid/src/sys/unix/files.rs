@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use nix::errno::Errno;
 
-use crate::sys::file_system::Stat;
+use crate::sys::file_system::{FreeSpace, Stat};
 
 /// The operating system's code for a directory in place of a file.
 pub(crate) const IS_A_DIRECTORY: i32 = Errno::EISDIR as i32;
@@ -70,14 +70,20 @@ pub(crate) fn rename_patiently(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)
 }
 
+/// Linux reuses the numbers of files. The standard library has no times of birth with musl.
 #[cfg(target_os = "linux")]
-pub(crate) fn preallocate(file: &File, len: u64) -> io::Result<()> {
-    Ok(rustix::fs::fallocate(file, rustix::fs::FallocateFlags::KEEP_SIZE, 0, len)?)
+pub(crate) fn birth(file: &File) -> Option<u64> {
+    use rustix::fs::{AtFlags, StatxFlags, statx};
+    let found = statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::BTIME).ok()?;
+    let time = Duration::new(found.stx_btime.tv_sec.try_into().ok()?, found.stx_btime.tv_nsec);
+    let is_known = found.stx_mask & StatxFlags::BTIME.bits() != 0 && !time.is_zero();
+    is_known.then_some(time.as_nanos() as u64)
 }
 
+/// macOS never reuses the number of a file. Its times of birth can be set, so they would not help.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn preallocate(_: &File, _: u64) -> io::Result<()> {
-    Err(io::ErrorKind::Unsupported.into())
+pub(crate) const fn birth(_: &File) -> Option<u64> {
+    if cfg!(target_vendor = "apple") { Some(0) } else { None }
 }
 
 /// Makes `options` create a file that only this user can read.
@@ -224,10 +230,9 @@ pub(crate) fn stat_at(path: &Path) -> io::Result<Stat> {
 fn describe(file: &Metadata) -> Stat {
     let changed = Duration::new(file.ctime().max(0) as u64, file.ctime_nsec() as u32);
     Stat {
-        allocated: file.blocks().saturating_mul(512),
         owner: file.uid(),
         identity: [file.dev(), file.ino()],
-        changed: if cfg!(target_vendor = "apple") { None } else { Some(changed) },
+        changed: Some(changed),
         ..Stat::portable(file)
     }
 }
@@ -241,11 +246,17 @@ pub(crate) fn boot_id() -> Option<String> {
     std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()
 }
 
-/// The bytes that any user can still write to the volume of `path`, if the volume tells. Root may
-/// get more, but no number says how much: ext4 also counts blocks as free that nobody gets.
-pub(crate) fn free_bytes(path: &Path) -> Option<u64> {
+pub(crate) fn free_space(path: &Path) -> Option<FreeSpace> {
     let volume = nix::sys::statvfs::statvfs(path).ok().filter(|volume| volume.blocks() > 0)?;
-    u64::try_from(u128::from(volume.blocks_available()) * u128::from(volume.fragment_size())).ok()
+    let bytes = |blocks| u64::try_from(u128::from(blocks) * u128::from(volume.fragment_size()));
+    let for_root = if is_root_of_machine() { bytes(volume.blocks_free()).ok()? } else { 0 };
+    Some(FreeSpace { for_all: bytes(volume.blocks_available()).ok()?, for_root })
+}
+
+/// The root of a user namespace is an ordinary user to a volume. It does not own the kernel's files.
+fn is_root_of_machine() -> bool {
+    let is_foreign = fs::metadata("/proc/sys").is_ok_and(|it| it.uid() != 0);
+    nix::unistd::geteuid().is_root() && !is_foreign
 }
 
 /// The error of a write to a full volume.
