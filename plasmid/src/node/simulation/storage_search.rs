@@ -35,6 +35,8 @@ pub(super) struct Worker {
     pub(super) host: Host,
     /// The writes that this process has read at its start, or saved since.
     saved: Writes,
+    /// The number of records of the ring that it has read.
+    pulled: usize,
 }
 
 impl Worker {
@@ -56,13 +58,22 @@ impl Worker {
             host
         };
         host.keep_warnings();
-        Ok(Worker { disk, host, saved: Writes::new() })
+        Ok(Worker { disk, host, saved: Writes::new(), pulled: 0 })
     }
 
     /// Does what a node does each second.
     pub(super) fn sync(&self) -> Result<(), Error> {
         let dir = self.host.node_parts().data_dir();
         dir.map_or(Ok(()), |dir| dir.maintain(self.host.lock()).map(drop))
+    }
+
+    /// Takes in the writes of the other processes, without saving them.
+    fn pull(&mut self, ring: &[Vec<u8>]) {
+        for records in &ring[self.pulled..] {
+            let taken = self.host.lock().write(|host| persist::salvage_shared(host, records));
+            taken.expect("no panic").expect("valid records");
+        }
+        self.pulled = ring.len();
     }
 
     /// The keys and the totals of the host, each with the number of its write.
@@ -111,8 +122,11 @@ pub(super) struct State {
     pub(super) most: usize,
     /// Each backup, with the writes that it must have.
     pub(super) backups: Vec<(Vec<SavedFile>, Writes)>,
-    /// Whether a process gets the writes of the others at once, as through the ring.
+    /// Whether a process gets the writes of the others before each step.
     has_ring: bool,
+    ring: Vec<Vec<u8>>,
+    /// The number of records of the ring that a new process does not get.
+    ring_start: usize,
     /// Whether the disk may refuse a call.
     has_fault: bool,
     /// The number of the last write or process. It is also the time, in seconds.
@@ -123,7 +137,14 @@ impl Search {
     pub(super) fn new(storage: Storage, manners: Manners, seed: u64) -> Search {
         let mut rng = Rng::with_seed(seed);
         let state = State {
-            has_ring: storage == Storage::ForgetfulDirectory || rng.bool(),
+            // A forgotten delete holds only against the values that its process has had.
+            has_ring: match storage {
+                Storage::Directory => rng.bool(),
+                Storage::ForgetfulDirectory => true,
+                Storage::StateFile => false,
+            },
+            ring: Vec::new(),
+            ring_start: 0,
             rng,
             model: Model::default(),
             idle: Vec::new(),
@@ -163,10 +184,19 @@ impl Search {
             }
         })));
         for _ in 0..steps {
+            self.skip_ring();
             if self.below(20) == 0 { self.restore() } else { self.step() }
         }
         self.disk.set_hook(None);
         self.mend_disk();
+        self.skip_ring();
+        self.state().has_ring = false;
+    }
+
+    /// Keeps the writes so far from the processes that start later. Only the disk gives them those.
+    fn skip_ring(&self) {
+        let mut state = self.state();
+        state.ring_start = state.ring.len();
     }
 
     fn step(&self) {
@@ -233,7 +263,7 @@ impl Search {
                 let has_file = |it: &Worker| it.disk.is_alive() && !it.disk.has_failed();
                 let has_sibling = self.state().idle.iter().any(has_file);
                 assert!(dir.is_some() || !has_sibling, "two hosts have one file");
-                worker.saved = due;
+                (worker.saved, worker.pulled) = (due, self.state().ring_start);
                 self.state().idle.push(worker);
             }
             Err(error) => {
@@ -258,6 +288,7 @@ impl Search {
         drop(state);
         drop::<Vec<Worker>>(ended);
         if let Some(mut worker) = worker {
+            worker.pull(&self.state().ring);
             step(self, &mut worker);
             self.state().idle.push(worker);
         }
@@ -281,11 +312,8 @@ impl Search {
         }
         self.change(worker, &key, number, |host| {
             // A delete is sure to be a write only if the host has the key.
-            let result = host.change(|host| {
-                host.set_shared(key.as_bytes(), &value, None)?;
-                if is_delete { host.delete_shared(key.as_bytes()).map(drop) } else { Ok(()) }
-            });
-            Ok(result??)
+            host.set_shared(key.as_bytes(), &value, None)?;
+            if is_delete { host.delete_shared(key.as_bytes()).map(drop) } else { Ok(()) }
         });
     }
 
@@ -295,7 +323,7 @@ impl Search {
         let number = self.next_number();
         let name = format!("add{number}.");
         self.change(worker, &name, number, |host| {
-            host.totals("hits/").add(&name, number as i64, ttl).map(drop)
+            host.add_to_total(b"hits/", name.as_bytes(), number as i64, ttl).map(drop)
         });
         if !worker.disk.is_alive() {
             return None;
@@ -321,31 +349,24 @@ impl Search {
         worker: &mut Worker,
         key: &str,
         number: u64,
-        write: impl FnOnce(&Host) -> Result<(), Error>,
+        write: impl FnOnce(&mut plasmid_core::Host) -> Result<(), plasmid_core::Error>,
     ) {
-        let lock = worker.host.lock();
-        let tick = |host: &mut plasmid_core::Host| {
+        let result = worker.host.change(|host| {
             host.tick(time_of(number));
-            persist::SharedPosition::now(host)
-        };
-        let mut position = lock.write(tick).expect("no panic");
-        if self.has_succeeded(worker, &write(&worker.host)) {
+            let mut position = persist::SharedPosition::now(host);
+            write(host).expect("a valid write");
+            let mut state = self.state();
+            if state.has_ring {
+                state.ring.extend(persist::shared_since(host, &mut position));
+                worker.pulled = state.ring.len();
+            }
+        });
+        if self.has_succeeded(worker, &result) {
             let (write, model) = (Writes::from([(key.into(), number)]), &mut self.state().model);
             raise(&mut worker.saved, &write);
             raise(&mut model.saved, &write);
             if self.storage == Storage::StateFile {
                 raise(&mut model.synced, &write);
-            }
-        }
-        let records = lock.write(|host| persist::shared_since(host, &mut position));
-        let state = self.state();
-        if state.has_ring
-            && worker.disk.is_alive()
-            && let Ok(Some(records)) = records
-        {
-            for sibling in &state.idle {
-                let taken = sibling.host.lock().write(|it| persist::salvage_shared(it, &records));
-                taken.expect("no panic").expect("valid records");
             }
         }
     }

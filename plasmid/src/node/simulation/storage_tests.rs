@@ -60,7 +60,8 @@ fn check_at_rest(search: &Search) {
     let files = files_with(&search.disk, ".keys");
     assert_eq!((files.len(), files_with(&search.disk, ".new").len()), (workers.len(), 0));
     let slots = files_with(&search.disk, ".slot").len();
-    assert!(slots <= most || !state.backups.is_empty(), "{slots} slots for {most} processes");
+    // A start can miss the free file, if other processes take and leave files as it looks.
+    assert!(slots <= most + 1 || !state.backups.is_empty(), "{slots} slots for {most} processes");
     for file in files {
         let copy = FakeDisk::default();
         copy.restore(&file);
