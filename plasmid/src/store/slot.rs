@@ -94,8 +94,8 @@ impl Note {
         signs.allow_to_continue()
     }
 
-    /// Returns the first note of this process for `file`. It continues the slot of a `predecessor`, or
-    /// takes a new one.
+    /// Returns the first note of this process for `file`. It continues the slot of a `predecessor`,
+    /// or takes a new one.
     pub(super) fn begin(
         fs: &dyn FileSystem,
         file: &dyn OpenFile,

@@ -253,7 +253,7 @@ pub(crate) fn free_space(path: &Path) -> Option<FreeSpace> {
     Some(FreeSpace { for_all: bytes(volume.blocks_available()).ok()?, for_root })
 }
 
-/// The root of a user namespace is an ordinary user to a volume. It does not own the kernel's files.
+/// The root of a user namespace is an ordinary user to a volume. It does not own `/proc/sys`.
 fn is_root_of_machine() -> bool {
     let is_foreign = fs::metadata("/proc/sys").is_ok_and(|it| it.uid() != 0);
     nix::unistd::geteuid().is_root() && !is_foreign
