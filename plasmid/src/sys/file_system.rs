@@ -164,7 +164,7 @@ pub(crate) struct Stat {
     pub(crate) len: u64,
     /// The id of the user. It is 0 for root, and on a platform without owners.
     pub(crate) owner: u32,
-    /// The numbers of the volume and of the file. No two files have the same at once.
+    /// The numbers of the volume and of the file. Windows has 0 for the first.
     pub(crate) identity: [u64; 2],
     /// The time of the last write. A program that restores a backup can set it.
     pub(crate) modified: Duration,

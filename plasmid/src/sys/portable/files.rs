@@ -74,9 +74,15 @@ fn for_directories() -> OpenOptions {
     options
 }
 
-/// NTFS never reuses the number of a file.
+/// NTFS never reuses the number of a file, so only another volume can have the same one.
+#[cfg(windows)]
+pub(crate) fn birth(file: &File) -> Option<u64> {
+    Some(winapi_util::file::information(file).ok()?.volume_serial_number())
+}
+
+#[cfg(not(windows))]
 pub(crate) const fn birth(_: &File) -> Option<u64> {
-    if cfg!(windows) { Some(0) } else { None }
+    None
 }
 
 /// Only NTFS can replace an open file, and only if every program that has it open allows that.
@@ -171,8 +177,8 @@ pub(crate) const fn create_pipe(_: &Path) -> Option<io::Result<()>> {
 
 #[cfg(windows)]
 pub(crate) fn stat(file: &File) -> io::Result<Stat> {
-    let numbers = winapi_util::file::information(file)?;
-    let identity = [numbers.volume_serial_number(), numbers.file_index()];
+    // Wine forgets the volume of an open file when that is renamed.
+    let identity = [0, winapi_util::file::information(file)?.file_index()];
     Ok(Stat { identity, ..Stat::portable(&file.metadata()?) })
 }
 
