@@ -60,6 +60,8 @@ impl FoundSlots {
         let note = note.filter(|note| note.may_continue(fs, &*file, has_last_write(host, note)));
         // This fails if a process has ended the slot meanwhile.
         fs.remove(&path).ok()?;
+        // A backup by hard links shares the file, and must not keep its note.
+        file.set_len(0).ok()?;
         note
     }
 }

@@ -15,7 +15,7 @@ use crate::host::Host;
 use crate::store::keys_file;
 use crate::sys::Instant;
 use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
-use crate::sys::file_system::FileSystem;
+use crate::sys::file_system::{Access, FileSystem};
 use crate::sys::real_files::RealFiles;
 
 const MINUTE: Duration = Duration::from_secs(60);
@@ -108,7 +108,7 @@ fn a_file_is_written_again_if_it_is_overwritten_or_deleted_with_its_directory() 
 }
 
 #[test]
-fn a_slot_has_only_one_note_after_its_file_was_moved_away() {
+fn a_slot_has_only_one_note_although_its_file_is_moved_or_has_a_hard_link() {
     let disk = FakeDisk::default();
     let worker = Worker::start(&disk, 1);
     worker.host.totals("hits/").add("alice", 1, MINUTE).expect("room");
@@ -116,6 +116,11 @@ fn a_slot_has_only_one_note_after_its_file_was_moved_away() {
     disk.rename(&disk.backup()[1].path, Path::new("/moved.slot")).expect("a file");
     worker.maintain();
     assert_eq!(Vec::from_iter(disk.backup()[1..].iter().map(|it| it.bytes.len())), [48, 0]);
+    // An open file stands for the other link.
+    let link = disk.open(&disk.backup()[1].path, Access::Read).expect("a file");
+    worker.host.close().expect("a working disk");
+    Worker::start(&disk, 2);
+    assert_eq!(link.stat().expect("a file").len, 0);
 }
 
 #[test]
