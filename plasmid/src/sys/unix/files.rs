@@ -249,7 +249,8 @@ pub(crate) fn boot_id() -> Option<String> {
 pub(crate) fn free_space(path: &Path) -> Option<FreeSpace> {
     let volume = nix::sys::statvfs::statvfs(path).ok().filter(|volume| volume.blocks() > 0)?;
     let bytes = |blocks| u64::try_from(u128::from(blocks) * u128::from(volume.fragment_size()));
-    let for_root = if is_root_of_machine() { bytes(volume.blocks_free()).ok()? } else { 0 };
+    let has_more = is_root_of_machine() && !is_on_btrfs(path);
+    let for_root = if has_more { bytes(volume.blocks_free()).ok()? } else { 0 };
     Some(FreeSpace { for_all: bytes(volume.blocks_available()).ok()?, for_root })
 }
 
@@ -257,6 +258,18 @@ pub(crate) fn free_space(path: &Path) -> Option<FreeSpace> {
 fn is_root_of_machine() -> bool {
     let is_foreign = fs::metadata("/proc/sys").is_ok_and(|it| it.uid() != 0);
     nix::unistd::geteuid().is_root() && !is_foreign
+}
+
+/// Btrfs keeps nothing for root. It counts the room for its metadata as free, which no file gets.
+#[cfg(target_os = "linux")]
+fn is_on_btrfs(path: &Path) -> bool {
+    const MAGIC: u32 = 0x9123_683e;
+    rustix::fs::statfs(path).is_ok_and(|volume| volume.f_type as u32 == MAGIC)
+}
+
+#[cfg(not(target_os = "linux"))]
+const fn is_on_btrfs(_: &Path) -> bool {
+    false
 }
 
 /// The error of a write to a full volume.
