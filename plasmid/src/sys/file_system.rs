@@ -129,7 +129,7 @@ pub(crate) enum Access {
     Write,
 }
 
-/// Who owns a new file, and who can read it. Only a privileged process can give a file away.
+/// The owner and the permissions of a new file. Only a privileged process can give a file away.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Rights<'a> {
     /// Only the owner of this directory can read it.
