@@ -10,7 +10,7 @@ use crate::node::simulation::storage_search::{DAY, Search, Storage, Worker};
 use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
 
 fn search(storage: Storage) {
-    with_seeds(400, |seed| {
+    with_seeds(800, |seed| {
         let manners = Manners::ALL[seed as usize % Manners::ALL.len()];
         let search = Search::new(storage, manners, seed);
         search.run(120);
@@ -105,6 +105,7 @@ fn lose_adds(search: &Search) {
     search.back_up();
     if search.below(3) == 0 {
         search.end_all(search.below(2) == 0);
+        search.disk.sync_all();
         search.start();
     }
     // The disk fails during an add, during a sync, or not at all.
