@@ -638,6 +638,19 @@ impl SharedMap {
         self.lasting_writes.push((self.writes, until_ms));
     }
 
+    /// Adds the unsaved writes of the watched keys to `copy`, which is a clone of the state's view.
+    /// Its sketch and its usage stay as they are, so the result only serves for storing.
+    pub(crate) fn add_unsaved_to(&self, state: &State, copy: &mut View) {
+        let is_watched = state.events.watched();
+        for key in self.unsaved.keys() {
+            if is_watched(key)
+                && let Some(newest) = self.written(state, key, state.shared_key(key))
+            {
+                copy.shared.keys.put(shared_short_id(state.cluster, key), &newest, |_| 0);
+            }
+        }
+    }
+
     /// Makes a write of this host visible, now that it is stored.
     pub(crate) fn on_saved(
         &mut self,

@@ -122,7 +122,7 @@ impl Totals {
                 if !value.is_empty() {
                     self.pace.on_arrival(&data.state);
                 }
-                if !data.state.is_untimed() && !visitors::has_prefix(data.state.id()) {
+                if !visitors::has_prefix(data.state.id()) {
                     // After a failure, the upkeep writes the records.
                     let _ = self.store.undo_foreign_write(data, self.shelf(data), key, &ids);
                 }

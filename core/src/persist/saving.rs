@@ -106,8 +106,12 @@ pub fn end(host: &mut Host) {
 }
 
 /// Returns the currently visible state of the host, in a form that is consistent for storing.
+///
+/// It also has the unsaved writes of the keys that hold totals. Such a write can undo a peer's
+/// delete, which is visible already. A file with only the delete would lose the totals.
 pub fn stored_view(host: &Host) -> View {
     let mut view = host.view().clone();
+    host.data.shared.add_unsaved_to(&host.data.state, &mut view);
     if host.data.sinks.queue.as_ref().is_some_and(|queue| queue.is_starting) {
         // Until the `Start` record is saved, the visible deadlines are still durations. With a
         // clock, recovery would mistake them for absolute times.

@@ -224,29 +224,44 @@ fn the_files_of_a_pack_and_of_its_delete_merge_in_any_order_without_a_loss() {
     }
 }
 
+fn recovery(generation: u64) -> Recovery {
+    Recovery::new(b"b", process("b", generation), Config::default(), Durability::Full)
+        .expect("a valid id")
+}
+
+fn recover(file: impl Iterator<Item = Vec<u8>>) -> Host {
+    let mut next = recovery(2);
+    for records in file {
+        next.read(&records).expect("valid records");
+    }
+    next.finish().expect("a whole file")
+}
+
 /// A durable host shows its own write only when that is stored.
 #[test]
 fn a_power_cut_between_a_stored_delete_and_its_undoing_loses_no_add() {
-    let recovery = |generation| {
-        Recovery::new(b"b", process("b", generation), Config::default(), Durability::Full)
-            .expect("a valid id")
-    };
-    let (mut a, mut b) = (host("a"), recovery(1).finish().expect("a new host"));
-    tick(&mut b, 0);
-    while let Some(unsaved) = persist::unsaved(&mut b) {
-        persist::saved(&mut b, unsaved);
-    }
-    add(&mut a, 7);
-    sync(&mut b, &mut a);
-    let checkpoint = Checkpoint::new(&mut b);
-    receive_write(&mut b, &pack(&a).0, None, time_ms(1), 0);
-    let delete = StoredCopies::new(&checkpoint).update(b.view());
+    for has_clock in [true, false] {
+        let (mut a, mut b) = (host("a"), recovery(1).finish().expect("a new host"));
+        if has_clock {
+            tick(&mut b, 0);
+        }
+        while let Some(unsaved) = persist::unsaved(&mut b) {
+            persist::saved(&mut b, unsaved);
+        }
+        add(&mut a, 7);
+        sync(&mut b, &mut a);
+        let checkpoint = Checkpoint::new(&mut b);
+        receive_write(&mut b, &pack(&a).0, None, time_ms(1), 0);
+        assert_eq!(b.view().shared_len(), 0);
 
-    let mut next = recovery(2);
-    for records in checkpoint.records().chain([delete]) {
-        next.read(&records).expect("valid records");
+        let delete = StoredCopies::new(&checkpoint).update(b.view());
+        let appended = recover(checkpoint.records().chain([delete]));
+        let rewritten = recover(Checkpoint::new(&mut b).records());
+        let restored = Host::restore(&b.snapshot(), process("b", 2), Config::default());
+        for next in [appended, rewritten, restored.expect("a whole snapshot")] {
+            assert_eq!(stored(&next), 7, "with a clock: {has_clock}");
+        }
     }
-    assert_eq!((b.view().shared_len(), stored(&next.finish().expect("a whole file"))), (0, 7));
 }
 
 #[test]

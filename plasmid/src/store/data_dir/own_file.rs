@@ -49,7 +49,7 @@ impl OwnFile {
     pub(super) fn create(place: &Arc<Place>, host: &Lock, replaced: u64) -> Result<OwnFile, Error> {
         let failed = |error| place.error("write to", &error);
         let (position, view) =
-            host.write(|host| (SharedPosition::now(host), host.view().clone()))?;
+            host.write(|host| (SharedPosition::now(host), persist::stored_view(host)))?;
         let keys = persist::all_shared_len(&view);
         if !place.free_bytes().checked_sub(keys).is_some_and(|it| may_stay(keys, it, replaced)) {
             return Err(place.full());
