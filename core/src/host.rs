@@ -410,9 +410,10 @@ impl Host {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
-        let result = match self.totals.intercept(&mut self.data, key, value) {
-            Some(result) => result,
-            None => self.data.set_shared(key, value, ttl),
+        let result = if self.totals.is_pack(&self.data, key) {
+            self.totals.set_pack(&mut self.data, key, value)
+        } else {
+            self.data.set_shared(key, value, ttl)
         };
         self.pass_on();
         result
@@ -425,14 +426,15 @@ impl Host {
     /// yet. Any other host changes nothing if it returns `None`, unless it drops a value that it
     /// has set aside.
     ///
-    /// A key that holds [totals](Host::add_to_total) keeps its value and its version.
+    /// A key that holds [totals](Host::add_to_total) is only hidden from this host's readers,
+    /// until it changes or the host restarts.
     ///
     /// # Errors
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        if let Some(result) = self.totals.intercept(&mut self.data, key, b"") {
-            return result.map(Some);
+        if self.totals.is_pack(&self.data, key) {
+            return Ok(self.totals.hide_pack(&mut self.data, key));
         }
         let result = self.data.shared.delete(&mut self.data.state, &mut self.data.sinks, key);
         self.pass_on();

@@ -125,11 +125,6 @@ impl Host {
         self.totals.set_lineage(lineage);
     }
 
-    /// Whether a shared key holds totals. No call on the shared map changes such a key.
-    pub fn is_pack(&self, key: &[u8]) -> bool {
-        self.totals.is_pack(&self.data, key)
-    }
-
     /// How many totals and how many shares the host holds, each with its limit.
     pub fn room_of_totals(&self) -> [Room; 2] {
         self.totals.rooms(&self.config().limits)
@@ -177,8 +172,8 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        if let Some(result) = self.totals.intercept(&mut self.data, key, b"") {
-            return result.map(Some);
+        if self.totals.is_pack(&self.data, key) {
+            return Ok(self.totals.hide_pack(&mut self.data, key));
         }
         let result = self.data.shared.take(&mut self.data.state, &mut self.data.sinks, key);
         self.pass_on();

@@ -532,6 +532,18 @@ impl SharedMap {
         Ok(None)
     }
 
+    /// Hides the value of a key from this host's readers, or shows it again. Peers and stores
+    /// notice nothing.
+    pub(crate) fn set_hidden(&mut self, state: &mut State, key: &[u8], is_hidden: bool) {
+        if let Some(held) = state.shared_key(key)
+            && held.is_hidden != is_hidden
+        {
+            let (short, withheld) = (shared_short_id(state.cluster, key), held.withheld);
+            state.view.shared.keys.mark(short, |key| key.is_hidden = is_hidden);
+            self.keys.mark(state, short, withheld, true);
+        }
+    }
+
     /// Reads the clock for a shared write.
     fn write_time(&mut self, state: &State) -> Duration {
         let now = state.shared_time();

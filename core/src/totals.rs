@@ -5,8 +5,8 @@
 //! the [packs]. So each add is a shared write, and spreads and lasts like any other.
 //!
 //! Programs see the packs, but must not be able to lose a total through them. So a call on the
-//! shared map leaves a pack as it is. If the caller's host lacks the pack, the hosts that have it
-//! undo the write.
+//! shared map leaves a pack as it is, and a delete only hides it from the caller's host. If that
+//! host lacks the pack, the hosts that have it undo the write.
 
 mod clears;
 mod index;
@@ -204,31 +204,45 @@ impl Totals {
 
 // The program's calls on the shared map.
 impl Totals {
+    /// Whether a key holds a pack. A call must not replace it, because its writer may have put
+    /// newer records there.
+    #[inline]
     pub(crate) fn is_pack(&self, data: &Data, key: &[u8]) -> bool {
         self.store.pack_version(&data.state, key).is_some()
     }
 
-    /// Takes the place of a set or a delete, if the key holds a pack. Returns the version of that
-    /// pack, or `None` for any other key. The value of a delete is empty.
-    ///
-    /// The pack stays, because its writer may have put newer records there. If the value is a pack
-    /// too, as in an import, its records go to the shelves of this process.
-    #[inline]
-    pub(crate) fn intercept(
+    /// Takes the place of a set of a pack's key, and returns the version of that pack. If the value
+    /// is a pack too, as in an import, its records go to the shelves of this process.
+    pub(crate) fn set_pack(
         &mut self,
         data: &mut Data,
         key: &[u8],
         value: &[u8],
-    ) -> Option<Result<u64, Error>> {
-        let version = self.store.pack_version(&data.state, key)?;
+    ) -> Result<u64, Error> {
+        let version = self.store.pack_version(&data.state, key).unwrap_or_default();
         if value.starts_with(text::PACK) || value.starts_with(legacy::PACK) {
             let ids = self.store.read(&data.state, (key, value), None).unwrap_or_default();
-            let result = self.store.adopt(data, self.shelf(data), self.store.unpacked(&ids));
-            return Some(result.map(|()| version));
+            self.store.adopt(data, self.shelf(data), self.store.unpacked(&ids))?;
+        } else {
+            self.note_spared(key);
         }
+        data.shared.set_hidden(&mut data.state, key, false);
+        Ok(version)
+    }
+
+    /// Takes the place of a delete of a pack's key. It only hides the key from this host's readers,
+    /// so that a program can empty the map. Returns the version that they have seen.
+    pub(crate) fn hide_pack(&mut self, data: &mut Data, key: &[u8]) -> Option<u64> {
+        data.state.get_shared(key)?;
+        self.note_spared(key);
+        data.shared.set_hidden(&mut data.state, key, true);
+        data.state.shared_key(key).map(|held| held.version)
+    }
+
+    fn note_spared(&mut self, key: &[u8]) {
         let (tally, last) = &mut self.spared;
-        (tally.count, *last) = (tally.count + 1, key.into());
-        Some(Ok(version))
+        tally.count += 1;
+        *last = key.into();
     }
 
     /// Returns the warning about the calls that have left a pack as it is, if one is due.
@@ -236,7 +250,7 @@ impl Totals {
         let count = self.spared.0.take(view.elapsed_ms)?;
         let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
         Some(format!(
-            "the shared key '{}'{more} was not deleted or overwritten, because it holds totals. To \
+            "the shared key '{}'{more} stays in the cluster as it is, because it holds totals. To \
              end totals, call their `clear` or `clear_all`",
             self.spared.1.escape_ascii()
         ))

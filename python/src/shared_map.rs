@@ -155,18 +155,16 @@ impl SharedMap {
         }
     }
 
-    /// Delete the first key in sorted order, and return `(key, value)`. Keys that hold totals
-    /// stay. Raises `KeyError` if the map has no other key, and the errors of `set`.
+    /// Delete the first key in sorted order, and return `(key, value)`. Raises `KeyError` if the
+    /// map is empty, and the errors of `set`.
     fn popitem<'py>(&self, py: Python<'py>) -> PyResult<(Text, Bound<'py, PyAny>)> {
         let first = self.host.change_detached(py, |host| {
-            let entries = host.view().shared_entries();
-            let first = entries.iter().find(|entry| !host.is_pack(entry.key));
-            let Some(key) = first.map(|entry| entry.key.to_vec()) else { return Ok(None) };
+            let key = host.view().shared_entries().first().map(|entry| entry.key.to_vec());
+            let Some(key) = key else { return Ok(None) };
             Ok(take(host, &key)?.map(|value| (key, value)))
         })?;
-        let (key, value) = first.ok_or_else(|| {
-            PyKeyError::new_err("popitem(): the shared map is empty, or holds only totals")
-        })?;
+        let (key, value) =
+            first.ok_or_else(|| PyKeyError::new_err("popitem(): the shared map is empty"))?;
         Ok((self.host.output.copy(&key), self.host.decode_or_mark(py, &key, &value)?))
     }
 
@@ -209,8 +207,7 @@ impl SharedMap {
         })?)
     }
 
-    /// Delete all keys that are currently in this host's copy of the shared map. Keys that hold
-    /// totals stay.
+    /// Delete all keys that are currently in this host's copy of the shared map.
     ///
     /// Raises the errors of `set`.
     fn clear(&self, py: Python<'_>) -> Result<(), CallError> {

@@ -24,15 +24,6 @@ from plasmid.limits import PlasmidStorage
 DAY = 86_400
 
 
-def test_popitem_passes_over_the_keys_that_hold_totals() -> None:
-    host = plasmid.Host("a")
-    host.totals("hits/").add("alice", 5, ttl_ms=60_000)
-    host.shared["sale"] = "on"
-    assert host.shared.popitem() == ("sale", "on")
-    with pytest.raises(KeyError, match="holds only totals"):
-        host.shared.popitem()
-
-
 def test_totals_convert_their_arguments_and_list_their_names() -> None:
     host = plasmid.Host("a", encoding="json")
     assert host.totals("hits/").add("alice", 5, ttl_ms=60_000) == 5

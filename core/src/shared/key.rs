@@ -35,6 +35,9 @@ pub(crate) struct SharedKey<'a> {
     pub(crate) withheld: Option<Withheld>,
     /// Set for a [stub](super::stubs) whose value would be live by the host's clock.
     pub(crate) is_early: bool,
+    /// Set if readers see no value, although the host still gossips and stores it. The next write
+    /// of the key ends that.
+    pub(crate) is_hidden: bool,
     /// The journal position of the key's latest record.
     pub(crate) changed_at: u64,
     pub(crate) tie: Option<&'a TieCache>,
@@ -44,12 +47,24 @@ impl<'a> SharedKey<'a> {
     #[inline]
     pub(crate) fn new(key: &'a [u8], bytes: &'a [u8]) -> Self {
         let version = Reader::new(bytes).varint().unwrap_or(0);
-        SharedKey { key, bytes, version, withheld: None, is_early: false, changed_at: 0, tie: None }
+        SharedKey::unmarked(key, bytes, version)
     }
 
     pub(crate) const fn of(key: &'a [u8], entry: &Entry<'a>) -> Self {
-        let Entry { bytes, version, .. } = *entry;
-        SharedKey { key, bytes, version, withheld: None, is_early: false, changed_at: 0, tie: None }
+        SharedKey::unmarked(key, entry.bytes, entry.version)
+    }
+
+    const fn unmarked(key: &'a [u8], bytes: &'a [u8], version: u64) -> Self {
+        SharedKey {
+            key,
+            bytes,
+            version,
+            withheld: None,
+            is_early: false,
+            is_hidden: false,
+            changed_at: 0,
+            tie: None,
+        }
     }
 
     pub(crate) const fn is_set_aside(&self) -> bool {

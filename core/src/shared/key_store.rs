@@ -27,6 +27,9 @@ const WITHHELD: [Option<Withheld>; 4] =
 /// The bit of the marks for an early stub. The lower bits are an index into [`WITHHELD`].
 const EARLY: u8 = 4;
 
+/// The bit of the marks for a hidden value.
+const HIDDEN: u8 = 8;
+
 /// The shared keys, sorted by short id. A clone is cheap, and later changes do not affect it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyStore {
@@ -92,7 +95,7 @@ impl KeyStore {
             let old = row.map(|row| read(row, blocks));
             let place = row.map(Row::address).zip(old.as_ref().map(len));
             self.bytes = self.bytes + len(new) - place.map_or(0, |(_, len)| len);
-            let marks = marks(new.withheld, new.is_early, note(old));
+            let marks = marks(&SharedKey { changed_at: note(old), ..*new });
             let (address, record) = blocks.replace(place, len(new));
             let (head, body) = record.split_at_mut(HEAD_LEN);
             head[..MARKS_LEN].copy_from_slice(&marks);
@@ -106,16 +109,13 @@ impl KeyStore {
     }
 
     /// Changes all about a key but its write.
-    pub(super) fn mark(
-        &mut self,
-        short: ShortId,
-        withheld: Option<Withheld>,
-        is_early: bool,
-        changed_at: u64,
-    ) {
+    pub(super) fn mark(&mut self, short: ShortId, change: impl FnOnce(&mut SharedKey<'_>)) {
         if let Some(address) = self.parts.rows.get(short).map(Row::address) {
             let record = Arc::make_mut(&mut self.parts).blocks.at_mut(address);
-            record[..MARKS_LEN].copy_from_slice(&marks(withheld, is_early, changed_at));
+            let mut key = decode(record);
+            change(&mut key);
+            let marks = marks(&key);
+            record[..MARKS_LEN].copy_from_slice(&marks);
         }
     }
 
@@ -170,16 +170,18 @@ fn decode(record: &[u8]) -> SharedKey<'_> {
     let (key, rest) = rest.split_at(key_len.into());
     SharedKey {
         withheld: WITHHELD[usize::from(marks % EARLY)],
-        is_early: marks >= EARLY,
+        is_early: marks & EARLY != 0,
+        is_hidden: marks & HIDDEN != 0,
         changed_at: u64::from_le_bytes(changed_at),
         ..SharedKey::new(key, &rest[..u32::from_le_bytes([a, b, c, d]) as usize])
     }
 }
 
-fn marks(withheld: Option<Withheld>, is_early: bool, changed_at: u64) -> [u8; MARKS_LEN] {
-    let index = withheld.map_or(0, |reason| reason as u8 + 1);
-    let mut marks = [index + EARLY * u8::from(is_early); MARKS_LEN];
-    marks[1..].copy_from_slice(&changed_at.to_le_bytes());
+fn marks(key: &SharedKey<'_>) -> [u8; MARKS_LEN] {
+    let index = key.withheld.map_or(0, |reason| reason as u8 + 1);
+    let mut marks = [0; MARKS_LEN];
+    marks[0] = index + EARLY * u8::from(key.is_early) + HIDDEN * u8::from(key.is_hidden);
+    marks[1..].copy_from_slice(&key.changed_at.to_le_bytes());
     marks
 }
 

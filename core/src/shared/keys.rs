@@ -134,7 +134,11 @@ impl Keys {
             true => state.journal.note(short, old.changed_at, CopyState::UNKNOWN),
             false => old.changed_at,
         };
-        state.view.shared.keys.mark(short, withheld, is_early, changed_at);
+        state.view.shared.keys.mark(short, |key| {
+            key.withheld = withheld;
+            key.is_early = is_early;
+            key.changed_at = changed_at;
+        });
         self.account(state, short, before, after);
     }
 
@@ -272,8 +276,8 @@ impl Keys {
     pub(super) fn forget_surplus(&mut self, state: &mut State, dropped: &mut Tally) {
         while let Some((version, short)) = self.remembered.take_surplus() {
             state.view.shared.ledger.note_forgotten(version);
-            let is_live =
-                state.shared.get(short).is_some_and(|copy| state.shared_value(&copy).is_some());
+            let held = state.shared.get(short).map(|held| SharedKey { is_hidden: false, ..held });
+            let is_live = held.is_some_and(|held| state.shared_value(&held).is_some());
             dropped.count += u64::from(is_live);
             // Without a clock, a withheld key might never expire.
             if is_live && state.clock.is_some() {

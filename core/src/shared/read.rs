@@ -68,7 +68,8 @@ impl View {
         // A program that sets the clock itself vouches for it. A node must also work on a machine
         // that starts with a wrong clock.
         let is_hidden = copy.withheld == Some(Withheld::Ahead) && self.time_source.is_none()
-            || copy.is_set_aside();
+            || copy.is_set_aside()
+            || copy.is_hidden;
         let write = copy.write().filter(|_| !is_hidden)?;
         write.value.filter(|_| write.end_ms == 0 || now() < write.end_ms)
     }

@@ -1352,8 +1352,8 @@ class SharedMap(MutableMapping[T, T]):
     @overload
     def pop(self, key: _Key, default: _D) -> T | _D: ...
     def popitem(self) -> tuple[T, T]:
-        """Delete the first key in sorted order, and return `(key, value)`. Keys that hold totals
-        stay. Raises `KeyError` if the map has no other key, and the errors of `set`.
+        """Delete the first key in sorted order, and return `(key, value)`. Raises `KeyError` if the
+        map is empty, and the errors of `set`.
         """
     def setdefault(self, key: _Key, default: _Value | T) -> T:
         """Return the value of a key. If the key has none, set it to `default` first.
@@ -1377,8 +1377,7 @@ class SharedMap(MutableMapping[T, T]):
         errors of `set`. After a `LimitError`, the keys before the failing one remain set.
         """
     def clear(self) -> None:
-        """Delete all keys that are currently in this host's copy of the shared map. Keys that hold
-        totals stay.
+        """Delete all keys that are currently in this host's copy of the shared map.
 
         Raises the errors of `set`.
         """

@@ -147,6 +147,28 @@ fn a_call_on_the_shared_map_leaves_a_pack_alone_and_warns() {
 }
 
 #[test]
+fn a_program_can_empty_its_map_while_a_total_lasts() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    a.set_slot(7 << 32);
+    add(&mut a, 7);
+    sync(&mut b, &mut a);
+    let ((key, value), changes) = (pack(&b), b.change_count());
+    b.delete_shared(&key).expect("a host that can write");
+    assert!(b.change_count() > changes, "the change feed lacks the delete");
+    sync(&mut b, &mut a);
+    assert_eq!((b.view().shared_len(), b.view().get_shared(&key)), (0, None));
+    assert_eq!(b.delete_shared(&key), Ok(None));
+    assert_eq!((get(&b), stored(&newcomer("c", &mut b, 0))), (7, 7));
+
+    b.set_shared(&key, &value, Some(MINUTE)).expect("room");
+    assert_eq!(pack(&b), pack(&a));
+    b.delete_shared(&key).expect("a host that can write");
+    add(&mut a, 10);
+    sync(&mut b, &mut a);
+    assert_eq!(pack(&b), pack(&a));
+}
+
+#[test]
 fn a_key_that_only_looks_like_that_of_a_pack_is_ordinary() {
     let (mut a, key) = (host("a"), share_key(b"hits/", 1));
     add(&mut a, 7);

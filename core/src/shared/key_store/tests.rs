@@ -25,7 +25,7 @@ fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64)
             oracle.remove(&short);
         }
         2 => {
-            store.mark(short, withheld, false, step);
+            store.mark(short, |key| (key.withheld, key.changed_at) = (withheld, step));
             oracle.entry(short).and_modify(|held| (held.2, held.3) = (withheld, step));
         }
         _ => {
