@@ -29,7 +29,6 @@ use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
-pub use crate::flat::{FlatMap, FlatSet};
 pub use crate::gossiper::audits::Confirmation;
 pub use crate::shared::write::SharedWrite;
 pub use crate::stream::control::Control;
@@ -41,11 +40,6 @@ pub use crate::totals::Room;
 pub use crate::wire::notice::{Invitation, Notice};
 pub use crate::wire::receipt::{Objection, Question, Receipt};
 pub use crate::wire::scope::Scope;
-
-/// Stable sorting that adds little machine code.
-pub mod sort {
-    pub use crate::sort::{ascending, by, by_cached_key, by_key};
-}
 
 #[doc(hidden)]
 impl Host {
@@ -436,7 +430,7 @@ impl ParticipantDelta<'_> {
 impl Gossiper {
     /// Asks up to `count` of these `members` to confirm the host's state. Repeat the call with the
     /// same ticket before each `transmit`, until enough have confirmed.
-    pub fn confirm(&mut self, ticket: u64, count: usize, members: &FlatSet<ShortId>) {
+    pub fn confirm(&mut self, ticket: u64, count: usize, members: &BTreeSet<ShortId>) {
         self.ask(ticket, count, |member| members.contains(&member));
     }
 

@@ -51,7 +51,6 @@ mod config;
 mod data;
 mod error;
 mod feed;
-mod flat;
 mod gossiper;
 mod host;
 #[doc(hidden)]
@@ -66,7 +65,6 @@ mod round;
 mod seal;
 mod shared;
 mod sketch;
-mod sort;
 mod state;
 mod stream;
 mod totals;

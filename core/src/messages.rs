@@ -19,12 +19,12 @@ pub(crate) mod section;
 mod slots;
 mod start;
 
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::flat::FlatMap;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
 use crate::messages::arrivals::{OpenSections, Told};
@@ -59,7 +59,7 @@ pub(crate) struct Messages {
     kept_ms: Option<u64>,
     open: OpenSections,
     /// For each sender, the uptime since which the host waits for messages that a peer has omitted.
-    waiting: FlatMap<ShortId, u64>,
+    waiting: BTreeMap<ShortId, u64>,
     contact: Contact,
     /// The time in the first generation of this process.
     created_us: u64,

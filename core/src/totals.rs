@@ -34,7 +34,6 @@ use crate::maps::copy::Replica;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
 use crate::shared::losses::Tally;
-use crate::sort;
 use crate::state::events::Event;
 use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
@@ -363,7 +362,7 @@ impl Totals {
             }
             result => result,
         }?;
-        sort::ascending(&mut old);
+        old.sort();
         self.old_keys.write(data, old);
         Ok(())
     }

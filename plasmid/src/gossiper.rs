@@ -1,8 +1,8 @@
 //! The gossiper of the thread-safe host.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plasmid_core::internal::FlatSet;
 use plasmid_core::{GossiperConfig, persist};
 
 use crate::error::{Error, InvalidOption};
@@ -177,7 +177,7 @@ impl Gossiper {
             return Ok(false);
         }
         let (ticket, waiters) = (self.host.waiters().ticket(), self.host.waiters().all());
-        let (mut count, mut members) = (0, FlatSet::new());
+        let (mut count, mut members) = (0, BTreeSet::new());
         self.host.query(|host, receipts| {
             for goal in waiters.iter().map(|waiter| &waiter.goal) {
                 count = count.max(goal.tally(host, receipts).missing());

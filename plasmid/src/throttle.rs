@@ -1,8 +1,7 @@
 //! Keeps a log from repeating itself.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
-
-use plasmid_core::internal::FlatMap;
 
 /// The minimum interval between two messages with the same subject.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
@@ -12,13 +11,13 @@ const REPEAT_AFTER: Duration = Duration::from_secs(60);
 #[derive(Debug, Default)]
 pub struct Throttle {
     /// The time of the last message of each recent subject.
-    logged: FlatMap<String, Duration>,
+    logged: BTreeMap<String, Duration>,
 }
 
 impl Throttle {
     /// Returns a throttle that has allowed nothing yet.
     pub const fn new() -> Self {
-        Throttle { logged: FlatMap::new() }
+        Throttle { logged: BTreeMap::new() }
     }
 
     /// Whether a message about `subject` may be logged at the time `now`. If so, it counts.

@@ -1,12 +1,12 @@
 //! Fills one page of the change feed.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::feed::change::{Change, Filter, Origin};
 use crate::feed::cursor::{Cursor, Progress, Start};
 use crate::feed::journal::{CopyState, Forgotten, ForgottenKind};
 use crate::feed::read_ahead::{Position, ReadAhead};
-use crate::flat::FlatMap;
 use crate::maps::copy::Replica;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
@@ -28,7 +28,7 @@ pub(super) struct Page<'a, 'f> {
     pub(super) shared_ms: u64,
     pub(super) lists: &'a mut ReadAhead,
     /// The maps that the previous pass has read beyond the start of this one.
-    pub(super) read: FlatMap<ShortId, Position>,
+    pub(super) read: BTreeMap<ShortId, Position>,
     pub(super) pass: Cursor,
     pub(super) filter: Filter<'f>,
     pub(super) limit: usize,

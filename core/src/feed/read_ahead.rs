@@ -5,9 +5,8 @@
 //! cursor is too small for a version per participant, so it refers to a list that the host keeps.
 //! The host drops old lists, which only causes repeats.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeMap, VecDeque};
 
-use crate::flat::FlatMap;
 use crate::wire::short::ShortId;
 
 /// The number of positions that the host keeps, for all readers together.
@@ -40,7 +39,7 @@ impl ReadAhead {
     }
 
     /// Returns the positions of a list that are still stored.
-    pub(crate) fn positions(&self, list: ListId) -> FlatMap<ShortId, Position> {
+    pub(crate) fn positions(&self, list: ListId) -> BTreeMap<ShortId, Position> {
         let node =
             |id: ListId| self.nodes.get(usize::try_from(id.checked_sub(self.dropped + 1)?).ok()?);
         let nodes = core::iter::successors(node(list), |(_, _, rest)| node(*rest));

@@ -4,10 +4,10 @@
 //! maps and keys it lacks. If the two differ in too much, the audit goes through the whole state,
 //! a page at a time. The versions on a page stay fixed, so later writes cannot hold it up.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::flat::FlatMap;
 use crate::maps::log::scan::Quota;
 use crate::round::compare::Missing;
 use crate::round::describe::MAX_LINE_LEN;
@@ -70,7 +70,7 @@ struct Audit {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Audits(FlatMap<ShortId, Audit>);
+pub(super) struct Audits(BTreeMap<ShortId, Audit>);
 
 impl Audits {
     /// Begins an audit, unless the member is in one. That ends first, however old its ticket is.

@@ -4,11 +4,10 @@
 //! Each attempt has a token: the call's random number plus the time since its start. So an answer
 //! proves that its sender is alive now, and gives the round-trip time. A replay proves nothing.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::flat::FlatMap;
 use crate::gossiper::config::Pace;
 use crate::wire::call::{CallSection, MAX_WINDOW, Segment};
 use crate::wire::extensions::Extensions;
@@ -93,7 +92,7 @@ pub(super) struct Call {
     due: u64,
     attempts: u32,
     /// The token of the last Syn, and the segments of its answer so far.
-    segments: (u64, FlatMap<u8, Vec<u8>>),
+    segments: (u64, BTreeMap<u8, Vec<u8>>),
     has_last_segment: bool,
 }
 
@@ -228,7 +227,7 @@ impl Calls {
         };
         let token = call.token.wrapping_add(now - call.started);
         if is_round {
-            (call.segments, call.has_last_segment) = ((token, FlatMap::new()), false);
+            (call.segments, call.has_last_segment) = ((token, BTreeMap::new()), false);
         }
         Some(Attempt {
             address: call.address.clone(),

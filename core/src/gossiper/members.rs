@@ -5,13 +5,13 @@
 //! 3. Each host that sees the doubt *checks* the member for the other half, also through witnesses.
 //! 4. The member has failed if there is neither an answer nor a newer version. Either revives it.
 
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::ToString;
 use alloc::vec::Vec;
 use core::mem;
 
 use fastrand::Rng;
 
-use crate::flat::{FlatMap, FlatSet};
 use crate::gossiper::calls::{Callee, Purpose};
 use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, tag_of};
 use crate::gossiper::config::Pace;
@@ -79,13 +79,13 @@ impl Member {
 
 #[derive(Debug)]
 pub(super) struct Members {
-    all: FlatMap<ShortId, Member>,
+    all: BTreeMap<ShortId, Member>,
     /// The members that have not failed, in ascending order.
     live: Vec<ShortId>,
     /// The addresses of the last members that have failed. A partition can outlast their eviction.
     lost: Vec<Vec<u8>>,
     /// The doubts on all cards.
-    doubts: FlatSet<Tag>,
+    doubts: BTreeSet<Tag>,
     own: Card,
     /// The card that the host has, and its generation.
     published: Option<(Card, u64)>,

@@ -6,7 +6,6 @@ use crate::maps::copy::Replica;
 use crate::messages::envelope::Envelope;
 use crate::messages::start::Arrival;
 use crate::shared::losses::FIRST_REAL_MS;
-use crate::sort;
 use crate::state::view::View;
 use crate::wire::ages::{Ages, Omitted, Reading};
 use crate::wire::delta::ParticipantDelta;
@@ -31,7 +30,7 @@ impl OpenSections {
     pub(super) fn add(&mut self, number: u64, mut ages: Ages) {
         if !ages.lines.is_empty() {
             // Of two lines for one participant, the one that omits messages comes first.
-            sort::by_key(&mut ages.lines, |line| (line.short, line.omitted.is_none()));
+            ages.lines.sort_by_key(|line| (line.short, line.omitted.is_none()));
             self.0.truncate(MAX_OPEN - 1);
             self.0.push_front((number, ages));
         }

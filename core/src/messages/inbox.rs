@@ -3,11 +3,10 @@
 //! A log brings its entries in order. So a number that is not above its origin's position is a
 //! repeat, and a missing number is a gap.
 
-use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::flat::FlatMap;
 use crate::maps::copy::Replica;
 use crate::maps::status::Status;
 use crate::messages::envelope::{Content, Envelope, Header, KEPT_MS, Stage};
@@ -40,7 +39,7 @@ struct Recent {
 pub(super) struct Inbox {
     pub(super) queues: Queues,
     positions: Positions,
-    recent: FlatMap<ShortId, Box<Recent>>,
+    recent: BTreeMap<ShortId, Recent>,
     /// The uptime at the last failure of a member. No sender has asked that one for a confirmation.
     failed_us: Option<u64>,
 }
@@ -99,10 +98,7 @@ impl Inbox {
         let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
         let recent =
             Recent { generation: copy.generation, header, stage, until_us: now_us + left_us };
-        match self.recent.get_mut(&short) {
-            Some(known) => **known = recent,
-            None => _ = self.recent.insert(short, Box::new(recent)),
-        }
+        self.recent.insert(short, recent);
         if !view.senders.gone.is_empty() && view.senders.entry(short).stamped == 0 {
             // The process has only begun a new generation.
             Arc::make_mut(&mut view.senders.gone).retain(|gone| gone.last.origin != origin);

@@ -1,9 +1,8 @@
 //! The last message that this host has seen of each origin. A position outlasts the map and the id
 //! of its sender, so no message arrives twice.
 
-use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
 
-use crate::flat::{FlatMap, FlatSet};
 use crate::state::senders::Senders;
 use crate::wire::ages::Stamp;
 
@@ -35,7 +34,7 @@ impl Position {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Positions(FlatMap<u64, Box<Position>>);
+pub(super) struct Positions(BTreeMap<u64, Position>);
 
 impl Positions {
     pub(super) fn of(&mut self, origin: u64) -> &mut Position {
@@ -45,7 +44,7 @@ impl Positions {
     /// Forgets the positions of the origins that have been gone for long.
     pub(super) fn prune(&mut self, senders: &Senders, now_us: u64) {
         let used = senders.others.values().chain(&senders.own).map(|sender| sender.origin);
-        let used = FlatSet::from_iter(used.chain(senders.gone.iter().map(|it| it.last.origin)));
+        let used = BTreeSet::from_iter(used.chain(senders.gone.iter().map(|it| it.last.origin)));
         self.0.retain(|origin, position| now_us < position.until_us || used.contains(origin));
     }
 

@@ -1,10 +1,8 @@
 //! The messages that each reader has yet to take.
 
-use alloc::boxed::Box;
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
-use crate::flat::{FlatMap, FlatSet};
 use crate::messages::delivery::{Delivery, MessageKind};
 use crate::messages::envelope::Content;
 use crate::messages::start::{Start, Verdict};
@@ -24,7 +22,7 @@ struct Queue {
     prefix: Vec<u8>,
     start: Start,
     /// The senders of the dropped messages. Their gaps come first.
-    lost: FlatSet<Vec<u8>>,
+    lost: BTreeSet<Vec<u8>>,
     messages: VecDeque<Delivery>,
     bytes: usize,
 }
@@ -62,7 +60,7 @@ impl Queue {
 /// The queues of all readers. A reader gets only what was sent at its start or later.
 #[derive(Debug, Default)]
 pub(super) struct Queues {
-    all: FlatMap<ReaderId, Box<Queue>>,
+    all: BTreeMap<ReaderId, Queue>,
     opened: u64,
 }
 
@@ -70,7 +68,7 @@ impl Queues {
     pub(super) fn open(&mut self, prefix: &[u8], start: Start) -> ReaderId {
         self.opened += 1;
         let queue = Queue { prefix: prefix.to_vec(), start, ..Queue::default() };
-        self.all.insert(ReaderId(self.opened), Box::new(queue));
+        self.all.insert(ReaderId(self.opened), queue);
         ReaderId(self.opened)
     }
 

@@ -2,10 +2,8 @@
 //!
 //! A steady sender replaces its old messages, and so writes no tombstones.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
-
-use crate::flat::FlatSet;
 
 /// Earlier releases count the slots as keys, and by default accept 131,072 of a participant.
 const MAX_MESSAGES: usize = 110_000;
@@ -32,7 +30,7 @@ impl Slots {
         let stored = stored.filter(|(slot, ..)| (*slot as usize) < MAX_MESSAGES);
         let kept =
             VecDeque::from_iter(stored.map(|(slot, bytes, sent_ms)| Kept { slot, bytes, sent_ms }));
-        let used = FlatSet::from_iter(kept.iter().map(|it| it.slot));
+        let used = BTreeSet::from_iter(kept.iter().map(|it| it.slot));
         let free = (0..used.last().map_or(0, |last| *last)).filter(|it| !used.contains(it));
         Slots { bytes: kept.iter().map(|it| it.bytes).sum(), kept, free: free.collect() }
     }

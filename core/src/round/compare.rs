@@ -15,7 +15,6 @@ use crate::round::sample::Sample;
 use crate::shared::key::SharedKey;
 use crate::sketch::difference;
 use crate::sketch::peel::{Difference, peel};
-use crate::sort;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::ages::AgeLine;
@@ -305,7 +304,7 @@ impl<'a> Comparer<'a, '_> {
         }
         lines.for_each(|line| compare(line.short, view.held(line.short), Some(line)));
         // The wants can be out of order, because the range of a digest can wrap around.
-        sort::by_key(&mut self.found.wants, |wanted| wanted.line.short);
+        self.found.wants.sort_by_key(|wanted| wanted.line.short);
         let summary = &mut self.found.summary;
         summary.own = own;
         summary.swept =

@@ -11,7 +11,6 @@ use crate::maps::status::Status;
 use crate::random;
 use crate::round::compare::{Coverage, Wanted};
 use crate::sketch::round_up_size;
-use crate::sort;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
@@ -306,7 +305,7 @@ fn want(view: &View, wanted: &[Wanted], rng: &mut Rng, space: usize) -> RequestS
     let start = random::below(rng, wanted.len());
     let some = wanted[start..].iter().chain(&wanted[..start]).take(count.max(1));
     let mut some: Vec<Wanted> = some.copied().collect();
-    sort::by_key(&mut some, |wanted| wanted.line.short);
+    some.sort_by_key(|wanted| wanted.line.short);
     write(&some).0
 }
 

@@ -7,7 +7,6 @@ use crate::maps::log::subject::Subject;
 use crate::maps::status::Status;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
-use crate::sort;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::ages::Omitted;
@@ -104,7 +103,7 @@ fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> 
                     .next()
                     .filter(|it| it.version == version)
             });
-            sort::by_key(&mut newest, |entry| entry.map(|entry| entry.version));
+            newest.sort_by_key(|entry| entry.map(|entry| entry.version));
             Some(join(newest.into_iter().flatten(), budget))
         }
     }

@@ -14,7 +14,6 @@ use crate::random;
 use crate::round::compare::Missing;
 use crate::round::put::{EncodedKeepList, Fit};
 use crate::round::resume::Progress;
-use crate::sort;
 use crate::wire::bounds::MAX_STREAM_MESSAGE;
 use crate::wire::message::Writer;
 use crate::wire::short::ShortId;
@@ -107,7 +106,7 @@ fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
         // Messages go last in half of the datagrams, so neither they nor the keys starve.
         let are_keys_first = missing.iter().any(Missing::is_backlog) && rng.bool();
         // The sort is stable, so ties stay shuffled.
-        sort::by_cached_key(missing, |missing| {
+        missing.sort_by_cached_key(|missing| {
             (
                 order.rank(missing),
                 (are_keys_first && missing.is_backlog()).then(|| missing.len()),
@@ -174,7 +173,7 @@ fn stream(
     free: Quota,
     progress: Progress,
 ) -> Omitted {
-    sort::by_key(missing, |missing| missing.short);
+    missing.sort_by_key(|missing| missing.short);
     let sizes = missing.iter().map(|missing| (missing.len(), missing.updates.max_remaining()));
     let has_choice = missing.len() > 1 && !fit_together(sizes, free);
     let Some(lead) = has_choice.then(|| progress.lead(missing)).flatten() else {
@@ -183,7 +182,7 @@ fn stream(
     // Ties stay in short id order, and depth order finishes a truncated participant first. Both
     // keep the peer's digests short.
     let mut sorted: Vec<&Missing<'_>> = missing.iter().collect();
-    sort::by_cached_key(&mut sorted, |missing| {
+    sorted.sort_by_cached_key(|missing| {
         Reverse(match order.ordering {
             _ if order.is_first(missing) => usize::MAX,
             Ordering::Breadth => 0,
@@ -285,7 +284,7 @@ fn breadth(
         missing.iter().map(|missing| missing.updates.clone()).enumerate().collect();
     while !active.is_empty() {
         random::shuffle(rng, &mut active);
-        sort::by_key(&mut active, |(at, _)| order.rank(&missing[*at]));
+        active.sort_by_key(|(at, _)| order.rank(&missing[*at]));
         active.retain_mut(|(at, updates)| {
             let share = &mut shares[*at];
             let next = updates.next();

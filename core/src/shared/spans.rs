@@ -7,7 +7,6 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
-use crate::sort;
 use crate::wire::ledger::{Outline, Span};
 use crate::wire::short::ShortId;
 
@@ -116,10 +115,10 @@ impl Spans {
         let is_included = |span: &Span| span.key != 0 && self.is_within_writer(span);
         let (mut surplus, mut rest): (Vec<Span>, Vec<Span>) = self.since(0).partition(is_included);
         if rest.len() > MAX_SPANS {
-            sort::by_key(&mut rest, |span| (span.writer, span.key != 0, Reverse(span.to)));
+            rest.sort_by_key(|span| (span.writer, span.key != 0, Reverse(span.to)));
             let writers = rest.chunk_by(|one, other| one.writer == other.writer);
             let mut ranked: Vec<_> = writers.flat_map(|spans| spans.iter().enumerate()).collect();
-            sort::by_key(&mut ranked, |(rank, span)| (*rank, Reverse(span.to)));
+            ranked.sort_by_key(|(rank, span)| (*rank, Reverse(span.to)));
             surplus.extend(ranked[MAX_SPANS..].iter().map(|(_, span)| **span));
         }
         surplus.iter().for_each(|span| self.remove(span));

@@ -1,9 +1,9 @@
 //! The part of the shared map that a [`View`](crate::View) has. Only this folder can change it.
 
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use core::ops::Deref;
 
-use crate::flat::FlatMap;
 use crate::shared::key_store::KeyStore;
 use crate::shared::ledger::Ledger;
 use crate::shared::refusal::Refusals;
@@ -14,7 +14,7 @@ use crate::wire::short::ShortId;
 pub(crate) struct SharedView {
     pub(super) keys: KeyStore,
     /// The writes of which only some fragments have arrived.
-    pub(super) partials: Arc<FlatMap<ShortId, Arc<PartialUpdate>>>,
+    pub(super) partials: Arc<BTreeMap<ShortId, Arc<PartialUpdate>>>,
     pub(super) newest: u64,
     pub(super) ledger: Ledger,
     pub(super) refusals: Refusals,

@@ -5,7 +5,6 @@ use alloc::vec::Vec;
 
 use crate::sketch::field;
 use crate::sketch::salt::{NumberKind, Placement, Salt};
-use crate::sort;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{Cell, ROWS};
 
@@ -79,7 +78,7 @@ pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
 
 /// Merges the generation and version differences of each participant.
 fn merged(mut found: Vec<(ShortId, NumberKind, i64)>) -> Vec<Difference> {
-    sort::by_key(&mut found, |(short, ..)| *short);
+    found.sort_by_key(|(short, ..)| *short);
     let mut differences: Vec<Difference> = Vec::with_capacity(found.len());
     for (short, number, value) in found {
         if differences.last().is_none_or(|last| last.short != short) {

@@ -1,11 +1,10 @@
 //! What a host passes on with the [messages](crate::Message) in each map: the clock of their
 //! sender, and which of them it lacks.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::flat::FlatMap;
 use crate::wire::ages::{AgeLine, MAX_US, Omitted, Reading};
 use crate::wire::short::ShortId;
 
@@ -133,7 +132,7 @@ pub(crate) struct Senders {
     /// The moment of the last tick.
     pub(crate) ticked: Moment,
     pub(crate) own: Option<Sender>,
-    pub(crate) others: Arc<FlatMap<ShortId, Sender>>,
+    pub(crate) others: Arc<BTreeMap<ShortId, Sender>>,
     /// The oldest comes first.
     pub(crate) gone: Arc<VecDeque<Gone>>,
 }

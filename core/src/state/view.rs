@@ -1,7 +1,7 @@
 //! The read-only view of a host's state, which serves readers and is the source of outgoing
 //! messages.
 
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -10,7 +10,6 @@ use core::time::Duration;
 use fastrand::Rng;
 
 use crate::config::{Config, millis};
-use crate::flat::FlatMap;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::expiry::{Deadlines, Expiry};
 use crate::maps::log::index::KeyHasher;
@@ -21,7 +20,6 @@ use crate::random;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::view::SharedView;
 use crate::sketch::FullSketch;
-use crate::sort;
 use crate::state::clock::{Clock, TimeSource};
 use crate::state::fragments::PartialUpdate;
 use crate::state::held::Held;
@@ -74,7 +72,7 @@ pub struct View {
     pub(crate) others: Table<Arc<Replica>>,
     /// The former copies of recently evicted participants, each with the end of its grace period.
     /// Until then, readers see them instead of the copies in `others`.
-    pub(crate) former: Arc<FlatMap<ShortId, (u64, Replica)>>,
+    pub(crate) former: Arc<BTreeMap<ShortId, (u64, Replica)>>,
     pub(crate) shared: SharedView,
     /// `None` until the program sets the clock.
     pub(crate) clock: Option<Clock>,
@@ -151,7 +149,7 @@ impl View {
     pub fn participants(&self) -> Vec<Participant<'_>> {
         let mut all: Vec<Participant<'_>> =
             self.copies().map(|(_, copy)| self.handle(copy)).collect();
-        sort::by(&mut all, |a, b| a.id().cmp(b.id()));
+        all.sort_by(|a, b| a.id().cmp(b.id()));
         all
     }
 

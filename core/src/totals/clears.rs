@@ -1,10 +1,9 @@
 //! The clears that a host knows: at most one for each name, and one for each prefix.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::flat::FlatSet;
 use crate::totals::record::{Clear, Fact, Name, Reach, Record, RecordId, weight};
 use crate::totals::records::Records;
 
@@ -13,7 +12,7 @@ pub(super) struct Clears {
     names: BTreeMap<Arc<[u8]>, Arc<Record>>,
     prefixes: BTreeMap<Arc<[u8]>, Arc<Record>>,
     /// The lengths of these prefixes, and perhaps of earlier ones.
-    lens: FlatSet<usize>,
+    lens: BTreeSet<usize>,
     weight: usize,
 }
 

@@ -11,7 +11,6 @@ use crate::config::Limits;
 use crate::data::Data;
 use crate::error::Error;
 use crate::shared::Precedence;
-use crate::sort;
 use crate::totals::index::Index;
 use crate::totals::packs::{PLACE_BITS, Pack, Packs};
 use crate::totals::record::{Fact, Record, RecordId};
@@ -141,7 +140,7 @@ impl Shelf<'_> {
             // A new process does not know which packs its predecessor has merged.
             let packs = self.packs.of_slot(self.prefix, self.slot);
             let mut packs = Vec::from_iter(packs.filter(|(_, it)| it.needed_len() < half));
-            sort::by_key(&mut packs, |(number, it)| (it.count, *number));
+            packs.sort_by_key(|(number, it)| (it.count, *number));
             packs.into_iter().for_each(|(_, pack)| pack.drop_duplicates(&mut self.index.records));
             (next, small) = self.survey();
         }
@@ -194,7 +193,7 @@ impl Shelf<'_> {
     /// Divides records among as few packs as possible.
     pub(super) fn drafts(&self, mut records: Vec<Arc<Record>>) -> Vec<Draft> {
         // Records with similar ends go together, so that most packs simply expire.
-        sort::by(&mut records, |a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
+        records.sort_by(|a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
         records.dedup();
         let (mut drafts, max_len) = (Vec::<Draft>::new(), 2 * self.half());
         for record in records {

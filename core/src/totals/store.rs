@@ -5,14 +5,13 @@
 //! same records, the next upkeep keeps only one copy.
 
 use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::flat::FlatMap;
 use crate::shared::Precedence;
-use crate::sort;
 use crate::state::view::View;
 use crate::totals::index::Index;
 use crate::totals::pace::IDLE_MS;
@@ -156,10 +155,10 @@ impl Store {
         slot: u64,
         records: Vec<Arc<Record>>,
     ) -> Result<(), Error> {
-        let (mut shelves, now_ms) = (FlatMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
+        let (mut shelves, now_ms) = (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
         let mut records =
             Vec::from_iter(records.into_iter().filter(|it| now_ms < it.fact.expiry_ms()));
-        sort::ascending(&mut records);
+        records.sort();
         for record in records {
             shelves.entry(self.prefix_for(record.name()).into()).or_default().push(record);
         }
@@ -188,7 +187,7 @@ impl Store {
         }));
         idle.iter_mut().for_each(|(.., pack)| pack.prune(&self.index.records));
         // All hosts keep a duplicate in the larger pack.
-        sort::by_key(&mut idle, |(at, number, it)| (it.needed_count(), it.version, *at, *number));
+        idle.sort_by_key(|(at, number, it)| (it.needed_count(), it.version, *at, *number));
         let (mut wasteful, mut abandoned) = (Vec::<Place>::new(), Vec::<Place>::new());
         for (prefix, number, pack) in idle {
             let is_old = pack.since_ms + ABANDONED_MS <= elapsed_ms;

@@ -13,7 +13,6 @@ use super::sketch::Sketch;
 use super::varint;
 use super::want::{self, Want};
 use crate::error::Error;
-use crate::sort;
 
 /// The version of the wire format, which is the first byte of every message.
 const WIRE_VERSION: u8 = 1;
@@ -298,7 +297,7 @@ impl<'a> Message<'a> {
         add(tag::HEARD, self.heard.map(|lines| written(|out| put_lines(out, lines))));
         add(tag::ACKED, self.acked.map(|acked| written(|out| acked.put(out))));
         add(tag::REFUSED, self.refused.map(|refused| written(|out| refused.put(out))));
-        sort::by_key(&mut sections, |(tag, _)| *tag);
+        sections.sort_by_key(|(tag, _)| *tag);
 
         let mut writer = Writer::new(self.kind, self.cluster, self.sender, usize::MAX);
         for (tag, body) in sections {

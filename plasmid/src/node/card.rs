@@ -24,11 +24,11 @@ pub(crate) mod mapped;
 pub(crate) mod place;
 pub(crate) mod tag;
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
 pub(crate) use crate::node::card::lines::{Cause, Lines, LostMember, MAX_HEARD};
-use plasmid_core::internal::FlatSet;
 
 use crate::node::card::mapped::Mapped;
 use crate::node::card::place::Place;
@@ -77,7 +77,7 @@ pub(crate) struct Card {
     /// A further port, which the node can give up at any time.
     pub(crate) borrowed_port: Option<u16>,
     /// The ports that no node of its machine may borrow.
-    pub(crate) named_ports: FlatSet<u16>,
+    pub(crate) named_ports: BTreeSet<u16>,
     /// `None` on the card of an earlier release, which lists no named ports either.
     pub(crate) mapped: Option<Mapped>,
     /// Whether the node accepts pushes. Those of the second release do not.
@@ -201,7 +201,7 @@ mod tests {
             assert_eq!(Card::parse(&card.encode()), card);
         }
         for mapped in [Mapped::Nothing, Mapped::Failed, Mapped::ring(7)] {
-            (card.mapped, card.named_ports) = (Some(mapped), FlatSet::from_iter([7527, 7530]));
+            (card.mapped, card.named_ports) = (Some(mapped), BTreeSet::from_iter([7527, 7530]));
             assert_eq!(Card::parse(&card.encode()), card);
         }
         assert_eq!(Card::parse(b""), Card::default());

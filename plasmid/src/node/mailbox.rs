@@ -2,10 +2,9 @@
 //!
 //! Only the driver stands on the other side. The engine never touches the mailbox.
 
+use std::collections::BTreeSet;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-
-use plasmid_core::internal::FlatSet;
 
 use crate::error::Error;
 use crate::host::Host;
@@ -27,7 +26,7 @@ pub(crate) struct Mailbox {
 struct State {
     requests: Vec<Request>,
     /// The different seeds that the program has passed to `join`.
-    joined: FlatSet<String>,
+    joined: BTreeSet<String>,
     /// Whether `wait_ready` has ever returned.
     has_told_ready: bool,
     /// Whether the program has ever asked for events.

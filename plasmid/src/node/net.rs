@@ -13,6 +13,7 @@ pub(crate) mod storage;
 pub(crate) mod thread;
 pub(crate) mod workers;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -20,7 +21,6 @@ use std::time::{Duration, Instant};
 
 use mio::net::TcpStream;
 use mio::{Events, Poll, Token};
-use plasmid_core::internal::{FlatMap, FlatSet};
 use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
@@ -61,7 +61,7 @@ pub(crate) struct Driver {
     poll: Poll,
     listeners: Listeners,
     started: Instant,
-    sockets: FlatMap<LinkId, Socket>,
+    sockets: BTreeMap<LinkId, Socket>,
     memory: SharedMemory,
     workers: Workers,
     /// Set when the engine has finished.
@@ -71,9 +71,9 @@ pub(crate) struct Driver {
     /// Whether the last `accept` failed, for example because too many files are open.
     must_retry_accept: bool,
     /// The connections that reached their read limit, and may have more data.
-    unread: FlatSet<LinkId>,
+    unread: BTreeSet<LinkId>,
     /// The connections to closed ports. They fail in the next turn, so a scan starves no socket.
-    refused: FlatSet<LinkId>,
+    refused: BTreeSet<LinkId>,
 }
 
 impl Driver {
@@ -98,14 +98,14 @@ impl Driver {
             poll,
             listeners,
             started: Instant::now(),
-            sockets: FlatMap::new(),
+            sockets: BTreeMap::new(),
             memory: SharedMemory::new(cluster.map_err(io::Error::other)?),
             workers,
             ending: None,
             has_backlog: false,
             must_retry_accept: false,
-            unread: FlatSet::new(),
-            refused: FlatSet::new(),
+            unread: BTreeSet::new(),
+            refused: BTreeSet::new(),
         })
     }
 

@@ -1,12 +1,13 @@
 //! One node's end of a [ring](crate::node::ring). Any thread of the process uses it: a write
 //! pushes into the ring, and a read pulls from it. The engine only collects the [`Findings`].
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use plasmid_core::Host;
-use plasmid_core::internal::{Fanout, FlatMap, FlatSet, Source};
+use plasmid_core::internal::{Fanout, Source};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -37,7 +38,7 @@ struct Reader {
 struct Writer {
     fanout: Fanout,
     /// The peers whose changes stay out of the ring.
-    skipped: FlatSet<ShortId>,
+    skipped: BTreeSet<ShortId>,
     pushed: Pushed,
 }
 
@@ -48,7 +49,7 @@ pub(crate) type Findings = (Pulled, Pushed);
 pub(crate) struct Pulled {
     pub(crate) bytes: usize,
     /// The writers of shared changes, each with the host's count after its last one.
-    pub(crate) sources: FlatMap<Vec<u8>, u64>,
+    pub(crate) sources: BTreeMap<Vec<u8>, u64>,
     /// Whether this node lacks some change that was in the ring.
     pub(crate) needs_round: bool,
 }
@@ -64,11 +65,11 @@ impl RingEnd {
     /// Starts after all changes of the host and of the ring. `writer` marks this node's records.
     pub(crate) fn new(host: &mut Host, memory: Memory, writer: u64) -> Self {
         let (ring, fanout) = (Ring::new(memory, writer), Fanout::new(host));
-        let writer = Writer { fanout, skipped: FlatSet::new(), pushed: Pushed::default() };
+        let writer = Writer { fanout, skipped: BTreeSet::new(), pushed: Pushed::default() };
         RingEnd { ring, reader: Mutex::default(), writer: writer.into() }
     }
 
-    pub(crate) fn skip(&self, peers: FlatSet<ShortId>) {
+    pub(crate) fn skip(&self, peers: BTreeSet<ShortId>) {
         locked(&self.writer).skipped = peers;
     }
 

@@ -1,9 +1,8 @@
 //! The one status that the engine publishes, and that the program's threads read.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
-
-use plasmid_core::internal::FlatMap;
 
 /// The time for which an incident counts as a current problem. A misconfigured node retries its
 /// seeds more often than this, so its problem stays listed.
@@ -48,10 +47,10 @@ pub(crate) struct Progress {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Problems {
     /// The message for each failing seed.
-    pub(crate) seeds: FlatMap<String, String>,
+    pub(crate) seeds: BTreeMap<String, String>,
     /// For each subject, the uptime and the message of the last refused connection or update. So
     /// strangers with many addresses fill no memory.
-    pub(crate) incidents: FlatMap<String, (Duration, String)>,
+    pub(crate) incidents: BTreeMap<String, (Duration, String)>,
     pub(crate) data_dir: Vec<String>,
     /// The message about failed members whose connections open, and then carry nothing.
     pub(crate) stalled: Option<String>,

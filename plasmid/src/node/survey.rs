@@ -3,7 +3,6 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use plasmid_core::Limits;
-use plasmid_core::internal::sort;
 
 use crate::error::Error;
 use crate::node::Node;
@@ -35,7 +34,7 @@ impl Node {
                 seen.push(seed);
             }
         }
-        sort::ascending(&mut addresses);
+        addresses.sort();
         addresses.dedup();
         Ok((addresses, problems))
     }

@@ -1,8 +1,7 @@
 //! Reads options from environment variables.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
-
-use plasmid_core::internal::FlatMap;
 
 use crate::error::InvalidOption;
 use crate::options::info::OptionInfo;
@@ -40,7 +39,7 @@ impl Settings {
         &mut self,
         variables: impl IntoIterator<Item = (impl Into<OsString>, impl Into<OsString>)>,
     ) -> Result<(), InvalidOption> {
-        let variables: FlatMap<String, OsString> = variables
+        let variables: BTreeMap<String, OsString> = variables
             .into_iter()
             .filter_map(|(name, value)| {
                 Some((name.into().into_string().ok()?, without_line_end(value.into())))

@@ -4,10 +4,11 @@
 //! nothing, it holds that. Otherwise the next round decides: the peer has refused what it lacks
 //! again, and holds the rest.
 
+use std::collections::BTreeMap;
 use std::mem;
 
 use plasmid_core::Answer;
-use plasmid_core::internal::{FlatMap, Lack};
+use plasmid_core::internal::Lack;
 use plasmid_core::wire::{Acked, Message, ShortId};
 
 use crate::error::Error;
@@ -162,7 +163,7 @@ fn refused(last: &Round, next: &Round) -> Vec<ShortId> {
     // A round offers at least what the host had when it first found the subject lacking.
     let lacks = next.lacks.iter().rev().map(|lack| (lack.subject, (lack.from, None)));
     // `collect` keeps the last entry of a subject, which is the first one in the round.
-    let mut lacked: FlatMap<_, (u64, Option<u64>)> = lacks.collect();
+    let mut lacked: BTreeMap<_, (u64, Option<u64>)> = lacks.collect();
     for lack in &last.lacks {
         if let Some((_, offered)) = lacked.get_mut(&lack.subject) {
             offered.get_or_insert(lack.to);
@@ -179,7 +180,7 @@ fn by_writer(host: &plasmid_core::Host, subjects: &[ShortId]) -> Vec<Refused> {
         let writer = view.subject(subject)?.1.map_or(subject, |writer| view.short_id(writer));
         Some(((writer, writer == subject), Refused { writer, subject }))
     });
-    all.collect::<FlatMap<_, _>>().into_values().collect()
+    all.collect::<BTreeMap<_, _>>().into_values().collect()
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
 //! What a wait needs, and how far the receipts are from that.
 
-use plasmid_core::internal::{FlatSet, Objection};
+use std::collections::BTreeSet;
+
+use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Participant, Status};
 
@@ -35,7 +37,7 @@ pub(crate) struct Tally {
     /// The number that must do so.
     pub(crate) needed: usize,
     /// The other machines on which a peer has confirmed, if the goal asks for any.
-    pub(crate) machines: FlatSet<Vec<u8>>,
+    pub(crate) machines: BTreeSet<Vec<u8>>,
     /// The number of further ones that it needs.
     pub(crate) missing_machines: usize,
     /// Whether it needs a member of this machine, and one can still confirm.
@@ -156,7 +158,7 @@ impl Goal {
     fn tally_machines(&self, host: &Host, receipts: &Receipts, tally: &mut Tally) -> usize {
         let Quorum { machines, is_modest, .. } = self.quorum;
         let (members, mut open) =
-            ((machines > 0).then(|| Self::live_members(host)), FlatSet::new());
+            ((machines > 0).then(|| Self::live_members(host)), BTreeSet::new());
         for peer in members.iter().flatten().map(Participant::id) {
             match (receipts.other_machine(host, peer), self.verdict(host, receipts, peer)) {
                 (Some(machine), Some(Ok(()))) => drop(tally.machines.insert(machine.to_vec())),

@@ -2,7 +2,8 @@
 //!
 //! Only what a peer has shown or said is entered here, never what was merely sent to it.
 
-use plasmid_core::internal::FlatMap;
+use std::collections::BTreeMap;
+
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Status};
 
@@ -65,7 +66,7 @@ impl Receipt {
 /// The receipts of a host's peers.
 #[derive(Debug, Default)]
 pub(crate) struct Receipts {
-    peers: FlatMap<Vec<u8>, Receipt>,
+    peers: BTreeMap<Vec<u8>, Receipt>,
     /// The highest `brought` among the dropped peers.
     orphaned: u64,
     /// The machine of this host's node, as on its card.

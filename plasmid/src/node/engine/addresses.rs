@@ -9,10 +9,9 @@
 mod named;
 pub(crate) mod own;
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
-
-use plasmid_core::internal::FlatSet;
 
 use crate::node::engine::addresses::named::NamedPorts;
 use crate::node::engine::addresses::own::OwnAddresses;
@@ -51,7 +50,7 @@ impl Addresses {
         self.borrowed
     }
 
-    pub(super) fn named_ports(&self) -> FlatSet<u16> {
+    pub(super) fn named_ports(&self) -> BTreeSet<u16> {
         self.named.certain().clone()
     }
 

@@ -13,13 +13,13 @@ mod scan;
 mod seed_ports;
 mod seeds;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid_core::MemberState;
-use plasmid_core::internal::{FlatMap, FlatSet};
 
 use crate::node::card::{Card, Phase};
 use crate::node::engine::context::{Command, Context, Urgency};
@@ -82,9 +82,9 @@ pub(super) struct Discovery {
     /// The calls of rule 1, each with its earliest time.
     redials: Vec<(Duration, SocketAddr)>,
     /// The members from which a wait needs receipts.
-    wanted: FlatSet<Vec<u8>>,
+    wanted: BTreeSet<Vec<u8>>,
     /// For each outbound connection, the last time at which it was needed. `None` if it is spare.
-    needed_at: FlatMap<LinkId, Option<Duration>>,
+    needed_at: BTreeMap<LinkId, Option<Duration>>,
     /// The times of the next [`OCCASIONS`].
     occasions: [Duration; 3],
     /// Whether a node on another machine has answered at the address of a seed.
@@ -111,8 +111,8 @@ impl Discovery {
             lost: Lost::new(former),
             history: History::new(&mut rng),
             redials: Vec::new(),
-            wanted: FlatSet::new(),
-            needed_at: FlatMap::new(),
+            wanted: BTreeSet::new(),
+            needed_at: BTreeMap::new(),
             occasions: OCCASIONS,
             has_remote_seed: false,
             revision: 0,
@@ -129,7 +129,7 @@ impl Discovery {
     }
 
     /// The message about each failing seed.
-    pub(super) const fn problems(&self) -> &FlatMap<String, String> {
+    pub(super) const fn problems(&self) -> &BTreeMap<String, String> {
         self.seeds.problems()
     }
 
@@ -258,12 +258,12 @@ impl Discovery {
         }
         self.lost.follow(cx.roster);
         let members = cx.roster.members().iter().flat_map(|member| &member.addresses).copied();
-        let known = FlatSet::from_iter(members.chain(self.lost.former()).chain(self.scan.ports()));
+        let known = BTreeSet::from_iter(members.chain(self.lost.former()).chain(self.scan.ports()));
         self.history.retain(|address| known.contains(&address) || self.seeds.contains(address));
         self.seeds.follow(cx.roster, &self.history);
     }
 
-    pub(super) fn want(&mut self, wanted: FlatSet<Vec<u8>>) {
+    pub(super) fn want(&mut self, wanted: BTreeSet<Vec<u8>>) {
         if !wanted.is_subset(&self.wanted) {
             self.next_at = Some(Duration::ZERO);
         }

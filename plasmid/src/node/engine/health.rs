@@ -11,10 +11,10 @@
 
 pub(super) mod local;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::internal::{FlatMap, FlatSet};
 
 use crate::node::card::tag::Tag;
 use crate::node::engine::context::command::{Command, Urgency};
@@ -65,8 +65,8 @@ impl Record {
 
 #[derive(Debug)]
 pub(super) struct Health {
-    records: FlatMap<Tag, Record>,
-    late: FlatSet<LinkId>,
+    records: BTreeMap<Tag, Record>,
+    late: BTreeSet<LinkId>,
     local: LocalHealth,
     /// The time of the last sign of life from any member that has completed a round.
     contact_at: Option<Duration>,
@@ -75,7 +75,7 @@ pub(super) struct Health {
 
 impl Health {
     pub(super) fn new(rng: Rng) -> Self {
-        let (records, late, local) = (FlatMap::new(), FlatSet::new(), LocalHealth::new(rng));
+        let (records, late, local) = (BTreeMap::new(), BTreeSet::new(), LocalHealth::new(rng));
         Health { records, late, local, contact_at: None, next_at: Duration::MAX }
     }
 
@@ -187,7 +187,7 @@ impl Health {
                 routine.extend((can_lend && interval > GUARD).then_some(peer));
             }
         }
-        let mut served = FlatSet::new();
+        let mut served = BTreeSet::new();
         for link in links.iter().filter(|link| link.is_waiting) {
             let patience = self.patience(link.tag());
             if !self.is_late(link.id) && !deadline.is_due(link.asked_at + patience) {

@@ -18,9 +18,10 @@ mod plan;
 mod ring_steps;
 pub(super) mod routes;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use plasmid_core::internal::{Control, FlatMap, FlatSet, Invitation, Notice, sort};
+use plasmid_core::internal::{Control, Invitation, Notice};
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::mapped::Mapped;
@@ -48,7 +49,7 @@ struct Peer<'a> {
     is_late: bool,
 }
 
-type Peers<'a> = FlatMap<ShortId, Peer<'a>>;
+type Peers<'a> = BTreeMap<ShortId, Peer<'a>>;
 
 impl<'a> Peer<'a> {
     const fn notice(&self) -> Option<&'a Notice> {
@@ -96,19 +97,19 @@ pub(super) struct Layout {
     plan: Plan,
     routes: Routes,
     /// The connection that carries the pushes to each peer. Two nodes can have several.
-    carriers: FlatMap<ShortId, LinkId>,
+    carriers: BTreeMap<ShortId, LinkId>,
     wishes: Wishes,
     /// This node's relay, the relay of that one, and so on.
     path: Vec<ShortId>,
-    bridges: FlatSet<ShortId>,
+    bridges: BTreeSet<ShortId>,
     /// The path across one of them, which continues the other one in notices.
     beyond: Vec<ShortId>,
     /// The peer that guards this node's relay, if it has no group for that.
     guard: Option<ShortId>,
     /// The relays that this node guards.
-    guarded: FlatSet<ShortId>,
+    guarded: BTreeSet<ShortId>,
     /// The peers whose relays are late.
-    warned: FlatSet<ShortId>,
+    warned: BTreeSet<ShortId>,
     /// This node's invitation to its ring.
     invitation: Option<Invitation>,
     ring_steps: RingSteps,
@@ -259,7 +260,7 @@ impl Layout {
 
     /// Chooses the routes, and tells the peers what concerns them.
     pub(super) fn poll(&mut self, cx: &mut Context) {
-        let before = FlatSet::from_iter(self.routed());
+        let before = BTreeSet::from_iter(self.routed());
         let mut rounds = self.choose_carriers(cx);
         let peer =
             |id: LinkId| Some(Peer { link: cx.links.get(id)?, is_late: cx.health.is_late(id) });
@@ -282,7 +283,7 @@ impl Layout {
     fn choose_carriers(&mut self, cx: &Context) -> Vec<ShortId> {
         let before = std::mem::take(&mut self.carriers);
         let mut all = Vec::from_iter(cx.links.iter());
-        sort::by_key(&mut all, |link| (!cx.health.is_late(link.id), link.notice.is_some()));
+        all.sort_by_key(|link| (!cx.health.is_late(link.id), link.notice.is_some()));
         self.carriers = all.iter().filter_map(|link| Some((link.short?, link.id))).collect();
         let is_broken = |id: LinkId| cx.links.get(id).is_none() || cx.health.is_late(id);
         let replaced = before.into_iter().filter(|(peer, id)| self.carrier(*peer) != Some(*id));
@@ -336,15 +337,15 @@ impl Layout {
             let is_new = self.routes.relay != Some(short);
             Some(((preference, path.len(), plan.distance(short), is_new), short))
         };
-        let all = FlatSet::from_iter(peers.iter().filter_map(order));
+        let all = BTreeSet::from_iter(peers.iter().filter_map(order));
         all.into_iter().map(|(_, short)| short).collect()
     }
 
     /// Chooses one bridge to each other tree, by rule 4. All earlier releases count as one tree.
-    fn find_bridges(&self, peers: &Peers<'_>) -> FlatSet<ShortId> {
+    fn find_bridges(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let is_root = self.path.is_empty();
         let is_shared = |member: &ShortId| *member == self.plan.own() || self.path.contains(member);
-        let mut by_root = FlatMap::new();
+        let mut by_root = BTreeMap::new();
         for (short, peer) in peers {
             let root = match peer.path() {
                 None if is_root && peer.is_earlier() && peer.counts() => None,
@@ -357,7 +358,7 @@ impl Layout {
             let order = (!self.bridges.contains(short), self.plan.distance(*short), *short);
             by_root.entry(root).and_modify(|best| *best = order.min(*best)).or_insert(order);
         }
-        let best = FlatSet::from_iter(by_root.into_values()).into_iter().take(MAX_BRIDGES);
+        let best = BTreeSet::from_iter(by_root.into_values()).into_iter().take(MAX_BRIDGES);
         best.map(|(.., short)| short).collect()
     }
 
@@ -389,9 +390,7 @@ impl Layout {
         let used = peers.iter().filter(|(short, it)| it.is_earlier() || routes.is_target(**short));
         let mut peers =
             Vec::from_iter(used.map(|(it, _)| *it).filter(|it| !routes.reads_ring(*it)));
-        sort::by_cached_key(&mut peers, |short| {
-            (self.plan.distance(*short), relay == Some(*short))
-        });
+        peers.sort_by_cached_key(|short| (self.plan.distance(*short), relay == Some(*short)));
         Routes { peers, ..routes }
     }
 
@@ -438,7 +437,7 @@ impl Layout {
 
     /// Returns the relays that this node guards (rule 5). In a group, the next in line guards
     /// the relay, unless no member needs that relay.
-    fn find_guarded(&self, peers: &Peers<'_>) -> FlatSet<ShortId> {
+    fn find_guarded(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let Routes { relay, direct, .. } = &self.routes;
         let plan = &self.plan;
         let stands_by = |peer: &Peer<'_>| !peer.is_late && peer.relay() == *relay;

@@ -10,12 +10,12 @@ mod endpoint;
 pub(super) mod link;
 
 use std::cmp::Reverse;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::internal::{Control, FlatMap, FlatSet, Notice, Pusher, Source};
+use plasmid_core::internal::{Control, Notice, Pusher, Source};
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -80,10 +80,10 @@ struct Call {
 #[derive(Debug)]
 pub(super) struct Links {
     host: Host,
-    all: FlatMap<LinkId, Link>,
-    calls: FlatMap<LinkId, Call>,
+    all: BTreeMap<LinkId, Link>,
+    calls: BTreeMap<LinkId, Call>,
     /// An index of `all`: the ids of the members that this node can watch.
-    linked: FlatSet<Vec<u8>>,
+    linked: BTreeSet<Vec<u8>>,
     due: VecDeque<LinkId>,
     events: VecDeque<LinkEvent>,
     actions: VecDeque<Action>,
@@ -140,7 +140,7 @@ impl Links {
     }
 
     /// The ids of the members with which this node has a connection that it can watch.
-    pub(super) const fn linked(&self) -> &FlatSet<Vec<u8>> {
+    pub(super) const fn linked(&self) -> &BTreeSet<Vec<u8>> {
         &self.linked
     }
 
@@ -250,7 +250,7 @@ impl Links {
         if surplus == 0 {
             return;
         }
-        let order = FlatSet::from_iter(verified.map(|link| (worth(link), Reverse(link.id))));
+        let order = BTreeSet::from_iter(verified.map(|link| (worth(link), Reverse(link.id))));
         for ((is_used, _), Reverse(id)) in order.into_iter().take(surplus) {
             self.close(id, CloseReason::Parted { is_full: true, is_spare: !is_used }, now);
         }

@@ -7,10 +7,10 @@ pub(super) mod roster;
 mod slot;
 
 use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use plasmid_core::MemberState;
-use plasmid_core::internal::FlatSet;
 
 use crate::error::Error;
 use crate::host::Host;
@@ -36,9 +36,9 @@ pub(super) struct Membership {
     scanned: u64,
     scan_at: Duration,
     /// The failed members on whose machines no member is up.
-    cut_off: FlatSet<Vec<u8>>,
+    cut_off: BTreeSet<Vec<u8>>,
     /// Those that have stayed failed when their machine came back.
-    ended: FlatSet<Vec<u8>>,
+    ended: BTreeSet<Vec<u8>>,
 }
 
 impl Membership {
@@ -69,8 +69,8 @@ impl Membership {
             card: empty,
             scanned: 0,
             scan_at: Duration::ZERO,
-            cut_off: FlatSet::new(),
-            ended: FlatSet::new(),
+            cut_off: BTreeSet::new(),
+            ended: BTreeSet::new(),
         };
         card.map_or(Ok(false), |card| this.update_card(card))?;
         Ok(this)
@@ -130,7 +130,7 @@ impl Membership {
     fn follow_machines(&mut self) -> Result<(), Error> {
         let Membership { roster, host, cut_off, ended, .. } = self;
         let (before, ended_before) = (std::mem::take(cut_off), std::mem::take(ended));
-        let up = LazyCell::new(|| FlatSet::from_iter(roster.up().map(|it| it.card.place.machine)));
+        let up = LazyCell::new(|| BTreeSet::from_iter(roster.up().map(|it| it.card.place.machine)));
         for member in roster.members().iter().filter(|it| it.state == MemberState::Failed) {
             if ended_before.contains(&member.id) {
                 ended.insert(member.id.clone());

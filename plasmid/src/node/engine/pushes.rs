@@ -1,8 +1,9 @@
 //! Decides which peer gets its push next, and which changes a connection carries.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plasmid_core::internal::{FlatSet, Source};
+use plasmid_core::internal::Source;
 use plasmid_core::wire::ShortId;
 
 use crate::node::engine::io::LinkId;
@@ -54,7 +55,7 @@ pub(super) struct Pushes {
     due: Vec<ShortId>,
     /// The peers that are due after these times. Some are on no route, and wait for the question
     /// that follows the changes. So only the next push takes a peer off this list.
-    later: FlatSet<(Duration, ShortId)>,
+    later: BTreeSet<(Duration, ShortId)>,
     /// The peers that a wait has asked since the last write.
     preferred: Vec<ShortId>,
     /// Whether received changes wait for those on the other sockets.

@@ -6,9 +6,10 @@
 mod asking;
 mod seeking;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use plasmid_core::internal::{Control, FlatMap, Question, Receipt};
+use plasmid_core::internal::{Control, Question, Receipt};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -39,12 +40,12 @@ struct OpenQuestion {
 pub(super) struct Receipts {
     /// Whether this node is a visitor that has its writes stored.
     is_courier: bool,
-    asking: FlatMap<LinkId, Asking>,
-    questions: FlatMap<LinkId, OpenQuestion>,
+    asking: BTreeMap<LinkId, Asking>,
+    questions: BTreeMap<LinkId, OpenQuestion>,
     /// The connections whose answers wait for these requests to store.
-    held: FlatMap<LinkId, u64>,
+    held: BTreeMap<LinkId, u64>,
     /// For the ticket of each pending wait, the time at which this part has first seen it.
-    waits: FlatMap<u64, Duration>,
+    waits: BTreeMap<u64, Duration>,
     next_at: Duration,
 }
 

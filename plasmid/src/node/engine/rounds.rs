@@ -11,10 +11,10 @@
 //! first round. A visitor stays on the connection that makes it ready, unless it lives for long.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::internal::FlatMap;
 
 use crate::error::Error;
 use crate::node::engine::context::{Context, Urgency};
@@ -45,7 +45,7 @@ const LENT_ROUNDS: u32 = 2;
 
 #[derive(Debug)]
 pub(super) struct Rounds {
-    wanted: FlatMap<LinkId, Urgency>,
+    wanted: BTreeMap<LinkId, Urgency>,
     /// The connections that carry no pushes, and want no round yet.
     pushless: Vec<LinkId>,
     /// The time at which the bucket will be full again.

@@ -3,7 +3,6 @@
 use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 
-use plasmid_core::internal::sort;
 use plasmid_core::persist;
 
 use crate::error::Error;
@@ -125,7 +124,7 @@ impl Merge {
 
     fn read(mut self, mut others: Vec<Other>, host: &Lock) -> Result<Merge, Error> {
         // In this order, most old values meet their deletes, and need not be set aside.
-        sort::by_cached_key(&mut others, |it| it.file.stat().ok().map(|file| file.modified));
+        others.sort_by_cached_key(|it| it.file.stat().ok().map(|file| file.modified));
         for other in others {
             let merged = has_keys(&other.path).then(|| merge(&other.file, &other.path, host));
             self.may_lack_writes |= matches!(merged, Some(Ok(Some(_damaged_at))));
@@ -135,7 +134,7 @@ impl Merge {
                 Err(error) => self.note(error)?,
             }
         }
-        sort::by(&mut self.orphans, |one, other| one.path.cmp(&other.path));
+        self.orphans.sort_by(|one, other| one.path.cmp(&other.path));
         Ok(self)
     }
 

@@ -5,8 +5,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use plasmid_core::internal::sort;
-
 use crate::error::{Error, FileError};
 use crate::sys::file_system::{Access, File, FileSystem, Rights};
 use crate::sys::files;
@@ -133,7 +131,7 @@ impl Place {
                 paths.push(self.path.join(name));
             }
         }
-        sort::ascending(&mut paths);
+        paths.sort();
         Ok(paths)
     }
 

@@ -5,7 +5,6 @@
 
 use std::path::PathBuf;
 
-use plasmid_core::internal::sort;
 use plasmid_core::persist;
 use plasmid_core::wire::ShortId;
 
@@ -26,7 +25,7 @@ impl FoundSlots {
         let mut found = FoundSlots { free: None, notes: Vec::new() };
         let mut paths = place.list_with(&[SLOT]).unwrap_or_default();
         // The slot that was used last has the most shares to continue.
-        sort::by_cached_key(&mut paths, |path| place.fs.stat(path).ok().map(|it| it.modified));
+        paths.sort_by_cached_key(|path| place.fs.stat(path).ok().map(|it| it.modified));
         for path in paths.into_iter().rev() {
             if found.free.is_none()
                 && let Ok(file) = place.fs.claim(&path)

@@ -3,10 +3,9 @@
 //! Such a node can return at any time, so nobody borrows its port. The workers repeat these ports
 //! on their cards, for the workers that start while it is down.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
-
-use plasmid_core::internal::{FlatMap, FlatSet};
 
 use crate::node::card::Card;
 use crate::node::engine::times::RESTART;
@@ -14,19 +13,19 @@ use crate::node::seeds::ports;
 
 #[derive(Debug)]
 pub(super) struct NamedPorts {
-    certain: FlatSet<u16>,
+    certain: BTreeSet<u16>,
     /// The ports of earlier releases, which do not tell whether they have named them. Each has the
     /// time until which it stays free.
-    possible: FlatMap<u16, Duration>,
+    possible: BTreeMap<u16, Duration>,
 }
 
 impl NamedPorts {
     pub(super) fn new(own: Option<u16>) -> Self {
         let certain = own.into_iter().filter(|port| ports().contains(port)).collect();
-        NamedPorts { certain, possible: FlatMap::new() }
+        NamedPorts { certain, possible: BTreeMap::new() }
     }
 
-    pub(super) const fn certain(&self) -> &FlatSet<u16> {
+    pub(super) const fn certain(&self) -> &BTreeSet<u16> {
         &self.certain
     }
 
@@ -36,7 +35,7 @@ impl NamedPorts {
 
     /// Reads the card of a node of this machine.
     pub(super) fn learn(&mut self, card: &Card, is_up: bool, now: Duration) {
-        self.certain.extend(card.named_ports.iter().copied().filter(|it| ports().contains(it)));
+        self.certain.extend(card.named_ports.range(ports()));
         // The release that has this ring can knock. Its users count on borrowing after a reload.
         let until = match card.place.shares_memory {
             _ if card.mapped.is_some() => return,

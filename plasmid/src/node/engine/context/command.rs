@@ -1,9 +1,10 @@
 //! What the parts of the engine ask for. The engine passes each command to the part that does it.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::internal::{Control, FlatSet};
+use plasmid_core::internal::Control;
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::tag::Tag;
@@ -33,7 +34,7 @@ pub(crate) enum Command {
     /// End the backoff of the addresses at which live members have answered before.
     Retry,
     /// Keep connections with these members, whose receipts are needed.
-    Want(FlatSet<Vec<u8>>),
+    Want(BTreeSet<Vec<u8>>),
 
     // For health.
     /// Get a sign of life from this member.

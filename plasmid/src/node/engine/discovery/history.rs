@@ -2,12 +2,12 @@
 //!
 //! An address is never dropped for being unreachable. It is retried with exponential backoff.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::internal::FlatMap;
 
 use crate::node::engine::membership::roster::Member;
 use crate::node::engine::times::{EAGER_RETRY, SLOW_RETRY, TICK};
@@ -55,12 +55,12 @@ pub(super) struct History {
     /// The delay after the first failed attempt. It differs from node to node. Otherwise nodes that
     /// start together would overload their seeds again at each retry.
     first_backoff: Duration,
-    all: FlatMap<SocketAddr, Attempts>,
+    all: BTreeMap<SocketAddr, Attempts>,
 }
 
 impl History {
     pub(super) fn new(rng: &mut Rng) -> Self {
-        History { first_backoff: TICK.mul_f64(0.75 + rng.f64() / 2.0), all: FlatMap::new() }
+        History { first_backoff: TICK.mul_f64(0.75 + rng.f64() / 2.0), all: BTreeMap::new() }
     }
 
     fn get(&self, address: SocketAddr) -> &Attempts {

@@ -1,10 +1,9 @@
 //! Schedules the lookups of a node's seeds. They repeat, because DNS records and seed files change.
 //! Each name and each file has its own lookup, so a slow one delays no other seed.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
-
-use plasmid_core::internal::FlatSet;
 
 use crate::node::engine::io::Found;
 use crate::node::engine::times::{SLOW_RETRY, TICK};
@@ -78,7 +77,7 @@ impl Lookups {
 
     /// The known addresses of all seeds.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
-        let mut seen = FlatSet::new();
+        let mut seen = BTreeSet::new();
         self.all().filter_map(Seed::address).filter(|address| seen.insert(*address)).collect()
     }
 

@@ -2,11 +2,11 @@
 //! heal.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use fastrand::Rng;
 use plasmid_core::MemberState;
-use plasmid_core::internal::{FlatSet, sort};
 
 use crate::node::engine::discovery::history::History;
 use crate::node::engine::membership::roster::{Member, Roster};
@@ -32,7 +32,7 @@ impl Lost {
 
     pub(super) fn follow(&mut self, roster: &Roster) {
         let members = roster.members();
-        let mut known = FlatSet::from_iter(members.iter().flat_map(|it| &it.addresses).copied());
+        let mut known = BTreeSet::from_iter(members.iter().flat_map(|it| &it.addresses).copied());
         let all = roster.evicted().iter().copied().chain(std::mem::take(&mut self.evicted));
         self.evicted = all.filter(|address| known.insert(*address)).take(MAX_FORMER).collect();
         self.stored.retain(|address| known.insert(*address));
@@ -73,7 +73,7 @@ impl Lost {
 pub(super) fn failed(roster: &Roster) -> Vec<&Member> {
     let mut all =
         Vec::from_iter(roster.members().iter().filter(|it| it.state == MemberState::Failed));
-    sort::by_key(&mut all, |member| Reverse(member.state_at));
+    all.sort_by_key(|member| Reverse(member.state_at));
     all
 }
 

@@ -4,10 +4,8 @@
 //! to each other. So the scan widens only over closed ports and over programs that stay silent.
 //! And a node leaves loopback to a member with a lower port, for whose search it waits anyway.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddr};
-
-use plasmid_core::internal::FlatSet;
 
 use crate::node::engine::context::Context;
 use crate::node::engine::discovery::history::{History, Outcome};
@@ -25,7 +23,7 @@ pub(super) struct Scan {
     /// The addresses at which other nodes on this machine may listen, with the untried ones first.
     ports: VecDeque<SocketAddr>,
     /// The addresses of live members, while the node searches.
-    known: FlatSet<SocketAddr>,
+    known: BTreeSet<SocketAddr>,
     /// The members with lower ports than this scan for this node.
     delegates_below: u16,
     /// The calls that have failed since the last one that a program has accepted.
@@ -34,7 +32,7 @@ pub(super) struct Scan {
 
 impl Scan {
     pub(super) fn new(ports: Vec<SocketAddr>, delegates_below: u16) -> Self {
-        Scan { ports: ports.into(), known: FlatSet::new(), delegates_below, failures: 0 }
+        Scan { ports: ports.into(), known: BTreeSet::new(), delegates_below, failures: 0 }
     }
 
     pub(super) fn ports(&self) -> impl Iterator<Item = SocketAddr> + Clone {

@@ -1,10 +1,9 @@
 //! The addresses of the seeds, which of them lead to the cluster, and why the others do not.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
-
-use plasmid_core::internal::{FlatMap, FlatSet};
 
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::discovery::history::{History, Outcome};
@@ -19,13 +18,13 @@ pub(super) struct Seeds {
     /// The resolved seeds. One with [`ANY_PORT`] names a machine.
     given: Vec<SocketAddr>,
     /// The addresses among them, and on those machines, that live members publish.
-    known: FlatSet<SocketAddr>,
+    known: BTreeSet<SocketAddr>,
     /// For each seed, the address that leads to the cluster, or else its first one.
     best: Vec<SocketAddr>,
     /// The further [ports to call](seed_ports) on the machines that lead nowhere so far.
     guesses: Vec<SocketAddr>,
     /// The message about each failing seed, by its name, its file or its first address.
-    problems: FlatMap<String, String>,
+    problems: BTreeMap<String, String>,
 }
 
 impl Seeds {
@@ -102,7 +101,7 @@ impl Seeds {
         self.guesses.iter().copied().filter(|at| history.outcome(*at).is_none())
     }
 
-    pub(super) const fn problems(&self) -> &FlatMap<String, String> {
+    pub(super) const fn problems(&self) -> &BTreeMap<String, String> {
         &self.problems
     }
 
@@ -113,7 +112,7 @@ impl Seeds {
         problem: Option<String>,
         names: impl Iterator<Item = String>,
     ) {
-        let names = FlatSet::from_iter(names.chain(self.addresses().map(|it| it.to_string())));
+        let names = BTreeSet::from_iter(names.chain(self.addresses().map(|it| it.to_string())));
         self.problems.retain(|it, _| *it != name && names.contains(it));
         self.problems.extend(problem.map(|text| (name, text)));
     }

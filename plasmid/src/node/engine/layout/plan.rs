@@ -4,7 +4,8 @@
 //! gateways of a zone form the next group, and those of the zones the last one. A group that is
 //! too large is halved until its parts fit, and their gateways form a group in between.
 
-use plasmid_core::internal::{FlatMap, sort};
+use std::collections::BTreeMap;
+
 use plasmid_core::wire::ShortId;
 
 use crate::node::card::mapped::Mapped;
@@ -51,7 +52,7 @@ pub(super) struct Plan {
     seats: Vec<Seat>,
     own: Seat,
     /// Each other member, and its place in this node's order of relays if it has a better rank.
-    others: FlatMap<ShortId, (Seat, Option<usize>)>,
+    others: BTreeMap<ShortId, (Seat, Option<usize>)>,
     /// Those of these relays that are worth a call, with the best first.
     pub(super) relays: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
@@ -103,7 +104,7 @@ impl Plan {
         self.elect(zones, CLUSTER, &mut spans);
 
         let mut better = Vec::from_iter(self.seats.iter().filter(|seat| seat.rank < own.rank));
-        sort::by_cached_key(&mut better, |seat| {
+        better.sort_by_cached_key(|seat| {
             let span = own.position.span(seat.position);
             if own.is_open() || span <= MACHINE {
                 return (spans.iter().find(|it| span <= **it).map_or(0, |it| *it), None, seat.rank);
@@ -218,7 +219,7 @@ fn seats(roster: &Roster) -> Vec<Seat> {
         shares_memory: it.card.place.shares_memory,
     };
     let mut seats = Vec::from_iter(live.map(seat));
-    sort::by_key(&mut seats, |seat| seat.position);
+    seats.sort_by_key(|seat| seat.position);
     seats
 }
 

@@ -11,7 +11,9 @@
 //!
 //! A host passes on only what is new to it, so a cycle costs one copy and no more.
 
-use plasmid_core::internal::{Fanout, FlatMap, FlatSet, Source};
+use std::collections::{BTreeMap, BTreeSet};
+
+use plasmid_core::internal::{Fanout, Source};
 use plasmid_core::wire::ShortId;
 
 /// The ring in shared memory, as a source.
@@ -22,13 +24,13 @@ pub(crate) struct Routes {
     pub(super) own: ShortId,
     pub(super) relay: Option<ShortId>,
     /// The members of this node's group that have the same relay.
-    pub(super) direct: FlatSet<ShortId>,
+    pub(super) direct: BTreeSet<ShortId>,
     /// The clients, each with its direct peers in ascending order. A bridge is a client too.
-    pub(super) clients: FlatMap<ShortId, Vec<ShortId>>,
+    pub(super) clients: BTreeMap<ShortId, Vec<ShortId>>,
     /// The peers that know nothing of the layout. They expect this node's own writes.
-    pub(super) earlier: FlatSet<ShortId>,
+    pub(super) earlier: BTreeSet<ShortId>,
     /// The peers that read this node's ring, if it has one.
-    pub(super) on_ring: Option<FlatSet<ShortId>>,
+    pub(super) on_ring: Option<BTreeSet<ShortId>>,
     /// Those of these peers that do not read the ring, with the nearest first.
     pub(super) peers: Vec<ShortId>,
 }
@@ -57,7 +59,7 @@ impl Routes {
 
     /// The peers whose changes stay out of the ring. Those of its readers are in there already.
     /// But a gateway can get some that its clients lack too, such as those from before an entry.
-    pub(crate) fn skipped_by_ring(&self) -> FlatSet<ShortId> {
+    pub(crate) fn skipped_by_ring(&self) -> BTreeSet<ShortId> {
         self.on_ring.clone().filter(|_| self.clients.is_empty()).unwrap_or_default()
     }
 

@@ -18,9 +18,9 @@
 //! A searching node is *loading* while a state is on its way to it. A silent seed is no such sign,
 //! so a program can wait for the state without waiting for a machine that is off.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use plasmid_core::internal::FlatMap;
 use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
@@ -48,9 +48,9 @@ pub(crate) struct Search {
     /// Whether the node has tried every seed and local port once.
     has_tried_all: bool,
     /// The number of complete rounds on each connection since its peer is known to be settled.
-    rounds: FlatMap<LinkId, u8>,
+    rounds: BTreeMap<LinkId, u8>,
     /// The settled members whose whole state this node has received, with their phases.
-    synced: FlatMap<Vec<u8>, Phase>,
+    synced: BTreeMap<Vec<u8>, Phase>,
     download: Option<LinkId>,
     /// The last time at which a part of a large state has arrived, and the id of its sender.
     part: Option<(Duration, Vec<u8>)>,
@@ -112,7 +112,7 @@ impl Search {
         // Siblings that start together can meet before their programs have called `join`.
         let has_served = self.has_met_peer() && cx.now >= MAX_SEARCH;
         if !join.has_told_ready && !has_served && !self.has_synced() {
-            (self.started_at, self.rounds) = (cx.now, FlatMap::new());
+            (self.started_at, self.rounds) = (cx.now, BTreeMap::new());
             self.set_phase(Phase::Starting, cx);
         }
     }

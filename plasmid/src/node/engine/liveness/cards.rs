@@ -2,9 +2,7 @@
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
-
-use plasmid_core::internal::{FlatMap, FlatSet};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, LostMember};
@@ -42,7 +40,7 @@ impl<'a> Chain<'a> {
     }
 
     /// The reported incarnations for which a covered member vouches.
-    pub(super) fn vouched(&self) -> FlatSet<Tag> {
+    pub(super) fn vouched(&self) -> BTreeSet<Tag> {
         let covered = self.roster.up().filter(|member| self.covers(member));
         covered.flat_map(|member| &member.card.liveness.vouches).copied().collect()
     }
@@ -74,16 +72,16 @@ pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec
 /// The reports that their members have not answered.
 pub(super) struct Reports {
     /// The strongest cause for each incarnation.
-    causes: FlatMap<Tag, Cause>,
+    causes: BTreeMap<Tag, Cause>,
     /// The number of `lost` lines about each member's current version.
-    lost: FlatMap<Tag, usize>,
+    lost: BTreeMap<Tag, usize>,
 }
 
 impl Reports {
     /// Collects the reports of the members that are up. Silence counts only if the reporter
     /// `is_covered`, because any other one may be deaf itself.
     pub(super) fn new(roster: &Roster, is_covered: impl Fn(&Member) -> bool) -> Self {
-        let (mut causes, mut lost) = (FlatMap::new(), FlatMap::new());
+        let (mut causes, mut lost) = (BTreeMap::new(), BTreeMap::new());
         let mut add = |incarnation: Tag, cause: Cause| {
             let strongest = causes.entry(incarnation).or_insert(cause);
             *strongest = cause.max(*strongest);

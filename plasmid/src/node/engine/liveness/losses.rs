@@ -3,10 +3,9 @@
 //! A killed process closes its connections, and its address then refuses a *probe*. Each of these
 //! two signs is a [`Loss`]. Any proof of life voids it.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
-
-use plasmid_core::internal::FlatMap;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
@@ -78,7 +77,7 @@ struct Path {
 
 #[derive(Debug, Default)]
 pub(super) struct Losses {
-    paths: FlatMap<Tag, Path>,
+    paths: BTreeMap<Tag, Path>,
     /// The last time at which this node has learned of a kill, from a call or from a report.
     killed_at: Option<Duration>,
     /// The last time at which a late connection to another machine has ended.

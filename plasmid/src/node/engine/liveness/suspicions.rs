@@ -1,11 +1,10 @@
 //! Opens and ends the suspicions of all members, and shares the probes out among them.
 
 use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fastrand::Rng;
-
-use plasmid_core::internal::{FlatMap, FlatSet, sort};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, Phase};
@@ -34,13 +33,13 @@ pub(super) struct Findings<'a> {
 
 #[derive(Debug)]
 pub(super) struct Suspicions {
-    all: FlatMap<Tag, Suspicion>,
+    all: BTreeMap<Tag, Suspicion>,
     rng: Rng,
 }
 
 impl Suspicions {
     pub(super) const fn new(rng: Rng) -> Self {
-        Suspicions { all: FlatMap::new(), rng }
+        Suspicions { all: BTreeMap::new(), rng }
     }
 
     pub(super) fn get(&self, member: Tag) -> Option<&Suspicion> {
@@ -91,7 +90,7 @@ impl Suspicions {
         // The cards of a machine do not get out while one of its nodes fetches the state for all.
         let starting =
             roster.up().filter(|it| it.card.phase == Phase::Starting && chain.covers(it));
-        let fetching = FlatSet::from_iter(starting.map(|it| it.position.machine()));
+        let fetching = BTreeSet::from_iter(starting.map(|it| it.position.machine()));
         for member in roster.up() {
             let machine = member.position.machine();
             let is_presumed = member.card.phase == Phase::Starting && fetching.contains(&machine)
@@ -144,7 +143,7 @@ impl Suspicions {
             );
             self.all.insert(member.tag, suspicion);
         }
-        sort::ascending(&mut due);
+        due.sort();
         for (.., tag) in due.into_iter().take(MAX_PROBES.saturating_sub(running)) {
             self.all.entry(tag).and_modify(|suspicion| suspicion.on_probed(now));
             found.probes.push(tag);
@@ -166,8 +165,8 @@ fn hears_only_its_machine(member: &Member, roster: &Roster) -> bool {
 
 /// The machines on which processes can have ended without a witness: those of the members whose
 /// connections were closed, and of the members that a killed process has watched.
-fn struck_machines(facts: &Facts, cx: &Context) -> FlatSet<u128> {
-    let (mut machines, is_killing) = (FlatSet::new(), facts.losses.is_killing(cx.now));
+fn struck_machines(facts: &Facts, cx: &Context) -> BTreeSet<u128> {
+    let (mut machines, is_killing) = (BTreeSet::new(), facts.losses.is_killing(cx.now));
     for member in cx.roster.members().iter().filter(|it| it.is_up() || is_killing) {
         let trouble = facts.losses.of(member.tag);
         let own = trouble.loss_of(member.incarnation, cx.now).map(|loss| loss.cause);

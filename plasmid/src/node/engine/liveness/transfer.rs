@@ -1,9 +1,8 @@
 //! The state transfer to a new or returning node: the suspicions and verdicts of its peers. They
 //! wait here for the cards of their members.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
-
-use plasmid_core::internal::FlatMap;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
@@ -42,7 +41,7 @@ pub(super) enum Taken {
 #[derive(Debug, Default)]
 pub(super) struct Transfer {
     /// The time of the verdict about each incarnation.
-    deadlines: FlatMap<Tag, Duration>,
+    deadlines: BTreeMap<Tag, Duration>,
     /// Whether this node was new to the cluster when the lines arrived, and so had no opinion.
     is_new: bool,
     expires_at: Duration,

@@ -1,8 +1,7 @@
 //! The failed members, and what this node's card says about them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-
-use plasmid_core::internal::{FlatMap, FlatSet, sort};
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
@@ -38,10 +37,10 @@ pub(super) struct Verdict {
 
 #[derive(Debug, Default)]
 pub(super) struct Verdicts {
-    all: FlatMap<Tag, Verdict>,
+    all: BTreeMap<Tag, Verdict>,
     healing_until: Duration,
     /// The peers whose answers would bring members back.
-    witnesses: FlatSet<Tag>,
+    witnesses: BTreeSet<Tag>,
 }
 
 impl Verdicts {
@@ -57,11 +56,11 @@ impl Verdicts {
     pub(super) fn with_lines(&self) -> impl Iterator<Item = (&Tag, &Verdict)> {
         let all = self.iter().filter(|(_, verdict)| verdict.report.is_some() || verdict.is_listed);
         let mut all = Vec::from_iter(all);
-        sort::by_key(&mut all, |(_, verdict)| std::cmp::Reverse(verdict.at));
+        all.sort_by_key(|(_, verdict)| std::cmp::Reverse(verdict.at));
         all.into_iter()
     }
 
-    pub(super) const fn witnesses(&self) -> &FlatSet<Tag> {
+    pub(super) const fn witnesses(&self) -> &BTreeSet<Tag> {
         &self.witnesses
     }
 

@@ -5,9 +5,8 @@
 //! connection, and which no chain covers. That closes the gaps that NAT, firewalls and failures
 //! leave. It lets an adopted member go when shorter lines cover it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
-
-use plasmid_core::internal::FlatMap;
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, MAX_HEARD};
@@ -32,12 +31,12 @@ struct Watched {
 
 #[derive(Debug, Default)]
 pub(super) struct Watch {
-    watched: FlatMap<Tag, Watched>,
+    watched: BTreeMap<Tag, Watched>,
     /// The other members whose cards list this node. It must notice when their pings stop, because
     /// they may be unable to call it.
-    watchers: FlatMap<Tag, Watched>,
+    watchers: BTreeMap<Tag, Watched>,
     /// The members that this node would watch since these times, once they show that they receive.
-    candidates: FlatMap<Tag, Duration>,
+    candidates: BTreeMap<Tag, Duration>,
     successors: Vec<Tag>,
 }
 

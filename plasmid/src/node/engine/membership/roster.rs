@@ -1,9 +1,9 @@
 //! The present members with their parsed cards, as of the last scan of the host.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::internal::{FlatMap, FlatSet, sort};
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Participant, Status};
 
@@ -167,7 +167,7 @@ impl Roster {
     pub(crate) fn zones_of_machine(&self) -> Vec<(&str, &[u8])> {
         let siblings = self.siblings().chain(&self.own);
         let zones = siblings.filter_map(|it| Some((it.card.place.zone()?, &it.id[..])));
-        FlatMap::from_iter(zones).into_iter().collect()
+        BTreeMap::from_iter(zones).into_iter().collect()
     }
 
     pub(crate) fn with_short(&self, short: ShortId) -> Option<&Member> {
@@ -284,14 +284,14 @@ impl Roster {
         let generation = self.own.as_ref().map_or(0, |own| own.generation);
         let all = members.chain([((true, generation), own)]);
         let mut named = Vec::from_iter(all.filter(|(_, it)| it.zone.is_some()));
-        sort::by_key(&mut named, |(order, _)| *order);
-        let zones = FlatMap::from_iter(named.iter().map(|(_, it)| (it.machine, it.zone.clone())));
+        named.sort_by_key(|(order, _)| *order);
+        let zones = BTreeMap::from_iter(named.iter().map(|(_, it)| (it.machine, it.zone.clone())));
         let position = |place: &Place, tag| {
             Position::new(zones.get(&place.machine).and_then(Option::as_deref), place.machine, tag)
         };
         self.position = position(own, self.tag);
         let places = self.members.iter().chain(&self.own).map(|member| &member.card.place);
-        let open = FlatSet::from_iter(places.filter(|it| it.is_open).map(|it| it.machine));
+        let open = BTreeSet::from_iter(places.filter(|it| it.is_open).map(|it| it.machine));
         for member in self.members.iter_mut().chain(&mut self.own) {
             member.is_open = open.contains(&member.card.place.machine);
             member.position = position(&member.card.place, member.tag);

@@ -5,10 +5,11 @@
 //! are then called. A witness gets a `MOMENT` for the members of this machine, and when the wait
 //! needs another machine. Otherwise it gets a [`PROPAGATION`].
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plasmid_core::Host;
-use plasmid_core::internal::{FlatMap, FlatSet, Objection, sort};
+use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -26,9 +27,9 @@ use crate::wait::receipts::{Receipts, stays};
 /// The current needs of the waits.
 #[derive(Default)]
 pub(super) struct Plan {
-    pub(super) wishes: FlatMap<LinkId, Wish>,
+    pub(super) wishes: BTreeMap<LinkId, Wish>,
     /// The members to connect to, and to stay connected to.
-    pub(super) wanted: FlatSet<Vec<u8>>,
+    pub(super) wanted: BTreeSet<Vec<u8>>,
 }
 
 /// The confirmations of one kind that a goal lacks.
@@ -45,7 +46,7 @@ enum Origin<'a> {
     Anywhere,
     Here,
     /// Neither this one nor these.
-    Beyond(&'a FlatSet<Vec<u8>>),
+    Beyond(&'a BTreeSet<Vec<u8>>),
 }
 
 impl Plan {
@@ -53,7 +54,7 @@ impl Plan {
     pub(super) fn add(
         &mut self,
         (goal, age): (&Goal, Duration),
-        (layout, asking): (&Layout, &FlatMap<LinkId, Asking>),
+        (layout, asking): (&Layout, &BTreeMap<LinkId, Asking>),
         cx: &Context,
     ) -> Result<bool, Error> {
         let is_route = |it: &Link| it.short.is_none_or(|peer| layout.carrier(peer) == Some(it.id));
@@ -76,7 +77,7 @@ impl Plan {
             for (count, from) in needs.into_iter().filter(|(count, _)| *count > 0) {
                 let (need, mut links) =
                     (Need { goal, age, count, from }, Vec::from_iter(links.clone()));
-                sort::by_cached_key(&mut links, order);
+                links.sort_by_cached_key(order);
                 self.add_need((host, receipts), cx.roster, &links, &need);
             }
             !tally.is_met()
@@ -124,7 +125,7 @@ impl Plan {
         if open.len() == width {
             return;
         }
-        let linked: FlatSet<&[u8]> = links.iter().map(|(_, peer)| *peer).collect();
+        let linked: BTreeSet<&[u8]> = links.iter().map(|(_, peer)| *peer).collect();
         let unanswered = goal.unanswered(host, receipts).into_iter();
         let unlinked = unanswered.filter(|id| !linked.contains(id) && helps(id));
         let unlinked: Vec<&[u8]> = unlinked.take(width - open.len()).collect();

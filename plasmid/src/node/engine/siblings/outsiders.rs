@@ -1,8 +1,7 @@
 //! Finds the live siblings that are not in a ring with this node, and explains why.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
-
-use plasmid_core::internal::FlatMap;
 
 use crate::node::card::Card;
 use crate::node::card::mapped::Mapped;
@@ -14,7 +13,7 @@ use crate::node::engine::times::CALL;
 
 /// Each outsider, with the time since which it could have been in the ring.
 #[derive(Default)]
-pub(super) struct Outsiders(FlatMap<Tag, Option<Duration>>);
+pub(super) struct Outsiders(BTreeMap<Tag, Option<Duration>>);
 
 impl Outsiders {
     pub(super) fn count(&self) -> u64 {
