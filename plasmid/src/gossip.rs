@@ -147,14 +147,14 @@ impl Host {
         let message = terms.decode(&bytes)?;
         on_decoded(&message);
         if bytes.len() <= SMALL_MESSAGE_BYTES && terms.is_push(&message) {
-            return lock.write_inlined(|host| {
+            return lock.write(|host| {
                 let applied = host.apply(&message);
                 let answer = host.view().answer(&message, applied, &terms);
                 host.learn(&message, &answer);
                 answer
             });
         }
-        let mut applied = lock.write_inlined(|host| host.prepare(&message))?;
+        let mut applied = lock.write(|host| host.prepare(&message))?;
         let mut updates = message.updates().peekable();
         while updates.peek().is_some() {
             // Release the lock after every few participants, so that a large message does not block
@@ -177,7 +177,7 @@ impl Host {
             Some(view) => answer_from(&view),
             None => lock.read(|host| answer_from(host.view()))?,
         };
-        lock.write_inlined(|host| host.learn(&message, &answer))?;
+        lock.write(|host| host.learn(&message, &answer))?;
         self.wake_waiters();
         self.report_lost_writes();
         lock.yield_if_contended();

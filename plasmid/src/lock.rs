@@ -180,23 +180,6 @@ impl Lock {
     /// Runs `work` under the write lock. A panic in `work` poisons the lock, so all later calls
     /// fail.
     pub(crate) fn write<R>(&self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Error> {
-        // This function has many callers, which share one copy of these steps.
-        #[inline(never)]
-        fn begin(lock: &Lock) -> Result<Writing<'_>, Error> {
-            lock.begin_write()
-        }
-        #[inline(never)]
-        fn end(lock: &Lock, writing: Writing<'_>) {
-            lock.end_write(writing);
-        }
-        let mut writing = begin(self)?;
-        let result = work(&mut writing.host);
-        end(self, writing);
-        Ok(result)
-    }
-
-    /// Like [`write`](Lock::write), but faster and larger. It is for the steps of every message.
-    pub(crate) fn write_inlined<R>(&self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Error> {
         Ok(self.run(self.begin_write()?, work))
     }
 

@@ -68,7 +68,7 @@ impl Inner {
         if self.keeps_warnings.load(Ordering::Relaxed) {
             return;
         }
-        let Ok(Some(text)) = self.host.write_inlined(plasmid_core::Host::take_lost_writes) else {
+        let Ok(Some(text)) = self.host.write(plasmid_core::Host::take_lost_writes) else {
             return;
         };
         #[cfg(feature = "node")]
