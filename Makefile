@@ -18,9 +18,6 @@ export VIRTUAL_ENV := $(VENV)
 # The backend in python/backend calls maturin.
 export MATURIN_NO_MISSING_BUILD_BACKEND_WARNING := 1
 
-# The flag of Cargo for programs that run for a shorter time than the core would take to optimise.
-unoptimised := --config=profile.dev.package.plasmid-core.opt-level=0
-
 # Runs a command in a network namespace of its own, if the system allows that.
 isolated := $(CURDIR)/tools/make/isolated
 

@@ -24,7 +24,7 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 20 }
       - run: make && make install PREFIX="$RUNNER_TEMP/prefix"
-      - run: cargo test -p plasmid-core -p plasmid -p plasmid-cli --config tools/make/engine.toml
+      - run: cargo test -p plasmid-core -p plasmid -p plasmid-cli
       - run: make test-demo test-python test-js
 
   windows:
@@ -34,7 +34,7 @@ jobs:
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
       - run: cargo build -p plasmid-cli -p plasmid-ffi -p plasmid-js -p plasmid-python
-      - run: cargo test -p plasmid-core -p plasmid --features plasmid/node --config tools/make/engine.toml
+      - run: cargo test -p plasmid-core -p plasmid
 
   minimum-rust:
     runs-on: ubuntu-24.04

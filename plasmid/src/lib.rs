@@ -68,8 +68,6 @@ mod node_parts;
 mod options;
 mod process;
 mod secrets;
-#[cfg(all(test, feature = "node"))]
-mod skip;
 mod store;
 mod sys;
 mod text_file;

@@ -2,10 +2,13 @@
 
 ##@ The demo
 
+# The demo runs for a shorter time than the library would take to optimise.
+unoptimised := $(patsubst %,--config=profile.dev.package.%.opt-level=0,plasmid plasmid-core)
+
 demo: ## Runs a cluster in up to six languages
 	@echo "Building the demo. The first time, this takes a minute or two."
 	@mkdir -p target/logs
-	@$(MAKE) $(overlap) examples extension dev-flags=$(unoptimised) \
+	@$(MAKE) $(overlap) examples extension dev-flags='$(unoptimised)' \
 		> target/logs/demo.log 2>&1 || { cat target/logs/demo.log; false; }
 	@$(BIN)/python examples/demo/run.py
 

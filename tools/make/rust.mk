@@ -2,54 +2,22 @@
 
 ##@ Rust and C
 
-# The crates of Python and JavaScript have no tests in Rust.
-rust-packages := --workspace --exclude plasmid-python --exclude plasmid-js
-cargo-test := $(CARGO) test -q --no-fail-fast $(rust-packages)
-
-# Unit tests compile their crate again, so they can have their own settings.
-core-tests := $(CARGO) test -q -p plasmid-core --lib $(unoptimised)
-engine-tests := $(CARGO) test -q -p plasmid --features node --lib --config tools/make/engine.toml
-
-# The long suites run the tests with these names.
-large-simulations := hundred_nodes a_thousand_nodes
-slow-simulations := thirty_nodes pauses_and_latency a_thousand_dead faults_without_pushes \
-	a_large_cluster_delivers within_200_ms a_crash_within_a_second one_round_per_second \
-	the_traffic_of_a_flood within_two_seconds a_new_process_that_writes enters_each_machine \
-	any_gateway_can_be_killed
-slow-behaviour := ten_times_too_many hostile::collisions:: with_a_secret_withstands
-searches := fleets:: the_newest_write_wins_at when_the_power_fails
-toolchain-tests := embed:: neighbours:: plugins:: cmake each_topic every_way for_windows \
-	the_static_library
-without = $(addprefix --skip=,$(1))
+cargo-test := $(isolated) $(CARGO) test -q --no-fail-fast
 
 # The examples come first, because their build could replace the C library under the running tests.
 test-programs: | examples-cargo
-	$(cargo-test) --no-run --test '*' --examples
+	$(CARGO) test -q --no-run
 
-engine-program:
-	$(engine-tests) --no-run
+test-rust: test-programs ## Runs `cargo test`. ONLY=NAME selects tests
+	$(cargo-test) -- $(ONLY)
 
-test-engine: engine-program ## The simulation, and the unit tests of nodes. ONLY=NAME selects tests
-	SIMULATION_SCALE=0.25 $(isolated) $(engine-tests) -- \
-		$(or $(ONLY),$(call without,$(large-simulations) $(slow-simulations)))
-
-test-behaviour: test-programs ## The tests in tests/tests. ONLY=NAME selects tests
+test-rust-long: test-programs
 	@rustup -q target add thumbv7m-none-eabi || true
-	$(isolated) $(cargo-test) --test behaviour -- \
-		$(or $(ONLY),$(call without,$(slow-behaviour) $(searches)))
+	$(cargo-test) --tests -- --ignored --skip=deep::
 
-test-library: test-programs
-	$(isolated) $(cargo-test) $(addprefix --test=,library forks program examples) \
-		$(addprefix --test=,shared inherited store)
-
-test-c: test-programs
-	$(isolated) $(cargo-test) --test c_abi -- $(call without,$(toolchain-tests))
-
-test-units: test-programs
-	$(core-tests)
-	$(cargo-test) --exclude plasmid --exclude plasmid-core --bins
-	$(cargo-test) --exclude plasmid --exclude plasmid-core --exclude plasmid-tests --lib
-	$(isolated) $(cargo-test) --doc
+test-rust-deep: test-programs
+	@rustup -q target add thumbv7m-none-eabi x86_64-unknown-linux-musl || true
+	SEARCH=10 $(cargo-test) --tests -- --include-ignored
 
 recordings: test-programs
 	target/debug/record target/recordings
@@ -58,70 +26,13 @@ lint-rust:
 	$(CARGO) fmt --check
 	$(CARGO) fmt --check --manifest-path benches/peers/rust/Cargo.toml
 	$(CARGO) fmt --check --manifest-path fuzz/Cargo.toml
-	$(CARGO) clippy -q $(if $(NODE),--workspace,$(rust-packages)) --all-targets \
-		--features plasmid-tests/fuse,plasmid-ffi/deep-tests -- -D warnings
+	$(CARGO) clippy -q $(if $(NODE),--workspace) --all-targets -- -D warnings
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc -q --no-deps -p plasmid-core -p plasmid -p plasmid-ffi
-
-# SEARCH is the percentage of the random seeds to try.
-SEARCH ?= 100
-share = $$(( ($(1) * $(SEARCH) + 99) / 100 ))
-
-search := $(CARGO) test -q --profile search -p plasmid-tests --no-default-features --features fuse
-search-for = $(isolated) $(search) --test behaviour --
-
-search-programs:
-	$(search) --no-run
-
-test-random: search-programs test-programs
-	RUNS=$(call share,6000) $(search-for) convergence::copies::
-	RUNS=$(call share,10000) $(search-for) convergence::long_schedules::
-	RUNS=$(call share,700) $(search-for) convergence::large_rounds::
-	RUNS=$(call share,5000) $(search-for) the_newest_write
-	RUNS=$(call share,2100) $(search-for) no_hostile_message
-	FUZZ=$(call share,200) $(search-for) hostile::fuzz:: hostile::files:: hostile::c_interface::
-	$(search-for) $(slow-behaviour)
-	DEEP=1 $(search-for) fleets::
-	$(isolated) $(search) --test model_check
-	RUNS=$(call share,500) $(isolated) $(cargo-test) --test library following::random
-	DIFFERENCES=$(call share,500000) $(isolated) $(core-tests) sketch::peel
-
-test-power: search-programs
-	RUNS=1000 $(search-for) nothing_acknowledged
-	RUNS=250 $(search-for) nothing_lost
-	KILLS=1000 CUTS=300 $(search-for) crash::
 
 test-loom:
 	$(CARGO) fmt --check --manifest-path tests/loom/Cargo.toml
 	$(CARGO) clippy -q --manifest-path tests/loom/Cargo.toml --all-targets -- -D warnings
 	$(CARGO) test -q --manifest-path tests/loom/Cargo.toml
-
-# These searches take too long for CI, which runs the smaller ones of the next target.
-test-large: engine-program search-programs
-	DEEP=1 $(isolated) $(engine-tests) -- $(large-simulations) --skip=a_thousand_nodes_survive
-	$(isolated) $(engine-tests) -- $(call without,$(large-simulations)) simulation::
-	DEEP=1 $(isolated) $(search) --test model_check
-
-test-simulations: engine-program
-	DEEP=1 $(isolated) $(engine-tests) -- a_hundred_nodes_survive
-	SIMULATION_SCALE=0.25 $(isolated) $(engine-tests) -- $(slow-simulations)
-	SIMULATION_SCALE=$(call share,15) $(isolated) $(engine-tests) -- \
-		deployment_tests fleets_keep_all_rules
-
-# Other compilers, build systems and runtimes with the C library.
-test-toolchains: test-programs
-	$(isolated) $(cargo-test) --test c_abi -- $(toolchain-tests)
-
-# The C tests under valgrind and with forced panics, and the recordings with a file for every host.
-# Also the examples in every standard, and a library for musl, which takes a release build.
-# They run one after the other, because valgrind needs a whole processor for programs with threads.
-test-c-deep: test-programs
-	@rustup -q target add x86_64-unknown-linux-musl || true
-	$(isolated) $(cargo-test) --features plasmid-ffi/deep-tests --test c_abi -- \
-		--test-threads=1 valgrind a_panic_becomes in_c_with_files musl every_way
-
-soak-simulation: engine-program ## Simulates more seeds, and faults in 1,000 nodes
-	DEEP=1 SIMULATION_SCALE=2 $(isolated) $(engine-tests) simulation
-	DEEP=2 $(isolated) $(engine-tests) a_thousand_nodes_survive
 
 # `make fuzz` runs each target for 15 minutes. `make fuzz-message` runs only that target.
 # `make fuzz-corpus` saves the inputs found in tests/corpus, where `make test` replays them.

@@ -4,12 +4,11 @@
 # tests themselves have no network.
 
 # In each list, the longest suites come first, so that the processors finish together.
-rust-suites := test-library test-engine test-behaviour test-c test-units
-suites := test-python $(rust-suites) test-js test-go test-demo
-long-suites := test-chaos test-simulations test-random test-python-deep test-power test-wasm \
-	test-free-threaded test-go-deep test-page test-toolchains test-js-memory test-loom \
-	test-oldest-python test-oldest-js check-platforms docs
-deep-suites := test-large test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
+suites := test-rust test-python test-js test-go test-demo
+slow-suites := test-chaos test-python-deep test-wasm test-free-threaded test-go-deep test-page \
+	test-js-memory test-loom test-oldest-python test-oldest-js check-platforms docs
+long-suites := test-rust-long $(slow-suites)
+deep-suites := test-rust-deep test-dist-native test-wasm-deep test-js-deep $(slow-suites)
 compat-parts := python js c rust cluster stored browser go demo fleet directories command agent \
 	totals slots messages workers gossipers races
 linters := lint-rust lint-python lint-js lint-go
@@ -23,20 +22,20 @@ include tools/make/report.mk
 
 ##@ Checking a change
 
+setup: $(VENV)/checked recordings $(if $(NODE),examples-js js/node_modules)
+setup: extension ## Builds what `pytest` and `npm test` need
+
 quick: ## Runs the fastest checks, for use after each edit
 	$(CARGO) fmt --check
 	$(CARGO) clippy -q -p plasmid-core -- -D warnings
-	$(core-tests)
-	$(cargo-test) --test behaviour -- transcripts:: tidy::
+	$(CARGO) test -q -p plasmid-core --lib
+	$(CARGO) test -q --test behaviour -- transcripts:: tidy::
 
 check: ## Runs the tests and linters for Rust and C. It needs no pip, npm or Go
-	@+$(call run-suites,$(rust-suites) lint-rust,NODE=)
+	@+$(call run-suites,test-rust lint-rust,NODE=)
 
 test: ## Runs the tests for all languages
 	@+$(call run-suites,$(suites))
-
-test-rust: ## Runs the tests for Rust and C
-	@+$(call run-suites,$(rust-suites))
 
 lint: ## Runs the formatters, linters and type checkers for all languages
 	@+$(call run-suites,$(linters))
@@ -45,11 +44,11 @@ test-compat: ## Checks that the programs, nodes and files of earlier releases st
 	@+$(call run-suites,$(addprefix compat-,$(or $(ONLY),$(compat-parts))))
 
 test-long: ## Runs the slow tests that fit into CI
-	@+$(call run-suites,$(long-suites),SEARCH=10)
+	@+$(call run-suites,$(long-suites))
 
 # Many of these suites mostly wait. In one run, the others use the processors meanwhile.
 test-ci: ## Runs lint, test-compat and test-long together, as CI does after `make test`
-	@+$(call run-suites,$(compat-parts:%=compat-%) $(linters) $(long-suites),SEARCH=10 NO_REPEATS=1)
+	@+$(call run-suites,$(compat-parts:%=compat-%) $(linters) $(long-suites))
 
 test-deep: ## Runs all slow tests
 	@+$(call run-suites,$(deep-suites))

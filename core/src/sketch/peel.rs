@@ -243,13 +243,19 @@ mod tests {
         assert!(full.iter().all(|full| full.sketch(4, 0, (0, 0)) == [Cell::default(); 4]));
     }
 
-    /// The environment variable `DIFFERENCES` sets the number of cases at compile time. `make
-    /// test-deep` runs 500,000.
     #[test]
     fn differences_are_decoded_correctly() {
-        let count = option_env!("DIFFERENCES");
-        let count = count.map_or(5_000, |count| count.parse().expect("a number"));
-        compare(&mut Rng::with_seed(1), count);
+        compare(&mut Rng::with_seed(1), 50_000);
+    }
+
+    mod deep {
+        use super::*;
+
+        #[test]
+        #[ignore = "a long search"]
+        fn many_differences_are_decoded_correctly() {
+            compare(&mut Rng::with_seed(1), 500_000);
+        }
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! Checks the rules for source files: banned constructs, long lines and imports.
 
-use std::io::Write as _;
 use std::process::Command;
 use std::{env, fs};
 
@@ -184,20 +183,9 @@ fn every_crate_contains_the_licence() {
 
 /// Builds the core for a bare-metal target. `CC=false` makes any use of a C compiler fail.
 #[test]
+#[ignore = "needs `rustup target add thumbv7m-none-eabi`"]
 fn the_core_builds_without_std_and_without_a_c_compiler() {
     const TARGET: &str = "thumbv7m-none-eabi";
-    let installed = || {
-        let output = Command::new("rustup").args(["target", "list", "--installed"]).output();
-        output.is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains(TARGET))
-    };
-    if !installed() {
-        let added = Command::new("rustup").args(["target", "add", TARGET]).output();
-        if !added.is_ok_and(|output| output.status.success()) {
-            // The test runner hides the output of `eprintln!`.
-            let _ = writeln!(std::io::stderr(), "SKIPPED: the core without std, for {TARGET}");
-            return;
-        }
-    }
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
         .args(["check", "--quiet", "-p", "plasmid-core", "--target", TARGET])

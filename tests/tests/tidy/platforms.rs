@@ -18,6 +18,8 @@ fn paragraphs() -> Vec<(String, String)> {
         let Some((directory, module)) = file.name.split_once("/src/") else { continue };
         if CRATES.contains(&directory) && module != "sys.rs" && !module.starts_with("sys/") {
             let code = file.text.lines().filter(|line| !line.trim_start().starts_with("//"));
+            // A test may say on which platforms it cannot run.
+            let code = code.filter(|line| !line.contains(", ignore = \""));
             let code = code.collect::<Vec<_>>().join("\n");
             all.extend(code.split("\n\n").map(|text| (file.name.clone(), text.to_owned())));
         }

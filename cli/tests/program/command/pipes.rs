@@ -1,7 +1,6 @@
 //! The output into pipes and files.
 
 use std::fs::File;
-use std::io::{Write as _, stderr};
 
 use crate::command::cluster::{Cluster, finish, plasmid};
 
@@ -15,10 +14,13 @@ fn a_closed_pipe_ends_a_command_quietly() {
         let ran = finish(cluster.command(&line.split(' ').collect::<Vec<_>>()).stdout(writer), b"");
         assert_eq!((ran.code, &*ran.error), (Some(0), ""), "{line}");
     }
-    if !cfg!(target_os = "linux") {
-        let _ = writeln!(stderr(), "SKIPPED: a full disk, because only Linux has /dev/full");
-        return;
-    }
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
+fn a_full_disk_fails_a_command() {
+    let cluster = Cluster::of(1);
+    cluster.host().shared().set("k", vec![b'x'; 1 << 20]).expect("a write");
     let full = File::create("/dev/full").expect("a device");
     finish(cluster.command(&["export"]).stdout(full), b"").fails(2, "cannot write the output");
 }

@@ -197,6 +197,7 @@ fn no_change_is_lost_to_a_command_that_hangs_or_is_being_replaced() {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "needs Python"]
 fn the_time_limit_ends_a_stubborn_child_and_the_run_is_repeated() {
     let cluster = Cluster::of(1);
     cluster.host().shared().set("k", "on").expect("a write");

@@ -165,13 +165,11 @@ mod tests {
     use super::*;
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "only Linux lists its listeners")]
     fn a_node_that_names_its_port_knocks_at_a_borrower_on_any_address() {
         // Nodes take the lowest free port, so those of other tests are far away.
         let port = ports().end - 20;
-        let borrower = TcpListener::bind(("127.0.0.2", port));
-        let (Ok(borrower), false) = (borrower, SHARES_PORTS) else {
-            return crate::skip::skip("this platform does not list its listeners");
-        };
+        let borrower = TcpListener::bind(("127.0.0.2", port)).expect("a free port");
         thread::spawn(move || {
             let knock = borrower.accept();
             drop((borrower, knock));

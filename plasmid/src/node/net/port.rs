@@ -48,9 +48,9 @@ pub(super) fn is_foreign(ip: IpAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::skip::skip;
 
     #[test]
+    #[ignore = "needs IPv6"]
     fn a_listener_on_any_overlapping_address_is_found() {
         let all: [IpAddr; 3] = [
             Ipv4Addr::LOCALHOST.into(),
@@ -58,9 +58,7 @@ mod tests {
             Ipv6Addr::UNSPECIFIED.into(),
         ];
         for ip in all {
-            let Ok(listener) = bind((ip, 0).into()) else {
-                return skip(&format!("this machine does not have the address {ip}"));
-            };
+            let listener = bind((ip, 0).into()).expect("a local address");
             listener.listen(1).expect("a listener");
             let listener = std::net::TcpListener::from(listener);
             let port = listener.local_addr().expect("an address").port();

@@ -29,7 +29,7 @@ fn advance_by(cluster: &mut Cluster, millis: std::ops::Range<u64>) {
 
 #[test]
 fn a_member_that_loses_too_many_packets_fails_once_and_returns_when_that_ends() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         let mut cluster = star(4, 1, 2, seed);
         cluster.network.machines[3].loss = 45;
         cluster.advance(270 * SECOND);
@@ -70,7 +70,7 @@ fn a_process_that_restarts_from_its_file_is_alive_at_once() {
 
 #[test]
 fn nobody_reports_a_member_after_it_has_resumed() {
-    with_seeds(30, |seed| {
+    with_seeds(8, |seed| {
         let mut cluster = star(6, 1, 10, seed);
         cluster.network.delay = SECOND / 50;
         let pause = Duration::from_millis(cluster.rng.u64(10_000..12_500));
@@ -84,7 +84,7 @@ fn nobody_reports_a_member_after_it_has_resumed() {
 
 #[test]
 fn the_late_bytes_of_a_killed_process_do_not_keep_it_alive() {
-    with_seeds(200, |seed| {
+    with_seeds(50, |seed| {
         let mut cluster = star(2, 2, 10, seed);
         cluster.network.delay = SECOND / 50;
         cut(&mut cluster, 0, 1);
@@ -110,7 +110,7 @@ fn a_member_that_is_killed_with_its_only_peer_is_noticed() {
 
 #[test]
 fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
-    with_seeds(10, |seed| {
+    with_seeds(3, |seed| {
         let mut cluster = Cluster::new(3, 1, seed);
         (cluster.nodes[2].port, cluster.nodes[2].failure_timeout) = (None, Some(2 * SECOND));
         let mut cluster = cluster.settle();
@@ -127,7 +127,7 @@ fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
 
 #[test]
 fn a_frozen_watcher_does_not_hide_a_kill() {
-    with_seeds(30, |seed| {
+    with_seeds(8, |seed| {
         let mut cluster = star(10, 3, 10, seed);
         cluster.pause(1, 20 * SECOND);
         cluster.exit(3);
@@ -152,7 +152,7 @@ fn a_watcher_vouches_for_a_member_that_cannot_answer_a_report() {
 
 #[test]
 fn a_node_that_starts_as_a_partition_heals_does_not_add_up_the_verdicts_of_both_sides() {
-    with_seeds(10, |seed| {
+    with_seeds(3, |seed| {
         let mut cluster = Cluster::switched_off(7, 1, seed);
         (0..6).for_each(|at| cluster.start(at));
         let mut cluster = cluster.settle();
@@ -172,7 +172,7 @@ fn a_node_that_starts_as_a_partition_heals_does_not_add_up_the_verdicts_of_both_
 
 #[test]
 fn a_connection_that_a_partition_has_broken_hides_no_kill() {
-    with_seeds(100, |seed| {
+    with_seeds(25, |seed| {
         let mut cluster = star(3, 3, 10, seed);
         cluster.network.cuts.extend([0, 1].map(|to| ((2, to), Cut::Drop)));
         advance_by(&mut cluster, 13_000..25_000);

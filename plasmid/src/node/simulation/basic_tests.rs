@@ -9,6 +9,7 @@ use crate::node::simulation::cluster::Task;
 use crate::node::simulation::tcp::Cluster;
 
 #[test]
+#[ignore = "a slow simulation"]
 fn idle_nodes_start_about_one_round_per_second() {
     for count in [2, 10, 100] {
         let mut cluster = converged_cluster(count, 1);
@@ -20,6 +21,7 @@ fn idle_nodes_start_about_one_round_per_second() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_change_is_known_everywhere_within_two_seconds() {
     for count in [2, 10, 100] {
         let mut cluster = converged_cluster(count, 2);
@@ -67,6 +69,7 @@ fn lost_packets_only_delay_changes() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn all_nodes_detect_a_crash_within_a_second() {
     for (count, seed) in (0..20).map(|seed| (12, seed)).chain([(50, 1), (100, 1)]) {
         let mut cluster = converged_cluster(count, seed);
@@ -96,6 +99,7 @@ fn a_kill_is_noticed_at_once_even_if_the_first_two_rounds_have_ended_in_one_read
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn most_changes_reach_all_nodes_within_200_ms() {
     for count in [20, 50, 100] {
         let (mut cluster, mut late) = (converged_cluster(count, 2), 0);

@@ -7,7 +7,6 @@ use plasmid_core::{MemberState, Status, View};
 use crate::node::simulation::cluster::{Record, Task};
 use crate::node::simulation::tcp::Cluster;
 use crate::node::status::Progress;
-use crate::skip::skip;
 
 pub(super) const SECOND: Duration = Duration::from_secs(1);
 
@@ -16,28 +15,23 @@ pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
     Cluster::new(count, 1, seed).settle()
 }
 
-/// Whether the variable `DEEP` asks for the slow tests of `level`. If not, says that one is
-/// skipped.
-pub(super) fn is_deep(level: u32) -> bool {
-    let is_deep =
-        std::env::var("DEEP").is_ok_and(|text| text.parse().is_ok_and(|n: u32| n >= level));
-    if !is_deep {
-        skip(&format!("a large simulation needs DEEP={level}"));
-    }
-    is_deep
+/// Returns the number in an environment variable, or 1.
+fn variable(name: &str) -> u64 {
+    std::env::var(name).map_or(1, |text| text.parse().expect("a whole number"))
 }
 
-/// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
-/// `SIMULATION_SCALE` multiplies `count`. It can be a fraction.
+/// The first random seed, which the variable `SEED` sets.
+pub(super) fn first_seed() -> u64 {
+    variable("SEED")
+}
+
+/// Runs `test` with `count` random seeds. The variable `SEARCH` multiplies that number.
 pub(super) fn with_seeds<R>(count: u64, test: impl Fn(u64) -> R) {
-    let variable = |name| std::env::var(name).unwrap_or_else(|_| "1".into());
-    let first: u64 = variable("SEED").parse().expect("SEED is a whole number");
-    let scale: f64 = variable("SIMULATION_SCALE").parse().expect("SIMULATION_SCALE is a number");
-    (first..first + (count as f64 * scale).ceil() as u64).for_each(|seed| {
+    for seed in first_seed()..first_seed() + count * variable("SEARCH") {
         // Only a failing test shows this.
         println!("SEED={seed}");
         test(seed);
-    });
+    }
 }
 
 pub(super) fn has_converged(cluster: &Cluster) -> bool {

@@ -92,7 +92,7 @@ fn a_node_with_nothing_to_hand_over_closes_at_once_beside_a_frozen_peer() {
 
 #[test]
 fn a_cluster_that_ends_gives_no_warning() {
-    with_seeds(60, |seed| {
+    with_seeds(15, |seed| {
         let mut cluster = Cluster::switched_off(2, 3, seed);
         (0..6).for_each(|at| cluster.start(at));
         let mut cluster = cluster.settle();
@@ -114,7 +114,7 @@ fn a_cluster_that_ends_gives_no_warning() {
 
 #[test]
 fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
-    with_seeds(60, |seed| {
+    with_seeds(15, |seed| {
         let mut cluster = machine(&[MEMBER, WRITER]);
         cluster.set_flag(WRITER, "flag");
         cluster.advance(SECOND / 500);
@@ -131,7 +131,7 @@ fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
 
 #[test]
 fn writers_that_close_together_hand_all_writes_to_the_member_that_stays() {
-    with_seeds(100, |seed| {
+    with_seeds(25, |seed| {
         let mut cluster = Cluster::switched_off(2, 2, seed);
         (0..4).for_each(|at| cluster.start(at));
         let mut cluster = cluster.settle();
@@ -187,7 +187,7 @@ fn a_lone_writer_warns_unless_its_disk_has_the_write() {
 
 #[test]
 fn a_script_beside_a_member_that_does_not_listen_delivers_or_warns() {
-    with_seeds(30, |seed| {
+    with_seeds(8, |seed| {
         let mut cluster = machine(&[MEMBER]);
         cluster.nodes[MEMBER].port = None;
         cluster.start(MEMBER);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::node::card::Card;
 use crate::node::simulation::checks::{
-    SECOND, converged_cluster, has_converged, is_deep, with_seeds,
+    SECOND, converged_cluster, first_seed, has_converged, with_seeds,
 };
 use crate::node::simulation::tcp::Cluster;
 
@@ -45,43 +45,31 @@ fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize, seed: u64) -> 
 
 #[test]
 fn ten_nodes_survive_all_faults() {
-    with_seeds(30, |seed| survive(converged_cluster(10, seed), 5, 10, seed));
+    with_seeds(8, |seed| survive(converged_cluster(10, seed), 5, 10, seed));
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn thirty_nodes_survive_all_faults() {
-    with_seeds(2, |seed| survive(converged_cluster(30, seed), 15, 10, seed));
+    with_seeds(1, |seed| survive(converged_cluster(30, seed), 15, 10, seed));
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_hundred_nodes_survive_all_faults() {
-    if is_deep(1) {
-        with_seeds(1, |seed| survive(converged_cluster(100, seed), 50, 5, seed));
-    }
-}
-
-#[test]
-fn three_hundred_nodes_survive_all_faults() {
-    if is_deep(1) {
-        with_seeds(1, |seed| survive(converged_cluster(300, seed), 5, 2, seed));
-    }
-}
-
-#[test]
-fn a_thousand_nodes_survive_all_faults() {
-    if is_deep(2) {
-        with_seeds(1, |seed| survive(converged_cluster(1000, seed), 3, 1, seed));
-    }
+    let seed = first_seed();
+    survive(converged_cluster(100, seed), 50, 5, seed);
 }
 
 #[test]
 fn nodes_that_share_machines_survive_all_faults() {
-    with_seeds(5, |seed| survive(Cluster::new(12, 3, seed).settle(), 6, 10, seed));
+    with_seeds(2, |seed| survive(Cluster::new(12, 3, seed).settle(), 6, 10, seed));
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn nodes_survive_all_faults_without_pushes() {
-    for (count, seeds) in [(10, 10), (40, 2)] {
+    for (count, seeds) in [(10, 3), (40, 1)] {
         with_seeds(seeds, |seed| {
             let mut cluster = Cluster::new(count, 1, seed);
             cluster.network.drops_pushes = true;
@@ -98,8 +86,9 @@ fn a_seed_reproduces_a_run() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
-    with_seeds(2, |seed| {
+    with_seeds(1, |seed| {
         let mut cluster = converged_cluster(30, seed);
         let sick = 20..30;
         cluster.follow();
@@ -118,4 +107,22 @@ fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
         let healthy: Vec<usize> = (0..sick.start).filter(has_failed).collect();
         assert!(healthy.is_empty(), "SEED={seed}: {healthy:?}");
     });
+}
+
+mod deep {
+    use super::*;
+
+    #[test]
+    #[ignore = "simulates a very large cluster"]
+    fn three_hundred_nodes_survive_all_faults() {
+        let seed = first_seed();
+        survive(converged_cluster(300, seed), 5, 2, seed);
+    }
+
+    #[test]
+    #[ignore = "simulates a very large cluster"]
+    fn a_thousand_nodes_survive_all_faults() {
+        let seed = first_seed();
+        survive(converged_cluster(1000, seed), 3, 1, seed);
+    }
 }

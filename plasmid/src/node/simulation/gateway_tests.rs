@@ -51,7 +51,7 @@ fn longest(
 
 #[test]
 fn a_gateway_under_a_cpu_quota_soon_delays_nobody() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         for (gateway, period, share) in [(0, 100, 10), (4, 100, 10), (4, 100, 40), (4, 50, 10)] {
             let throttle = |cluster: &mut Cluster| {
                 cluster.pause(gateway, period * MS * (100 - share) / 100);
@@ -67,7 +67,7 @@ fn a_gateway_under_a_cpu_quota_soon_delays_nobody() {
 
 #[test]
 fn a_throttled_gateway_steps_back_although_its_whole_machine_has_stalled_before() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         let mut cluster = fleet(seed, |_| {});
         (4..7).for_each(|at| cluster.pause(at, 2 * SECOND));
         cluster.advance(10 * SECOND);
@@ -94,7 +94,7 @@ fn a_new_machine_gets_past_a_frozen_process_on_the_first_port_of_its_seed() {
 
 #[test]
 fn only_the_first_stall_of_a_gateway_delays_anything() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         for (stall, calm) in [(350, 1), (2_000, 1), (6_000, 2), (1_000, 120)] {
             for gateway in GATEWAYS {
                 let stall_once = |cluster: &mut Cluster| {
@@ -112,7 +112,7 @@ fn only_the_first_stall_of_a_gateway_delays_anything() {
 
 #[test]
 fn gateways_that_refuse_a_value_soon_delay_nobody() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         let old = [0, 4, 8];
         let mut cluster = fleet(seed, |it| {
             old.iter().for_each(|at| it.nodes[*at].config.limits.value_bytes = 1_000)

@@ -9,7 +9,7 @@ use crate::node::simulation::oracle::{Adds, Broadcasts, Oracle, OwnKeys, SharedK
 const STORAGES: [Storage; 3] = [Storage::None, Storage::Directory, Storage::Files];
 
 fn holds_in_every_life<O: Oracle + Default>() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         for storage in STORAGES {
             let mut lives = Life::ALL.to_vec();
             lives.retain(|life| life.suits(storage));

@@ -1,6 +1,6 @@
 //! The search through fleets and their faults.
 
-use crate::node::simulation::checks::{is_deep, with_seeds};
+use crate::node::simulation::checks::{first_seed, with_seeds};
 use crate::node::simulation::fleet::{Fleet, draw_size};
 
 fn search(size: usize, seed: u64) {
@@ -10,7 +10,13 @@ fn search(size: usize, seed: u64) {
 
 #[test]
 fn fleets_keep_all_rules_about_the_states_of_members() {
-    with_seeds(40, |seed| search(draw_size(seed), seed));
+    with_seeds(10, |seed| search(draw_size(seed), seed));
+}
+
+#[test]
+#[ignore = "a long search"]
+fn many_fleets_keep_all_rules_about_the_states_of_members() {
+    with_seeds(80, |seed| search(draw_size(seed), seed));
 }
 
 #[test]
@@ -43,9 +49,13 @@ fn a_member_that_a_chain_covers_again_gets_time_to_answer() {
     search(draw_size(6550), 6550);
 }
 
-#[test]
-fn a_thousand_nodes_survive_the_search_too() {
-    if is_deep(2) {
-        with_seeds(1, |seed| search(1000, seed));
+mod deep {
+    use super::*;
+
+    #[test]
+    #[ignore = "simulates a very large cluster"]
+    fn a_thousand_nodes_survive_the_search_too() {
+        let seed = first_seed();
+        search(1000, seed);
     }
 }

@@ -40,6 +40,7 @@ fn any_number_of_vanished_machines_is_noticed() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty() {
     let mut cluster = Cluster::switched_off(1005, 1, 1);
     (0..3).for_each(|at| cluster.start(at));
@@ -78,7 +79,7 @@ fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty()
 
 #[test]
 fn each_member_has_its_own_failure_timeout() {
-    with_seeds(4, check_own_timeouts);
+    with_seeds(1, check_own_timeouts);
 }
 
 fn check_own_timeouts(seed: u64) {
@@ -159,7 +160,7 @@ fn a_node_counts_its_refutations_and_its_time_without_a_round() {
 
 #[test]
 fn members_that_cannot_be_connected_to_are_noticed_too() {
-    with_seeds(8, |seed| {
+    with_seeds(2, |seed| {
         let mut cluster = Cluster::new(12, 1, seed);
         for at in SEEDS..12 {
             match seed % 2 {
@@ -253,7 +254,7 @@ fn id_of(cluster: &Cluster, at: usize) -> Vec<u8> {
 
 #[test]
 fn nodes_with_equal_default_ids_become_distinct_members() {
-    with_seeds(12, |seed| {
+    with_seeds(3, |seed| {
         let mut cluster = Cluster::switched_off(5, 1, seed);
         cluster.network.records = Some(vec![0]);
         for at in 0..5 {
@@ -335,7 +336,7 @@ fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
 
 #[test]
 fn a_new_process_with_the_default_id_of_a_failed_member_does_not_revive_it() {
-    with_seeds(8, |seed| {
+    with_seeds(2, |seed| {
         let count = 2 + seed as usize % 4;
         let (mut cluster, at) = (converged_cluster(count, seed), count - 1);
         cluster.exit(at);

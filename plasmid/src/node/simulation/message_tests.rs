@@ -60,7 +60,7 @@ fn a_short_fault_loses_nothing() {
         |cluster| cluster.pause(9, 8 * SECOND),
         |cluster| cluster.network.loss = 20,
     ];
-    with_seeds(2, |seed| {
+    with_seeds(1, |seed| {
         for fault in faults {
             let mut cluster = fleet(seed);
             let mut readers = [1, 5, 9].map(|at| subscribe(&cluster, at));
@@ -103,7 +103,7 @@ fn a_burst_has_no_gap_and_is_forgotten_after_a_minute() {
 
 #[test]
 fn scripts_with_one_default_id_send_and_close_while_a_machine_is_cut_off() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         let mut cluster = fleet(seed);
         let mut readers = [1, 5, 9].map(|at| subscribe(&cluster, at));
         cluster.network.machines[2].partition = 1;
@@ -221,7 +221,7 @@ impl Chat {
 
 #[test]
 fn a_message_arrives_once_and_in_order_or_is_a_gap_under_all_faults() {
-    with_seeds(12, |seed| {
+    with_seeds(3, |seed| {
         let mut cluster = Cluster::new(9, [1, 3][seed as usize % 2], seed).settle();
         let mut chat = Chat::default();
         for _ in 0..8 {

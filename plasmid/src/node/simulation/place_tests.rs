@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::node::card::place::Place;
-use crate::node::simulation::checks::{SECOND, has_converged, is_deep, with_seeds};
+use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
 
@@ -63,6 +63,7 @@ fn check_once(cluster: &mut Cluster, rate: u32, limit: Duration) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_change_enters_each_machine_and_zone_once() {
     for (machines, workers, zones) in [(2, 1, 1), (4, 6, 1), (2, 40, 1), (6, 1, 3), (8, 4, 3)] {
         let mut cluster = start(plan(machines, workers, zones, 1));
@@ -96,15 +97,6 @@ fn an_idle_node_costs_about_the_same_at_any_size() {
         cluster.network.records = Some(vec![0]);
         check_idle(&mut start(cluster));
     });
-}
-
-#[test]
-fn a_thousand_nodes_in_three_zones_all_write() {
-    if is_deep(1) {
-        let mut cluster = start(plan(100, 10, 3, 1));
-        check_idle(&mut cluster);
-        check_once(&mut cluster, 1000, 50 * MS);
-    }
 }
 
 #[test]
@@ -144,8 +136,9 @@ fn check_any_loss(new: impl Fn() -> Cluster, victims: &[usize]) {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn any_gateway_can_be_killed_or_frozen() {
-    with_seeds(2, |seed| {
+    with_seeds(1, |seed| {
         check_any_loss(|| plan(3, 3, 1, seed), &[0, 1, 3, 6]);
         check_any_loss(|| plan(6, 3, 3, seed), &[0, 3, 6, 15]);
     });
@@ -158,8 +151,9 @@ fn behind_nat(machines: usize, workers: usize, seed: u64) -> Cluster {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn any_gateway_can_be_killed_or_frozen_behind_nat() {
-    with_seeds(2, |seed| {
+    with_seeds(1, |seed| {
         check_any_loss(|| behind_nat(10, 1, seed), &[0, 1]);
         check_any_loss(|| behind_nat(6, 2, seed), &[0, 2, 4]);
     });
@@ -335,7 +329,7 @@ fn with_capacity(clients: usize, servers: usize, seed: u64) -> Cluster {
 #[test]
 fn each_listener_adds_capacity_and_nobody_keeps_calling() {
     for (clients, servers) in [(20, 2), (28, 3)] {
-        with_seeds(3, |seed| {
+        with_seeds(1, |seed| {
             let mut cluster = with_capacity(clients, servers, seed);
             let dismissed = |it: &Cluster| -> u64 {
                 (0..servers).map(|at| it.mailbox(at).stats().dismissed).sum()
@@ -354,8 +348,31 @@ fn each_listener_adds_capacity_and_nobody_keeps_calling() {
 }
 
 #[test]
-fn five_hundred_nodes_that_do_not_listen_stay_with_one_server() {
-    if is_deep(1) {
+fn clients_beyond_the_capacity_name_the_problem_and_back_off() {
+    let mut cluster = with_capacity(15, 1, 1);
+    let before = cluster.mailbox(0).stats().dismissed;
+    cluster.advance(60 * SECOND);
+    let calls = cluster.mailbox(0).stats().dismissed - before;
+    let names =
+        |at, subject| cluster.mailbox(at).status(|it| it.problems.incidents.contains_key(subject));
+    assert!(names(0, "full") && (3..=18).contains(&calls), "{calls}");
+    assert_eq!((1..16).filter(|at| names(*at, "dismissed")).count(), 3);
+}
+
+mod deep {
+    use super::*;
+
+    #[test]
+    #[ignore = "simulates a very large cluster"]
+    fn a_thousand_nodes_in_three_zones_all_write() {
+        let mut cluster = start(plan(100, 10, 3, 1));
+        check_idle(&mut cluster);
+        check_once(&mut cluster, 1000, 50 * MS);
+    }
+
+    #[test]
+    #[ignore = "simulates a very large cluster"]
+    fn five_hundred_nodes_that_do_not_listen_stay_with_one_server() {
         let mut cluster = plan(501, 1, 1, 1);
         cluster.nodes[1..].iter_mut().for_each(|node| node.port = None);
         let mut cluster = start(cluster);
@@ -367,16 +384,4 @@ fn five_hundred_nodes_that_do_not_listen_stay_with_one_server() {
         cluster.advance(3 * SECOND);
         assert_eq!(cluster.problem(), None);
     }
-}
-
-#[test]
-fn clients_beyond_the_capacity_name_the_problem_and_back_off() {
-    let mut cluster = with_capacity(15, 1, 1);
-    let before = cluster.mailbox(0).stats().dismissed;
-    cluster.advance(60 * SECOND);
-    let calls = cluster.mailbox(0).stats().dismissed - before;
-    let names =
-        |at, subject| cluster.mailbox(at).status(|it| it.problems.incidents.contains_key(subject));
-    assert!(names(0, "full") && (3..=18).contains(&calls), "{calls}");
-    assert_eq!((1..16).filter(|at| names(*at, "dismissed")).count(), 3);
 }

@@ -127,7 +127,7 @@ fn every_procedure_keeps_all_keys_in_both_orders() {
 
 #[test]
 fn procedures_in_any_sequence_keep_all_keys() {
-    with_seeds(8, |seed| {
+    with_seeds(2, |seed| {
         let mut site = small_site(seed);
         for _ in 0..4 {
             let rng = &mut site.cluster.rng;
@@ -139,7 +139,7 @@ fn procedures_in_any_sequence_keep_all_keys() {
 
 #[test]
 fn a_reload_leaves_no_problem_with_a_seed() {
-    with_seeds(8, |seed| {
+    with_seeds(2, |seed| {
         let mut site = Site::new(seed);
         for machine in SEEDS {
             let old = site.workers(machine);
@@ -167,7 +167,7 @@ fn a_firewall_that_admits_only_the_first_port_lets_a_newcomer_in_after_reloads()
 
 #[test]
 fn machines_behind_such_a_firewall_stay_one_cluster_if_they_reload_at_once() {
-    with_seeds(12, |seed| {
+    with_seeds(3, |seed| {
         let mut site = Site::new(seed);
         site.cluster.network.admitted_port = Some(7527);
         for round in 0..3 {
@@ -184,7 +184,7 @@ fn machines_behind_such_a_firewall_stay_one_cluster_if_they_reload_at_once() {
 
 #[test]
 fn all_members_behind_such_a_firewall_confirm_to_the_command() {
-    with_seeds(24, |seed| {
+    with_seeds(6, |seed| {
         let mut site = Site::new(seed);
         site.cluster.network.admitted_port = Some(7527);
         // The gateways, which are the oldest workers, then have other ports.
@@ -231,7 +231,7 @@ fn a_second_cluster_forms_on_the_same_seed_machines() {
 
 #[test]
 fn the_only_seed_finds_its_cluster_soon_after_a_restart_without_a_file() {
-    with_seeds(8, |seed| {
+    with_seeds(2, |seed| {
         let mut site = Site::new(seed);
         site.cluster.network.records = Some(vec![0]);
         site.reload(1);

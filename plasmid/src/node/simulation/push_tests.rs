@@ -54,6 +54,7 @@ fn a_small_cluster_delivers_in_one_hop_at_any_rate() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn a_large_cluster_delivers_in_three_hops() {
     for count in [33, 100] {
         let mut cluster = new_cluster(count, |_| {});
@@ -107,6 +108,7 @@ fn a_frozen_node_delays_nobody_in_a_small_cluster() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn all_nodes_soon_know_a_new_process_that_writes_at_once() {
     let mut cluster = new_cluster(50, |_| {});
     for at in (10..50).step_by(2) {
@@ -178,6 +180,7 @@ fn pings_replace_most_rounds_in_a_flood_and_keep_the_connections_open() {
 }
 
 #[test]
+#[ignore = "a slow simulation"]
 fn the_traffic_of_a_flood_does_not_grow_with_the_keys_that_it_leaves_alone() {
     let bytes = |idle_keys: u32, rate: u32| {
         let mut cluster = new_cluster(2, |it| it.network.delay = 15 * HOP);

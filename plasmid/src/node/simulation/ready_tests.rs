@@ -103,7 +103,7 @@ fn a_lone_node_knows_at_once_that_nobody_has_any_state() {
 
 #[test]
 fn a_fleet_that_starts_at_once_does_not_deadlock() {
-    with_seeds(20, |seed| {
+    with_seeds(5, |seed| {
         let (machines, per_machine) = (1 + seed as usize % 5, 1 + seed as usize % 4);
         let mut cluster = Cluster::switched_off(machines, per_machine, seed);
         cluster.network.records = Some((0..machines).collect());
@@ -290,7 +290,7 @@ fn check_loads(cluster: &mut Cluster, nodes: &[usize]) {
 
 #[test]
 fn workers_that_meet_each_other_first_are_loading_until_they_have_the_state() {
-    with_seeds(24, |seed| {
+    with_seeds(6, |seed| {
         let mut cluster = with_large_state(seed);
         let workers = &[3, 4, 5][..1 + seed as usize % 3];
         cluster.network.lookup_time = SECOND;
@@ -307,7 +307,7 @@ fn workers_that_meet_each_other_first_are_loading_until_they_have_the_state() {
 
 #[test]
 fn a_worker_is_loading_from_its_start_if_a_sibling_is() {
-    with_seeds(8, |seed| {
+    with_seeds(2, |seed| {
         let mut cluster = with_large_state(seed);
         cluster.start(3);
         cluster.advance(SECOND);
@@ -319,7 +319,7 @@ fn a_worker_is_loading_from_its_start_if_a_sibling_is() {
 
 #[test]
 fn a_worker_keeps_loading_when_its_source_is_replaced() {
-    with_seeds(8, |seed| {
+    with_seeds(2, |seed| {
         // Node 0 sends the state, and node 3 fetches it for its machine.
         for (killed, workers) in [(0, &[3, 4][..]), (3, &[4])] {
             let mut cluster = with_large_state(seed);

@@ -131,7 +131,7 @@ fn a_shortage_of_descriptors_delays_nobody_and_all_report_it_until_it_passes() {
 
 #[test]
 fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_ready() {
-    with_seeds(30, |seed| {
+    with_seeds(8, |seed| {
         let mut cluster = Cluster::switched_off(2, 5, seed);
         (cluster.network.delay, cluster.nodes[3].place.is_preferred) = (MS, seed % 2 == 0);
         let spread = [1, 30, 300][seed as usize % 3];
@@ -326,7 +326,7 @@ fn a_batch_that_fits_into_no_push_arrives_at_once_by_rounds() {
 
 #[test]
 fn damaged_memory_loses_nothing_and_works_again() {
-    with_seeds(3, |seed| {
+    with_seeds(1, |seed| {
         let mut cluster = machine(4, seed, |_| {});
         let memory = cluster.ring(0).expect("a ring").1.clone();
         cluster.follow();

@@ -10,7 +10,7 @@ use crate::node::simulation::storage_search::{DAY, Search, Storage, Worker};
 use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
 
 fn search(storage: Storage) {
-    with_seeds(800, |seed| {
+    with_seeds(200, |seed| {
         let manners = Manners::ALL[seed as usize % Manners::ALL.len()];
         let search = Search::new(storage, manners, seed);
         search.run(120);
@@ -134,7 +134,7 @@ fn lose_adds(search: &Search) {
 
 #[test]
 fn deleting_keys_helps_workers_that_have_filled_their_volume() {
-    with_seeds(24, |seed| {
+    with_seeds(6, |seed| {
         let (disk, mut rng) = (FakeDisk::default(), Rng::with_seed(seed));
         disk.set_free_bytes(Some(rng.u64(200_000..2_000_000)));
         let start = |number| Worker::start(disk.spawn(), Storage::Directory, number);

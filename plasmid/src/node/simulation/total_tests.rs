@@ -48,7 +48,7 @@ fn workers(seed: u64, has_dir: bool) -> Cluster {
 
 #[test]
 fn the_first_add_of_a_replacement_sees_all_adds_and_continues_a_share() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         let mut cluster = workers(seed, false);
         for step in 0..40 {
             let at = cluster.rng.usize(..4);
@@ -67,7 +67,7 @@ fn the_first_add_of_a_replacement_sees_all_adds_and_continues_a_share() {
 
 #[test]
 fn a_total_survives_a_restart_in_which_the_survivors_of_a_kill_close() {
-    with_seeds(4, |seed| {
+    with_seeds(1, |seed| {
         let mut cluster = workers(seed, true);
         cluster.exit(3);
         cluster.advance([0, 1, 20, 500][seed as usize % 4] * MS);
@@ -129,7 +129,7 @@ impl Counting {
 
 #[test]
 fn each_add_counts_once_and_each_total_has_one_end_under_all_faults() {
-    with_seeds(12, |seed| {
+    with_seeds(3, |seed| {
         let mut cluster = Cluster::new(9, [1, 3][seed as usize % 2], seed).settle();
         let mut counting = Counting::default();
         for _ in 0..8 {

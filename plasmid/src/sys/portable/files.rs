@@ -171,8 +171,8 @@ pub(crate) fn open_without_blocking(path: &Path) -> io::Result<File> {
 }
 
 #[cfg(all(test, feature = "node"))]
-pub(crate) const fn create_pipe(_: &Path) -> Option<io::Result<()>> {
-    None
+pub(crate) fn create_pipe(_: &Path) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 #[cfg(windows)]

@@ -213,10 +213,10 @@ pub(crate) fn open_without_blocking(path: &Path) -> io::Result<File> {
     File::options().read(true).custom_flags(nix::fcntl::OFlag::O_NONBLOCK.bits()).open(path)
 }
 
-/// Creates a named pipe. Returns `None` on a platform that has none among its files.
+/// Creates a named pipe.
 #[cfg(all(test, feature = "node"))]
-pub(crate) fn create_pipe(path: &Path) -> Option<io::Result<()>> {
-    Some(nix::unistd::mkfifo(path, nix::sys::stat::Mode::S_IRWXU).map_err(io::Error::from))
+pub(crate) fn create_pipe(path: &Path) -> io::Result<()> {
+    nix::unistd::mkfifo(path, nix::sys::stat::Mode::S_IRWXU).map_err(io::Error::from)
 }
 
 pub(crate) fn stat(file: &File) -> io::Result<Stat> {

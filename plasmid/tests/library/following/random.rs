@@ -88,11 +88,11 @@ fn run(seed: u64) -> Result<(), Error> {
     Ok(())
 }
 
-/// `RUNS` sets the number of seeds.
+/// The variable `SEARCH` multiplies the number of seeds.
 #[test]
 fn followers_end_up_with_the_published_keys() {
-    let runs = std::env::var("RUNS").map_or(60, |text| text.parse().expect("a number"));
-    for seed in 0..runs {
+    let factor = std::env::var("SEARCH").map_or(1, |text| text.parse().expect("a number"));
+    for seed in 0..60 * factor {
         run(seed).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
     }
 }

@@ -6,9 +6,7 @@ use std::time::Duration;
 use mio::{Events, Poll};
 
 use super::*;
-use crate::skip::skip;
 use crate::sys::Bell;
-use crate::sys::memory::IS_AVAILABLE;
 
 struct Process(SharedMemory, Poll);
 
@@ -50,10 +48,8 @@ fn mapped(event: Option<Event<'_>>) -> Option<(Memory, Invitation)> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux shares memory")]
 fn siblings_share_the_words_and_the_bells_until_they_leave() {
-    if !IS_AVAILABLE {
-        return skip("this system shares no memory");
-    }
     let (mut owner, mut guest) = (Process::new(), Process::new());
     let (memory, invitation) = owner.step(RingStep::Create { is_forced: true }).expect("memory");
     let copy = guest.join(&mut owner, invitation).expect("the same memory");
@@ -68,10 +64,8 @@ fn siblings_share_the_words_and_the_bells_until_they_leave() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux shares memory")]
 fn both_ends_need_the_numbers_of_the_invitation() {
-    if !IS_AVAILABLE {
-        return skip("this system shares no memory");
-    }
     let (mut owner, mut guest) = (Process::new(), Process::new());
     let Invitation { ring, door, password, .. } =
         owner.step(RingStep::Create { is_forced: true }).expect("memory").1;
@@ -81,10 +75,8 @@ fn both_ends_need_the_numbers_of_the_invitation() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux shares memory")]
 fn a_machine_gets_a_second_ring_of_a_cluster_only_by_force_or_after_the_last_user() {
-    if !IS_AVAILABLE {
-        return skip("this system shares no memory");
-    }
     let start =
         || Process(SharedMemory::new(std::process::id().into()), Poll::new().expect("a poll"));
     let ([mut owner, mut guest, mut other], create) =
@@ -98,10 +90,8 @@ fn a_machine_gets_a_second_ring_of_a_cluster_only_by_force_or_after_the_last_use
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux shares memory")]
 fn a_full_door_and_an_answer_without_memory_are_reported() {
-    if !IS_AVAILABLE {
-        return skip("this system shares no memory");
-    }
     let (mut owner, mut guest) = (Process::new(), Process::new());
     let invitation = owner.step(RingStep::Create { is_forced: true }).expect("memory").1;
     let event =

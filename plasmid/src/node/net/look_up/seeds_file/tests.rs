@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::{MAX_BYTES, MAX_NAMES, MAX_PROBLEMS, decode, look_up, parse, read};
-use crate::skip::skip;
 use crate::sys::files::create_pipe;
 
 /// Returns the seeds and the problems of a file with these contents.
@@ -73,12 +72,15 @@ fn names_and_problems_are_limited() {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "needs /dev/zero")]
+fn a_device_is_refused() {
+    let problem = look_up(Path::new("/dev/zero"), true).problems.concat();
+    assert!(problem.ends_with("it is a device or a socket"));
+}
+
+#[test]
 fn a_file_that_cannot_be_used_gets_its_cause() {
     let problem = |path: &Path| look_up(path, true).problems.concat();
-    match Path::new("/dev/zero") {
-        zero if zero.exists() => assert!(problem(zero).ends_with("it is a device or a socket")),
-        _ => skip("this platform has no /dev/zero"),
-    }
     assert!(problem(Path::new("/")).ends_with("it is a directory"));
     let path = temporary("large");
     assert!(problem(&path).contains("cannot be read"));
@@ -95,12 +97,10 @@ fn a_file_that_cannot_be_used_gets_its_cause() {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "needs named pipes")]
 fn a_pipe_never_blocks() {
     let path = temporary("pipe");
-    let Some(created) = create_pipe(&path) else {
-        return skip("this platform has no named pipes among its files");
-    };
-    created.expect("a pipe");
+    create_pipe(&path).expect("a pipe");
     assert_eq!(read(&path, Duration::ZERO).expect("no writer"), b"");
     let _writer = File::options().read(true).write(true).open(&path).expect("a writer");
     let error = read(&path, Duration::ZERO).expect_err("an open writer").to_string();
@@ -109,12 +109,10 @@ fn a_pipe_never_blocks() {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "needs named pipes")]
 fn the_writer_of_a_pipe_can_come_after_the_reader() {
     let path = temporary("late-writer");
-    let Some(created) = create_pipe(&path) else {
-        return skip("this platform has no named pipes among its files");
-    };
-    created.expect("a pipe");
+    create_pipe(&path).expect("a pipe");
     std::thread::scope(|scope| {
         let reader = scope.spawn(|| read(&path, Duration::from_secs(60)));
         // Without the pause, the test would pass for a reader that does not wait.
