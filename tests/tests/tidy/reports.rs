@@ -31,7 +31,7 @@ fn passing_suites_print_a_line_each_and_one_count() {
                  two:\n\techo '30 passed, 9 deselected in 9.5s'\n\techo '--- PASS: TestGo'";
     let (has_passed, text) = report("passing", rules, true);
     assert!(has_passed && text.lines().count() == 4, "{text}");
-    assert!(text.contains("2 of 2 suites and 1231 tests passed"), "{text}");
+    assert!(text.contains("nothing failed, and 1231 tests passed"), "{text}");
 }
 
 #[test]
@@ -64,13 +64,15 @@ fn a_suite_without_its_log_fails() {
 
 #[test]
 fn a_skip_is_listed_and_is_a_failure_in_ci() {
-    // These are the forms of Rust, of pytest with colours, and of Node.js.
+    // These are the forms of a script, of pytest with colours, and of Node.js.
     for skip in ["..SKIPPED: no luajit", "SKIPPED\x1b[0m [1] no luajit", "- # SKIPPED: no luajit"] {
         for is_strict in [false, true] {
             let rules = format!("one:\n\techo '{skip}'\ntwo:\n\ttrue || echo 'SKIPPED: nothing'");
             let (has_passed, text) = report("skip", &rules, is_strict);
             assert_eq!(has_passed, !is_strict, "{text}");
-            assert!(text.contains("no luajit") && text.contains("1 of 2 suites"), "{text}");
+            let verdict = if is_strict { "FAILED. 1 of 2 suites" } else { "nothing failed" };
+            assert!(text.contains("no luajit") && text.contains(verdict), "{text}");
+            assert_eq!(text.ends_with("were skipped.\n"), !is_strict, "{text}");
         }
     }
 }
