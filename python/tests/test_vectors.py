@@ -1,13 +1,34 @@
-"""An independent decoder, which shares no code with the library, opens the sealed vectors."""
+"""An independent decoder, which shares no code with the library, agrees with the vectors."""
 
 import json
 import runpy
+import subprocess
+import sys
+from typing import Any
 
 import pytest
 from common import ROOT
 from cryptography.exceptions import InvalidTag
 
 VECTORS = ROOT / "tests" / "vectors"
+
+
+def run(program: str, *arguments: str) -> Any:
+    command = [sys.executable, "-B", str(VECTORS / program), *arguments]
+    return json.loads(subprocess.check_output(command))
+
+
+def test_the_decoder_agrees_with_every_vector() -> None:
+    checked = run("decode.py") + run("decode_values.py")
+    # The last test opens the sealed messages, and the owners are no messages.
+    paths = [path for path in VECTORS.glob("*.json") if path.stem not in ("sealed", "owners")]
+    assert sorted(checked) == sorted(len(json.loads(path.read_bytes())) for path in paths)
+
+
+def test_the_decoder_prints_a_message() -> None:
+    vector = json.loads((VECTORS / "sections.json").read_bytes())[0]
+    (message,) = run("decode.py", vector["hex"])
+    assert message["sections"][str(vector["tag"])] == vector["fields"]
 
 
 def test_an_independent_library_opens_sealed_messages() -> None:

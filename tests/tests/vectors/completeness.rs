@@ -1,6 +1,8 @@
-//! Every section of the library has vectors, a case in `decode.py`, and a rule in the grammar.
+//! Every section and every rule of the wire format has a vector.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
 
 use plasmid_core::wire::Message;
 use plasmid_tests::craft::sections;
@@ -8,7 +10,7 @@ use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::{grammar, host};
 use syn::{Expr, ExprLit, Item, Lit};
 
-use super::{bytes, golden, run_decoder, text, valid};
+use super::files::{bytes, number, vectors};
 
 /// Returns the name of each constant in the library's module `tag`, by its value.
 fn tags_of_the_library() -> BTreeMap<u64, String> {
@@ -27,34 +29,23 @@ fn tags_of_the_library() -> BTreeMap<u64, String> {
     items.expect("the module `tag`").into_iter().map(tag).collect()
 }
 
-/// Returns a message in hex for each tag whose fields some vector shows. A section that a vector
-/// only lists as skipped does not count.
-fn tags_of_the_vectors() -> BTreeMap<u64, String> {
-    let mut found = BTreeMap::new();
-    for vector in golden("messages.json", valid::vectors) {
+/// Returns the tags whose fields some vector shows, so that `decode.py` must decode them too.
+/// A section that a vector only lists as skipped does not count.
+fn tags_of_the_vectors() -> BTreeSet<u64> {
+    let mut found = BTreeSet::new();
+    for vector in vectors("messages.json") {
         let message = bytes(&vector, "hex");
         let skipped = Message::decode(&message).expect("a valid message").skipped;
         let is_shown = |tag: &u64| skipped.iter().all(|section| section.0 != *tag);
-        let shown = sections(&message).into_keys().filter(is_shown);
-        found.extend(shown.map(|tag| (tag, text(&vector, "hex").to_owned())));
+        found.extend(sections(&message).into_keys().filter(is_shown));
     }
-    for vector in golden("sections.json", super::sections::vectors) {
-        let tag = vector["tag"].as_u64().expect("a tag");
+    for vector in vectors("sections.json") {
+        let tag = number(&vector, "tag");
         if !vector["fields"].is_null() && sections(&bytes(&vector, "hex")).contains_key(&tag) {
-            found.entry(tag).or_insert_with(|| text(&vector, "hex").to_owned());
+            found.insert(tag);
         }
     }
     found
-}
-
-/// Returns the tags that `decode.py` does not skip in their messages.
-fn tags_of_the_decoder(messages: &BTreeMap<u64, String>) -> BTreeSet<u64> {
-    let decoded = run_decoder(&Vec::from_iter(messages.values().map(String::as_str)));
-    let is_decoded = |(at, tag): &(usize, u64)| {
-        let skipped = decoded[at]["skipped"].as_array().expect("a list of sections");
-        skipped.iter().all(|section| section["tag"] != *tag)
-    };
-    messages.keys().copied().enumerate().filter(is_decoded).map(|(_, tag)| tag).collect()
 }
 
 /// Returns the tags in the messages that the grammar generates.
@@ -66,19 +57,44 @@ fn tags_of_the_grammar() -> BTreeSet<u64> {
 }
 
 #[test]
-fn every_section_has_vectors_a_decoder_and_a_grammar() {
-    let (library, vectors) = (tags_of_the_library(), tags_of_the_vectors());
-    let (decoder, grammar) = (tags_of_the_decoder(&vectors), tags_of_the_grammar());
-    let mut gaps = Vec::new();
+fn every_section_has_a_vector_and_a_grammar() {
+    let library = tags_of_the_library();
+    let (vectors, grammar) = (tags_of_the_vectors(), tags_of_the_grammar());
     for (tag, name) in &library {
-        let needs = [
-            (vectors.contains_key(tag), "vector"),
-            (decoder.contains(tag), "vector that decode.py decodes"),
-            (grammar.contains(tag), "rule in the grammar"),
-        ];
-        let lacking = needs.into_iter().filter(|(is_met, _)| !is_met);
-        gaps.extend(lacking.map(|(_, need)| format!("{name} ({tag}) has no {need}")));
+        assert!(vectors.contains(tag), "{name} ({tag}) has no vector");
+        assert!(grammar.contains(tag), "{name} ({tag}) has no rule in the grammar");
     }
-    assert!(gaps.is_empty(), "{gaps:#?}");
-    assert!(vectors.keys().eq(library.keys()), "a vector has a tag that the library lacks");
+    assert!(vectors.iter().eq(library.keys()), "a vector has a tag that the library lacks");
+}
+
+#[test]
+fn every_rule_of_the_decoder_has_a_vector() {
+    let vectors = vectors("refused.json");
+    let has = |rule: &str| vectors.iter().any(|vector| vector["rule"] == rule);
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../core/src/wire");
+    let mut rules = 0;
+    for source in sources(&directory) {
+        let named =
+            source.split("Malformed(").skip(1).filter(|after| after.trim_start().starts_with('"'));
+        // Match calls of `require(condition, "the rule")`, but not the function's definition.
+        let required = source.split("require(").skip(1).filter(|after| !after.starts_with("holds"));
+        for after in named.chain(required) {
+            let rule = after.split('"').nth(1).expect("a rule in quotes");
+            assert!(has(rule), "no vector in refused.json breaks the rule: {rule}");
+            rules += 1;
+        }
+    }
+    assert!(rules >= 40, "only {rules} rules were found in the sources");
+}
+
+/// Returns the contents of all files below a directory.
+fn sources(directory: &Path) -> Vec<String> {
+    let entries = fs::read_dir(directory).expect("the sources of the wire format");
+    let paths = entries.map(|entry| entry.expect("an entry").path());
+    paths
+        .flat_map(|path| match path.is_dir() {
+            true => sources(&path),
+            false => vec![fs::read_to_string(path).expect("text")],
+        })
+        .collect()
 }

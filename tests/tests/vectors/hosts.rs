@@ -1,8 +1,8 @@
-//! Helpers for the deterministic hosts that generate the vectors.
+//! Helpers for the deterministic hosts that read and write the vectors.
 
 use std::time::Duration;
 
-use plasmid_core::{Config, Host, Process, wire};
+use plasmid_core::{Config, Digests, Host, Process, wire};
 use plasmid_tests::craft::{Craft, tag};
 
 /// The time of the vectors of messages between members and of totals.
@@ -76,7 +76,37 @@ pub(crate) fn whole_state(host: &mut Host) -> Vec<u8> {
     answer(host, &Craft::new(1, wire::cluster_hash(b"")).section(tag::DIGEST, &[0]).finish())
 }
 
-/// Returns an Ack with these participant deltas.
-pub(crate) fn with_delta(delta: &[u8]) -> Vec<u8> {
-    Craft::new(3, wire::cluster_hash(b"")).section(tag::DELTA, delta).finish()
+/// Creates a host that has one key and no copies of other participants.
+pub(crate) fn receiver(cluster: &str) -> Host {
+    let config = Config { cluster: cluster.into(), ..Config::default() };
+    let mut host = host_with(b"receiver", 77, config);
+    host.set(b"k", b"v").expect("a small value");
+    host
+}
+
+/// The options of a host that sends sketches wherever it can.
+pub(crate) fn sketches() -> Config {
+    Config { digests: Digests::Sketch, ..Config::default() }
+}
+
+/// Simulates many in-sync rounds, so that the host's next sketch has a single cell.
+pub(crate) fn shrink_sketch(host: &mut Host, cluster: u64) {
+    let in_sync = Craft::new(2, cluster).finish();
+    for _ in 0..60 {
+        host.receive(&in_sync, 0).expect("a valid message");
+    }
+}
+
+/// Creates two hosts that each have copies of a different half of `count` other participants. The
+/// first host's next sketch has a single cell.
+pub(crate) fn disjoint_hosts(config: &Config, count: u8) -> (Host, Host) {
+    let mut hosts = [(b"a", 1), (b"b", 2)].map(|(id, nonce)| host_with(id, nonce, config.clone()));
+    for number in 0..count {
+        let mut other = host(&[b'p', number], 3);
+        set_all(&mut other, &[(b"k", &[number])]);
+        run_round(&mut hosts[usize::from(number % 2)], &mut other);
+    }
+    let [mut a, b] = hosts;
+    shrink_sketch(&mut a, wire::cluster_hash(b""));
+    (a, b)
 }

@@ -1,11 +1,11 @@
 //! Conversion of decoded messages to JSON. Bytes and hashes are in hex, and absent fields are
 //! `null`.
 
-use plasmid_core::Host;
 use plasmid_core::wire::{
     Acked, Body, CatchUp, CatchUpLine, Cell, Digest, Entry, FragmentLine, HeardLine, Message, More,
     ParticipantDelta, SharedValue, WantLine,
 };
+use plasmid_core::{Error, Host};
 use plasmid_tests::craft;
 use plasmid_tests::dump::{Copy, Dump};
 use serde_json::{Value, json};
@@ -214,4 +214,22 @@ pub(crate) fn received_state(host: &Host) -> Value {
         "participants": others.collect::<Vec<_>>(),
         "shared": shared.collect::<Vec<_>>(),
     })
+}
+
+pub(crate) fn error_name(error: Error) -> &'static str {
+    match error {
+        Error::Malformed(_) => "malformed",
+        Error::Foreign => "foreign",
+        Error::Unsealed => "unsealed",
+        Error::UnknownSecret => "unknown_secret",
+        _ => "other",
+    }
+}
+
+/// Returns the rule that a malformed message has broken, or `null` for another error.
+pub(crate) fn rule(error: Error) -> Value {
+    match error {
+        Error::Malformed(rule) => json!(rule),
+        _ => Value::Null,
+    }
 }

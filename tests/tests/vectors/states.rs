@@ -1,6 +1,6 @@
 //! Golden state files and snapshots. Every later version must be able to read them.
 //!
-//! They are never regenerated, not even with `UPDATE=1`. A new format gets a new file.
+//! They never change. A new format gets a new file.
 
 use std::fs;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use plasmid::{Config, DurableState, Host, Status};
 use plasmid_tests::disk::SimDisk;
 
-use super::directory;
+use super::files::directory;
 use super::hosts::process;
 
 fn open(disk: &SimDisk, nonce: u64) -> Host {
