@@ -74,7 +74,7 @@ pub(crate) const QUICK: [Config; 7] = [
     },
 ];
 
-/// Additional configurations for `DEEP=1`: about ten million states.
+/// Additional configurations for `make test-deep`: about ten million states.
 pub(crate) const DEEP: [Config; 14] = [
     Config {
         name: "catching up with two compactions and three sets, nothing late",
@@ -196,7 +196,7 @@ pub(crate) const DEEP: [Config; 14] = [
     },
 ];
 
-/// Additional configurations for `DEEP=2`, which take many minutes.
+/// Additional configurations for `SEARCH=100`, which take many minutes.
 pub(crate) const DEEPEST: [Config; 13] = [
     Config {
         name: "sketches and wants with several generations, two late messages",

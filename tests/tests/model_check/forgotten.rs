@@ -8,7 +8,6 @@
 mod host;
 mod model;
 
-use crate::depth;
 use crate::search::{Violation, explore, explore_all};
 use model::{Forgotten, Rule};
 
@@ -18,7 +17,6 @@ const fn model(name: &'static str, hosts: u8, writers: u8, writes: u8) -> Forgot
 
 const TWO: Forgotten = model("two writers", 2, 2, 4);
 const THREE: Forgotten = model("a writer and two readers", 3, 1, 3);
-const DEEP: [Forgotten; 2] = [model("three writers", 3, 3, 3), model("four writes", 3, 1, 4)];
 
 fn trace(_: &Forgotten, violation: &Violation<Forgotten>) -> String {
     let steps: Vec<String> = violation.steps.iter().map(ToString::to_string).collect();
@@ -31,9 +29,9 @@ fn counterexample(model: Forgotten, rule: Rule) -> String {
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn no_deleted_key_returns_and_no_live_key_is_set_aside() {
-    let deep = DEEP.into_iter().filter(|_| depth() >= 1);
-    let states = explore_all([TWO, THREE].into_iter().chain(deep), trace);
+    let states = explore_all([TWO, THREE], trace);
     assert!(states >= 170_000, "only {states} states");
 }
 
@@ -78,4 +76,14 @@ fn only_the_writer_may_join_two_dead_values_into_a_span() {
         "A sets x, A sets y, A sends y to B, A deletes y, A sends y to B, B forgets y, \
          A sends x to B: the live x@1 is set aside"
     );
+}
+
+mod deep {
+    use super::{explore_all, model, trace};
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn the_rules_hold_in_larger_configurations() {
+        explore_all([model("three writers", 3, 3, 3), model("four writes", 3, 1, 4)], trace);
+    }
 }

@@ -10,8 +10,8 @@
 //! * `guards.rs` names the conditions in the rules, and `necessity.rs` shows that they are needed.
 //! * `schedules.rs` replays known bugs of other systems.
 //!
-//! `cargo test -p plasmid-tests --test model_check` takes seconds. With `DEEP=1` it visits about
-//! ten million states, and with `DEEP=2` it takes many minutes.
+//! `cargo test -p plasmid-tests --test model_check -- --include-ignored` visits over ten million
+//! states. With `--skip deep::`, it visits about two million.
 //!
 //! # Adding or changing a rule
 //!
@@ -20,7 +20,7 @@
 //! 2. Add every new field of a copy or message to `fingerprint.rs`. Otherwise the search treats
 //!    different states as equal and silently skips them. Print the field in `trace.rs`.
 //! 3. Make sure that a configuration in `configs.rs` reaches the new case.
-//! 4. Run the check, also with `DEEP=1`. A violation prints a shortest counterexample.
+//! 4. Run the check, also the ignored tests. A violation prints a shortest counterexample.
 //! 5. Add a test to `necessity.rs` that disables the guard. Run it with `UPDATE=1` to write its
 //!    counterexample to `tests/counterexamples/`, and review that file.
 //! 6. Make the same change in the core, and add a transcript for it. Nothing checks automatically
@@ -47,9 +47,8 @@ mod shared;
 mod state;
 mod trace;
 
-use std::env;
-
-use configs::{DEEP, DEEPEST, QUICK};
+use actions::Config;
+use configs::QUICK;
 use copies::Copies;
 use guards::Rules;
 
@@ -57,24 +56,37 @@ use guards::Rules;
 const MIN_STATES: usize = 300_000;
 
 /// Checks the invariants on every transition, and convergence from every reachable state.
+/// Returns the number of states.
 ///
 /// Convergence is checked for only two opposite orders of rounds. That is enough because copies
 /// only advance: every order terminates, and all orders reach the same result.
-#[test]
-fn the_rules_hold_in_every_state() {
-    let depth = depth();
-    let deep = if depth >= 1 { &DEEP[..] } else { &[] };
-    let deepest = if depth >= 2 { &DEEPEST[..] } else { &[] };
-    let configs = QUICK.iter().chain(deep).chain(deepest);
-    let models = configs.map(|config| Copies { config, rules: Rules::ALL });
+fn check(configs: &[Config]) -> usize {
+    let models = configs.iter().map(|config| Copies { config, rules: Rules::ALL });
     let trace = |model: &Copies<'_>, violation: &_| {
         trace::of_violation(model.config, Rules::ALL, violation)
     };
-    let states = search::explore_all(models, trace);
+    search::explore_all(models, trace)
+}
+
+#[test]
+#[ignore = "visits many states"]
+fn the_rules_hold_in_every_state() {
+    let states = check(&QUICK);
     assert!(states >= MIN_STATES, "only {states} states");
 }
 
-/// Returns the environment variable `DEEP`, or 0.
-fn depth() -> u32 {
-    env::var("DEEP").map_or(0, |text| text.parse().expect("a number"))
+mod deep {
+    use std::env;
+
+    use crate::configs::{DEEP, DEEPEST};
+
+    #[test]
+    #[ignore = "takes minutes"]
+    fn the_rules_hold_in_larger_configurations() {
+        super::check(&DEEP);
+        let search: u32 = env::var("SEARCH").map_or(1, |text| text.parse().expect("a number"));
+        if search >= 100 {
+            super::check(&DEEPEST);
+        }
+    }
 }

@@ -60,24 +60,28 @@ fn a_delta_that_starts_too_high_leaves_a_gap() {
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn without_a_keep_list_deleted_keys_stay() {
     let guards = [Guard::KeepListIsNeeded];
     without(&guards, "keep_list_is_needed", &CATCHING_UP, "invariant 5");
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn if_a_keep_list_does_not_cover_everything_deleted_keys_stay() {
     let guards = [Guard::KeepListCoversAll];
     without(&guards, "keep_list_covers_all", &CATCHING_UP, "invariant 5");
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn a_host_that_missed_the_compaction_too_brings_deleted_keys_back() {
     let guards = [Guard::MissedSendsNothing, Guard::MissedIsRefused];
     without(&guards, "missed_sends_nothing", &CATCHING_UP, "invariant 5");
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn a_late_delta_from_before_the_compaction_brings_deleted_keys_back() {
     without(&[Guard::MissedIsRefused], "missed_is_refused", &CATCHING_UP, "invariant 5");
 }
@@ -85,6 +89,7 @@ fn a_late_delta_from_before_the_compaction_brings_deleted_keys_back() {
 /// The receiver's half of rule 2 is enough. The sender's half only saves messages that would be
 /// refused.
 #[test]
+#[ignore = "visits many states"]
 fn the_senders_half_of_rule_2_is_only_an_optimization() {
     let config = Config { counts: Counts { sets: 2, ..CATCHING_UP.counts }, ..CATCHING_UP };
     let rules = Rules::without(&[Guard::MissedSendsNothing]);
@@ -93,12 +98,14 @@ fn the_senders_half_of_rule_2_is_only_an_optimization() {
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn a_copy_that_is_catching_up_would_spread_deleted_keys() {
     let guards = [Guard::CatchingUpSendsNothing];
     without(&guards, "catching_up_sends_nothing", &CATCHING_UP, "invariant 5");
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn suspects_that_are_sent_come_back() {
     let guards = [Guard::SuspectsAreNotSent];
     without(&guards, "suspects_are_not_sent", &CATCHING_UP, "invariant 5");
@@ -110,6 +117,7 @@ fn suspects_that_are_dropped_at_once_look_deleted() {
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn if_horizons_are_not_forwarded_keys_look_deleted() {
     let guards = [Guard::HorizonIsForwarded];
     without(&guards, "horizon_is_forwarded", &CATCHING_UP, "invariant 9");
@@ -121,12 +129,14 @@ fn if_a_catch_up_ends_before_all_was_checked_deleted_keys_stay() {
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn if_a_catch_up_ends_before_the_compaction_deleted_keys_come_back() {
     let config = Config { misdelivery: true, widths: &[Width::Narrow], ..CATCHING_UP };
     without(&[Guard::EndsWhenReached], "ends_when_reached", &config, "invariant 5");
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn if_a_catch_up_ends_without_compacting_deleted_keys_come_back() {
     without(&[Guard::EndCompacts], "end_compacts", &CATCHING_UP, "invariant 5");
 }
@@ -137,6 +147,7 @@ fn without_generations_a_restart_goes_unnoticed() {
 }
 
 #[test]
+#[ignore = "visits many states"]
 fn a_generation_that_is_taken_twice_mixes_two_processes() {
     without(&[Guard::GenerationsAreNew], "generations_are_new", &COMING_BACK, "invariant 9");
 }

@@ -18,20 +18,32 @@ mod state;
 mod trace;
 mod write;
 
-use crate::depth;
 use crate::search::explore_all;
-use configs::{DEEP, QUICK};
+use configs::QUICK;
 use model::Shared;
 use rules::Rules;
+use state::Config;
 
 /// A lower bound on the number of visited states, which detects a search that ends too early.
 const MIN_STATES: usize = 100_000;
 
+/// Checks every state of these configurations, and returns the number of states.
+fn check(configs: &[Config]) -> usize {
+    let models = configs.iter().map(|config| Shared { config, rules: Rules::ALL });
+    explore_all(models, trace::of_violation)
+}
+
 #[test]
+#[ignore = "visits many states"]
 fn the_rules_for_shared_keys_hold_in_every_state() {
-    let deep = if depth() >= 1 { &DEEP[..] } else { &[] };
-    let configs = QUICK.iter().chain(deep);
-    let models = configs.map(|config| Shared { config, rules: Rules::ALL });
-    let states = explore_all(models, trace::of_violation);
+    let states = check(&QUICK);
     assert!(states >= MIN_STATES, "only {states} states");
+}
+
+mod deep {
+    #[test]
+    #[ignore = "takes minutes"]
+    fn the_rules_hold_in_larger_configurations() {
+        super::check(&super::configs::DEEP);
+    }
 }

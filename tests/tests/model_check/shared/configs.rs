@@ -73,7 +73,7 @@ pub(crate) const QUICK: [Config; 10] = [
     },
 ];
 
-/// Additional configurations for `DEEP=1`.
+/// Additional configurations for `make test-deep`.
 pub(crate) const DEEP: [Config; 6] = [
     Config {
         name: "shared keys: three keys",

@@ -170,6 +170,7 @@ fn one_clock_jump_would_destroy_the_last_copy_of_a_value() {
 
 /// This rule is an optimization: accepting the write and then forgetting it is also correct.
 #[test]
+#[ignore = "visits many states"]
 fn skipping_writes_that_would_be_forgotten_is_only_an_optimization() {
     let rules = Rules::without(Rule::ForgottenIsSkipped);
     for config in &QUICK {
