@@ -9,7 +9,7 @@ use crate::rules::Width;
 use crate::state::{Message, State};
 
 /// The remaining number of actions of each kind. Actions of the network are unlimited.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Counts {
     /// The owner sets a key.
     pub(crate) sets: u8,

@@ -51,7 +51,7 @@ impl Op {
 
 /// All operations of the owner, indexed by generation and version. The slot of version 0 is nonzero
 /// if the generation has been used.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct History {
     ops: [[u8; VERSIONS]; GENERATIONS],
 }
@@ -88,11 +88,6 @@ impl History {
     /// Returns whether key 0 was set in `generation`.
     pub(crate) fn has_set_first(&self, generation: u8) -> bool {
         self.ops[generation as usize].contains(&Op::Set(0).byte())
-    }
-
-    /// Returns the history as words, for a fingerprint.
-    pub(crate) fn words(&self) -> impl Iterator<Item = u64> + '_ {
-        self.ops.iter().map(|ops| u64::from_le_bytes(*ops))
     }
 
     fn op(&self, generation: u8, version: u8) -> Option<Op> {

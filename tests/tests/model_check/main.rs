@@ -17,8 +17,8 @@
 //!
 //! 1. Change the rule in the model. For a new condition, add a `Guard` with a description, and
 //!    apply the condition only if `rules.has(guard)`.
-//! 2. Add every new field of a copy or message to `fingerprint.rs`. Otherwise the search treats
-//!    different states as equal and silently skips them. Print the field in `trace.rs`.
+//! 2. Print every new field in `trace.rs`. Add a field of `State` itself to the fingerprints in
+//!    `copies.rs`. Otherwise the search treats different states as equal and silently skips them.
 //! 3. Make sure that a configuration in `configs.rs` reaches the new case.
 //! 4. Run the check, also the ignored tests. A violation prints a shortest counterexample.
 //! 5. Add a test to `necessity.rs` that disables the guard. Run it with `UPDATE=1` to write its
@@ -32,7 +32,6 @@ mod converge;
 mod copies;
 mod counterexamples;
 mod fingerprint;
-mod fingerprint_set;
 mod forgotten;
 mod guards;
 mod invariants;

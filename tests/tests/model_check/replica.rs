@@ -9,7 +9,7 @@ pub(crate) const EVICTED: u8 = 15;
 
 /// The newest entry of one key: none (version 0), a value, or a tombstone. Values are not modelled,
 /// because the version identifies them.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Entry {
     /// The version of the change. 0: there is no entry.
     pub(crate) version: u8,
@@ -18,7 +18,7 @@ pub(crate) struct Entry {
 }
 
 /// The newest compaction entry. Version 0: there is none.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Compaction {
     /// The version of the entry.
     pub(crate) version: u8,
@@ -27,7 +27,7 @@ pub(crate) struct Compaction {
 }
 
 /// The entries of a copy or of a delta.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Log {
     /// The newest entry of each key.
     pub(crate) keys: [Entry; KEYS],
@@ -63,7 +63,7 @@ pub(crate) fn within(from: u8, to: u8) -> u64 {
 }
 
 /// The progress of a copy that is catching up after a missed compaction.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct CatchUp {
     /// The owner compacted up to this version, so the copy may lack deletes up to here.
     pub(crate) compacted_to: u8,
@@ -74,7 +74,7 @@ pub(crate) struct CatchUp {
 }
 
 /// One host's copy of the owner's map, or the owner's map itself.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Replica {
     /// 0: the participant is unknown.
     pub(crate) generation: u8,

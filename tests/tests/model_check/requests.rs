@@ -8,7 +8,7 @@ use crate::guards::{Guard, Rules};
 use crate::replica::{CatchUp, Replica};
 
 /// The form of a request.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Form {
     /// A line of a digest.
     Digest,
@@ -84,7 +84,7 @@ impl Reading {
 }
 
 /// A host's description of its copy, which it sends to get updates.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Request {
     pub(crate) form: Form,
     /// The generation, and the version or `EVICTED`. In a digest, (0, 0) means that the participant

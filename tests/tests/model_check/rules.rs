@@ -18,7 +18,7 @@ pub(crate) enum Width {
 }
 
 /// One of the two fragments of an entry.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Half {
     First,
     /// Sent once the receiver has reported that it holds the first half.
@@ -26,7 +26,7 @@ pub(crate) enum Half {
 }
 
 /// The versions that the sender still holds in (`catch_up.checked_to`, `end`].
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct KeepList {
     /// The catch-up that the list starts or continues.
     pub(crate) catch_up: CatchUp,
@@ -37,7 +37,7 @@ pub(crate) struct KeepList {
 }
 
 /// The updates of the owner's map in one message.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Delta {
     /// The generation of the sender's copy.
     pub(crate) generation: u8,

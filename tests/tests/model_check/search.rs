@@ -1,8 +1,7 @@
 //! A breadth-first search of all reachable states. It finds a shortest counterexample, if any.
 
+use std::collections::HashSet;
 use std::time::Instant;
-
-use crate::fingerprint_set::FingerprintSet;
 
 /// The search panics at this number of states, which no configuration should reach.
 const MAX_STATES: usize = 40_000_000;
@@ -70,8 +69,8 @@ pub(crate) struct Violation<M: Model> {
 
 struct Search<'a, M: Model> {
     model: &'a M,
-    seen: FingerprintSet,
-    copies: FingerprintSet,
+    seen: HashSet<u64>,
+    copies: HashSet<u64>,
     /// For each state, the index of its predecessor and the action that led from there. `None` for
     /// the initial state.
     before: Vec<Option<(u32, M::Action)>>,
@@ -80,7 +79,7 @@ struct Search<'a, M: Model> {
 
 /// Visits all reachable states of a model, and stops at the first violation.
 pub(crate) fn explore<M: Model>(model: &M) -> Report<M> {
-    let (seen, copies) = (FingerprintSet::new(), FingerprintSet::new());
+    let (seen, copies) = (HashSet::new(), HashSet::new());
     let mut search = Search { model, seen, copies, before: vec![None], rounds: 0 };
     let mut transitions = 0;
     let mut depth = 0;

@@ -22,7 +22,7 @@ pub(crate) const EVICTIONS: usize = 2;
 const FIRST_GENERATION: u8 = 2;
 
 /// A message. While in flight, it can arrive any number of times, in any order, or never.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Message {
     /// No message, or a free slot.
     #[default]

@@ -8,14 +8,14 @@ pub(crate) const WRITES: usize = 4;
 pub(crate) type Versions = u8;
 
 /// One write. The first has version 1, and each later one the next.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Write {
     pub(crate) key: u8,
     pub(crate) writer: u8,
     pub(crate) is_delete: bool,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Host {
     /// For each key, the version of its write, or 0.
     pub(crate) held: [u8; KEYS],
@@ -36,14 +36,9 @@ impl Host {
         let held = self.held[key as usize];
         if self.aside & 1 << held == 0 { held } else { 0 }
     }
-
-    pub(crate) fn word(&self) -> u64 {
-        let Host { held: [x, y], aside, covered, forgotten, replaced } = *self;
-        u64::from_le_bytes([x, y, aside, covered, forgotten, replaced, 0, 0])
-    }
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct State {
     pub(crate) hosts: [Host; HOSTS],
     pub(crate) writes: [Write; WRITES],

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::host::{KEYS, State, Write};
-use crate::fingerprint_set::mix;
+use crate::fingerprint;
 use crate::search::{Divergence, Model};
 
 /// The rule for a value that a host lacks. All but the first are wrong.
@@ -186,10 +186,7 @@ impl Model for Forgotten {
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
-        let writes = state.writes.iter().fold(u64::from(state.count), |word, write| {
-            word << 8 | u64::from(write.key << 4 | write.writer << 1 | u8::from(write.is_delete))
-        });
-        state.hosts.iter().fold(mix(1, writes), |hash, host| mix(hash, host.word()))
+        fingerprint::of(state)
     }
 
     fn convergence_fingerprint(&self, state: &State) -> u64 {

@@ -13,7 +13,7 @@ pub(crate) const YEAR: u8 = 10;
 pub(crate) const MAX_TIME: u8 = 31;
 
 /// The clock of a host.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Clock {
     /// The clock is correct, apart from a small skew.
     Right(u8),
@@ -24,7 +24,7 @@ pub(crate) enum Clock {
 }
 
 /// The state of one host.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Host {
     /// The winning write of each key at this host.
     pub(crate) held: [Option<Write>; KEYS],

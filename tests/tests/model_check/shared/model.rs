@@ -4,8 +4,8 @@ use super::converge::converge;
 use super::host::{Clock, Host};
 use super::rules::{Rule, Rules};
 use super::state::{Action, Config, Counts, HOSTS, State, WRITES};
-use super::write::{Kind, Write};
-use crate::fingerprint_set::mix;
+use super::write::Kind;
+use crate::fingerprint;
 use crate::search::{Divergence, Model};
 
 /// The model of the shared map, with one configuration and one set of rules.
@@ -66,37 +66,15 @@ impl Model for Shared<'_> {
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
-        let Counts { sets, leases, sessions, frees, deletes, jumps, restarts } = state.counts;
-        let counts = [sets, leases, deletes, jumps, restarts, sessions, frees, 0];
-        mix(fingerprint(state), u64::from_le_bytes(counts))
+        fingerprint::of((self.convergence_fingerprint(state), state.counts))
     }
 
     fn convergence_fingerprint(&self, state: &State) -> u64 {
-        fingerprint(state)
+        fingerprint::of((state.hosts, fingerprint::of_unordered(state.writes.iter().flatten())))
     }
 
     fn converge(&self, state: &State) -> Result<u32, Box<Divergence<State>>> {
         let forwards = converge(state, self.config, self.rules, false)?;
         Ok(forwards.max(converge(state, self.config, self.rules, true)?))
     }
-}
-
-/// Returns the fingerprint of the state without `counts`.
-fn fingerprint(state: &State) -> u64 {
-    let writes = state.writes.iter().fold(0u64, |sum, it| sum.wrapping_add(word(*it)));
-    state.hosts.iter().fold(writes, |hash, host| {
-        let clock = match host.clock {
-            Clock::Right(now) => u64::from(now),
-            Clock::Jumped(now) => 1 << 8 | u64::from(now),
-            Clock::Unset(now) => 2 << 8 | u64::from(now),
-        };
-        let all = host.held.iter().chain(&host.received).chain(&host.waiting);
-        all.fold(mix(hash, clock), |hash, write| mix(hash, word(*write)))
-    })
-}
-
-/// Hashes a write.
-fn word(write: Option<Write>) -> u64 {
-    let Some(Write { key, time, hash, kind, expiry }) = write else { return 0 };
-    mix(1, u64::from_le_bytes([key, time, hash, kind as u8, expiry, 0, 0, 0]))
 }

@@ -10,7 +10,7 @@ pub(crate) const HOSTS: usize = 3;
 pub(crate) const WRITES: usize = 8;
 
 /// The remaining number of actions of each kind. Actions of the network are unlimited.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Counts {
     /// A program sets a key.
     pub(crate) sets: u8,

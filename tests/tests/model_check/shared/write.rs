@@ -5,7 +5,7 @@ use std::fmt;
 use super::rules::{Rule, Rules};
 
 /// The effect of a write on its key.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Kind {
     /// Sets a value. Values are not modelled, because all writes are distinct anyway.
     Set,
@@ -17,7 +17,7 @@ pub(crate) enum Kind {
 }
 
 /// One write of a shared key.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Write {
     pub(crate) key: u8,
     /// The timestamp, which serves as the version.
