@@ -42,6 +42,7 @@ TRANSCRIPTS = ["gossiper.txt", "messages.txt", "totals.txt"]
 # In js/test.
 JAVASCRIPT = {
     "recordings.test.js": BYTES,
+    "generated.test.js": REPOSITORY,
     "package.test.js::the manifest for git URLs agrees with that of the package": REPOSITORY,
     "package.test.js::publint and attw find nothing": REPOSITORY,
     "host.test.js::the addon never gets memory that another thread can change": PRIVATE,

@@ -11,8 +11,7 @@ import tomllib
 from pathlib import Path
 
 from commands import ROOT, TODAYS_COMMAND
-from releases import PROFILE, Release, own_tests
-from repeats import is_repeat
+from releases import PROFILE, Release
 
 FROM_THE_RELEASE = [
     "README.md",
@@ -44,10 +43,12 @@ plasmid-core = {{ path = "{root}/core" }}
 """
 
 # Unlike the builds of the releases, today's crates keep their assertions.
-CARGO_CONFIG = """
-[profile.dev.package]
-plasmid.debug-assertions = true
-plasmid-core.debug-assertions = true
+ASSERTIONS = """
+[profile.dev.package.plasmid]
+debug-assertions = true
+
+[profile.dev.package.plasmid-core]
+debug-assertions = true
 """
 
 GO_MODULE = """
@@ -80,9 +81,7 @@ def add_rust_workspace(release: Release) -> None:
     """Put the examples into a workspace, and add `plasmid/tests` to their package."""
     workspace = release.mixed / "rust"
     copy(release.source / "examples", workspace / "examples")
-    for program in own_tests(release, "plasmid/tests/*"):
-        if not is_repeat(release, f"plasmid/tests/{program.name}*"):
-            copy(program, workspace / "examples/tests" / program.name)
+    copy(release.source / "plasmid/tests", workspace / "examples/tests")
     with (workspace / "examples/Cargo.toml").open("a") as examples:
         # Some of the tests exist only if their own package has this feature.
         examples.write('\n[features]\ndefault = ["node"]\nnode = []\n')
@@ -94,13 +93,11 @@ def add_rust_workspace(release: Release) -> None:
     manifest = tomllib.loads((release.source / "Cargo.toml").read_text())
     package = [f'{name} = "{value}"' for name, value in manifest["workspace"]["package"].items()]
     members = ["examples"]
-    if release.has_command and not is_repeat(release, "cli/tests/*"):
+    if release.has_command:
         members.append("cli")
         add_tests_of_the_command(release, workspace)
     text = WORKSPACE.format(members=json.dumps(members), package="\n".join(package), root=ROOT)
-    (workspace / "Cargo.toml").write_text(text + PROFILE)
-    (workspace / ".cargo").mkdir()
-    (workspace / ".cargo/config.toml").write_text(CARGO_CONFIG)
+    (workspace / "Cargo.toml").write_text(text + PROFILE + ASSERTIONS)
 
 
 def add_tests_of_the_command(release: Release, workspace: Path) -> None:

@@ -34,7 +34,7 @@ class Release:
 
     @property
     def source(self) -> Path:
-        """The files of the release. Only the version and the profiles are changed."""
+        """The files of the release. Only the version and the settings of the build are changed."""
         return self.home / "source"
 
     @property
@@ -76,15 +76,25 @@ TOTALS_RELEASES = [release for release in RELEASES if release.has_totals]
 CRATES = ["plasmid-core", "plasmid"]
 WASM_TARGET = "wasm32-unknown-unknown"
 
-# The manifest's sections `profile.dev` and `profile.dev.package`.
-TODAYS_PROFILE = "".join(
-    re.findall(r"(?s)\n\[profile\.dev\b.*?(?=\n\[)", (ROOT / "Cargo.toml").read_text())
-)
+# One profile replaces those of the releases, so that they share their dependencies. The crates of
+# plasmid are unoptimised, because they run for a shorter time than they would take to optimise.
+# As in the builds that users run, there are no debug assertions. Overflows still panic.
+PROFILE = """
+[profile.dev]
+debug = false
+debug-assertions = false
+overflow-checks = true
+codegen-units = 1
+incremental = false
 
-# One profile replaces those of the releases, so that they share their dependencies. It optimises
-# only the core, which would otherwise take fifty times as long to seal a message.
-PROFILE = f"""{TODAYS_PROFILE}
+[profile.dev.package]
+aes.opt-level = 2
+aes-gcm-siv.opt-level = 2
 crc-fast.opt-level = 2
+crc32c.opt-level = 2
+polyval.opt-level = 2
+siphasher.opt-level = 2
+xxhash-rust.opt-level = 2
 
 [profile.wasm]
 inherits = "release"
@@ -93,13 +103,17 @@ panic = "abort"
 strip = true
 """
 
+# The chaos test puts the newest release under load. An unoptimised core takes fifty times as long
+# to seal a message.
+OPTIMISED_CORE = """
+[profile.dev.package.plasmid-core]
+opt-level = 2
+"""
+
 # The builds cannot use `target/` itself: Cargo would overwrite today's libraries, which have the
 # same file names.
 CARGO_SETTINGS = {
     "CARGO_TARGET_DIR": str(CACHE / "cargo"),
-    # The builds that users run have no debug assertions either. Overflows still panic.
-    "CARGO_PROFILE_DEV_DEBUG_ASSERTIONS": "false",
-    "CARGO_PROFILE_DEV_OVERFLOW_CHECKS": "true",
     "PYO3_PYTHON": str(ROOT / ".venv/bin/python"),
     "PYO3_BUILD_EXTENSION_MODULE": "1",
 }
@@ -107,32 +121,17 @@ BUILT = CACHE / "cargo" / "debug"
 
 
 def own_tests(release: Release, pattern: str) -> list[Path]:
-    """Return the files and folders of a release that match a pattern.
-
-    Each version of a test needs to run only once. So an older release omits those that the newest
-    one has unchanged, or has superseded.
-    """
-
-    def contents(path: Path) -> dict[Path, bytes]:
-        files = [file for file in [path, *path.rglob("*")] if file.is_file()]
-        return {file.relative_to(path): file.read_bytes() for file in files}
-
-    paths = sorted(release.source.glob(pattern))
-    if release == NEWEST:
-        return paths
-    names = [str(path.relative_to(release.source)) for path in paths]
-    return [
-        release.source / name
-        for name in names
-        if name not in left_out.SUPERSEDED
-        if contents(release.source / name) != contents(NEWEST.source / name)
-    ]
+    """Return the files of a release that match a pattern, except for the superseded ones."""
+    superseded = {OLDEST.source / name for name in left_out.SUPERSEDED}
+    paths = sorted(set(release.source.glob(pattern)) - superseded)
+    assert paths, f"{release} has no {pattern}. Has prepare.py run?"
+    return paths
 
 
 def build(release: Release) -> None:
     """Unpack and build a release, unless the cache has a build by this recipe and compiler."""
     stamp = release.home / "built"
-    recipe = run("rustc", "--version") + Path(__file__).read_text() + PROFILE
+    recipe = run("rustc", "--version") + Path(__file__).read_text()
     if stamp.exists() and stamp.read_text() == recipe:
         return
     shutil.rmtree(release.home, ignore_errors=True)
@@ -174,12 +173,17 @@ def unpack(release: Release) -> None:
     # With -m, the files are newer than any earlier build, so Cargo compiles them again.
     run("tar", "-xmf", archive, "-C", release.source)
     archive.unlink()
+    # With flags of its own, a release would compile all dependencies again.
+    (release.source / ".cargo/config.toml").unlink(missing_ok=True)
     # The version becomes 0.1.0+COMMIT. So Cargo never takes the crates of one release for those of
     # another, and a running process can tell which build it has loaded.
     manifest = release.source / "Cargo.toml"
     version = re.compile(r'^version = "(.*)"', re.MULTILINE)
     text = version.sub(rf'version = "\1+{release}"', manifest.read_text(), count=1)
-    manifest.write_text(text.partition("\n[profile.")[0] + PROFILE)
+    text = text.partition("\n[profile.")[0] + PROFILE
+    if release == NEWEST:
+        text += OPTIMISED_CORE
+    manifest.write_text(text)
 
 
 def install_library(library: Path, directory: Path) -> None:

@@ -10,20 +10,15 @@ import pytest
 from c_programs import compile_program, todays_lib
 from commands import ROOT, CommandError, run
 from releases import FULL_RELEASES, SUITE_RELEASES, own_tests
-from repeats import is_repeat
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
 each_suite = pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 
-WAYS = ["as released", "compiled again"]
-HELPERS = ["tests/c/*.h", "tests/c/with_exceptions.cpp"]
 TEST_PROGRAMS = [
-    pytest.param(release, f"tests/c/{path.name}", way, id=f"{release}-{path.name}-{way}")
+    pytest.param(release, f"tests/c/{path.name}", id=f"{release}-{path.name}")
     for release in SUITE_RELEASES
     for path in own_tests(release, "tests/c/*.c*")
     if "int main(" in path.read_text() and path.name not in left_out.C
-    for way in WAYS
-    if way == "as released" or not is_repeat(release, f"tests/c/{path.name}", *HELPERS)
 ]
 
 
@@ -32,7 +27,7 @@ def load_todays_library(monkeypatch):
     monkeypatch.setenv("LD_LIBRARY_PATH", str(todays_lib("c")))
 
 
-@pytest.fixture(params=WAYS)
+@pytest.fixture(params=["as released", "compiled again"])
 def build(request, release, tmp_path_factory):
     """Return a function that provides a program of the release.
 
@@ -81,7 +76,7 @@ def test_programs_load_todays_library(build):
     assert f"=> {todays_lib('c')}/" in run("ldd", build("examples/two_hosts.c"))
 
 
-@pytest.mark.parametrize(("release", "name", "build"), TEST_PROGRAMS, indirect=["build"])
+@pytest.mark.parametrize(("release", "name"), TEST_PROGRAMS)
 def test_program(build, name, tmp_path_factory):
     program = build(name)
     first, second = (tmp_path_factory.mktemp("run") for _ in range(2))

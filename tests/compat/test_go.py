@@ -8,39 +8,22 @@ import pytest
 from commands import HERE, ROOT, run
 from go_programs import SETTINGS, go
 from releases import COMMAND_RELEASES, NEWEST
-from repeats import is_repeat
 
 pytestmark = pytest.mark.skipif(not shutil.which("go"), reason="go is not installed")
 
 
-def names_in(paths):
-    sources = "".join(path.read_text() for path in paths)
-    return set(re.findall(r"^func ((?:Test|Example|Fuzz)\w*)", sources, re.MULTILINE))
-
-
 def names_of_tests(release):
-    names = names_in(release.source.glob("go/*_test.go"))
-    return {name for name in names if name.startswith("Test")}
-
-
-def repeats(release):
-    """Return the tests and examples that CI runs anyway. Any file can have helpers for all."""
-    paths = list(release.source.glob("go/*_test.go"))
-    helper = re.compile(r"^(func (?!Test(?!Main))|type |var |const )", re.MULTILINE)
-    helpers = [f"go/{path.name}" for path in paths if helper.search(path.read_text())]
-    return names_in(path for path in paths if is_repeat(release, f"go/{path.name}", *helpers))
+    sources = "".join(path.read_text() for path in release.source.glob("go/*_test.go"))
+    return set(re.findall(r"^func (Test\w*)", sources, re.MULTILINE))
 
 
 def test_tests_and_examples_of_the_newest_release_pass(tmp_path):
-    """If CI runs all of them anyway, they must still compile in a module of their own."""
     member = tmp_path / "member"
     go(NEWEST, "build", "-o", member, "../examples/member.go")
-    omitted = {*left_out.GO, *repeats(NEWEST)}
-    skip = f"-skip=^({'|'.join(sorted(omitted))})$"
+    skip = f"-skip=^({'|'.join(left_out.GO)})$"
     printed = go(NEWEST, "test", "-v", "-count=1", "-vet=off", skip, ".", f"-member={member}")
     passed = set(re.findall(r"^--- PASS: (Test\w+)", printed, re.MULTILINE))
-    assert passed == names_of_tests(NEWEST) - omitted
-    assert passed or is_repeat(NEWEST, "go/*_test.go")
+    assert passed == names_of_tests(NEWEST) - set(left_out.GO)
     assert set(left_out.GO) < names_of_tests(NEWEST)
 
 

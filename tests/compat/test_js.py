@@ -8,8 +8,8 @@ import left_out
 import pytest
 import races
 from commands import HERE, ROOT, run
-from released_tests import js_files, run_js
-from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES
+from released_tests import run_js
+from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES, own_tests
 
 pytestmark = pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
@@ -18,10 +18,11 @@ MODULES = ROOT / "js/node_modules"
 TSC = [MODULES / ".bin/tsc", "--typeRoots", MODULES / "@types"]
 
 TEST_FILES = [
-    pytest.param(release, name, id=f"{release}-{name}")
+    pytest.param(release, path.name, id=f"{release}-{path.name}")
     for release in SUITE_RELEASES
-    for name in js_files(release)
-    if release != OLDEST or name not in races.JAVASCRIPT
+    for path in own_tests(release, "js/test/*.test.js")
+    if path.name not in left_out.JAVASCRIPT
+    if release != OLDEST or path.name not in races.JAVASCRIPT
 ]
 
 

@@ -9,8 +9,8 @@ import pytest
 import python_api
 import races
 from commands import CACHE, ROOT, run
-from released_tests import python_files, run_python
-from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES
+from released_tests import run_python
+from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES, own_tests
 from remote import Remote
 
 import plasmid
@@ -111,11 +111,13 @@ def test_typed_programs_still_pass_mypy(release):
     run(sys.executable, "-m", "mypy", *flags, *programs, cwd=release.source, env=path)
 
 
-@pytest.mark.parametrize("release", list(filter(python_files, SUITE_RELEASES)), ids=str)
+@pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 def test_the_tests_pass(release):
     entries = left_out.PYTHON | (races.PYTHON if release == OLDEST else {})
     flags = [f"--deselect=python/tests/{entry}" for entry in entries]
-    run_python(release, *flags, *(f"python/tests/{name}" for name in python_files(release)))
+    paths = own_tests(release, "python/tests/test_*.py")
+    files = [f"python/tests/{path.name}" for path in paths if path.name not in left_out.PYTHON]
+    run_python(release, *flags, *files)
 
 
 @pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)

@@ -29,6 +29,8 @@ def test_examples_and_tests_pass(release):
     workspace = release.mixed / "rust"
     # Cargo would set this variable only if the package of the command still had its own program.
     settings = CARGO_SETTINGS | {"CARGO_BIN_EXE_plasmid": str(TODAYS_COMMAND)}
+    # The random search of followers is slow without optimisation. Today's suite tries more seeds.
+    settings["RUNS"] = "6"
     skipped = ["--exact", *(f"--skip={name}" for name in left_out.RUST)]
     printed = run("cargo", "test", "--no-fail-fast", "--", *skipped, cwd=workspace, env=settings)
     sources = "".join(source.read_text() for source in workspace.glob("**/*.rs"))
