@@ -140,7 +140,7 @@ fn no_file_marks_unfinished_work() {
         concat!("TO", "DO"),
         concat!("FIX", "ME"),
         concat!("XX", "X"),
-        concat!("#[ign", "ore"),
+        concat!("#[ign", "ore]"),
         concat!("todo", "!("),
         concat!("unimpl", "emented!("),
     ];
@@ -149,12 +149,12 @@ fn no_file_marks_unfinished_work() {
     });
 }
 
-/// `make test` finds skipped checks in the output, and the test runner hides these macros' text.
+/// The test runner would report such a test as "ok".
 #[test]
-fn a_skipped_test_says_so_where_it_is_seen() {
-    check(&sources(), "write this with `writeln!(stderr(), ...)`", |file, line| {
+fn no_test_in_rust_skips_itself() {
+    check(&sources(), "mark the test as ignored, with the reason", |file, line| {
         let is_test = file.name.ends_with(".rs") && !file.name.starts_with("benches/");
-        is_test && line.contains(concat!("println!(\"SKIP", "PED"))
+        is_test && line.contains(concat!("\"SKIP", "PED: ")) && !line.contains("ignore = ")
     });
 }
 
