@@ -13,16 +13,16 @@ SIZES = 6_000, 60_000, 600_000
 KINDS = "own", "shared", "map"
 RUNS = 5
 
-# Each figure, its title, and the limit for shared keys as a multiple of another kind.
-FIGURES: list[tuple[str, str, str, float | None]] = [
-    ("memory", "bytes for a key, at its writer", "own", 1.5),
-    ("copy", "the same at a reader", "own", 1.5),
-    ("insert", "insert, ns", "own", 2),
-    ("get", "get of any key, ns", "own", 2),
-    ("join", "a new process has all keys, ms", "own", 2),
-    ("stall", "its longest get meanwhile, ms", "own", None),
-    ("hot", "get of a hot key, ns", "map", 4),
-    ("threads", "the same in 2 threads", "map", 4),
+# Each figure, its title, and the kind that shared keys are compared with.
+FIGURES = [
+    ("memory", "bytes for a key, at its writer", "own"),
+    ("copy", "the same at a reader", "own"),
+    ("insert", "insert, ns", "own"),
+    ("get", "get of any key, ns", "own"),
+    ("join", "a new process has all keys, ms", "own"),
+    ("stall", "its longest get meanwhile, ms", "own"),
+    ("hot", "get of a hot key, ns", "map"),
+    ("threads", "the same in 2 threads", "map"),
 ]
 
 
@@ -42,16 +42,15 @@ def redis_get() -> float:
     return 1e6 / float(lines[-1].split('"')[3])
 
 
-print("| keys | figure | own | shared | hash map | ratio | target |\n" + "|---" * 7 + "|")
+print("| keys | figure | own | shared | hash map | ratio |\n" + "|---" * 6 + "|")
 for size in SIZES:
     runs = [{kind: run(kind, size) for kind in KINDS} for _ in range(RUNS)]
-    for figure, title, baseline, limit in FIGURES:
+    for figure, title, baseline in FIGURES:
         kinds = [kind for kind in KINDS if figure in runs[0][kind]]
         medians = {kind: statistics.median(one[kind][figure] for one in runs) for kind in kinds}
         cells = [f"{medians[kind]:.1f}" if kind in medians else "" for kind in KINDS]
         ratio = medians["shared"] / medians[baseline]
-        verdict = "" if limit is None else f"{limit} x: {'met' if ratio <= limit else 'MISSED'}"
-        print(f"| {size} | {title} | {' | '.join(cells)} | {ratio:.2f} x {baseline} | {verdict} |")
+        print(f"| {size} | {title} | {' | '.join(cells)} | {ratio:.2f} x {baseline} |")
 print(f"\nA GET from Redis takes {redis_get():.0f} µs.")
 
 print("\n| other keys | list 10 keys, ns | set, ns | with 10 idle views |\n" + "|---" * 4 + "|")

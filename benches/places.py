@@ -5,15 +5,12 @@ Usage: places.py BENCH [CASE NUMBER...]. Each case runs in new namespaces, and p
 
 import json
 import os
-import resource
 import signal
 import statistics
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 from namespaces import Machine, shell
@@ -50,10 +47,6 @@ class Process:
     def ask(self, line: str) -> Any:
         self.send(line)
         return self.answer()
-
-    def resident(self) -> int:
-        pages = Path(f"/proc/{self.child.pid}/statm").read_text().split()[1]
-        return int(pages) * resource.getpagesize()
 
 
 def member(machine: Machine, number: int, count: int, *options: str, zone: str = "") -> Process:
@@ -150,16 +143,15 @@ def delivery(size: int, workers: int, zones: int) -> None:
                 statistics.median, zip(*runs, strict=True)
             )
             ratios = median / its_median, slow / its_slow
-            is_met = max(copies) <= 2 and most <= 100 and ratios[0] <= 1.5 and ratios[1] <= 3
             fleet = f"{size} x {workers}", zones, most, writers, rate
-            row(*fleet, *copies, median, ratios[0], slow, ratios[1], "met" if is_met else "MISSED")
+            row(*fleet, *copies, median, ratios[0], slow, ratios[1])
 
 
 def gateway(size: int, workers: int, zones: int) -> None:
     """Removes one of the oldest processes again and again. Those are the gateways."""
     machines = [Machine(number + 1) for number in range(size)]
     members = start(machines, workers, zones)
-    for name, sign, limit in ("killed", signal.SIGKILL, 200), ("frozen", signal.SIGSTOP, 1_000):
+    for name, sign in ("killed", signal.SIGKILL), ("frozen", signal.SIGSTOP):
         longest = []
         for index in 0, 1, 0:
             time.sleep(2)
@@ -168,124 +160,16 @@ def gateway(size: int, workers: int, zones: int) -> None:
             write(members, 200, 300)
             longest.append(delays(members, machines, 300)[-1])
             victim.kill()
-        verdict = "met" if max(longest) <= limit else "MISSED"
-        row(f"{size} x {workers}", zones, name, max(longest), verdict)
-
-
-def impaired(size: int, workers: int, stop_ms: int, run_ms: int) -> None:
-    """Stops the oldest process again and again. It is the gateway of the whole cluster."""
-    machines = [Machine(number + 1) for number in range(size)]
-    members = start(machines, workers, 1)
-    victim = members.pop(0).child
-
-    def measure() -> list[float]:
-        write(members, 200, 1_000)
-        return delays(members, machines, 1_000)
-
-    def throttle() -> None:
-        while True:
-            for sign, ms in (signal.SIGSTOP, stop_ms), (signal.SIGCONT, run_ms):
-                victim.send_signal(sign)
-                time.sleep(ms / 1_000)
-
-    time.sleep(2)
-    calm = measure()
-    threading.Thread(target=throttle, daemon=True).start()
-    time.sleep(5)
-    times = measure()
-    medians = statistics.median(calm), statistics.median(times)
-    verdict = "met" if medians[1] <= 2 * medians[0] else "MISSED"
-    row(f"{size} x {workers}", stop_ms, run_ms, *medians, calm[-1], times[-1], verdict)
-
-
-def distance(round_trip: int, megabytes: int) -> None:
-    shell("ip link add br1 up type bridge")
-    line = [sys.executable, str(Path(__file__).with_name("line.py")), str(round_trip / 2_000)]
-    output = subprocess.Popen(line, stdout=subprocess.PIPE).stdout
-    assert output is not None
-    output.readline()
-    near, far = [Machine(1), Machine(2)], Machine(3, "br1")
-    # Neither transfer may profit from what TCP has learned in the other one.
-    for machine in near:
-        machine.run("echo 1 > /proc/sys/net/ipv4/tcp_no_metrics_save")
-    members, count = start(near, 1, 1), megabytes * 1_000_000 // VALUE_BYTES
-    write(members, 20_000, count)
-    delays(members, near, count)
-    serve = f"create_server(('', 9000)); print(0); s.accept()[0].sendall(bytes({megabytes}000000))"
-    fetch = f"create_connection(('{SERVER}', 9000)); print(len(s.makefile('rb').read()))"
-    python = [sys.executable, "-Suc"]
-    Process(near[0], [*python, f"import socket; s = socket.{serve}"]).answer()
-    began = time.monotonic()
-    Process(far, [*python, f"import socket; s = socket.{fetch}"]).answer()
-    plain = time.monotonic() - began
-    member(far, 2, 3).answer()
-    ours = time.monotonic() - began - plain
-    row(megabytes, round_trip, ours, plain, ours / plain, "met" if ours <= 2 * plain else "MISSED")
-
-
-def clients(members: int, visitors: int) -> None:
-    limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
-    machines = [Machine(number + 1) for number in range(3)]
-    servers = start(machines[:2], 1, 1)
-    hosts = []
-    for number in range((members + visitors) // 100):
-        name = f"member{number}" if number < members // 100 else "visitor"
-        hosts.append(Process(machines[2], [BENCH, "clients", name, "100"]))
-        hosts[-1].ask("")
-
-    def accepted(machine: Machine) -> int:
-        lines = Path(f"/proc/{machine.pid}/net/snmp").read_text().splitlines()
-        names, values = (line.split() for line in lines if line.startswith("Tcp:"))
-        return int(values[names.index("PassiveOpens")])
-
-    time.sleep(10)
-    before = sum(map(accepted, machines))
-    time.sleep(60)
-    again = sum(map(accepted, machines)) - before
-    linked, verdicts = map(sum, zip(*(host.ask("") for host in hosts), strict=True))
-    is_met = (again, linked, verdicts) == (0, members + visitors, 0)
-    row(
-        members,
-        visitors,
-        again,
-        verdicts,
-        servers[0].resident() / 1e6,
-        "met" if is_met else "MISSED",
-    )
-
-
-def idle(size: int, workers: int) -> None:
-    machines = [Machine(number + 1) for number in range(size)]
-    count_bytes(machines, 1)
-    members, seconds = start(machines, workers, 1), 10
-
-    def usage() -> list[float]:
-        tasks = (Path(f"/proc/{one.child.pid}/task").glob("*/schedstat") for one in members)
-        busy = sum(int(task.read_text().split()[0]) for each in tasks for task in each)
-        return [counted()[0] / size, busy / 1e6 / len(members)]
-
-    time.sleep(5)
-    before = usage()
-    time.sleep(seconds)
-    rates = ((b - a) / seconds for a, b in zip(before, usage(), strict=True))
-    row(f"{size} x {workers}", *rates, statistics.median(one.resident() for one in members) / 1e6)
+        row(f"{size} x {workers}", zones, name, max(longest))
 
 
 TABLES: dict[Callable[..., None], tuple[str, list[tuple[int, ...]]]] = {
     delivery: (
         "fleet, zones, connections, writers, writes/s, copies to a machine, to a zone, "
-        "median ms, x Redis, 99 % ms, x Redis, targets",
+        "median ms, x Redis, 99 % ms, x Redis",
         [(2, 1, 1), (2, 16, 1), (4, 6, 1), (4, 18, 1), (8, 1, 3), (6, 4, 3), (8, 16, 3)],
     ),
-    gateway: ("fleet, zones, a gateway is, longest delay ms, target", [(4, 6, 1), (6, 4, 3)]),
-    impaired: (
-        "fleet, stops for ms, runs for ms, calm median, median, calm longest, longest, target",
-        [(3, 3, 90, 10), (3, 3, 50, 50), (3, 3, 400, 600), (3, 3, 2_000, 500), (6, 15, 90, 10)],
-    ),
-    distance: ("MB, round trip ms, join s, TCP s, x TCP, target", [(20, 20), (200, 20), (200, 60)]),
-    clients: ("members, visitors, reconnects, verdicts, server MB, target", [(200, 0), (0, 2_000)]),
-    idle: ("idle fleet, bytes/s of a machine, ms/s of a process, its MB", [(5, 2), (10, 10)]),
+    gateway: ("fleet, zones, a gateway is, longest delay ms", [(4, 6, 1), (6, 4, 3)]),
 }
 CASES = {case.__name__: case for case in TABLES}
 

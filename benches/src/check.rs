@@ -1,54 +1,65 @@
-//! `bench check`: compares instruction counts with those in `instructions.json`.
+//! `bench check`: compares sizes and instruction counts with those in `baseline.json`.
 
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs;
-use std::path::Path;
 
 use crate::callgrind;
 
-/// The names in the baseline, each with the request to `bench ours` whose instructions are counted.
-const WORKLOADS: [(&str, &str); 7] = [
-    ("w1 on", "set on"),
-    ("w1 off", "set off"),
-    ("w2 plain", "sync plain"),
-    ("w7 encode", "delta encode"),
-    ("w7 decode", "delta decode"),
-    ("w7 apply", "delta apply"),
-    ("w11 set", "set shared"),
+const BASELINE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/baseline.json");
+
+/// The requests to `bench ours` whose instructions are counted.
+const WORKLOADS: [&str; 7] = [
+    "set on",
+    "set off",
+    "set shared",
+    "sync plain",
+    "delta encode",
+    "delta decode",
+    "delta apply",
 ];
 
-/// The maximum ratio of a count to its baseline. It allows for differences between compilers.
-const MAX_GROWTH: f64 = 1.05;
+type Figures = BTreeMap<String, u64>;
 
-/// Compares the counts with the baseline. With `update`, first saves them as the new baseline.
-pub(crate) fn run(update: bool) -> Result<(), Box<dyn Error>> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("instructions.json");
-    let mut counts = BTreeMap::new();
-    for (name, request) in WORKLOADS {
-        let Some(count) = callgrind::count(request)? else { return Ok(()) };
-        counts.insert(name, count);
+/// Fails if a figure is over a tenth above its baseline. The file `sizes` has the output of
+/// `size.sh`. With `update`, first saves the figures in the baseline.
+pub(crate) fn run(sizes: &str, update: bool) -> Result<(), Box<dyn Error>> {
+    let mut figures = parse_sizes(&fs::read_to_string(sizes)?)?;
+    for request in WORKLOADS {
+        let Some(count) = callgrind::count(request)? else { break };
+        figures.insert(format!("instructions of {request}"), count);
     }
+    let mut baseline: Figures = serde_json::from_str(&fs::read_to_string(BASELINE)?)?;
     if update {
-        fs::write(&file, serde_json::to_string_pretty(&counts)? + "\n")?;
+        // A figure that this machine cannot measure keeps its baseline.
+        baseline.extend(figures.clone());
+        fs::write(BASELINE, serde_json::to_string_pretty(&baseline)? + "\n")?;
     }
-    let baseline: BTreeMap<String, u64> = serde_json::from_str(&fs::read_to_string(&file)?)?;
-    let mut grown = Vec::new();
-    for (name, count) in counts {
-        let before = *baseline.get(name).ok_or(format!("{name:?} is not in the file"))?;
-        let ratio = count as f64 / before as f64;
-        println!("{name:10} {count:>12} instructions, {:+.2} %", (ratio - 1.0) * 100.0);
-        if ratio > MAX_GROWTH {
-            grown.push(name);
+    let mut risen = Vec::new();
+    for (name, value) in figures {
+        let before = *baseline.get(&name).ok_or(format!("{name:?} is not in {BASELINE}"))?;
+        let percent = (value as f64 / before as f64 - 1.0) * 100.0;
+        println!("{value:>10} {name:30} {percent:+6.1} %");
+        if value > before + before / 10 {
+            risen.push(name);
         }
     }
-    if grown.is_empty() {
+    if risen.is_empty() {
         return Ok(());
     }
     Err(format!(
-        "{grown:?} takes over 5 % more instructions than in {}. If this is intended, run \
-         `make bench-check UPDATE=1`.",
-        file.display()
+        "These are over a tenth above {BASELINE}: {risen:?}. If this is intended, run \
+         `make bench-check UPDATE=1`."
     )
     .into())
+}
+
+/// Parses lines such as `4000000 bytes of libplasmid.so`.
+fn parse_sizes(text: &str) -> Result<Figures, Box<dyn Error>> {
+    let mut sizes = Figures::new();
+    for line in text.lines() {
+        let (size, name) = line.split_once(' ').ok_or(format!("{line:?} is not a size"))?;
+        sizes.insert(name.to_owned(), size.parse()?);
+    }
+    Ok(sizes)
 }

@@ -20,7 +20,7 @@ mod usage;
 use members::{Members, Report};
 use system::System;
 
-pub(crate) use node::{clients, run as node};
+pub(crate) use node::run as node;
 
 /// The pause that lets the cluster settle before each write.
 const PAUSE: Duration = Duration::from_millis(100);

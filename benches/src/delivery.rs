@@ -22,6 +22,5 @@ mod table;
 pub(crate) use cases::{all_cases, one_case};
 pub(crate) use cluster::serve as cluster;
 pub(crate) use member::serve as member;
-pub(crate) use programs::isolated;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;

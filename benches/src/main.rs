@@ -12,7 +12,6 @@ mod callgrind;
 mod check;
 mod clock;
 mod cluster;
-mod confirm;
 mod contest;
 mod delivery;
 mod input;
@@ -26,18 +25,15 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let done = match words[..] {
-        // The first eight subcommands are for the benchmark's own child processes.
+        // The first five subcommands are for the benchmark's own child processes.
         ["ours"] => ours::serve(),
         ["cluster", system] => cluster::serve(system),
         ["node", id] => cluster::node(id),
-        ["clients", name, count] => cluster::clients(name, count),
         ["delivery-cluster", ref setup @ ..] => delivery::cluster(setup),
         ["delivery-member", number, ref setup @ ..] => delivery::member(number, setup),
-        ["confirm-cluster", size] => confirm::cluster(size),
-        ["confirm-member"] => confirm::member(),
         ["delivery", systems, ref options @ ..] => delivery::one_case(systems, options),
-        ["check"] => check::run(false),
-        ["check", "update"] => check::run(true),
+        ["check", sizes] => check::run(sizes, false),
+        ["check", sizes, "update"] => check::run(sizes, true),
         [name] => report(name),
         _ => Err("name one benchmark: see benches/README.md".into()),
     };
@@ -54,12 +50,9 @@ fn main() -> ExitCode {
 fn report(name: &str) -> Result<(), Box<dyn Error>> {
     let before = load();
     let tables = match name {
-        "bindings" => contest::bindings().to_string(),
         "chitchat" => contest::chitchat().to_string(),
-        "confirm" => confirm::table()?,
         "delivery" => delivery::all_cases(&plots_dir()?)?,
         "node" => contest::clusters().to_string(),
-        "original" => contest::original().to_string(),
         "paper" => paper::run(&plots_dir()?)?,
         _ => return Err(format!("unknown benchmark {name:?}: see benches/README.md").into()),
     };

@@ -1,6 +1,6 @@
 //! `bench ours`: the child process that measures plasmid.
 //!
-//! The programs for the other libraries answer the same requests. Each library runs in its own
+//! The program for chitchat answers the same requests. Each library runs in its own
 //! process, so that their heaps do not affect each other.
 
 use std::error::Error;
@@ -8,7 +8,6 @@ use std::error::Error;
 use serde_json::Value;
 
 mod coding;
-mod datagrams;
 mod fleet;
 mod hosts;
 mod memory;
@@ -27,7 +26,6 @@ pub(crate) fn serve() -> Result<(), Box<dyn Error>> {
 fn measure(words: &[&str]) -> Result<Value, Box<dyn Error>> {
     Ok(match *words {
         ["set", "shared"] => writing::shared_sets()?,
-        ["set", "locked"] => writing::locked_sets()?,
         ["set", history] => writing::sets(history == "on")?,
         ["sync", how] => syncing::cold_sync(how)?,
         ["round", participants, changed] => {
@@ -39,7 +37,6 @@ fn measure(words: &[&str]) -> Result<Value, Box<dyn Error>> {
         }
         ["delta", operation] => coding::delta(operation)?,
         ["newest"] => newest::ten()?,
-        ["datagrams"] => datagrams::rounds()?,
         _ => return Err(format!("unknown request: {words:?}").into()),
     })
 }

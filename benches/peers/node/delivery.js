@@ -71,7 +71,7 @@ async function startRedis() {
  * @param {bigint[]} schedule
  */
 async function follow(write, [start, period, planned, deadline]) {
-  let [count, last, late, total, longest] = [0n, 0n, 0n, 0n, 0n]
+  let [count, last, late] = [0n, 0n, 0n]
   for (; count < planned; count++) {
     const due = start + count * period
     const key = `${digits(number, 3)}-${digits(writes++ % keys, 6)}`
@@ -79,13 +79,10 @@ async function follow(write, [start, period, planned, deadline]) {
     const time = now()
     if (time > deadline) break
     write(key, (digits(time, 20) + digits(number, 3)).padEnd(VALUE_BYTES, '.'))
-    const call = now() - time
     last = time
     late = max(late, time - due)
-    total += call
-    longest = max(longest, call)
   }
-  return [count, last, late, total, longest]
+  return [count, last, late]
 }
 
 async function main() {

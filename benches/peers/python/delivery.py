@@ -76,7 +76,7 @@ def start_redis() -> Write:
 
 
 def follow(write: Write, writes: int, schedule: Iterable[int], deadline: int) -> list[int]:
-    count = last = late = total = longest = 0
+    count = last = late = 0
     for due in schedule:
         key = f"{NUMBER:03}-{(writes + count) % KEYS:06}"
         if (pause := due - time.monotonic_ns()) > 0:
@@ -85,10 +85,8 @@ def follow(write: Write, writes: int, schedule: Iterable[int], deadline: int) ->
         if now > deadline:
             break
         write(key, (b"%020d%03d" % (now, NUMBER)).ljust(VALUE_BYTES, b"."))
-        call = time.monotonic_ns() - now
         count, last, late = count + 1, now, max(late, now - due)
-        total, longest = total + call, max(longest, call)
-    return [count, last, late, total, longest]
+    return [count, last, late]
 
 
 def main() -> None:

@@ -58,22 +58,3 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
     }
     Ok(())
 }
-
-/// `bench clients`: runs nodes that do not listen. Answers each line on stdin with the number of
-/// them that have a peer, and with the number of their verdicts.
-pub(crate) fn clients(name: &str, count: &str) -> Result<(), Box<dyn Error>> {
-    let start = |number| {
-        let builder = Node::builder("bench").id(format!("{name}-{number}")).listen("").env();
-        let node = if name == "visitor" { builder.visitor() } else { builder }.start()?;
-        node.wait_ready(std::time::Duration::from_secs(300))?;
-        Ok::<_, plasmid::Error>(node)
-    };
-    let nodes = (0..count.parse::<usize>()?).map(start).collect::<Result<Vec<_>, _>>()?;
-    for _ in stdin().lines() {
-        let linked = nodes.iter().filter(|node| node.stats().peers > 0).count();
-        let verdicts =
-            nodes.iter().flat_map(Node::counters).filter(|(name, _)| *name == "verdicts");
-        println!("[{linked}, {}]", verdicts.map(|(_, count)| count).sum::<u64>());
-    }
-    process::exit(0)
-}

@@ -1,46 +1,44 @@
 //! The core, compared with chitchat.
 
 use super::contestant::{Contestant, Program, measure, measure_fresh, start};
-use super::table::{BYTES, NS, Rows, Target, Unit};
+use super::table::{BYTES, NS, Rows, Unit};
 
 const BOTH: [Program; 2] = [Program::Ours, Program::Chitchat];
 
-/// The name and the request of each case, with its targets for the time and for the bytes.
-const ROUNDS: [(&str, &str, Target, Target); 7] = [
-    ("cold sync, one entry", "sync plain", Target::Times(35.0), Target::AtMost(90.0)),
-    ("the same, both in datagrams", "sync datagrams", Target::Nothing, Target::Nothing),
-    ("the same, on a compressed stream", "sync compressed", Target::Nothing, Target::Less),
-    ("a round in sync, 10 participants", "round 10 0", Target::Nothing, IDLE),
-    ("a round in sync, 1,000 participants", "round 1000 0", Target::Nothing, IDLE),
-    ("a round in sync, 10,000 participants", "round 10000 0", Target::Nothing, IDLE),
-    ("a round, 10 of 1,000 changed", "round 1000 10", Target::Times(40.0), Target::AtMost(2e3)),
+/// The name and the request of each case.
+const ROUNDS: [(&str, &str); 7] = [
+    ("cold sync, one entry", "sync plain"),
+    ("the same, both in datagrams", "sync datagrams"),
+    ("the same, on a compressed stream", "sync compressed"),
+    ("a round in sync, 10 participants", "round 10 0"),
+    ("a round in sync, 1,000 participants", "round 1000 0"),
+    ("a round in sync, 10,000 participants", "round 10000 0"),
+    ("a round, 10 of 1,000 changed", "round 1000 10"),
 ];
-/// The target for the bytes of a round in sync, with any number of participants.
-const IDLE: Target = Target::AtMost(160.0);
 
-const MEMORY: [(&str, &str, Target); 3] = [
-    ("1,000 participants x 1,000 keys x 16 bytes", "memory 1000 1000 16", Target::AtMost(84.0)),
-    ("10,000 participants x 10 keys x 64 bytes", "memory 10000 10 64", Target::AtMost(120.0)),
-    ("10,000 participants x 1 key x 16 bytes", "memory 10000 1 16", Target::Nothing),
+const MEMORY: [(&str, &str); 3] = [
+    ("1,000 participants x 1,000 keys x 16 bytes", "memory 1000 1000 16"),
+    ("10,000 participants x 10 keys x 64 bytes", "memory 10000 10 64"),
+    ("10,000 participants x 1 key x 16 bytes", "memory 10000 1 16"),
 ];
 
 pub(crate) fn chitchat() -> Rows {
     let mut rows = Rows::default();
-    for (name, request, times) in [
-        ("set, without history", "set off", 3.0),
-        ("a round that brings the newest 10 of 100,000 keys", "newest", 1_000.0),
+    for (name, request) in [
+        ("set, without history", "set off"),
+        ("a round that brings the newest 10 of 100,000 keys", "newest"),
     ] {
         let runs = measure(&mut start(&BOTH), request);
-        rows.add_paired(name, NS, (&runs[0], &runs[1]), Target::Times(times));
+        rows.add_paired(name, NS, (&runs[0], &runs[1]));
     }
-    for (name, request, time, bytes) in ROUNDS {
+    for (name, request) in ROUNDS {
         let runs = measure(&mut start(&BOTH), request);
-        rows.add_paired(name, NS, (&runs[0], &runs[1]), time);
-        rows.add_paired(name, BYTES, (&runs[0], &runs[1]), bytes);
+        rows.add_paired(name, NS, (&runs[0], &runs[1]));
+        rows.add_paired(name, BYTES, (&runs[0], &runs[1]));
     }
-    for (name, request, target) in MEMORY {
+    for (name, request) in MEMORY {
         let runs = measure_fresh(&BOTH, request);
-        rows.add_paired(format!("memory of an entry, {name}"), BYTES, (&runs[0], &runs[1]), target);
+        rows.add_paired(format!("memory of an entry, {name}"), BYTES, (&runs[0], &runs[1]));
     }
     // The simulation is deterministic, so it runs only once.
     let fleets = BOTH.map(|program| Contestant::start(program).ask("spread 128"));
@@ -49,7 +47,7 @@ pub(crate) fn chitchat() -> Rows {
         ("128 hosts, bytes of each until then", Unit::Bytes, "bytes"),
     ] {
         let [ours, theirs] = fleets.each_ref().map(|fleet| fleet.as_ref()?.get(figure));
-        rows.add_compared(name, unit, ours, (Program::Chitchat.name(), theirs), Target::Nothing);
+        rows.add_compared(name, unit, ours, (Program::Chitchat.name(), theirs));
     }
     rows
 }

@@ -3,24 +3,19 @@
 use std::collections::BTreeMap;
 use std::env;
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use crate::clock::median;
 
-/// The number of measured runs per workload. An extra run first warms up caches and JIT compilers.
+/// The number of measured runs per workload. An extra run first warms up caches.
 const RUNS: usize = 5;
 
-/// A program under test: plasmid through one of its interfaces, or another system.
+/// A program under test: plasmid's core, its nodes, or another system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Program {
     Ours,
-    OursInC,
-    OursInPython,
-    OursInJavaScript,
-    Addon,
     Chitchat,
-    Npm,
     Nodes,
     Serf,
 }
@@ -29,12 +24,7 @@ impl Program {
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Program::Ours | Program::Nodes => "plasmid",
-            Program::OursInC => "plasmid in C",
-            Program::OursInPython => "plasmid in Python",
-            Program::OursInJavaScript => "plasmid in JavaScript",
-            Program::Addon => "an addon in C",
             Program::Chitchat => "chitchat",
-            Program::Npm => "npm plasmid",
             Program::Serf => "Serf",
         }
     }
@@ -42,30 +32,13 @@ impl Program {
     /// Returns the command that starts this program, at the path where `make bench` builds it.
     fn command(self) -> Command {
         let here = env::current_exe().unwrap_or_default();
-        let target = here.ancestors().nth(2).unwrap_or(Path::new("target")).to_owned();
-        let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("peers");
-        let with = |executable: PathBuf, argument: &dyn AsRef<Path>| {
-            let mut command = Command::new(executable);
-            command.arg(argument.as_ref());
-            command
-        };
-        let python = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../.venv/bin/python");
         match self {
-            Program::Ours => with(here, &"ours"),
-            Program::OursInC => Command::new(target.join("bench/ours")),
-            Program::OursInPython => with(python(), &scripts.join("python/ours.py")),
-            Program::OursInJavaScript => with("node".into(), &scripts.join("node/calls.js")),
-            Program::Addon => {
-                let mut node = with("node".into(), &scripts.join("node/calls.js"));
-                node.arg(target.join("bench/addon.node"));
-                node
+            Program::Ours => {
+                let mut command = Command::new(here);
+                command.arg("ours");
+                command
             }
             Program::Chitchat => Command::new(here.with_file_name("plasmid-peers")),
-            Program::Npm => {
-                let mut node = with("node".into(), &scripts.join("node/plasmid_peer.js"));
-                node.env("NODE_PATH", target.join("bench/node/node_modules"));
-                node
-            }
             Program::Nodes | Program::Serf => isolated(&here, self.name()),
         }
     }
@@ -165,16 +138,10 @@ fn median_of(figures: impl Iterator<Item = Option<f64>>) -> Option<f64> {
 
 /// Sends `request` to each process in turn, for one warm-up run and `RUNS` measured runs.
 pub(crate) fn measure(contestants: &mut [Contestant], request: &str) -> Vec<Runs> {
-    let asked: Vec<_> = contestants.iter().map(|_| request).collect();
-    measure_each(contestants, &asked)
-}
-
-/// Like [`measure`], but sends `requests[i]` to `contestants[i]`.
-pub(crate) fn measure_each(contestants: &mut [Contestant], requests: &[&str]) -> Vec<Runs> {
     let mut all: Vec<_> =
         contestants.iter().map(|one| Runs { program: one.program, runs: Vec::new() }).collect();
     for run in 0..=RUNS {
-        for ((one, request), runs) in contestants.iter_mut().zip(requests).zip(&mut all) {
+        for (one, runs) in contestants.iter_mut().zip(&mut all) {
             let figures = one.ask(request);
             if run > 0 {
                 runs.runs.extend(figures);

@@ -4,7 +4,7 @@ use std::env;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use super::table::{Rows, Target, Unit};
+use super::table::{Rows, Unit};
 
 /// The names in `faults.py`, and what they mean.
 const SITUATIONS: [(&str, &str); 5] = [
@@ -26,7 +26,7 @@ pub(super) fn false_failures(rows: &mut Rows) {
             count
         });
         let name = format!("false failures when {text}");
-        rows.add_compared(name, Unit::Count, ours, ("Serf", serf), Target::AtMost(0.0));
+        rows.add_compared(name, Unit::Count, ours, ("Serf", serf));
     }
 }
 

@@ -2,15 +2,15 @@
 
 use super::contestant::{Contestant, Program, measure, start};
 use super::faults::false_failures;
-use super::table::{Rows, Target, Unit};
+use super::table::{Rows, Unit};
 
-const CHANGES: [(&str, &str, Target); 6] = [
-    ("join, median", "a new process is known by one half", Target::Times(2.0)),
-    ("join, last", "a new process is known by all", Target::Times(2.0)),
-    ("write, median", "a write is known by one half", Target::Times(4.0)),
-    ("write, last", "a write is known by all", Target::Times(4.0)),
-    ("kill, median", "a killed process is known by one half", Target::Times(50.0)),
-    ("kill, last", "a killed process is known by all", Target::Times(50.0)),
+const CHANGES: [(&str, &str); 6] = [
+    ("join, median", "a new process is known by one half"),
+    ("join, last", "a new process is known by all"),
+    ("write, median", "a write is known by one half"),
+    ("write, last", "a write is known by all"),
+    ("kill, median", "a killed process is known by one half"),
+    ("kill, last", "a killed process is known by all"),
 ];
 
 pub(crate) fn clusters() -> Rows {
@@ -18,25 +18,24 @@ pub(crate) fn clusters() -> Rows {
     let mut all = clusters_of(50, &[Program::Nodes, Program::Serf]);
     let runs = measure(&mut all, "idle");
     let name = "50 idle processes, processors";
-    rows.add_paired(name, (Unit::Share, "processors"), (&runs[0], &runs[1]), Target::Times(1.0));
+    rows.add_paired(name, (Unit::Share, "processors"), (&runs[0], &runs[1]));
     let name = "50 idle processes, bytes a second of each";
-    rows.add_paired(name, (Unit::Bytes, "bytes"), (&runs[0], &runs[1]), Target::Times(0.5));
+    rows.add_paired(name, (Unit::Bytes, "bytes"), (&runs[0], &runs[1]));
     let runs = measure(&mut all, "changes");
-    for (figure, name, target) in CHANGES {
+    for (figure, name) in CHANGES {
         let name = format!("50 processes, {name}");
-        rows.add_paired(name, (Unit::Time, figure), (&runs[0], &runs[1]), target);
+        rows.add_paired(name, (Unit::Time, figure), (&runs[0], &runs[1]));
     }
     drop(all);
 
     let mut ours = clusters_of(200, &[Program::Nodes]);
     let runs = measure(&mut ours, "idle");
     let name = "200 idle processes, processors";
-    rows.add(name, Unit::Share, runs[0].median("processors"), Target::AtMost(0.5));
+    rows.add(name, Unit::Share, runs[0].median("processors"));
     let runs = measure(&mut ours, "changes");
-    for (figure, name, _) in CHANGES {
-        let target = if figure == "write, last" { Target::AtMost(2e9) } else { Target::Nothing };
+    for (figure, name) in CHANGES {
         let name = format!("200 processes, {name}");
-        rows.add(name, Unit::Time, runs[0].median(figure), target);
+        rows.add(name, Unit::Time, runs[0].median(figure));
     }
     drop(ours);
     false_failures(&mut rows);

@@ -1,6 +1,5 @@
 //! What a member needs from a system: a way to write, and a thread that hands over what it reads.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::net::{Ipv4Addr, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -36,28 +35,16 @@ pub(super) fn stamp(mut value: &mut Value, writer: usize, time: u64) {
 /// A value that a member has read: its writer, the time of the write, and the time since then.
 pub(super) type Sample = (u64, u64, u64);
 
-/// What a member has read from other members.
-#[derive(Default)]
-pub(super) struct Received {
-    pub(super) samples: Vec<Sample>,
-    /// Whether samples are dropped, so that they take no memory.
-    pub(super) drops_samples: bool,
-    /// The time of the newest write of each writer. The samples may lack it.
-    pub(super) newest: BTreeMap<u64, u64>,
-    /// The ids of the members that were reported as failed.
-    pub(super) failed: BTreeSet<String>,
-}
-
 /// The place where a member's reading thread puts its values.
 #[derive(Clone)]
 pub(super) struct Inbox {
     member: u64,
-    received: Arc<Mutex<Received>>,
+    samples: Arc<Mutex<Vec<Sample>>>,
 }
 
 impl Inbox {
     pub(super) fn new(member: usize) -> Inbox {
-        Inbox { member: member as u64, received: Arc::default() }
+        Inbox { member: member as u64, samples: Arc::default() }
     }
 
     /// Records that the application has a value now. The member's own writes do not count.
@@ -66,18 +53,12 @@ impl Inbox {
         let (written, writer) = (number(&value[..20]), number(&value[20..23]));
         if writer != self.member {
             let age = now() - written;
-            let mut received = self.lock();
-            if received.drops_samples {
-                let newest = received.newest.entry(writer).or_default();
-                *newest = written.max(*newest);
-            } else {
-                received.samples.push((writer, written, age));
-            }
+            self.lock().push((writer, written, age));
         }
     }
 
-    pub(super) fn lock(&self) -> MutexGuard<'_, Received> {
-        self.received.lock().expect("no thread has panicked")
+    pub(super) fn lock(&self) -> MutexGuard<'_, Vec<Sample>> {
+        self.samples.lock().expect("no thread has panicked")
     }
 }
 

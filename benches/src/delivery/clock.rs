@@ -13,12 +13,6 @@ pub(super) fn now() -> u64 {
     Duration::from(time).as_nanos() as u64
 }
 
-/// The processor time of this thread.
-pub(super) fn thread_time() -> u64 {
-    let time = clock_gettime(ClockId::CLOCK_THREAD_CPUTIME_ID).expect("a clock for each thread");
-    Duration::from(time).as_nanos() as u64
-}
-
 pub(super) fn sleep_until(time: u64) {
     sleep(Duration::from_nanos(time.saturating_sub(now())));
 }

@@ -1,15 +1,10 @@
 //! `bench delivery-cluster`: starts the server and the members of one cluster, and runs them.
 //!
-//! It prints `"ready"`, and then answers each request with [`Figures`] in JSON:
-//!
-//! * `run START RATE SECONDS`: the writers write in turn, `RATE` times a second in total.
-//! * `frozen START RATE SECONDS`: likewise, while the last reader is stopped.
+//! It prints `"ready"`, and then answers each request `run START RATE SECONDS` with [`Figures`] in
+//! JSON. In a run, the writers write in turn, `RATE` times a second in total.
 
 use std::collections::BTreeSet;
-use std::fs;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use serde_json::{from_str, json};
 
 use super::client::Sample;
@@ -17,7 +12,7 @@ use super::clock::{MILLISECOND, SECOND, now, sleep_until};
 use super::figures::{self, Figures};
 use super::member::Written;
 use super::pipe::Pipe;
-use super::setup::{Language, Setup};
+use super::setup::Setup;
 use super::{Result, programs};
 use crate::requests;
 
@@ -27,10 +22,6 @@ const GRACE: u64 = 3 * SECOND;
 const FILL_TIMEOUT: u64 = 30 * SECOND;
 /// The pause before samples are collected, so that this does not delay the last values.
 const PAUSE: u64 = 30 * MILLISECOND;
-/// The number of periods for which a `frozen` run reports the peak of the resident memory.
-pub(super) const PERIODS: u64 = 6;
-/// The number of times that the memory is read in each period.
-const READINGS: u64 = 20;
 
 pub(crate) fn serve(setup: &[&str]) -> Result<()> {
     let mut cluster = Cluster::start(Setup::parse(setup)?)?;
@@ -38,9 +29,6 @@ pub(crate) fn serve(setup: &[&str]) -> Result<()> {
     requests::answer(|words| match *words {
         ["run", start, rate, seconds] => {
             Ok(json!(cluster.run(start.parse()?, rate.parse()?, seconds.parse()?)?))
-        }
-        ["frozen", start, rate, seconds] => {
-            Ok(json!(cluster.frozen(start.parse()?, rate.parse()?, seconds.parse()?)?))
         }
         _ => Err(format!("unknown request: {words:?}").into()),
     })
@@ -83,14 +71,6 @@ impl Cluster {
         let mut figures = figures::of_run(start, &written, samples);
         let is_complete = has_arrived && total(&written) == count;
         figures.insert("complete".into(), f64::from(is_complete));
-        if self.setup.is_filled && self.setup.language == Language::Rust {
-            let mut costs = Vec::new();
-            for member in &mut self.members {
-                member.send("costs")?;
-                costs.extend(from_str::<Vec<u64>>(&member.answer()?)?);
-            }
-            figures.extend(figures::distribution(costs).get("p99").map(|it| ("cost".into(), *it)));
-        }
         Ok(figures)
     }
 
@@ -135,61 +115,8 @@ impl Cluster {
             }
         }
     }
-
-    fn frozen(&mut self, start: u64, rate: f64, seconds: f64) -> Result<Figures> {
-        let frozen_id = (self.members.len() - 1).to_string();
-        let (writers, [readers @ .., frozen]) = self.members.split_at_mut(self.setup.writers)
-        else {
-            return Err("all members write, so none can be frozen".into());
-        };
-        let length = (seconds * SECOND as f64) as u64;
-        let end = start + length;
-        kill(Pid::from_raw(frozen.id().try_into()?), Signal::SIGSTOP)?;
-        for reader in &mut *readers {
-            reader.send(&format!("watch {start} {end}"))?;
-        }
-        let period = (SECOND as f64 * writers.len() as f64 / rate) as u64;
-        for writer in &mut *writers {
-            writer.send("watch 0 0")?;
-            writer.answer()?;
-            writer.send(&format!("write {start} {period} {} {end}", u64::MAX))?;
-        }
-
-        let mut figures = Figures::new();
-        for reading in 0..PERIODS * READINGS {
-            sleep_until(start + length * (reading + 1) / (PERIODS * READINGS));
-            let readers = readers.iter().map(|reader| ("reader", reader));
-            for (role, member) in readers.chain(writers.iter().map(|writer| ("writer", writer))) {
-                let peak = figures.entry(format!("{role} {}", reading / READINGS)).or_default();
-                *peak = peak.max(resident(member)?);
-            }
-        }
-        let mut count = 0;
-        for writer in &mut *writers {
-            count += from_str::<Written>(&writer.answer()?)?[0];
-            writer.send("watch 0 0")?;
-        }
-        let (mut behind, mut failed) = (Vec::new(), BTreeSet::new());
-        for reader in readers.iter_mut().chain(writers) {
-            let (times, ids): (Vec<u64>, Vec<String>) = from_str(&reader.answer()?)?;
-            behind.extend(times);
-            failed.extend(ids.into_iter().filter(|id| *id != frozen_id));
-        }
-        figures.extend(figures::distribution(behind));
-        figures.insert("rate".into(), count as f64 / seconds);
-        figures.insert("failed".into(), failed.len() as f64);
-        Ok(figures)
-    }
 }
 
 fn total(written: &[Written]) -> u64 {
     written.iter().map(|[count, ..]| count).sum()
-}
-
-/// Returns the resident memory of a member, in bytes.
-fn resident(member: &Pipe) -> Result<f64> {
-    let status = fs::read_to_string(format!("/proc/{}/status", member.id()))?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-    let kib = line.and_then(|line| line.trim().strip_suffix(" kB")).ok_or("a member has ended")?;
-    Ok(kib.parse::<f64>()? * 1024.0)
 }

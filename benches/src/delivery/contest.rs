@@ -70,7 +70,7 @@ impl Contest {
     }
 
     pub(super) fn finish(self) -> Result<()> {
-        self.0.into_iter().try_for_each(|one| one.finish().map(drop))
+        self.0.into_iter().try_for_each(Contestant::finish)
     }
 }
 
@@ -79,14 +79,6 @@ pub(super) fn measure(setups: &[Setup], load: Load) -> Result<Vec<Outcome>> {
     let mut contest = Contest::start(setups)?;
     let outcomes = contest.measure(load);
     contest.finish().map(|()| outcomes)
-}
-
-/// Measures an overloaded cluster with a frozen reader. An infinite rate is a tight loop.
-pub(super) fn measure_frozen(setup: Setup, rate: f64, seconds: f64) -> Result<Outcome> {
-    let mut one = start(&[setup])?.remove(0);
-    one.send(&format!("frozen {} {rate} {seconds}", now() + LEAD));
-    one.record();
-    one.finish()
 }
 
 /// Starts the clusters, and warms them up.
@@ -151,8 +143,7 @@ impl Contestant {
         result.ok()
     }
 
-    fn finish(mut self) -> Result<Outcome> {
-        self.cluster.as_mut().map_or(Ok(()), Pipe::close)?;
-        Ok(self.outcome)
+    fn finish(mut self) -> Result<()> {
+        self.cluster.as_mut().map_or(Ok(()), Pipe::close)
     }
 }

@@ -9,25 +9,25 @@ use super::member::Written;
 pub(super) type Figures = BTreeMap<String, f64>;
 
 /// Returns the smallest value that at least `percent` of the values do not exceed.
-pub(super) fn percentile(sorted: &[u64], percent: usize) -> Option<f64> {
+fn percentile(sorted: &[u64], percent: usize) -> Option<f64> {
     let rank = (sorted.len() * percent).div_ceil(100);
     sorted.get(rank.checked_sub(1)?).map(|value| *value as f64)
 }
 
-/// Returns the median, the 99th percentile and the worst of `times`, unless there are none.
-pub(super) fn distribution(mut times: Vec<u64>) -> Figures {
+/// Returns the median and the 99th percentile of `times`, unless there are none.
+fn distribution(mut times: Vec<u64>) -> Figures {
     times.sort_unstable();
     let figure = |(name, percent): (&str, _)| Some((name.into(), percentile(&times, percent)?));
-    [("median", 50), ("p99", 99), ("worst", 100)].into_iter().filter_map(figure).collect()
+    [("median", 50), ("p99", 99)].into_iter().filter_map(figure).collect()
 }
 
 /// Returns the figures of a run on a schedule, from the samples of each member.
 ///
 /// A value that a member reads again counts for the share `read`, but not for the times.
 pub(super) fn of_run(start: u64, written: &[Written], samples: Vec<Vec<Sample>>) -> Figures {
-    let sum = |field: usize| written.iter().map(|one| one[field]).sum::<u64>() as f64;
-    let max = |field: usize| written.iter().map(|one| one[field]).max().unwrap_or(0) as f64;
-    let (writes, readers) = (sum(0).max(1.0), samples.len() as f64 - 1.0);
+    let writes = written.iter().map(|[count, ..]| count).sum::<u64>().max(1) as f64;
+    let late = written.iter().map(|&[.., late]| late).max().unwrap_or(0);
+    let readers = samples.len() as f64 - 1.0;
     let (mut read, mut ages) = (0, Vec::new());
     for mut samples in samples {
         read += samples.len();
@@ -37,13 +37,8 @@ pub(super) fn of_run(start: u64, written: &[Written], samples: Vec<Vec<Sample>>)
         ages.extend(samples.iter().map(|&(_, _, age)| age));
     }
     let mut figures = distribution(ages);
-    let more = [
-        ("read", read as f64 / (writes * readers)),
-        ("late", max(2)),
-        ("mean call", sum(3) / writes),
-        ("worst call", max(4)),
-    ];
-    figures.extend(more.map(|(name, value)| (name.to_owned(), value)));
+    figures.insert("read".into(), read as f64 / (writes * readers));
+    figures.insert("late".into(), late as f64);
     figures
 }
 
@@ -62,8 +57,8 @@ mod tests {
     #[test]
     fn values_that_are_read_again_raise_the_share_but_not_the_times() {
         let again = vec![(0, 100, 7), (0, 110, 5), (0, 100, 900), (0, 99, 800)];
-        let figures = of_run(100, &[[2, 110, 3, 8, 6]], vec![vec![], again, vec![(0, 110, 4)]]);
-        let found = ["read", "median", "worst", "mean call"].map(|name| figures[name]);
-        assert_eq!(found, [1.25, 5.0, 7.0, 4.0]);
+        let figures = of_run(100, &[[2, 110, 3]], vec![vec![], again, vec![(0, 110, 4)]]);
+        let found = ["read", "median", "p99", "late"].map(|name| figures[name]);
+        assert_eq!(found, [1.25, 5.0, 7.0, 3.0]);
     }
 }

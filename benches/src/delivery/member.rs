@@ -4,30 +4,23 @@
 //!
 //! * `write START PERIOD COUNT DEADLINE` writes on a schedule, and answers with a [`Written`].
 //! * `take` answers with the samples since the last `take`.
-//! * `costs` answers with the processor time of each write since then, in a `filled` cluster.
-//! * `watch START END` answers with samples of how far the member is behind the writer, and with
-//!   the members that were reported as failed.
 //!
-//! `peers/python/delivery.py` and `peers/node/delivery.js` answer the first two requests too.
+//! `peers/python/delivery.py` and `peers/node/delivery.js` answer these requests too.
 
 use std::io::{Write as _, stdin};
 use std::mem::take;
 use std::process;
 
-use serde_json::{json, to_string};
+use serde_json::to_string;
 
 use super::client::{Client, Inbox, stamp};
-use super::clock::{MILLISECOND, now, sleep_until, thread_time};
+use super::clock::{now, sleep_until};
 use super::node::NodeClient;
 use super::setup::{Setup, System};
 use super::{Result, redis};
 
-/// The time between two samples of `watch`.
-const WATCH_PERIOD: u64 = 10 * MILLISECOND;
-
-/// The number of writes, the time of the last one, the longest delay behind the schedule, and the
-/// total and the longest time in the call that writes.
-pub(super) type Written = [u64; 5];
+/// The number of writes, the time of the last one, and the longest delay behind the schedule.
+pub(super) type Written = [u64; 3];
 
 pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
     let (number, setup) = (number.parse()?, Setup::parse(setup)?);
@@ -38,14 +31,7 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
         System::Redis => Box::new(redis::start(&setup, subscriber)?),
     };
     let value = vec![b'.'; setup.value_bytes];
-    let mut writer = Writer {
-        client,
-        number,
-        value,
-        keys: setup.keys_per_writer(),
-        writes: 0,
-        costs: setup.is_filled.then(Vec::new),
-    };
+    let mut writer = Writer { client, number, value, keys: setup.keys_per_writer(), writes: 0 };
     println!("\"ready\"");
     for line in stdin().lines() {
         let line = line?;
@@ -56,13 +42,8 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
                 to_string(&writer.write((0..count).map(|at| start + at * period), deadline)?)?
             }
             ("take", []) => {
-                let samples = take(&mut inbox.lock().samples);
+                let samples = take(&mut *inbox.lock());
                 to_string(&samples)?
-            }
-            ("costs", []) => to_string(&writer.costs.as_mut().map(take))?,
-            ("watch", &[start, end]) => {
-                let behind = watch(&inbox, start, end);
-                json!([behind, inbox.lock().failed]).to_string()
             }
             _ => return Err(format!("unknown request: {line:?}").into()),
         };
@@ -79,13 +60,12 @@ struct Writer {
     keys: u64,
     /// The number of writes in all runs. It selects the next key.
     writes: u64,
-    costs: Option<Vec<u64>>,
 }
 
 impl Writer {
     /// Writes at each time of `schedule`. A writer that is late omits nothing until `deadline`.
     fn write(&mut self, schedule: impl Iterator<Item = u64>, deadline: u64) -> Result<Written> {
-        let [mut count, mut last, mut late, mut total, mut longest] = Written::default();
+        let [mut count, mut last, mut late] = Written::default();
         let mut key = Vec::new();
         for due in schedule {
             key.clear();
@@ -100,27 +80,11 @@ impl Writer {
                 break;
             }
             stamp(&mut self.value, self.number, time);
-            let costs = self.costs.as_mut().map(|costs| (costs, thread_time()));
             self.client.write(&key, &self.value)?;
-            costs.into_iter().for_each(|(costs, before)| costs.push(thread_time() - before));
-            let call = now() - time;
             self.writes += 1;
             (count, last, late) = (count + 1, time, late.max(time - due));
-            (total, longest) = (total + call, longest.max(call));
         }
         self.client.flush()?;
-        Ok([count, last, late, total, longest])
+        Ok([count, last, late])
     }
-}
-
-/// Samples the age of the newest write that this member has read, of the writer that lags most.
-fn watch(inbox: &Inbox, start: u64, end: u64) -> Vec<u64> {
-    inbox.lock().drops_samples = true;
-    let sample = |time| {
-        sleep_until(time);
-        let newest = inbox.lock().newest.values().min().copied().unwrap_or(0);
-        // The writer stops at `end`, so a sample that is late must not count the time after it.
-        now().min(end).saturating_sub(newest.max(start))
-    };
-    (start..end).step_by(WATCH_PERIOD as usize).map(sample).collect()
 }

@@ -56,13 +56,8 @@ fn read(host: &Host, inbox: &Inbox) -> Result<()> {
         loop {
             let changes = host.changes(cursor.as_deref(), PAGE, Filter::default())?;
             for change in changes.iter() {
-                match change {
-                    Change::Set { value, .. } => inbox.put(value),
-                    Change::Fail(origin) => {
-                        let id = String::from_utf8_lossy(origin.participant);
-                        inbox.lock().failed.insert(id.into_owned());
-                    }
-                    _ => {}
+                if let Change::Set { value, .. } = change {
+                    inbox.put(value);
                 }
             }
             cursor = Some(changes.cursor);

@@ -18,10 +18,6 @@ impl Pipe {
         Ok(Pipe { child, output })
     }
 
-    pub(super) fn id(&self) -> u32 {
-        self.child.id()
-    }
-
     pub(super) fn send(&mut self, request: &str) -> Result<()> {
         let input = self.child.stdin.as_mut().ok_or("a process has no input")?;
         Ok(input.write_all(format!("{request}\n").as_bytes())?)

@@ -18,7 +18,7 @@ pub(super) fn cluster(setup: &Setup) -> Result<Command> {
     Ok(command)
 }
 
-pub(crate) fn isolated() -> Command {
+fn isolated() -> Command {
     let mut command = Command::new("unshare");
     command.args(["-rn", "--pid", "--fork", "--kill-child", "--mount-proc"]);
     command.args(["sh", "-c", r#"ip link set lo up && exec "$@""#, "sh"]);

@@ -33,11 +33,6 @@ pub(crate) fn host(number: usize) -> Result<Host, Error> {
     host_with(number, config(true))
 }
 
-/// A host that pads its datagrams, as hosts do by default.
-pub(crate) fn padding_host(number: usize) -> Result<Host, Error> {
-    host_with(number, Config { pad_datagrams: true, ..config(true) })
-}
-
 /// A host that compresses its messages on streams.
 pub(crate) fn compressing_host(number: usize) -> Result<Host, Error> {
     host_with(number, Config { compression: Some(plasmid::ZSTD), ..config(true) })

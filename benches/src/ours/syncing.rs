@@ -21,9 +21,7 @@ pub(crate) fn cold_sync(transport: &str) -> Result<Value, Error> {
     let mut reader = host(PARTICIPANTS + 1)?;
     let (result, ns) = clocked(|| match transport {
         "datagrams" => in_datagrams(&mut reader, &mut source, DATAGRAM),
-        "stream" | "compressed" => {
-            stream_round(&mut reader, &mut source, Mode::Pull).map(|bytes| (1, bytes))
-        }
+        "compressed" => stream_round(&mut reader, &mut source, Mode::Pull).map(|bytes| (1, bytes)),
         _ => in_datagrams(&mut reader, &mut source, BUDGET),
     });
     let (rounds, bytes) = result?;

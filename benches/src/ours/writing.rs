@@ -17,12 +17,6 @@ pub(crate) fn sets(history: bool) -> Result<Value, Error> {
     Ok(json!({ "ns": ns }))
 }
 
-/// Like [`sets`] with history, on the thread-safe host that the bindings use.
-pub(crate) fn locked_sets() -> Result<Value, plasmid::Error> {
-    let host = plasmid::Host::from(host_with(0, config(true))?);
-    Ok(json!({ "ns": time_per_set(|key, value| host.set(key, value))? }))
-}
-
 pub(crate) fn shared_sets() -> Result<Value, Error> {
     let mut host = host_with(0, config(false))?;
     let ns = time_per_set(|key, value| host.set_shared(key, value, None))?;
@@ -31,7 +25,7 @@ pub(crate) fn shared_sets() -> Result<Value, Error> {
 }
 
 /// Calls `set` `SETS` times over `KEYS` keys, and returns the mean nanoseconds per call.
-fn time_per_set<E>(mut set: impl FnMut(&[u8], &[u8]) -> Result<u64, E>) -> Result<f64, E> {
+fn time_per_set(mut set: impl FnMut(&[u8], &[u8]) -> Result<u64, Error>) -> Result<f64, Error> {
     let (keys, mut values) = ((0..KEYS).map(key).collect::<Vec<_>>(), Values::of(0));
     let values: Vec<_> = (0..SETS).map(|_| values.next(VALUE)).collect();
     let mut sets = keys.iter().cycle().zip(&values);

@@ -8,7 +8,6 @@ const { once } = require('node:events')
 const { cpSync, mkdirSync, readFileSync, writeFileSync } = require('node:fs')
 const { join } = require('node:path')
 const { test } = require('node:test')
-const { gzipSync } = require('node:zlib')
 const { findProgram, launchChromium, needs, openInFirefox, serve } = require('../browser.js')
 const { TIMEOUT, tempDir } = require('../helpers.js')
 
@@ -196,11 +195,6 @@ test('the browser module of the tarball', async (t) => {
   })
   if (!process.env.DEEP) return
 
-  await t.test('it has at most 350 KB when gzipped', (t) => {
-    const { length } = gzipSync(code)
-    t.diagnostic(`${length} bytes`)
-    assert.ok(length <= 350_000, `${length} bytes`)
-  })
   const firefox = needs('firefox', 'firefox-esr')
   await t.test('in Firefox', firefox, (t) => testScriptTags(t, folder, openInFirefox))
   writeFileSync(join(folder, 'package.json'), '{ "dependencies": { "plasmid": "*" } }')
