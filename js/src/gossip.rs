@@ -10,6 +10,7 @@ use plasmid::{Quorum, WaitSeen};
 use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
+use crate::promise::catch_panic;
 use crate::slot::Slot;
 use crate::value::{Count, Number, Raw};
 
@@ -19,7 +20,8 @@ pub fn initiate(host: Handle<Host>, budget: Number) -> Result<Raw> {
 }
 
 /// Handles a message and returns the answer, wrapped in an array if the peer has more updates.
-pub(crate) fn receive(
+#[napi(catch_unwind)]
+pub fn receive(
     host: Handle<Host>,
     message: BufferSlice<'_>,
     budget: Number,
@@ -29,7 +31,7 @@ pub(crate) fn receive(
         host.host.check_open().map_err(js_error)?;
         return Ok(Either::A(Raw(Vec::new())));
     }
-    let answer = host.host.receive(&message, budget.size()).map_err(js_error)?;
+    let answer = catch_panic(|| host.host.receive(&message, budget.size()))?;
     let message = Raw(answer.message.unwrap_or_default());
     Ok(if answer.again { Either::B(vec![message]) } else { Either::A(message) })
 }

@@ -18,7 +18,6 @@ mod gossip;
 mod gossiper;
 mod handle;
 mod host;
-mod hot;
 mod live;
 mod messages;
 #[cfg(not(target_family = "wasm"))]

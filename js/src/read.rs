@@ -11,6 +11,7 @@ use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options::position;
+use crate::promise::catch_panic;
 use crate::value::{Bytes, Count, Data, Name, Number, Raw, Version, version};
 
 /// An update, converted for JavaScript. `value` is `None` for a delete.
@@ -53,8 +54,9 @@ pub fn id(host: Handle<Host>) -> Result<Name> {
 }
 
 /// Returns the newest value of a key as a string, or as a `Buffer` if it is not valid UTF-8.
-pub(crate) fn get(host: Handle<Host>, key: Bytes) -> Result<Option<Data>> {
-    let value = host.read(|host| host.get(&key).map(Bytes::from))?;
+#[napi(catch_unwind)]
+pub fn get(host: Handle<Host>, key: Bytes) -> Result<Option<Data>> {
+    let value = catch_panic(|| host.host.read(|host| host.get(&key).map(Bytes::from)))?;
     Ok(value.map(|bytes| Data { bytes, is_text: true }))
 }
 
@@ -65,16 +67,13 @@ pub fn get_from(host: Handle<Host>, participant: Bytes, key: Bytes) -> Result<Op
 }
 
 /// Returns the newest value of a key as bytes.
-pub(crate) fn get_raw(
-    host: Handle<Host>,
-    key: Bytes,
-    participant: Option<Bytes>,
-) -> Result<Option<Raw>> {
-    let value = match participant {
+#[napi(catch_unwind)]
+pub fn get_raw(host: Handle<Host>, key: Bytes, participant: Option<Bytes>) -> Result<Option<Raw>> {
+    let value = catch_panic(|| match participant {
         None => host.host.get(&*key),
         Some(id) => host.host.get_from(&*id, &*key),
-    };
-    Ok(value.map_err(js_error)?.map(Raw))
+    })?;
+    Ok(value.map(Raw))
 }
 
 /// Returns the id and the value of each participant that has `key`.

@@ -9,11 +9,13 @@ use plasmid::{Batch, core};
 use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::promise::Job;
+use crate::promise::{Job, catch_panic};
 use crate::value::{Bytes, Count, Number};
 
-pub(crate) fn set(host: Handle<Host>, key: Bytes, value: Bytes) -> napi::Result<Count> {
-    host.change(|host| host.set(&key, &value)).map(Count)
+#[napi(catch_unwind)]
+pub fn set(host: Handle<Host>, key: Bytes, value: Bytes) -> napi::Result<Count> {
+    let written = catch_panic(|| host.flush().change(|host| host.set(&key, &value)))?;
+    written.map(Count).map_err(js_error)
 }
 
 #[napi(catch_unwind)]
