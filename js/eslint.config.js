@@ -7,7 +7,6 @@ const globals = require('globals')
 
 /** The files that only Prettier checks. Do not add to this list. */
 const exempt = [
-  'benches/peers/node/{calls,plasmid_peer}.js',
   'examples/{demo/process,member,two_hosts}.mjs',
   'js/lib/{arguments,batch,changes,encoding,errors,events,handle,host,index,maps}.js',
   'js/lib/{native,news,node,options,promises,shared,state,streams,wait}.js',

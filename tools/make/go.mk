@@ -36,10 +36,9 @@ test-go-deep: recordings
 		-o ../target/go/signals.test -cpuprofile ../target/go/signals.prof .
 
 lint-go:
-	@wrong=$$($$($(GO) env GOROOT)/bin/gofmt -l go examples benches/peers/go tests/compat) \
+	@wrong=$$($$($(GO) env GOROOT)/bin/gofmt -l go examples tests/compat) \
 		&& test -z "$$wrong" || { echo "Run gofmt -w on: $$wrong" >&2; exit 1; }
 	$(go-static) sh -ec 'for code in . $(go-programs); do $(GO) vet -tags plasmid_static $$code; done'
-	$(go-static) $(GO) -C ../benches/peers/go vet -tags plasmid_static .
 else
 test-go test-go-deep lint-go:
 	$(call skip,Go 1.24 or later)

@@ -25,7 +25,7 @@ test-python-deep: extension $(VENV)/served recordings
 
 lint-python: extension $(VENV)/checked
 	$(BIN)/ruff check && $(BIN)/ruff format --check
-	$(BIN)/python -m mypy && $(BIN)/python -m mypy benches/workers.py
+	$(BIN)/python -m mypy
 	$(BIN)/python -m mypy.stubtest plasmid --allowlist python/tests/stubtest.txt
 
 test-oldest: test-oldest-python test-oldest-js

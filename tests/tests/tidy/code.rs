@@ -62,7 +62,6 @@ fn only_the_listed_files_contain_unsafe_code() {
             "tests/tests/hostile/c_interface.rs",
             "tests/src/memory.rs",
             "js/src/handle.rs",
-            "js/src/hot.rs",
             "js/src/value.rs",
             "js/src/sys/wasm",
         ];
