@@ -3,20 +3,17 @@
 #define _POSIX_C_SOURCE 200809L
 
 #include <dirent.h>
+#include <malloc.h>
 #include <poll.h>
 
 #include "nodes.h"
 
 enum { STARTS = 50 };
 
-#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33
-#include <malloc.h>
+#if __GLIBC_MINOR__ >= 33
 static long allocated_bytes(void) { return (long)(mallinfo2().uordblks + mallinfo2().hblkhd); }
 #else
-static long allocated_bytes(void) {
-  fputs("SKIPPED: a check that needs mallinfo2\n", stderr);
-  return 0;
-}
+static long allocated_bytes(void) { return (long)mallinfo().uordblks + mallinfo().hblkhd; }
 #endif
 
 static int entries_of(const char *path) {
@@ -47,10 +44,6 @@ static void start_and_free(int count) {
 }
 
 int main(void) {
-  if (access("/proc/self/task", F_OK) != 0) {
-    fputs("SKIPPED: a test that needs /proc\n", stderr);
-    return 0;
-  }
   const int threads = entries_of("/proc/self/task");
   start_and_free(10);
   const int files = entries_of("/proc/self/fd");

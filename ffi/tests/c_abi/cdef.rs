@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use crate::generate;
-use crate::toolchain::{Language, compile, compiler, is_installed, prefix, repository, run};
+use crate::toolchain::{Language, compile, compiler, prefix, repository, run};
 
 const INTRODUCTION: &str = "\
 /*
@@ -87,12 +87,14 @@ fn the_plain_header_is_generated_and_agrees_with_plasmid_h() {
     plain.retain(|statement| !statement.starts_with("enum{"));
     assert!(plain.len() > 200, "only {} statements were found", plain.len());
     assert!(statements("plasmid.h").windows(plain.len()).any(|part| part == plain));
+}
 
-    if is_installed("luajit") {
-        run(Command::new("luajit")
-            .args([repository().join("tests/c/cdef.lua"), repository().join("include")])
-            .env("LD_LIBRARY_PATH", prefix().join("lib")));
-    }
+#[test]
+#[ignore = "needs LuaJIT"]
+fn luajit_loads_the_plain_header() {
+    run(Command::new("luajit")
+        .args([repository().join("tests/c/cdef.lua"), repository().join("include")])
+        .env("LD_LIBRARY_PATH", prefix().join("lib")));
 }
 
 #[test]

@@ -57,6 +57,7 @@ fn the_cpp_header_is_generated_from_its_topics() {
 }
 
 #[test]
+#[ignore = "slow: runs g++ for each topic"]
 fn each_topic_compiles_alone_and_twice() {
     for name in topics() {
         let include = format!("#include \"../ffi/cpp/{name}\"\n");

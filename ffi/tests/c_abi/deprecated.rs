@@ -1,35 +1,31 @@
 //! Checks the warnings that `PLASMID_WARN_DEPRECATED` enables. The tests in programs.rs run the
 //! same programs without it, and with warnings as errors.
 
-use crate::toolchain::{Language, compiler_of, is_installed, repository, run};
+use crate::toolchain::{Language, compiler_of, repository, run};
 
 const C: Language = Language::C("c99");
 const CPP: Language = Language::Cpp("c++17");
 
 /// Compiles `source` with `PLASMID_WARN_DEPRECATED`, and checks that the compiler gives each piece
 /// of `advice` in a warning. Without advice, there must be no warning.
-fn warns(source: &str, language: Language, advice: &[&str]) {
-    for family in ["gcc", "clang"].into_iter().filter(|family| is_installed(family)) {
-        let output = run(compiler_of(family, language)
-            .args(["-DPLASMID_WARN_DEPRECATED", "-Wno-error", "-fsyntax-only", "-Iinclude", source])
-            .current_dir(repository()));
-        let printed = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(printed.is_empty(), advice.is_empty(), "{family} {source}: {printed}");
-        for advice in advice {
-            let warning = format!("is deprecated: {advice} [");
-            assert!(printed.contains(&warning), "{family} {source} does not say {advice:?}");
-        }
+fn warns(family: &str, source: &str, language: Language, advice: &[&str]) {
+    let output = run(compiler_of(family, language)
+        .args(["-DPLASMID_WARN_DEPRECATED", "-Wno-error", "-fsyntax-only", "-Iinclude", source])
+        .current_dir(repository()));
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(printed.is_empty(), advice.is_empty(), "{family} {source}: {printed}");
+    for advice in advice {
+        let warning = format!("is deprecated: {advice} [");
+        assert!(printed.contains(&warning), "{family} {source} does not say {advice:?}");
     }
 }
 
-#[test]
-fn current_names_cause_no_warning() {
-    warns("tests/c/arguments.c", C, &[]);
-    warns("tests/c/wrapper.cpp", CPP, &[]);
+fn current_names_cause_no_warning(family: &str) {
+    warns(family, "tests/c/arguments.c", C, &[]);
+    warns(family, "tests/c/wrapper.cpp", CPP, &[]);
 }
 
-#[test]
-fn old_c_names_warn_with_their_replacement() {
+fn old_c_names_warn_with_their_replacement(family: &str) {
     let advice = [
         "use plasmid_config_set_compression",
         "use plasmid_config_set_max_key_bytes",
@@ -39,11 +35,10 @@ fn old_c_names_warn_with_their_replacement() {
         "call plasmid_changes_next until it returns PLASMID_NOT_FOUND",
         "handle PLASMID_CHANGE_RESET",
     ];
-    warns("tests/c/deprecated.c", C, &advice);
+    warns(family, "tests/c/deprecated.c", C, &advice);
 }
 
-#[test]
-fn old_cpp_names_warn_with_their_replacement() {
+fn old_cpp_names_warn_with_their_replacement(family: &str) {
     let advice = [
         "use Presence",
         "use Participant::id",
@@ -54,5 +49,20 @@ fn old_cpp_names_warn_with_their_replacement() {
         "pass {view.data(), view.size()}",
         "keep the reader from changes(prefix, participant)",
     ];
-    warns("tests/c/deprecated.cpp", CPP, &advice);
+    warns(family, "tests/c/deprecated.cpp", CPP, &advice);
+}
+
+#[test]
+fn gcc_warns_only_of_old_names() {
+    current_names_cause_no_warning("gcc");
+    old_c_names_warn_with_their_replacement("gcc");
+    old_cpp_names_warn_with_their_replacement("gcc");
+}
+
+#[test]
+#[ignore = "needs clang"]
+fn clang_warns_only_of_old_names() {
+    current_names_cause_no_warning("clang");
+    old_c_names_warn_with_their_replacement("clang");
+    old_cpp_names_warn_with_their_replacement("clang");
 }

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use plasmid::{Node, Status};
 
 use crate::running::{Member, wait_until};
-use crate::toolchain::{is_installed, prefix, repository, run, scratch, skip};
+use crate::toolchain::{prefix, repository, run, scratch};
 
 /// Where Debian's package libjna-java puts JNA.
 const JNA: &str = "/usr/share/java/jna.jar";
@@ -22,45 +22,32 @@ fn words(words: &[&str], last: &Path) -> Vec<String> {
     words.iter().map(|&word| word.to_owned()).chain([last.display().to_string()]).collect()
 }
 
-fn java() -> Option<Example> {
-    if !Path::new(JNA).exists() {
-        skip("libjna-java");
-        return None;
-    }
-    is_installed("javac").then(|| {
-        let classes = scratch("classes");
-        // The options after `-J` make the compiler start faster.
-        run(Command::new("javac")
-            .args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all", "-Werror"])
-            .args(["-cp", JNA, "-d"])
-            .args([&classes, &example("Member.java")]));
-        let path = format!("{JNA}:{}", classes.display());
-        ("Java", words(&["java", "-XX:TieredStopAtLevel=1", "-cp", &path], Path::new("Member")))
-    })
+fn java() -> Example {
+    assert!(Path::new(JNA).exists(), "{JNA} is missing: install libjna-java");
+    let classes = scratch("classes");
+    // The options after `-J` make the compiler start faster.
+    run(Command::new("javac")
+        .args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all", "-Werror"])
+        .args(["-cp", JNA, "-d"])
+        .args([&classes, &example("Member.java")]));
+    let path = format!("{JNA}:{}", classes.display());
+    ("Java", words(&["java", "-XX:TieredStopAtLevel=1", "-cp", &path], Path::new("Member")))
 }
 
-fn ruby() -> Option<Example> {
-    let has_ffi = Command::new("ruby").args(["-rffi", "-e", ""]).output();
-    if !has_ffi.is_ok_and(|output| output.status.success()) {
-        skip("ruby-ffi");
-        return None;
-    }
+fn ruby() -> Example {
     let warnings = run(Command::new("ruby").arg("-wc").arg(example("member.rb"))).stderr;
     assert_eq!(String::from_utf8_lossy(&warnings), "");
     let collecting = "Thread.new { loop { GC.start; sleep 0.02 } }; load ARGV.shift";
-    Some(("Ruby", words(&["ruby", "-e", collecting], &example("member.rb"))))
+    ("Ruby", words(&["ruby", "-e", collecting], &example("member.rb")))
 }
 
-fn lua() -> Option<Example> {
-    if is_installed("luacheck") {
-        run(Command::new("luacheck")
-            .args(["--std", "luajit", "--max-line-length", "100"])
-            .args([example("member.lua"), repository().join("tests/c/cdef.lua")]));
-    }
+fn lua() -> Example {
+    run(Command::new("luacheck")
+        .args(["--std", "luajit", "--max-line-length", "100"])
+        .args([example("member.lua"), repository().join("tests/c/cdef.lua")]));
     // This collects all garbage before each line of the program.
     let collecting = "debug.sethook(function() collectgarbage() end, 'l')";
-    is_installed("luajit")
-        .then(|| ("Lua", words(&["luajit", "-e", collecting], &example("member.lua"))))
+    ("Lua", words(&["luajit", "-e", collecting], &example("member.lua")))
 }
 
 fn command(words: &[String], cluster: &str) -> Command {
@@ -70,8 +57,9 @@ fn command(words: &[String], cluster: &str) -> Command {
 }
 
 #[test]
+#[ignore = "needs Java with JNA, Ruby with ffi, LuaJIT and luacheck"]
 fn java_ruby_and_lua_form_one_cluster() {
-    let examples: Vec<Example> = [java(), lua(), ruby()].into_iter().flatten().collect();
+    let examples = [java(), lua(), ruby()];
     for (language, words) in &examples {
         let output = command(words, "").output().expect("the program runs");
         let error = String::from_utf8_lossy(&output.stderr);

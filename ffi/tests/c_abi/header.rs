@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use crate::generate;
-use crate::toolchain::{Language, compile, is_installed, repository, run};
+use crate::toolchain::{Language, compile, repository, run};
 
 /// The first functions of plasmid.h, in their order.
 const FIRST_FUNCTIONS: [&str; 16] = [
@@ -94,11 +94,9 @@ fn plasmid_h_compiles_alone_and_twice() {
 
 /// windows.h comes first, because its macros, such as `min` and `DELETE`, can break a header.
 #[test]
+#[ignore = "needs MinGW"]
 fn both_headers_compile_for_windows() {
     const MINGW: &str = "x86_64-w64-mingw32-gcc";
-    if !is_installed(MINGW) {
-        return;
-    }
     for (standard, example) in [("-std=c99", "member.c"), ("-std=c++17", "member.cpp")] {
         run(Command::new(MINGW)
             .args([standard, "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Werror"])

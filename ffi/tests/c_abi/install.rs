@@ -1,10 +1,10 @@
 //! Tests `make install`, and that pkg-config and CMake find the installed library.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::toolchain::{Language, compiler, is_installed, make, prefix, repository, run, scratch};
+use crate::toolchain::{Language, compiler, make, prefix, repository, run, scratch};
 
 /// Runs pkg-config for the library in the test prefix.
 pub(crate) fn pkg_config(arguments: &[&str]) -> Vec<String> {
@@ -27,11 +27,8 @@ fn run_with_library(program: &Path) {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+#[ignore = "needs Linux and pkg-config"]
 fn pkg_config_finds_the_library() {
-    if !is_installed("pkg-config") {
-        return;
-    }
     assert_eq!(pkg_config(&["--modversion"]), [env!("CARGO_PKG_VERSION")]);
     let directory = scratch("pkg_config");
     let source = repository().join("examples/two_hosts.c");
@@ -79,11 +76,8 @@ fn output_of_first_program(page: &str, program: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+#[ignore = "needs Linux and pkg-config"]
 fn the_compile_lines_of_the_pages_work_with_a_private_prefix() {
-    if !is_installed("pkg-config") {
-        return;
-    }
     let read = |name| fs::read_to_string(repository().join(name)).expect("a page");
     let printed = output_of_first_program(&read("README.md"), "target/hello");
     assert!(read("README.md").contains(&format!("# prints: {}\n", printed.trim())), "{printed}");
@@ -91,11 +85,8 @@ fn the_compile_lines_of_the_pages_work_with_a_private_prefix() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+#[ignore = "needs Linux and pkg-config"]
 fn a_program_without_nodes_links_no_code_of_them() {
-    if !is_installed("pkg-config") {
-        return;
-    }
     let flags = pkg_config(&["--static", "--cflags", "--libs"]);
     for (source, has_node) in [("two_hosts.c", false), ("c/udp.c", false), ("shortest.c", true)] {
         let program = scratch("static").join("program");
@@ -112,10 +103,8 @@ fn a_program_without_nodes_links_no_code_of_them() {
 }
 
 #[test]
+#[ignore = "needs CMake"]
 fn cmake_finds_the_library() {
-    if !is_installed("cmake") {
-        return;
-    }
     let directory = scratch("cmake");
     let project = format!(
         "cmake_minimum_required(VERSION 3.16)\n\
@@ -159,8 +148,8 @@ fn cmake_finds_the_library() {
     assert!(!output.status.success(), "version 99.0 was found");
 }
 
-#[test]
-fn directories_can_be_chosen() {
+/// Installs empty files into unusual directories, and returns the root of those.
+fn install_into_chosen_directories() -> PathBuf {
     let (stage, build) = (scratch("stage"), scratch("build"));
     fs::write(build.join("libplasmid.a"), "").expect("a file");
     fs::write(build.join("plasmid"), "").expect("a file");
@@ -168,12 +157,21 @@ fn directories_can_be_chosen() {
         .args(["PREFIX=/opt/plasmid", "LIBDIR=/opt/plasmid/lib/x86_64", "INCLUDEDIR=/opt/headers"])
         .arg(format!("DESTDIR={}", stage.display()))
         .arg(format!("PLASMID_BUILD={}", build.display())));
+    stage
+}
+
+#[test]
+fn directories_can_be_chosen() {
+    let stage = install_into_chosen_directories();
     let lib = stage.join("opt/plasmid/lib/x86_64");
     assert!(lib.join("libplasmid.a").exists() && stage.join("opt/headers/plasmid.hpp").exists());
     assert!(stage.join("opt/plasmid/bin/plasmid").exists());
-    if !is_installed("pkg-config") {
-        return;
-    }
+}
+
+#[test]
+#[ignore = "needs pkg-config"]
+fn pkg_config_finds_the_chosen_directories() {
+    let lib = install_into_chosen_directories().join("opt/plasmid/lib/x86_64");
     assert_eq!(pkg_config_in(&lib, &["--cflags"]), ["-I/opt/headers"]);
     let found = pkg_config_in(&lib, &["--variable=libdir"]);
     assert_eq!(fs::canonicalize(&found[0]).expect(&found[0]), fs::canonicalize(&lib).expect("lib"));

@@ -8,9 +8,7 @@ use std::process::{Command, Stdio};
 use plasmid::{Node, Status};
 
 use crate::running::{Member, TIMEOUT, wait_until};
-use crate::toolchain::{
-    Language, Linking, compiler, is_installed, prefix, repository, run, scratch, skip,
-};
+use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
 
 fn build(source: &str, libraries: &[&str]) -> PathBuf {
     let program = scratch("example").join("program");
@@ -92,10 +90,8 @@ fn the_routing_table_follows_a_backend() {
 }
 
 #[test]
+#[ignore = "needs libuv"]
 fn the_loop_of_libuv_keeps_a_routing_table() {
-    if !Path::new("/usr/include/uv.h").exists() {
-        return skip("libuv1-dev");
-    }
     let (node, mut command) = beside_a_node(&build("c/libuv.c", &["-luv"]), "libuv");
     let mut member = Member::start(&mut command);
     node.host().set("address", "10.0.0.7:80").expect("a write");
@@ -137,10 +133,8 @@ fn run_over_udp<const N: usize>(source: &str, line: fn(&str) -> String) {
 }
 
 #[test]
+#[ignore = "needs CMake"]
 fn the_project_for_cmake_follows_flags_in_a_thread() {
-    if !is_installed("cmake") {
-        return;
-    }
     // The package is found through a link, as /lib leads to /usr/lib.
     let directory = scratch("project");
     std::os::unix::fs::symlink(prefix().join("lib"), directory.join("lib")).expect("a link");

@@ -29,6 +29,7 @@ fn neighbour(lto: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow: builds another Rust library twice"]
 fn symbols_do_not_clash_with_other_libraries() {
     link_beside(&neighbour("-Clto=fat"));
     link_beside(&neighbour("-Clto=off"));

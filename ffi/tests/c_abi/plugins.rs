@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::install::pkg_config;
-use crate::toolchain::{
-    Language, Linking, compiler, is_installed, prefix, repository, run, scratch,
-};
+use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
 
 fn compile(source: &str, flags: &[String], output: PathBuf) -> PathBuf {
     run(compiler(Language::C("c11"))
@@ -34,6 +32,7 @@ fn after_unloading(linking: Linking, define: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow: links a plugin"]
 fn a_plugin_with_the_static_library_stays_loaded_without_any_flag() {
     assert_eq!(
         after_unloading(Linking::Static, "PLASMID_STATIC"),
@@ -42,6 +41,7 @@ fn a_plugin_with_the_static_library_stays_loaded_without_any_flag() {
 }
 
 #[test]
+#[ignore = "slow: links a plugin"]
 fn a_plugin_with_the_shared_library_is_unloaded_without_the_library() {
     // This plugin also waits for nodes in its constructor and its destructor.
     let states = after_unloading(Linking::Shared, "UNDER_THE_LOADER");
@@ -49,16 +49,16 @@ fn a_plugin_with_the_shared_library_is_unloaded_without_the_library() {
 }
 
 #[test]
+#[ignore = "needs pkg-config"]
 fn the_installed_files_keep_a_static_plugin_loaded() {
     let cmake = Path::new("lib/cmake/plasmid/plasmidConfig.cmake");
     let cmake = fs::read_to_string(prefix().join(cmake)).expect("an installed file");
     assert!(cmake.contains(r#"INTERFACE_LINK_LIBRARIES "pthread;dl;-Wl,-z,nodelete""#), "{cmake}");
-    if is_installed("pkg-config") {
-        assert!(pkg_config(&["--static", "--libs"]).contains(&"-Wl,-z,nodelete".to_owned()));
-    }
+    assert!(pkg_config(&["--static", "--libs"]).contains(&"-Wl,-z,nodelete".to_owned()));
 }
 
 #[test]
+#[ignore = "needs ThreadSanitizer"]
 fn the_suppressions_hide_the_library_but_not_a_race_of_the_program() {
     let flags = [vec!["-fsanitize=thread".into()], Linking::Shared.flags(prefix())].concat();
     let program = compile("sanitized.c", &flags, scratch("sanitized").join("program"));

@@ -1,21 +1,19 @@
 //! Builds and runs the C and C++ programs in tests/c and examples. A program reports a failed check
 //! through its exit status.
 
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::toolchain::{
-    Language, Linking, build, compiler, compiler_of, install, is_installed, prefix, repository,
-    run, run_in_valgrind, scratch,
+    Language, Linking, build, compiler, compiler_of, prefix, repository, run, scratch,
 };
 
-const C99: Language = Language::C("c99");
+pub(crate) const C99: Language = Language::C("c99");
 const C11: Language = Language::C("c11");
 const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 41] = [
+pub(crate) const PROGRAMS: [(&str, Language); 40] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -41,7 +39,6 @@ const PROGRAMS: [(&str, Language); 41] = [
     ("tests/c/node_exit.c", C99),
     ("tests/c/node_fork.c", C99),
     ("tests/c/node_signals.c", C99),
-    ("tests/c/node_starts.c", C99),
     ("tests/c/options.c", C99),
     ("tests/c/presence.c", C99),
     ("tests/c/push.c", C99),
@@ -59,7 +56,7 @@ const PROGRAMS: [(&str, Language); 41] = [
     ("tests/c/wrapper_of_state.cpp", CPP17),
 ];
 
-const EXAMPLES: [(&str, Language); 2] =
+pub(crate) const EXAMPLES: [(&str, Language); 2] =
     [("examples/two_hosts.c", C99), ("examples/two_hosts.cpp", CPP17)];
 /// The examples that run until they are stopped. The tests in member.rs run them.
 const MEMBERS: [(&str, Language); 2] = [("examples/member.c", C99), ("examples/member.cpp", CPP17)];
@@ -72,7 +69,15 @@ fn programs_succeed_with_the_shared_library() {
     }
 }
 
+/// This program is not in `PROGRAMS`, because valgrind would distort the memory that it measures.
 #[test]
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs Linux and glibc")]
+fn nodes_leak_nothing() {
+    run(&mut Command::new(build("tests/c/node_starts.c", C99, Linking::Shared, prefix())));
+}
+
+#[test]
+#[ignore = "slow: links six programs statically"]
 fn programs_succeed_with_the_static_library() {
     let programs = [
         ("tests/c/host.c", C11, Linking::Static),
@@ -110,21 +115,25 @@ fn the_wrapper_works_without_exceptions() {
     run(&mut Command::new(program));
 }
 
-/// Builds the examples with gcc and clang, and with both shared and static linking. The deep tests
-/// try every supported standard. Otherwise this tries the newest, as other tests try the oldest.
+/// Other tests use the oldest standards.
 #[test]
-fn the_examples_can_be_built_in_every_way() {
+#[ignore = "needs clang"]
+fn the_examples_can_be_built_in_the_newest_standards() {
+    build_examples(&[Language::C("c2x")], &[Language::Cpp("c++2b")]);
+}
+
+/// Builds the examples in these standards, with gcc and clang, and with shared and static linking.
+pub(crate) fn build_examples(c_standards: &[Language], cpp_standards: &[Language]) {
     let expected = "a knows that b's shape is round\nb knows that a's color is red\n";
     let dir = scratch("variants");
     let (object, program) = (dir.join("object.o"), dir.join("program"));
-    for family in ["gcc", "clang"].into_iter().filter(|family| is_installed(family)) {
+    for family in ["gcc", "clang"] {
         for (source, language) in EXAMPLES.into_iter().chain(MEMBERS) {
             let standards = match language {
-                Language::C(_) => ["c99", "c11", "c17", "c2x"].map(Language::C).to_vec(),
-                Language::Cpp(_) => ["c++17", "c++20", "c++2b"].map(Language::Cpp).to_vec(),
+                Language::C(_) => c_standards,
+                Language::Cpp(_) => cpp_standards,
             };
-            let first = if cfg!(feature = "deep-tests") { 0 } else { standards.len() - 1 };
-            for &language in &standards[first..] {
+            for &language in standards {
                 run(compiler_of(family, language)
                     .arg("-I")
                     .arg(prefix().join("include"))
@@ -148,37 +157,4 @@ fn the_examples_can_be_built_in_every_way() {
             }
         }
     }
-}
-
-#[cfg(feature = "deep-tests")]
-#[test]
-fn valgrind_finds_no_errors_in_the_programs() {
-    // Skip node_starts.c: it measures memory use, which valgrind's per-thread overhead distorts.
-    let programs = PROGRAMS.into_iter().filter(|(source, _)| *source != "tests/c/node_starts.c");
-    for (source, language) in programs.chain(EXAMPLES) {
-        let program = build(source, language, Linking::Shared, prefix());
-        run_in_valgrind(&program, &[&scratch("files")]);
-    }
-}
-
-/// Builds and installs the library with the feature `forced-panic`. Returns the prefix.
-fn panicking_library() -> PathBuf {
-    // Use a separate target directory, so that the other tests do not link this build.
-    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("forced_panic");
-    run(Command::new(env!("CARGO"))
-        .args(["build", "--quiet", "-p", "plasmid-ffi", "--features", "forced-panic"])
-        .arg("--target-dir")
-        .arg(&target)
-        .current_dir(repository()));
-    install(&target.join("debug"), &scratch("forced_panic_prefix"))
-}
-
-#[cfg(feature = "deep-tests")]
-#[test]
-fn a_panic_becomes_a_status() {
-    let prefix = panicking_library();
-    for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
-        run(&mut Command::new(build("tests/c/panic.c", C99, linking, &prefix)));
-    }
-    run_in_valgrind(&build("tests/c/panic.c", C99, Linking::Shared, &prefix), &[]);
 }

@@ -8,10 +8,10 @@ use std::process::{Command, Output};
 use plasmid_tests::recordings;
 use plasmid_tests::transcript::Storage;
 
-use crate::toolchain::{Language, Linking, build, prefix, run, run_in_valgrind, scratch};
+use crate::toolchain::{Language, Linking, build, prefix, run, scratch};
 
 /// Generates the recordings and builds tests/c/replay.c. Returns the paths of both.
-fn recorded(storage: Storage) -> (Vec<PathBuf>, PathBuf) {
+pub(crate) fn recorded(storage: Storage) -> (Vec<PathBuf>, PathBuf) {
     let dir = scratch("recordings");
     recordings::write(&dir, storage).expect("the transcripts are valid");
     let files = fs::read_dir(dir).expect("the recordings");
@@ -26,7 +26,7 @@ fn replay(program: &Path, recording: &Path) -> Command {
     command
 }
 
-fn replay_all(storage: Storage) {
+pub(crate) fn replay_all(storage: Storage) {
     let (recordings, program) = recorded(storage);
     for recording in recordings {
         run(&mut replay(&program, &recording));
@@ -36,13 +36,6 @@ fn replay_all(storage: Storage) {
 #[test]
 fn every_call_has_the_same_result_in_c() {
     replay_all(Storage::Memory);
-}
-
-/// This test is slow because the hosts fsync thousands of changes.
-#[cfg(feature = "deep-tests")]
-#[test]
-fn every_call_has_the_same_result_in_c_with_files() {
-    replay_all(Storage::File);
 }
 
 /// Tests the replay program itself: corrupting any recorded result must make it fail at that line.
@@ -70,18 +63,4 @@ fn a_replay_detects_every_corrupted_result() {
         end += 1;
     }
     fails_at(3, &recording.replacen("@1 set", "@1 put", 1));
-}
-
-#[cfg(feature = "deep-tests")]
-#[test]
-fn valgrind_finds_no_errors_in_replays() {
-    let (recordings, program) = recorded(Storage::Memory);
-    for recording in recordings {
-        let name = recording.file_name().unwrap_or_default().to_string_lossy();
-        // valgrind is slow, so check only the vectors and failing streams, where leaks are most
-        // likely.
-        if name.starts_with("golden_") || name == "streams_fail_permanently.txt" {
-            run_in_valgrind(&program, &[&recording, &scratch("files")]);
-        }
-    }
 }

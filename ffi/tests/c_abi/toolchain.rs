@@ -1,7 +1,6 @@
 //! Helpers that install libplasmid, and that compile and run C and C++ programs against it.
 
 use std::fs;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
@@ -148,7 +147,8 @@ pub(crate) fn build(source: &str, language: Language, linking: Linking, prefix: 
 
 /// Runs a command, and panics if it fails.
 pub(crate) fn run(command: &mut Command) -> Output {
-    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    let output =
+        command.output().unwrap_or_else(|error| panic!("cannot start {command:?}: {error}"));
     assert!(
         output.status.success(),
         "{command:?}: {}\n{}{}",
@@ -157,34 +157,4 @@ pub(crate) fn run(command: &mut Command) -> Output {
         String::from_utf8_lossy(&output.stderr)
     );
     output
-}
-
-/// Runs a program under valgrind, and panics on memory errors or leaks.
-pub(crate) fn run_in_valgrind(program: &Path, arguments: &[&Path]) {
-    if !is_installed("valgrind") {
-        return;
-    }
-    run(Command::new("valgrind")
-        .args(["--quiet", "--error-exitcode=99", "--leak-check=full"])
-        .args(["--errors-for-leak-kinds=definite,indirect", "--fair-sched=yes"])
-        .arg(program)
-        .args(arguments)
-        // Printing a panic backtrace allocates memory that valgrind would report as leaked.
-        .env("RUST_BACKTRACE", "0"));
-}
-
-/// Returns whether `tool` is installed. If not, prints a notice that the test is skipped.
-pub(crate) fn is_installed(tool: &str) -> bool {
-    let is_installed = Command::new(tool).arg("--version").output().is_ok();
-    if !is_installed {
-        skip(tool);
-    }
-    is_installed
-}
-
-/// Prints a notice that a test is skipped because `tool` is missing.
-pub(crate) fn skip(tool: &str) {
-    // Write directly, because the test harness captures `eprintln!`.
-    let _ =
-        writeln!(std::io::stderr(), "SKIPPED: a test that needs {tool}, which is not installed");
 }

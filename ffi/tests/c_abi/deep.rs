@@ -1,0 +1,117 @@
+//! The tests that are too slow for CI.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use plasmid_tests::transcript::Storage;
+
+use crate::install::pkg_config_in;
+use crate::programs::{C99, EXAMPLES, PROGRAMS, build_examples};
+use crate::recordings::{recorded, replay_all};
+use crate::toolchain::{Language, Linking, build, install, make, prefix, repository, run, scratch};
+
+/// Waits until no other test of this file runs, because valgrind needs a whole processor for
+/// programs with threads.
+fn run_alone() -> MutexGuard<'static, ()> {
+    static RUNNING: Mutex<()> = Mutex::new(());
+    RUNNING.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Runs a program under valgrind, and panics on memory errors or leaks.
+fn run_in_valgrind(program: &Path, arguments: &[&Path]) {
+    run(Command::new("valgrind")
+        .args(["--quiet", "--error-exitcode=99", "--leak-check=full"])
+        .args(["--errors-for-leak-kinds=definite,indirect", "--fair-sched=yes"])
+        .arg(program)
+        .args(arguments)
+        // Printing a panic backtrace allocates memory that valgrind would report as leaked.
+        .env("RUST_BACKTRACE", "0"));
+}
+
+#[test]
+#[ignore = "slow, and needs valgrind"]
+fn valgrind_finds_no_errors_in_replays() {
+    let _alone = run_alone();
+    let (recordings, program) = recorded(Storage::Memory);
+    for recording in recordings {
+        let name = recording.file_name().unwrap_or_default().to_string_lossy();
+        // valgrind is slow, so check only the vectors and failing streams, where leaks are most
+        // likely.
+        if name.starts_with("golden_") || name == "streams_fail_permanently.txt" {
+            run_in_valgrind(&program, &[&recording, &scratch("files")]);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow, and needs valgrind"]
+fn valgrind_finds_no_errors_in_the_programs() {
+    let _alone = run_alone();
+    for (source, language) in PROGRAMS.into_iter().chain(EXAMPLES) {
+        let program = build(source, language, Linking::Shared, prefix());
+        run_in_valgrind(&program, &[&scratch("files")]);
+    }
+}
+
+/// Builds and installs the library with the feature `forced-panic`. Returns the prefix.
+fn panicking_library() -> PathBuf {
+    // Use a separate target directory, so that the other tests do not link this build.
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("forced_panic");
+    run(Command::new(env!("CARGO"))
+        .args(["build", "--quiet", "-p", "plasmid-ffi", "--features", "forced-panic"])
+        .arg("--target-dir")
+        .arg(&target)
+        .current_dir(repository()));
+    install(&target.join("debug"), &scratch("forced_panic_prefix"))
+}
+
+#[test]
+#[ignore = "builds the library again, and needs valgrind"]
+fn a_panic_becomes_a_status() {
+    let _alone = run_alone();
+    let prefix = panicking_library();
+    for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
+        run(&mut Command::new(build("tests/c/panic.c", C99, linking, &prefix)));
+    }
+    run_in_valgrind(&build("tests/c/panic.c", C99, Linking::Shared, &prefix), &[]);
+}
+
+#[test]
+#[ignore = "slow: the hosts fsync thousands of changes"]
+fn every_call_has_the_same_result_in_c_with_files() {
+    let _alone = run_alone();
+    replay_all(Storage::File);
+}
+
+#[test]
+#[ignore = "slow, and needs clang"]
+fn the_examples_can_be_built_in_the_older_standards() {
+    let _alone = run_alone();
+    build_examples(&["c99", "c11", "c17"].map(Language::C), &["c++17", "c++20"].map(Language::Cpp));
+}
+
+#[test]
+#[ignore = "builds a release, and needs musl-gcc and pkg-config"]
+fn programs_can_use_musl() {
+    const TARGET: &str = "x86_64-unknown-linux-musl";
+    let _alone = run_alone();
+    // This does nothing if the target is already installed.
+    run(Command::new("rustup").args(["target", "add", TARGET]));
+    let prefix = scratch("prefix");
+    run(make("library").arg(format!("TARGET={TARGET}")));
+    run(make("install")
+        .arg(format!("TARGET={TARGET}"))
+        .arg(format!("PREFIX={}", prefix.display())));
+    let flags = pkg_config_in(&prefix.join("lib"), &["--static", "--cflags", "--libs"]);
+    for linking in [None, Some("-static")] {
+        let program = prefix.join("program");
+        run(Command::new("musl-gcc")
+            .args(linking)
+            .arg(repository().join("examples/two_hosts.c"))
+            .args(&flags)
+            .arg("-o")
+            .arg(&program));
+        run(&mut Command::new(&program));
+    }
+}
