@@ -17,6 +17,26 @@ pub fn number(name: &str, default: u64) -> u64 {
     env::var(name).map_or(default, |text| text.parse().expect("the variable is a number"))
 }
 
+/// Makes two tests of a function that takes a number of runs: `NAME::quick`, and the ignored
+/// `NAME::long`. The environment variable `SEARCH` multiplies the runs of the long one.
+#[macro_export]
+macro_rules! search {
+    ($name:ident, quick: $quick:expr, long: $long:expr) => {
+        mod $name {
+            #[test]
+            fn quick() {
+                super::$name($quick);
+            }
+
+            #[test]
+            #[ignore = "a long random search"]
+            fn long() {
+                super::$name($long * $crate::seeds::number("SEARCH", 1));
+            }
+        }
+    };
+}
+
 /// Calls `run` with many seeds.
 ///
 /// # Panics

@@ -5,18 +5,15 @@
 //! written. No version may be used for two different changes. One peer outlives all processes, and
 //! must get in sync with each of them.
 //!
-//! The feature `fuse` adds power cuts, on a file system that loses data that was not fsynced.
+//! `power` adds power cuts, on a file system that loses data that was not fsynced.
 //!
-//! The environment variables `KILLS` and `CUTS` set the number of kills and of power cuts. `SEED`
-//! selects different runs.
+//! The environment variable `SEED` selects different runs.
 
 mod in_use;
 mod ledger;
 mod moment;
-#[cfg(all(feature = "fuse", target_os = "linux"))]
+#[cfg(target_os = "linux")]
 mod power;
-#[cfg(not(all(feature = "fuse", target_os = "linux")))]
-mod power_skipped;
 mod process;
 mod scenario;
 mod stats;
@@ -24,23 +21,17 @@ mod writer;
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread;
 use std::time::Instant;
-use std::{env, thread};
 
+use plasmid_tests::seeds::number;
 use plasmid_tests::writer::faulty_disk::Fault;
 
 use crate::crash::scenario::{Mode, Scenario, directory};
 use crate::crash::stats::Stats;
 
-/// The default number of processes that are killed.
-const KILLS: u64 = 100;
-
 /// The number of scenarios that run in parallel, each with its own file.
 const PARALLELISM: usize = 4;
-
-fn number(name: &str, default: u64) -> u64 {
-    env::var(name).map_or(default, |value| value.parse().expect("a number"))
-}
 
 /// Calls `run` for each index below `scenarios`, in parallel. Prints and returns the total.
 fn run_all(what: &str, scenarios: u64, run: impl Fn(u64) -> Result<Stats, String> + Sync) -> Stats {
@@ -76,8 +67,18 @@ fn run_with_kills(scenario: &mut Scenario, kills: u64) -> Result<(), String> {
 
 #[test]
 fn no_acknowledged_change_is_lost_when_a_process_is_killed() {
-    let (kills, seed) = (number("KILLS", KILLS), number("SEED", 1));
-    let directory = directory("kills");
+    check_kills(100);
+}
+
+#[test]
+#[ignore = "starts over a thousand processes"]
+fn no_acknowledged_change_is_lost_in_a_thousand_kills() {
+    check_kills(1_000);
+}
+
+fn check_kills(kills: u64) {
+    let seed = number("SEED", 1);
+    let directory = directory(&format!("kills-{kills}"));
     let scenarios = kills.div_ceil(50).max(12);
     let sum = run_all("kills", scenarios, |at| {
         let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];

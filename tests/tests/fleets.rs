@@ -15,6 +15,7 @@ fn assert_near(what: &str, value: f64, reference: f64, percent: f64) {
 
 /// The references come from 2,000 runs of an independent simulation: push-pull, with random phases.
 #[test]
+#[ignore = "simulates large fleets"]
 fn one_update_without_a_protocol_spreads_as_in_other_simulations() {
     for (count, last, mean) in [(128, 4.59, 2.81), (1_024, 6.27, 4.09), (4_096, 7.29, 4.89)] {
         let periods = one_update(count, if count > 2_000 { 500 } else { 2_000 });
@@ -24,6 +25,7 @@ fn one_update_without_a_protocol_spreads_as_in_other_simulations() {
 }
 
 #[test]
+#[ignore = "simulates large fleets"]
 fn an_update_spreads_as_fast_as_possible() {
     const SEEDS: u64 = 6;
     let (mut last, mut mean) = (0.0, 0.0);
@@ -53,13 +55,17 @@ fn loaded(count: usize, digests: Digests) -> Load {
 }
 
 #[test]
+#[ignore = "simulates large fleets"]
 fn with_sketches_rounds_are_small_and_copies_as_new_as_with_exact_digests() {
     let (sketches, exact) = (loaded(300, Digests::Smallest), loaded(300, Digests::Plain));
     assert_near("age of 300 copies", sketches.stale, exact.stale, 2.0);
     let [bytes, exact_bytes] = [sketches, exact].map(|load| load.traffic.reconciliation());
     assert!(bytes <= MAX_OVERHEAD && MAX_OVERHEAD < exact_bytes, "{bytes} and {exact_bytes} bytes");
-    if std::env::var_os("DEEP").is_some() {
-        let bytes = loaded(1_000, Digests::Smallest).traffic.reconciliation();
-        assert!(bytes <= MAX_OVERHEAD, "1,000 hosts: {bytes} bytes");
-    }
+}
+
+#[test]
+#[ignore = "simulates large fleets"]
+fn rounds_stay_small_with_a_thousand_hosts() {
+    let bytes = loaded(1_000, Digests::Smallest).traffic.reconciliation();
+    assert!(bytes <= MAX_OVERHEAD, "{bytes} bytes");
 }

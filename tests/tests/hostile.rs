@@ -1,6 +1,6 @@
 //! Hostile input. `fuzz`, `files` and `c_interface` check that no input breaks an invariant, and
-//! `search` checks that a cluster recovers. `FUZZ=n` multiplies their inputs by n. `RUNS` and
-//! `SEED` choose the seeds of the search, and of the messages in `fuzz`.
+//! `search` checks that a cluster recovers. `RUNS` and `SEED` choose the seeds of the search, and
+//! of the messages in `fuzz`.
 //!
 //! The other tests are attacks of peers that know everything a member knows. Each bounds the
 //! damage, in messages, in bytes, or in rounds until honest updates arrive.
@@ -52,8 +52,3 @@ mod status;
 mod streams;
 mod values;
 mod wants;
-
-/// Multiplies a test's default number of inputs by the environment variable `FUZZ`.
-fn scaled(default: u64) -> u64 {
-    default * plasmid_tests::seeds::number("FUZZ", 1)
-}

@@ -10,6 +10,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::{Config, Limits, MIN_BUDGET, Mode};
 use plasmid_tests::dump::Dump;
+use plasmid_tests::search;
 use plasmid_tests::seeds::run_all;
 use plasmid_tests::world::checkers::{
     ChangeFeed, CompleteRounds, Conflicts, Convergence, Copies, Messages, Transport, WithinLimits,
@@ -48,26 +49,25 @@ const STEPS: &[(u32, Step)] = &[
     (3, steps::meet_twin),
 ];
 
-#[test]
-fn copies_stay_true_to_their_owners_and_converge() {
-    run_all(200, &[], |seed| {
+fn copies_stay_true_to_their_owners_and_converge(runs: u64) {
+    run_all(runs, &[], |seed| {
         Schedule::random(seed, 0..70, STEPS)
             .test(|schedule| run(seed, schedule, without_limits).finish())
     });
 }
+search!(copies_stay_true_to_their_owners_and_converge, quick: 200, long: 600);
 
-#[test]
-fn pushes_keep_copies_true_even_if_they_are_lost() {
-    run_all(60, &[("staged pushes", 0.5), ("lost pushes", 0.5)], |seed| {
+fn pushes_keep_copies_true_even_if_they_are_lost(runs: u64) {
+    run_all(runs, &[("staged pushes", 0.5), ("lost pushes", 0.5)], |seed| {
         let set_up = if seed.is_multiple_of(3) { with_limits } else { without_limits };
         Schedule::random(seed, 20..100, &steps::with_pushes(STEPS))
             .test(|schedule| run(seed, schedule, set_up).finish())
     });
 }
+search!(pushes_keep_copies_true_even_if_they_are_lost, quick: 60, long: 600);
 
-#[test]
-fn limits_leave_no_gaps_and_break_nothing() {
-    run_all(300, &[], |seed| {
+fn limits_leave_no_gaps_and_break_nothing(runs: u64) {
+    run_all(runs, &[], |seed| {
         Schedule::random(seed, 0..70, STEPS).test(|schedule| {
             let mut world = run(seed, schedule, with_limits);
             // Rounds on streams must end even if limits refuse their updates.
@@ -78,6 +78,7 @@ fn limits_leave_no_gaps_and_break_nothing() {
         })
     });
 }
+search!(limits_leave_no_gaps_and_break_nothing, quick: 300, long: 600);
 
 fn without_limits(world: &mut World) {
     use Transport::{Adaptive, Large, Small, Streams};

@@ -2,6 +2,7 @@
 //! large for one message, so the receiver must repeatedly request the rest.
 
 use plasmid_core::{Config, Mode};
+use plasmid_tests::search;
 use plasmid_tests::seeds::run_all;
 use plasmid_tests::world::checkers::CompleteRounds;
 use plasmid_tests::world::{Call, Spec, Step, World, pick, pick_weighted, random_config, steps};
@@ -9,9 +10,8 @@ use plasmid_tests::world::{Call, Spec, Step, World, pick, pick_weighted, random_
 /// The hubs are the first hosts. All others are owners.
 const HUBS: usize = 2;
 
-#[test]
-fn a_round_delivers_everything_in_as_many_messages_as_it_needs() {
-    run_all(20, &[], |seed| {
+fn a_round_delivers_everything_in_as_many_messages_as_it_needs(runs: u64) {
+    run_all(runs, &[], |seed| {
         let mut world = World::new(seed);
         world.check(CompleteRounds::default());
         for n in 0..HUBS + world.rng.usize(1..80) {
@@ -34,6 +34,7 @@ fn a_round_delivers_everything_in_as_many_messages_as_it_needs() {
         world.finish()
     });
 }
+search!(a_round_delivers_everything_in_as_many_messages_as_it_needs, quick: 20, long: 70);
 
 /// Runs a random step at a random owner.
 fn step(world: &mut World) {

@@ -3,19 +3,20 @@
 
 use fastrand::Rng;
 use plasmid_core::Config;
+use plasmid_tests::search;
 use plasmid_tests::seeds::run_all;
 use plasmid_tests::world::checkers::{ChangeFeed, Conflicts, Quiescence, Restarts};
 use plasmid_tests::world::{AnyHost, Schedule, Spec, Step, Storage, World, random_config, steps};
 
-#[test]
-fn honest_hosts_agree_and_then_send_no_updates() {
-    run_schedules(300, &[], <[_]>::to_vec);
+fn honest_hosts_agree_and_then_send_no_updates(runs: u64) {
+    run_schedules(runs, &[], <[_]>::to_vec);
 }
+search!(honest_hosts_agree_and_then_send_no_updates, quick: 300, long: 1_000);
 
-#[test]
-fn pushes_cause_no_conflicts_and_no_endless_traffic() {
-    run_schedules(100, &[("lost pushes", 3.0)], steps::with_pushes);
+fn pushes_cause_no_conflicts_and_no_endless_traffic(runs: u64) {
+    run_schedules(runs, &[("lost pushes", 3.0)], steps::with_pushes);
 }
+search!(pushes_cause_no_conflicts_and_no_endless_traffic, quick: 100, long: 1_000);
 
 type Weights = [(u32, Step)];
 

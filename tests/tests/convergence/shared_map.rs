@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use plasmid_core::persist::{self, Durability, Recovery};
 use plasmid_core::{Config, Host, Process};
-use plasmid_tests::seeds::{Coverage, run_all};
+use plasmid_tests::search;
+use plasmid_tests::seeds::{Coverage, number, run_all};
 use plasmid_tests::world::checkers::{ChangeFeed, NewestWins};
 use plasmid_tests::world::{
     AnyHost, Schedule, Spec, Step, Storage, World, pick, random_config, steps,
@@ -32,16 +33,16 @@ const STEPS: &[(u32, Step)] = &[
 ];
 
 #[test]
+#[ignore = "a long random search"]
 fn the_newest_write_wins_at_every_host() {
-    run_all(1_000, &[("ties between versions", 0.001), ("forgotten writes", 0.001)], |seed| {
-        run(seed, STEPS)
-    });
+    let minimums = [("ties between versions", 0.001), ("forgotten writes", 0.001)];
+    run_all(500 * number("SEARCH", 1), &minimums, |seed| run(seed, STEPS));
 }
 
-#[test]
-fn the_newest_write_wins_with_pushes() {
-    run_all(150, &[("lost pushes", 5.0)], |seed| run(seed, &steps::with_pushes(STEPS)));
+fn the_newest_write_wins_with_pushes(runs: u64) {
+    run_all(runs, &[("lost pushes", 5.0)], |seed| run(seed, &steps::with_pushes(STEPS)));
 }
+search!(the_newest_write_wins_with_pushes, quick: 150, long: 500);
 
 fn run(seed: u64, weights: &[(u32, Step)]) -> Coverage {
     Schedule::random(seed, 20..425, weights).test(|schedule| {

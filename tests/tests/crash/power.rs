@@ -3,34 +3,21 @@
 mod directory;
 mod fuse;
 
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use fastrand::Rng;
+use plasmid_tests::seeds::number;
 use plasmid_tests::writer::faulty_disk::Fault;
 
+use crate::crash::run_all;
 use crate::crash::scenario::{Mode, Scenario};
 use crate::crash::stats::Stats;
-use crate::crash::{number, run_all};
 
 use self::fuse::Mounted;
 
-/// The default number of power cuts.
-const CUTS: u64 = 60;
-
 fn mount_point(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("plasmid-killed-{}-{name}", std::process::id()))
-}
-
-/// Returns whether this machine can mount FUSE. If not, reports the test `what` as skipped.
-fn can_mount(what: &str) -> bool {
-    let mounted = Mounted::new(&mount_point(what));
-    if let Err(error) = &mounted {
-        // The test runner would hide the text of `eprintln!`.
-        let _ = writeln!(std::io::stderr(), "SKIPPED: {what}: cannot mount a file system: {error}");
-    }
-    mounted.is_ok()
 }
 
 /// Runs processes on one file until `cuts` power cuts have happened. Returns the statistics, and
@@ -47,7 +34,7 @@ fn run_with_cuts(
 ) -> Result<(Stats, u64), String> {
     let text = |error: std::io::Error| format!("the file system: {error}");
     let at = mount_point(name);
-    let mut mounted = Mounted::new(&at).map_err(text)?;
+    let mut mounted = Mounted::new(&at).expect("this test needs the right to mount FUSE");
     let mut rng = Rng::with_seed(!seed);
     let mut scenario = Scenario::new(&at.join("state"), seed, mode, fault);
     let mut losses = 0;
@@ -64,12 +51,10 @@ fn run_with_cuts(
 }
 
 #[test]
+#[ignore = "mounts a FUSE file system"]
 fn no_acknowledged_change_is_lost_when_the_power_fails() {
-    if !can_mount("power cuts") {
-        return;
-    }
-    let (cuts, seed) = (number("CUTS", CUTS), number("SEED", 1));
-    let scenarios = cuts.div_ceil(50).max(6);
+    let (cuts, seed) = (300_u64, number("SEED", 1));
+    let scenarios = cuts.div_ceil(50);
     let losses = AtomicU64::new(0);
     let sum = run_all("power cuts", scenarios, |at| {
         let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];
@@ -82,15 +67,13 @@ fn no_acknowledged_change_is_lost_when_the_power_fails() {
     let losses = losses.into_inner();
     println!("{losses} of {cuts} power cuts lost something that was not synced");
     assert!(sum.processes >= cuts && sum.acknowledged > cuts, "{sum:?}");
-    assert!(cuts < CUTS || losses > 0, "no power cut has lost anything");
+    assert!(losses > 0, "no power cut has lost anything");
 }
 
 /// Checks the test itself: it must detect a missing fsync of the file or of the directory.
 #[test]
+#[ignore = "mounts a FUSE file system"]
 fn a_missing_fsync_is_detected() {
-    if !can_mount("power cuts with faulty disks") {
-        return;
-    }
     for fault in [Fault::NoSync, Fault::NoDirectorySync] {
         let name = format!("{fault:?}");
         // Every run fails, some with a corrupt file. At least one must report a lost change.

@@ -7,6 +7,7 @@ use std::io::ErrorKind;
 use plasmid::{Config, DurableState};
 use plasmid_core::{Error, Host};
 use plasmid_tests::disk::{Faults, SimDisk};
+use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::world::checkers::{Durability, OwnMaps, Restarts, UniqueVersions, in_sync};
 use plasmid_tests::world::{
@@ -41,16 +42,16 @@ const MINIMUMS: [(&str, f64); 6] = [
     ("older files", 0.2),
 ];
 
-#[test]
-fn nothing_acknowledged_is_lost() {
-    run_all(50, &MINIMUMS, |seed| run(seed, Storage::Durable, STEPS));
+fn nothing_acknowledged_is_lost(runs: u64) {
+    run_all(runs, &MINIMUMS, |seed| run(seed, Storage::Durable, STEPS));
 }
+search!(nothing_acknowledged_is_lost, quick: 50, long: 1_000);
 
 /// A relaxed host can lose its last changes, but it never reuses their versions.
-#[test]
-fn nothing_lost_comes_back_under_the_same_version() {
-    run_all(50, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed, STEPS));
+fn nothing_lost_comes_back_under_the_same_version(runs: u64) {
+    run_all(runs, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed, STEPS));
 }
+search!(nothing_lost_comes_back_under_the_same_version, quick: 50, long: 250);
 
 #[test]
 fn pushes_reveal_nothing_that_can_be_lost() {

@@ -277,18 +277,14 @@ fn a_new_file_stays_in_its_directory_when_a_link_changes() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "needs root"]
 fn new_files_have_the_owner_of_the_old_one() {
-    use std::io::Write as _;
     use std::os::unix::fs::{MetadataExt as _, chown};
     let dir = TempDir::new("owner");
     let (path, lock) = (dir.file(), dir.0.join("state.plasmid-lock"));
     write(&path);
     fs::remove_file(&lock).expect("a lock file");
-    if chown(&path, Some(1234), Some(5678)).is_err() {
-        // The test runner hides the output of `eprintln!`.
-        let _ = writeln!(io::stderr(), "SKIPPED: only root can give a file to another user");
-        return;
-    }
+    chown(&path, Some(1234), Some(5678)).expect("only root can give a file to another user");
     write(&path);
     for file in [path, lock] {
         let found = fs::metadata(&file).expect("a file");

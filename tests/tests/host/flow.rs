@@ -58,12 +58,22 @@ fn check_overload(hosts: usize, budget: usize, sizes: Sizes, prepare: fn(&mut Ex
 }
 
 #[test]
+#[ignore = "simulates up to 40 overloaded hosts"]
 fn ten_times_too_many_writes_on_a_lossy_network_stay_fresh_and_fair() {
-    let usual = [(4, 512, 4..=40), (16, 1200, 4..=200), (40, 1200, 4..=60), (12, 8000, 4..=2000)];
-    let more = [(3, 512, 4..=40), (8, 1200, 4..=3000), (128, 1200, 4..=20), (128, 12_000, 4..=200)];
-    let more = more.into_iter().filter(|_| number("DEEP", 0) > 0);
-    for (hosts, budget, sizes) in usual.into_iter().chain(more) {
-        check_overload(hosts, budget, sizes, |_| ());
+    check_overload(3, 512, 4..=40, |_| ());
+    check_overload(4, 512, 4..=40, |_| ());
+    check_overload(8, 1200, 4..=3000, |_| ());
+    check_overload(12, 8000, 4..=2000, |_| ());
+    check_overload(16, 1200, 4..=200, |_| ());
+    check_overload(40, 1200, 4..=60, |_| ());
+}
+
+mod deep {
+    #[test]
+    #[ignore = "simulates 128 overloaded hosts"]
+    fn ten_times_too_many_writes_of_128_hosts_stay_fresh_and_fair() {
+        super::check_overload(128, 1200, 4..=20, |_| ());
+        super::check_overload(128, 12_000, 4..=200, |_| ());
     }
 }
 

@@ -7,9 +7,9 @@ use plasmid_tests::craft::prefixed;
 use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::{OWN, host};
 use plasmid_tests::memory;
+use plasmid_tests::search;
 
 use crate::hostile::fuzz::{input, samples};
-use crate::hostile::scaled;
 
 /// An owned `plasmid_host`.
 struct CHost(*mut plasmid_host);
@@ -106,8 +106,7 @@ fn assert_expected(status: plasmid_status) -> plasmid_status {
     status
 }
 
-#[test]
-fn the_c_interface_refuses_hostile_bytes_and_leaks_nothing() {
+fn the_c_interface_refuses_hostile_bytes_and_leaks_nothing(runs: u64) {
     let samples = samples();
     let run = |seed| {
         let mut pick = Choices::random(seed);
@@ -122,6 +121,7 @@ fn the_c_interface_refuses_hostile_bytes_and_leaks_nothing() {
     // The first run allocates what stays, such as lookup tables.
     run(0);
     let live = memory::live();
-    (1..=scaled(5)).for_each(run);
+    (1..=runs).for_each(run);
     assert_eq!(memory::live(), live, "some memory was never freed");
 }
+search!(the_c_interface_refuses_hostile_bytes_and_leaks_nothing, quick: 5, long: 100);

@@ -112,6 +112,7 @@ impl Fleet {
 }
 
 #[test]
+#[ignore = "searches for colliding ids by brute force"]
 fn colliding_ids_hardly_delay_honest_updates() {
     // These ids collide in sketches of up to 384 cells, so one larger sketch does not help.
     let all = colliding_pairs(384, 400_000);
@@ -127,6 +128,7 @@ fn colliding_ids_hardly_delay_honest_updates() {
 
 /// Brute force can find ids that collide even in the largest sketch.
 #[test]
+#[ignore = "searches for colliding ids by brute force"]
 fn ids_that_collide_in_every_sketch_are_no_worse() {
     // Two ids collide with a probability of 1 in 768⁴.
     let all = colliding_pairs(MAX_CELLS, 2_000_000);
@@ -176,6 +178,7 @@ fn hide(fleet: &mut Fleet, honest: [u8; 4], attackers: &[[u8; 8]], max: usize) -
 /// An attacker's id collides with an honest id and changes constantly, so no sketch ever reveals
 /// the honest update.
 #[test]
+#[ignore = "searches for colliding ids by brute force"]
 fn one_id_hides_an_honest_one_until_the_next_digest() {
     // Larger than any sketch in this test, including a retry of four times the initial size.
     const SIZE: usize = 192;
@@ -192,6 +195,7 @@ fn one_id_hides_an_honest_one_until_the_next_digest() {
 /// Many ids map to the same eighth of each row as an honest id. So the honest id is never alone in
 /// a cell, even in the largest sketch. Such ids are easy to find.
 #[test]
+#[ignore = "searches for colliding ids by brute force"]
 fn a_crowd_hides_an_honest_id_until_the_next_digest() {
     const EVERY: usize = 8;
     for (participants, count) in [(400, 60), (1_000, 100)] {
@@ -216,6 +220,7 @@ fn a_crowd_hides_an_honest_id_until_the_next_digest() {
 /// Attackers occupy each cell of an honest id, even in the largest sketch. But they can be decoded
 /// from their other cells, which then uncovers the honest id.
 #[test]
+#[ignore = "searches for colliding ids by brute force"]
 fn covering_the_cells_of_an_honest_id_does_not_hide_it() {
     const EACH: usize = 40;
     let salt = Salt::new(cluster());

@@ -9,11 +9,7 @@ use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::file::exercise;
 use plasmid_tests::fuzz::{OWN, grammar, host, mutate, seeds};
 use plasmid_tests::memory;
-
-use crate::hostile::scaled;
-
-const SNAPSHOTS: u64 = 600;
-const CURSORS: u64 = 1_000;
+use plasmid_tests::search;
 
 /// The process that restores a host.
 const NEXT_PROCESS: Process = Process { generation: seeds::GENERATION, nonce: 2, seed: 2 };
@@ -31,10 +27,9 @@ fn populated_host(pick: &mut Choices) -> Host {
     host
 }
 
-#[test]
-fn a_snapshot_contains_everything() {
+fn a_snapshot_contains_everything(runs: u64) {
     let mut pick = Choices::random(1);
-    for _ in 0..scaled(60) {
+    for _ in 0..runs {
         let host = populated_host(&mut pick);
         let config = host.config().clone();
         let restored = Host::restore(&host.snapshot(), NEXT_PROCESS, config).expect("a snapshot");
@@ -62,12 +57,12 @@ fn a_snapshot_contains_everything() {
         assert_eq!(after.updates, before.updates);
     }
 }
+search!(a_snapshot_contains_everything, quick: 60, long: 1_200);
 
-#[test]
-fn a_damaged_snapshot_is_refused_or_harmless() {
+fn a_damaged_snapshot_is_refused_or_harmless(runs: u64) {
     let mut pick = Choices::random(2);
     let (mut restored, mut corpus) = (0, Vec::new());
-    for number in 0..scaled(SNAPSHOTS) {
+    for number in 0..runs {
         if number % 100 == 0 {
             corpus = (0..8).map(|_| populated_host(&mut pick).snapshot()).collect();
         }
@@ -85,16 +80,16 @@ fn a_damaged_snapshot_is_refused_or_harmless() {
             Err(other) => panic!("{other}: {bytes:02x?}"),
         }
     }
-    assert!(restored > scaled(SNAPSHOTS) / 20, "only {restored} were restored");
+    assert!(restored > runs / 20, "only {restored} were restored");
 }
+search!(a_damaged_snapshot_is_refused_or_harmless, quick: 600, long: 12_000);
 
-#[test]
-fn a_damaged_cursor_is_refused_or_harmless() {
+fn a_damaged_cursor_is_refused_or_harmless(runs: u64) {
     let mut pick = Choices::random(3);
     let mut accepted = 0;
     let mut host = populated_host(&mut pick);
     let mut corpus: Vec<Vec<u8>> = Vec::new();
-    for number in 0..scaled(CURSORS) {
+    for number in 0..runs {
         if number % 200 == 0 {
             host = populated_host(&mut pick);
             corpus.clear();
@@ -117,5 +112,6 @@ fn a_damaged_cursor_is_refused_or_harmless() {
         assert!(!is_reset || more, "a fresh cursor caused a reset");
         assert_eq!(Dump::of(&host), before, "reading changes nothing");
     }
-    assert!(accepted > scaled(CURSORS) / 25, "only {accepted} were accepted");
+    assert!(accepted > runs / 25, "only {accepted} were accepted");
 }
+search!(a_damaged_cursor_is_refused_or_harmless, quick: 1_000, long: 20_000);

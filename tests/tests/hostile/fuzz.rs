@@ -9,11 +9,10 @@ use plasmid_tests::fuzz::{
     TARGETS, calls, checks, corpus, gossiper, grammar, host, mutate, seeds, shared_memory, stream,
     values,
 };
+use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::{checksum, words};
 use serde_json::Value;
-
-use crate::hostile::scaled;
 
 /// Returns the messages to mutate: the seeds, and the golden vectors.
 pub(crate) fn samples() -> Vec<Vec<u8>> {
@@ -43,10 +42,9 @@ pub(crate) fn input(pick: &mut Choices, host: &Host, samples: &[Vec<u8>]) -> Vec
     bytes
 }
 
-#[test]
-fn hostile_bytes_do_no_harm() {
+fn hostile_bytes_do_no_harm(runs: u64) {
     let samples = samples();
-    run_all(scaled(30), &[("accepted", 50.0), ("refused", 50.0)], |seed| {
+    run_all(runs, &[("accepted", 50.0), ("refused", 50.0)], |seed| {
         let (mut pick, mut coverage) = (Choices::random(seed), Coverage::new());
         let mut host = host::target(&mut pick);
         for _ in 0..200 {
@@ -57,34 +55,34 @@ fn hostile_bytes_do_no_harm() {
         coverage
     });
 }
+search!(hostile_bytes_do_no_harm, quick: 30, long: 600);
 
-#[test]
-fn versions_never_decrease_and_readers_match_the_host() {
-    run_all(scaled(20), &[], |seed| {
+fn versions_never_decrease_and_readers_match_the_host(runs: u64) {
+    run_all(runs, &[], |seed| {
         calls::run(&mut Choices::random(seed), 150);
         Coverage::new()
     });
 }
+search!(versions_never_decrease_and_readers_match_the_host, quick: 20, long: 400);
 
-#[test]
-fn envelopes_shares_and_packs_with_any_contents_do_no_harm() {
+fn envelopes_shares_and_packs_with_any_contents_do_no_harm(runs: u64) {
     let minimums = [
         ("messages of peers", 5.0),
         ("totals changed by peers", 5.0),
         ("own messages", 3.0),
         ("adds", 5.0),
     ];
-    run_all(scaled(4).max(10), &minimums, |seed| values::run(&mut Choices::random(seed), 150));
+    run_all(runs, &minimums, |seed| values::run(&mut Choices::random(seed), 150));
 }
+search!(envelopes_shares_and_packs_with_any_contents_do_no_harm, quick: 10, long: 80);
 
-#[test]
-fn any_datagrams_and_cards_do_a_gossiper_no_harm() {
+fn any_datagrams_and_cards_do_a_gossiper_no_harm(runs: u64) {
     let minimums = [("refused datagrams", 5.0), ("datagrams with news", 1.0)];
-    run_all(scaled(4).max(10), &minimums, |seed| gossiper::run(&mut Choices::random(seed), 100));
+    run_all(runs, &minimums, |seed| gossiper::run(&mut Choices::random(seed), 100));
 }
+search!(any_datagrams_and_cards_do_a_gossiper_no_harm, quick: 10, long: 80);
 
-#[test]
-fn rounds_and_pushes_with_any_contents_do_no_harm() {
+fn rounds_and_pushes_with_any_contents_do_no_harm(runs: u64) {
     let minimums = [
         ("accepted Acks", 5.0),
         ("accepted pushes", 5.0),
@@ -94,24 +92,23 @@ fn rounds_and_pushes_with_any_contents_do_no_harm() {
         ("doubts", 0.5),
         ("invitations", 0.2),
     ];
-    run_all(scaled(40), &minimums, |seed| {
+    run_all(runs, &minimums, |seed| {
         stream::run(&mut Choices::random(seed), &stream::ROLES[..3], 80)
     });
 }
+search!(rounds_and_pushes_with_any_contents_do_no_harm, quick: 40, long: 800);
 
-#[test]
-fn no_message_of_a_follower_changes_the_host() {
+fn no_message_of_a_follower_changes_the_host(runs: u64) {
     let minimums =
         [("accepted Syns and SynAcks", 10.0), ("accepted Acks", 1.0), ("accepted pushes", 5.0)];
-    run_all(scaled(15), &minimums, |seed| {
-        stream::run(&mut Choices::random(seed), &[Role::ReadOnly], 80)
-    });
+    run_all(runs, &minimums, |seed| stream::run(&mut Choices::random(seed), &[Role::ReadOnly], 80));
 }
+search!(no_message_of_a_follower_changes_the_host, quick: 15, long: 300);
 
-#[test]
-fn a_ring_delivers_or_reports_a_loss_and_recovers_from_any_contents() {
-    (0..scaled(100)).for_each(|seed| shared_memory::run(&mut Choices::random(seed), 200));
+fn a_ring_delivers_or_reports_a_loss_and_recovers_from_any_contents(runs: u64) {
+    (0..runs).for_each(|seed| shared_memory::run(&mut Choices::random(seed), 200));
 }
+search!(a_ring_delivers_or_reports_a_loss_and_recovers_from_any_contents, quick: 100, long: 2_000);
 
 #[test]
 fn inputs_that_the_fuzzer_has_found_do_no_harm() {

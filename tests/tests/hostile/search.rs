@@ -13,11 +13,11 @@ use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::connection::{Connection, Role};
 use plasmid_tests::fuzz::forgery::Forgery;
 use plasmid_tests::fuzz::grammar::Grammar;
+use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, catch, run_all};
 use plasmid_tests::world::checkers::OwnMaps;
 use plasmid_tests::world::{Spec, World, pick, random_config, steps};
 
-use crate::hostile::scaled;
 use recovery::{Paces, Recovery, compare_with_owners, run_period, write, write_shared_and_settle};
 
 /// The number of hosts during the attack.
@@ -167,10 +167,9 @@ fn smaller(attack: &Attack) -> Vec<Attack> {
     all
 }
 
-#[test]
-fn no_hostile_message_does_lasting_harm() {
+fn no_hostile_message_does_lasting_harm(runs: u64) {
     let minimums = [("accepted on streams", 1.0), ("refused on streams", 0.1)];
-    run_all(scaled(24), &minimums, |seed| {
+    run_all(runs, &minimums, |seed| {
         let (mut pick, mut attack) = (Choices::random(!seed), Attack::new());
         let forge = |second, world: &World| {
             let (members, to) = (Vec::from_iter(world.hosts()), pick.usize(..HOSTS));
@@ -188,10 +187,11 @@ fn no_hostile_message_does_lasting_harm() {
             .unwrap_or_else(|failure| panic!("{}", shrink(seed, attack, failure)))
     });
 }
+search!(no_hostile_message_does_lasting_harm, quick: 24, long: 210);
 
 #[test]
 fn without_an_attack_there_is_no_harm() {
-    for seed in 0..scaled(4) {
+    for seed in 0..4 {
         run(seed, |_, _| None);
     }
 }

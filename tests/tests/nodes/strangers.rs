@@ -126,6 +126,7 @@ fn a_node_withstands_connection_floods() {
 }
 
 #[test]
+#[ignore = "repeats the slow floods of the test above"]
 fn a_node_with_a_secret_withstands_connection_floods() {
     attack("strangers-secret", &[SECRET]);
 }
