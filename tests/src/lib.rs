@@ -1,5 +1,6 @@
-//! Support code for the behaviour tests: the simulated [`world`] with its checkers, the interpreter
-//! of transcripts, hand-crafted messages, fuzzing, and measurements of fleets.
+//! Support code for the behaviour tests: the [`kit`] for scripts, the simulated [`world`] with its
+//! checkers, the interpreter of transcripts, hand-crafted messages, fuzzing, and measurements of
+//! fleets.
 //!
 //! The tests themselves are in `tests/`. All of them use public interfaces only.
 
@@ -11,6 +12,7 @@ pub mod disk;
 pub mod dump;
 pub mod fleet;
 pub mod fuzz;
+pub mod kit;
 pub mod memory;
 pub mod paper;
 pub mod reader;

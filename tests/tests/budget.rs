@@ -7,6 +7,7 @@ mod streams;
 use plasmid_core::wire::{Message, cluster_hash, short_id};
 use plasmid_core::{Config, Error, Host, Limit, Limits, MAX_ID_BYTES, MIN_BUDGET, Process};
 use plasmid_tests::craft::{self, Craft, digest, set, tag, updates};
+use plasmid_tests::kit::{self, gossip, inject};
 
 /// The highest generation that a host without a clock accepts.
 const MAX_GENERATION: u64 = 1 << 62;
@@ -16,11 +17,10 @@ const MAX_GENERATION: u64 = 1 << 62;
 fn requests_and_updates_each_get_half_of_the_budget() {
     let cluster = cluster_hash(b"");
     let process = Process { generation: 0, nonce: 1, seed: 1 };
-    let mut hub = Host::new(b"hub", process, Config::default()).expect("a valid id");
+    let mut hub = kit::start(b"hub", process, Config::default());
     for number in 0..80 {
         let delta = updates(&[b'p', number], 0, 0, 1, &set(1, b"k", &[number; 10]));
-        let message = Craft::new(3, cluster).section(tag::DELTA, &delta).finish();
-        hub.receive(&message, 0).expect("a valid message");
+        inject(&mut hub, &delta);
     }
     let mut lines: Vec<_> =
         (0..200).map(|number| (short_id(cluster, &[b'q', number]), 0, 1)).collect();
@@ -45,20 +45,7 @@ fn worst_case_host(id: u8) -> Host {
     let limits = Limits { message_bytes: 1000, ..Limits::default() };
     let process = Process { generation: MAX_GENERATION, nonce: id.into(), seed: 0 };
     let config = Config { limits, ..Config::default() };
-    Host::new(&[id; MAX_ID_BYTES], process, config).expect("a valid id")
-}
-
-/// Runs one round with `a` as the initiator.
-fn gossip(a: &mut Host, b: &mut Host, budget: usize) {
-    let mut message = Some(a.initiate(budget).expect("a valid budget"));
-    for turn in 0..5 {
-        let Some(bytes) = message else {
-            return;
-        };
-        let to = if turn % 2 == 0 { &mut *b } else { &mut *a };
-        message = to.receive(&bytes, budget).expect("a valid message").message;
-    }
-    panic!("a round has at most four messages");
+    kit::start([id; MAX_ID_BYTES], process, config)
 }
 
 #[test]

@@ -40,7 +40,6 @@ mod fleet;
 mod fuzz;
 mod hiding;
 mod identity;
-mod pair;
 mod reflection;
 mod regressions;
 mod search;

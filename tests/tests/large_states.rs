@@ -1,17 +1,13 @@
 //! A large state arrives and is read in steps, between which other threads can use the host.
 
-use plasmid_core::{Config, Filter, Host, Process};
+use plasmid_core::{Config, Filter, Host};
+use plasmid_tests::kit::{answer, host, host_with};
 
 const BUDGET: usize = 1 << 20;
 
-fn host(id: &[u8], config: Config) -> Host {
-    Host::new(id, Process { generation: 1, nonce: 1, seed: 1 }, config).expect("a valid id")
-}
-
 /// Copies one host's updates to another, in parts of `len` bytes. Returns the number of parts.
 fn pull(from: &mut Host, to: &mut Host, len: usize) -> usize {
-    let syn = to.initiate(BUDGET).expect("a budget");
-    let bytes = from.receive(&syn, BUDGET).expect("a Syn").message.expect("an answer");
+    let bytes = answer(to, from, BUDGET);
     let mut terms = to.view().datagram_terms(BUDGET).expect("a budget");
     let bytes = terms.unpack(&bytes).expect("a valid message");
     let message = terms.decode(&bytes).expect("a valid message");
@@ -31,7 +27,7 @@ fn pull(from: &mut Host, to: &mut Host, len: usize) -> usize {
 fn updates_in_parts_give_the_same_map_even_after_a_missed_compaction() {
     let mut rng = fastrand::Rng::with_seed(1);
     for len in [1, 50, 400] {
-        let [mut writer, mut reader] = [b"w", b"r"].map(|id| host(id, Config::default()));
+        let [mut writer, mut reader] = [b"w", b"r"].map(host);
         for _ in 0..30 {
             for _ in 0..200 {
                 let key = [rng.u8(..)];
@@ -54,7 +50,7 @@ fn updates_in_parts_give_the_same_map_even_after_a_missed_compaction() {
 fn a_reader_that_the_journal_has_left_behind_searches_the_keys_page_by_page() {
     let mut config = Config::default();
     config.limits.change_records = 10;
-    let mut host = host(b"a", config);
+    let mut host = host_with(b"a", config);
     let write = |host: &mut Host, count: u32| {
         (0..count)
             .for_each(|key| _ = host.set_shared(&key.to_be_bytes(), b"on", None).expect("space"));

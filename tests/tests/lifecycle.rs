@@ -52,11 +52,6 @@ fn receive(host: &mut Host, message: &[u8], budget: usize) -> Answer {
     host.receive(message, budget).expect("the message is valid")
 }
 
-/// Returns a value from the host's copy of a participant.
-fn value<'a>(host: &'a Host, id: &[u8], key: &[u8]) -> Option<&'a [u8]> {
-    host.participant(id)?.get(key)
-}
-
 /// Returns the generation and the version of a copy.
 fn reached(host: &Host, id: &[u8]) -> Option<(u64, u64)> {
     host.participant(id).map(|copy| (copy.generation(), copy.max_version()))

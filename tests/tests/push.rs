@@ -3,6 +3,18 @@
 mod agreement;
 mod broadcast;
 mod delivery;
-mod link;
 mod relays;
 mod repair;
+
+use plasmid_core::wire::Message;
+use plasmid_tests::craft::tag;
+
+/// Returns the body of a section that the decoder skips, from an unpacked message.
+fn section(frame: &[u8], tag: u64) -> Option<&[u8]> {
+    let message = Message::decode(frame).ok()?;
+    message.skipped.iter().find(|section| section.0 == tag).map(|section| section.1)
+}
+
+fn is_push(frame: &[u8]) -> bool {
+    section(frame, tag::PUSH).is_some()
+}

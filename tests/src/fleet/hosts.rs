@@ -1,10 +1,11 @@
 //! A fleet of real hosts.
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Digests, Host, LocalState};
+use plasmid_core::{Config, Digests, LocalState};
 
 use super::{Delivery, Fleet, Traffic};
 use crate::craft::{answering, prefixed, varint};
+use crate::kit::version;
 use crate::world::checkers::in_sync;
 use crate::world::{Spec, World};
 
@@ -25,10 +26,6 @@ fn id(number: usize) -> Vec<u8> {
 
 fn number(id: &[u8]) -> usize {
     id.last_chunk().map_or(0, |last| u64::from_be_bytes(*last) as usize)
-}
-
-fn version(host: &Host, id: &[u8]) -> Option<u64> {
-    host.participant(id).map(|copy| copy.max_version())
 }
 
 impl Hosts {

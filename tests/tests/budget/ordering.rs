@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use plasmid_core::wire::{Message, cluster_hash, short_id};
 use plasmid_core::{Config, Digests, Host, Ordering, Process};
+use plasmid_tests::kit::{self, answer, pull};
 
 const TRIES: u64 = 1_000;
 
@@ -12,7 +13,7 @@ const TRIES: u64 = 1_000;
 type Updates<'a> = [(&'a [u8], &'a [usize])];
 
 fn host(id: &[u8], nonce: u64, seed: u64, config: Config) -> Host {
-    Host::new(id, Process { generation: 0, nonce, seed }, config).expect("a valid id")
+    kit::start(id, Process { generation: 0, nonce, seed }, config)
 }
 
 /// Creates a host that holds `updates`.
@@ -24,17 +25,14 @@ fn hub(ordering: Ordering, seed: u64, updates: &Updates<'_>) -> Host {
         for (key, size) in sizes.iter().enumerate() {
             other.set(&[key as u8], &vec![0; *size]).expect("a small value");
         }
-        let syn = hub.initiate(1 << 16).expect("a valid budget");
-        let answer = other.receive(&syn, 1 << 16).expect("a valid message").message;
-        hub.receive(&answer.expect("an answer"), 0).expect("a valid message");
+        pull(&mut hub, &mut other, 1 << 16);
     }
     hub
 }
 
 /// Returns the number of updates per participant in the hub's answer to a new host, sorted by id.
 fn first_answer(hub: &mut Host, budget: usize) -> Vec<(Vec<u8>, usize)> {
-    let syn = host(b"new", 2, 0, Config::default()).initiate(budget).expect("a valid budget");
-    let answer = hub.receive(&syn, budget).expect("a valid message").message.expect("an answer");
+    let answer = answer(&mut host(b"new", 2, 0, Config::default()), hub, budget);
     let delta = Message::decode(&answer).expect("a valid message").delta.expect("a delta");
     let updates = delta.participants().map(|part| (part.id.to_vec(), part.entries.count()));
     updates.collect::<BTreeMap<_, _>>().into_iter().collect()

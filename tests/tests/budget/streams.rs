@@ -1,8 +1,9 @@
 //! The order of updates on a stream, when a round takes several messages.
 
 use plasmid_core::wire::{Message, cluster_hash};
-use plasmid_core::{Config, Digests, Host, Limits, Mode, Ordering, Process, Rounds};
+use plasmid_core::{Config, Digests, Host, Limits, Mode, Ordering, Rounds};
 use plasmid_tests::craft::{Craft, digest_of_range, frames, more, prefixed, tag};
+use plasmid_tests::kit::{A, B, Link, fill, host, host_with, stream_round};
 
 const ORDERINGS: [Ordering; 2] = [Ordering::Depth, Ordering::Breadth];
 
@@ -12,27 +13,16 @@ const MAPS: [(&str, u32); 4] = [("a", 3000), ("b", 9000), ("c", 6000), ("d", 400
 /// The participants in one message, with their numbers of updates.
 type Sent = Vec<(String, usize)>;
 
-fn host(id: &str, config: Config) -> Host {
-    let process = Process { generation: 1, nonce: 1, seed: 1 };
-    Host::new(id.as_bytes(), process, config).expect("a valid id")
-}
-
-fn plain(id: &str) -> Host {
-    host(id, Config::default())
-}
-
 fn owner(id: &str, keys: u32, len: usize) -> Host {
-    let mut owner = plain(id);
-    for key in 0..keys {
-        owner.set(&key.to_be_bytes(), &vec![1; len]).expect("within the limits");
-    }
+    let mut owner = host(id);
+    fill(&mut owner, keys, len);
     owner
 }
 
 fn hub(ordering: Ordering, owners: impl IntoIterator<Item = Host>) -> Host {
-    let mut hub = host("hub", Config { ordering, ..Config::default() });
+    let mut hub = host_with("hub", Config { ordering, ..Config::default() });
     for mut owner in owners {
-        round(&mut hub, &mut owner, Mode::Pull, |_, _| {});
+        round(&mut hub, &mut owner, Mode::Pull);
     }
     hub
 }
@@ -41,31 +31,10 @@ fn owners() -> [Host; 4] {
     MAPS.map(|(id, keys)| owner(id, keys, 200))
 }
 
-/// Runs a round, and calls `between` after each answer. Returns the deltas of the messages that the
-/// initiator and the responder sent.
-fn round(
-    initiator: &mut Host,
-    responder: &mut Host,
-    mode: Mode,
-    mut between: impl FnMut(&mut Host, &mut Host),
-) -> [Vec<Sent>; 2] {
-    let mut stream = initiator.create_stream(Rounds::One, mode);
-    let mut exchange = responder.exchange(Rounds::One);
-    let mut bytes = [Vec::new(), Vec::new()];
-    for turn in 0.. {
-        assert!(turn < 200, "the round does not end");
-        if stream.is_finished() {
-            break;
-        }
-        let request = stream.transmit(initiator, usize::MAX);
-        exchange.receive(responder, &request).expect("a valid message");
-        let answer = exchange.transmit(usize::MAX);
-        stream.receive(initiator, &answer).expect("a valid message");
-        bytes[0].extend(request);
-        bytes[1].extend(answer);
-        between(initiator, responder);
-    }
-    bytes.map(|bytes| frames(&bytes).iter().skip(1).filter_map(|frame| sent(frame)).collect())
+/// Runs a round. Returns the deltas of the messages that the initiator and the responder sent.
+fn round(initiator: &mut Host, responder: &mut Host, mode: Mode) -> [Vec<Sent>; 2] {
+    let frames = stream_round(initiator, responder, mode);
+    frames.map(|frames| frames.iter().filter_map(|frame| sent(frame)).collect())
 }
 
 fn sent(frame: &[u8]) -> Option<Sent> {
@@ -77,9 +46,9 @@ fn sent(frame: &[u8]) -> Option<Sent> {
 /// Returns the messages in which the hub sends its state to a new host: as the responder, and as
 /// the initiator.
 fn cold_syncs(hub: &mut Host) -> [Vec<Sent>; 2] {
-    let (mut puller, mut responder) = (plain("r"), plain("s"));
-    let [_, pulled] = round(&mut puller, hub, Mode::Pull, |_, _| {});
-    let [pushed, _] = round(hub, &mut responder, Mode::PushPull, |_, _| {});
+    let (mut puller, mut responder) = (host("r"), host("s"));
+    let [_, pulled] = round(&mut puller, hub, Mode::Pull);
+    let [pushed, _] = round(hub, &mut responder, Mode::PushPull);
     assert_eq!([lacks(&puller, hub), lacks(&responder, hub)], [[""; 0]; 2]);
     [pulled, pushed]
 }
@@ -122,12 +91,12 @@ fn copies_that_are_in_sync_do_not_affect_the_order() {
     for key in 0..5000_u32 {
         hub.set_shared(&key.to_be_bytes(), b"on", None).expect("within the limits");
     }
-    let mut reader = plain("r");
-    round(&mut reader, &mut hub, Mode::Pull, |_, _| {});
+    let mut reader = host("r");
+    round(&mut reader, &mut hub, Mode::Pull);
     for mut owner in owners() {
-        round(&mut hub, &mut owner, Mode::Pull, |_, _| {});
+        round(&mut hub, &mut owner, Mode::Pull);
     }
-    let [_, messages] = round(&mut reader, &mut hub, Mode::Pull, |_, _| {});
+    let [_, messages] = round(&mut reader, &mut hub, Mode::Pull);
     let mut ids: Vec<&str> = messages.iter().flatten().map(|(id, _)| &**id).collect();
     ids.dedup();
     assert_eq!(ids, ["b", "c", "d", "a"]);
@@ -168,8 +137,8 @@ fn a_refused_map_does_not_hold_up_the_others() {
         for refused in ["e", "f", "g", "h"] {
             let mut hub = hub(ordering, owners().into_iter().chain([owner(refused, 12_000, 300)]));
             let limits = Limits { value_bytes: 250, ..Limits::default() };
-            let mut reader = host("r", Config { limits, ..Config::default() });
-            round(&mut reader, &mut hub, Mode::Pull, |_, _| {});
+            let mut reader = host_with("r", Config { limits, ..Config::default() });
+            round(&mut reader, &mut hub, Mode::Pull);
             assert_eq!(lacks(&reader, &hub), [refused]);
         }
     }
@@ -178,8 +147,8 @@ fn a_refused_map_does_not_hold_up_the_others() {
 #[test]
 fn a_fast_writer_does_not_hold_up_the_others() {
     for ordering in ORDERINGS {
-        let (mut hub, mut reader, mut key) = (hub(ordering, owners()), plain("r"), 0_u32);
-        round(&mut reader, &mut hub, Mode::Pull, |_, hub| {
+        let (mut hub, mut reader, mut key) = (hub(ordering, owners()), host("r"), 0_u32);
+        Link::new([&mut reader, &mut hub], Rounds::One, Mode::Pull).finish(|[_, hub]| {
             for _ in 0..1500 {
                 key += 1;
                 hub.set(&key.to_be_bytes(), &[1; 200]).expect("within the limits");
@@ -194,7 +163,7 @@ fn a_fast_writer_does_not_hold_up_the_others() {
 fn a_round_is_complete_although_its_messages_bring_no_news() {
     for ordering in ORDERINGS {
         let (mut hub, mut other) = (hub(ordering, owners()), hub(ordering, owners()));
-        let mut reader = plain("r");
+        let mut reader = host("r");
         let mut streams = [(); 2].map(|()| reader.create_stream(Rounds::One, Mode::Pull));
         let mut exchanges = [other.exchange(Rounds::One), hub.exchange(Rounds::One)];
         for turn in 0..200 {
@@ -217,7 +186,7 @@ fn a_round_is_complete_although_its_messages_bring_no_news() {
 fn a_large_cluster_finishes_in_short_id_order() {
     let owners = (0..2000).map(|n| owner(&format!("p{n}"), 1 + n % 50, 100));
     let mut hub = hub(Ordering::Depth, owners);
-    let [_, messages] = round(&mut plain("r"), &mut hub, Mode::Pull, |_, _| {});
+    let [_, messages] = round(&mut host("r"), &mut hub, Mode::Pull);
     assert_eq!(messages[0][0].1, 50);
     let has_long_map = |message: &Sent| message.iter().any(|(_, count)| *count > 20);
     assert!(messages.iter().all(has_long_map), "the short maps were kept for the end");
@@ -227,33 +196,31 @@ fn a_large_cluster_finishes_in_short_id_order() {
 #[test]
 fn a_round_is_complete_if_both_the_digest_and_the_delta_are_truncated() {
     let config = Config { digests: Digests::Plain, ..Config::default() };
-    let (mut initiator, mut responder) = (host("a", config.clone()), host("b", config));
+    let (mut initiator, mut responder) = (host_with("a", config.clone()), host_with("b", config));
     let write = |host: &mut Host, keys: std::ops::Range<u32>| {
         for key in keys {
             host.set_shared(&key.to_be_bytes(), b"on", None).expect("within the limits");
         }
     };
     write(&mut responder, 0..30_000);
-    round(&mut initiator, &mut responder, Mode::Pull, |_, _| {});
+    round(&mut initiator, &mut responder, Mode::Pull);
     write(&mut responder, 30_000..60_000);
-    let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull);
-    let mut exchange = responder.exchange(Rounds::One);
-    let syn = stream.transmit(&mut initiator, usize::MAX);
-    exchange.receive(&mut responder, &syn).expect("a valid message");
-    let bytes = exchange.transmit(usize::MAX);
+    let mut link = Link::new([&mut initiator, &mut responder], Rounds::One, Mode::PushPull);
+    link.send(A);
+    let bytes = link.transmit(B, usize::MAX);
     // The second release looks only at the digest of this message.
     let syn_ack = Message::decode(frames(&bytes)[1]).expect("a valid message");
     let first = syn_ack.digest.and_then(|digest| digest.range()).expect("a partial digest").0;
     assert!(Some(first) <= syn_ack.more.and_then(|more| more.from));
 
-    round(&mut initiator, &mut responder, Mode::PushPull, |_, _| {});
+    round(&mut initiator, &mut responder, Mode::PushPull);
     assert_eq!(initiator.view().shared_len(), 60_000);
 }
 
 /// The responder's digest starts above the point at which it truncated its delta.
 #[test]
 fn the_initiator_asks_for_omitted_updates_outside_the_digest_of_a_syn_ack() {
-    let mut initiator = plain("a");
+    let mut initiator = host("a");
     let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull);
     stream.transmit(&mut initiator, usize::MAX);
     let syn_ack = Craft::new(2, cluster_hash(b""))

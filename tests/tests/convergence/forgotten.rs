@@ -6,7 +6,8 @@ mod random;
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Host, Mode, Process, Rounds, persist};
+use plasmid_core::{Config, Host, Mode, Rounds, persist};
+use plasmid_tests::kit::{A, B, Link, host_with};
 
 use cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
 
@@ -78,17 +79,15 @@ fn the_members_can_be_replaced_before_and_after_they_forget() {
 #[test]
 fn a_new_process_asks_for_a_second_round_to_get_the_ledger() {
     let time = Time::new();
-    let (mut member, mut next) = (missed_delete(&time).0, time.start("next"));
-    let mut stream = next.create_stream(Rounds::Many, Mode::PushPull);
-    let mut exchange = member.exchange(Rounds::Many);
-    stream.enable_push(&mut next);
-    exchange.enable_push(&mut member);
+    let (member, next) = (missed_delete(&time).0, time.start("next"));
+    let mut link = Link::new([next, member], Rounds::Many, Mode::PushPull);
+    link.enable(A);
+    link.enable(B);
     for is_needed in [true, false] {
-        stream.gossip();
-        let syn = stream.transmit(&mut next, usize::MAX);
-        exchange.receive(&mut member, &syn).expect("a valid message");
-        stream.receive(&mut next, &exchange.transmit(usize::MAX)).expect("a valid message");
-        assert_eq!(stream.pusher().expect("pushes").take_need_for_round(), is_needed);
+        link.stream.gossip();
+        link.send(A);
+        link.send(B);
+        assert_eq!(link.stream.pusher().expect("pushes").take_need_for_round(), is_needed);
     }
 }
 
@@ -99,14 +98,13 @@ fn a_follower_cannot_object() {
     overflow(&mut member);
     let mut back = time.restore("away", &stored, 0);
     rounds(&mut back, &mut member, 1);
-    let mut stream = member.create_stream(Rounds::Many, Mode::PushPull);
-    let mut exchange = back.read_only_exchange(Rounds::Many);
+    let mut link = Link::new([&mut member, &mut back], Rounds::Many, Mode::PushPull);
+    link.exchange = link.hosts[B].read_only_exchange(Rounds::Many);
     // Only the second Syn knows its peer, and so has the objection.
     for _ in 0..2 {
-        stream.gossip();
-        let syn = stream.transmit(&mut member, usize::MAX);
-        exchange.receive(&mut back, &syn).expect("a valid message");
-        stream.receive(&mut member, &exchange.transmit(usize::MAX)).expect("a valid message");
+        link.stream.gossip();
+        link.send(A);
+        link.send(B);
     }
     assert!(has(&back, "guest"));
 }
@@ -328,15 +326,12 @@ fn the_keys_that_damage_has_cost_are_not_taken_for_deleted() {
 
 #[test]
 fn a_host_without_a_node_sends_its_ledger_only_after_it_has_forgotten_a_key() {
-    let host = |id, nonce| {
-        let process = Process { generation: 1, nonce, seed: nonce };
-        Host::new(id, process, Config { pad_datagrams: false, ..config() }).expect("an id")
-    };
     let has_ledger = |host: &mut Host| {
         let syn = host.initiate(1200).expect("a valid budget");
         !Message::decode(&syn).expect("a valid message").skipped.is_empty()
     };
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let [mut a, mut b] =
+        ["a", "b"].map(|id| host_with(id, Config { pad_datagrams: false, ..config() }));
     set(&mut a, "guest");
     datagrams(&mut b, &mut a, 1200, 4);
     delete(&mut a, "guest");

@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
+use plasmid_core::Config;
 use plasmid_core::persist::{self, Durability, Recovery};
-use plasmid_core::{Config, Host, Process};
+use plasmid_tests::kit::{self, process, pull};
 use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, number, run_all};
 use plasmid_tests::world::checkers::{ChangeFeed, NewestWins};
@@ -135,17 +136,14 @@ fn the_map_survives_a_power_cut_at_all_hosts() {
 /// A write waits for the disk while a newer one arrives from a host whose clock is ahead.
 #[test]
 fn a_write_replaces_both_the_pending_and_the_visible_value() {
-    let process = |nonce| Process { generation: 1, nonce, seed: 1 };
-    let recovery = Recovery::new(b"a", process(1), Config::default(), Durability::Full);
+    let recovery = Recovery::new(b"a", process(1, 1), Config::default(), Durability::Full);
     let mut a = recovery.and_then(Recovery::finish).expect("the id is valid");
-    let mut b = Host::new(b"b", process(2), Config::default()).expect("the id is valid");
+    let mut b = kit::host("b");
     a.tick(Duration::from_secs(1_766_000_000));
     b.tick(Duration::from_secs(1_766_000_060));
     a.set_shared(b"flag", b"first", None).expect("a small value");
     b.set_shared(b"flag", b"second", None).expect("a small value");
-    let syn = a.initiate(1200).expect("the budget is large enough");
-    let answer = b.receive(&syn, 1200).expect("the message is valid").message.expect("an answer");
-    a.receive(&answer, 1200).expect("the message is valid");
+    pull(&mut a, &mut b, 1200);
     assert_eq!(a.view().get_shared(b"flag"), Some(&b"second"[..]));
     a.set_shared(b"flag", b"third", None).expect("a small value");
     while let Some(unsaved) = persist::unsaved(&mut a) {

@@ -2,17 +2,14 @@
 
 use plasmid::{Config, DurableState, Host, Process, Status};
 use plasmid_tests::disk::SimDisk;
+use plasmid_tests::kit::{self, process};
 
 /// One change of a key, as (version, key, value).
 pub(crate) type Update = (u64, Vec<u8>, Option<Vec<u8>>);
 
-pub(crate) const fn process(generation: u64, nonce: u64) -> Process {
-    Process { generation, nonce, seed: nonce }
-}
-
 /// Creates a host in memory.
 pub(crate) fn in_memory(id: impl AsRef<[u8]>, process: Process, config: Config) -> Host {
-    plasmid_core::Host::new(id.as_ref(), process, config).expect("a usable host").into()
+    kit::start(id, process, config).into()
 }
 
 /// Opens the host `a`. On an empty disk, it starts in generation 1.

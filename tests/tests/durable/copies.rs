@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use plasmid::{Config, Host, Limits, Status};
 use plasmid_tests::disk::SimDisk;
+use plasmid_tests::kit::process;
 
-use crate::durable::common::{entries, in_memory, kill, meet, open_with, process, reached, status};
+use crate::durable::common::{entries, in_memory, kill, meet, open_with, reached, status};
 
 /// A budget that is large enough for all updates of these tests.
 const LARGE: usize = 1 << 16;

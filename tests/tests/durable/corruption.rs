@@ -8,9 +8,10 @@ use fastrand::Rng;
 use plasmid::{Batch, Config, DurableState, Error, FileError, Filter, Host};
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::fuzz::file::frame;
+use plasmid_tests::kit::process;
 use plasmid_tests::seeds::number;
 
-use crate::durable::common::{in_memory, kill, meet, process};
+use crate::durable::common::{in_memory, kill, meet};
 
 const HEADER_LEN: usize = 40;
 const FRAME_HEADER_LEN: usize = 32;

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use plasmid::{Config, Error, FileError, Limits};
 use plasmid_tests::disk::{Faults, SimDisk};
+use plasmid_tests::kit::process;
 
 use crate::durable::common::{
-    entries, file_number, in_memory, kill, meet, open, open_relaxed, open_with, process,
+    entries, file_number, in_memory, kill, meet, open, open_relaxed, open_with,
 };
 
 /// An arbitrary time.

@@ -6,8 +6,9 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid::{Config, DurableState, Error, Host, Status};
 use plasmid_tests::disk::{Faults, SimDisk};
+use plasmid_tests::kit::process;
 
-use crate::durable::common::{entries, kill, open, process, reached, status};
+use crate::durable::common::{entries, kill, open, reached, status};
 
 /// The first release wrote this file in two processes. The second one was killed in the middle of
 /// writing the key `torn`. [`check_whole`] describes the contents.

@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use plasmid::{Config, Disk as _, DurableState, Error, FileDisk, FileError, Host};
-
-use crate::durable::common::process;
+use plasmid_tests::kit::process;
 
 /// A temporary directory that is removed on drop.
 struct TempDir(PathBuf);

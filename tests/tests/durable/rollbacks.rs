@@ -2,9 +2,10 @@
 
 use plasmid::{Config, DurableState, Host};
 use plasmid_tests::disk::SimDisk;
+use plasmid_tests::kit::process;
 
 use crate::durable::common::{
-    conflicts, entries, in_memory, kill, meet, open, open_relaxed, process, reached, store,
+    conflicts, entries, in_memory, kill, meet, open, open_relaxed, reached, store,
 };
 
 /// Runs two rounds in each direction.

@@ -9,8 +9,9 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid::{Config, Disk, DurableState, Error, Host, Node, NodeOptions};
 use plasmid_tests::disk::{Faults, SimDisk};
+use plasmid_tests::kit::process;
 
-use crate::durable::common::{entries, file_number, in_memory, meet, open, process, reached};
+use crate::durable::common::{entries, file_number, in_memory, meet, open, reached};
 
 const START: Duration = Duration::from_secs(500_000 * 3600);
 const ALWAYS: Range<u64> = 0..u64::MAX;

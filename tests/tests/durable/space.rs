@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use plasmid::{Config, Host, LocalState};
 use plasmid_tests::disk::SimDisk;
+use plasmid_tests::kit::process;
 
-use crate::durable::common::{file_number, in_memory, meet, open, open_with, process};
+use crate::durable::common::{file_number, in_memory, meet, open, open_with};
 
 /// A thousand keys are overwritten repeatedly. The file never exceeds three times their size.
 #[test]

@@ -9,8 +9,9 @@ use std::time::Duration;
 use plasmid::{Config, Disk, DurableState, Error, Host};
 use plasmid_core::persist;
 use plasmid_tests::disk::SimDisk;
+use plasmid_tests::kit::process;
 
-use crate::durable::common::{in_memory, meet, open, open_relaxed, process};
+use crate::durable::common::{in_memory, meet, open, open_relaxed};
 
 /// A disk that waits in each sync until the test lets it continue.
 #[derive(Debug)]

@@ -5,8 +5,9 @@ use std::time::Duration;
 use plasmid::{Config, Host};
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_tests::disk::{Faults, SimDisk};
+use plasmid_tests::kit::process;
 
-use crate::durable::common::{entries, kill, open, process};
+use crate::durable::common::{entries, kill, open};
 
 const MS: Duration = Duration::from_millis(1);
 const HOUR: Duration = Duration::from_secs(3600);

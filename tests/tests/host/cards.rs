@@ -3,21 +3,12 @@
 use std::time::Duration;
 
 use plasmid::{DurableState, Host as SharedHost};
-use plasmid_core::{Config, Error, Filter, Host, Limit, LocalState, Process};
-use plasmid_tests::craft::{Craft, card, tag, updates};
+use plasmid_core::{Config, Error, Filter, Host, Limit, LocalState};
+use plasmid_tests::craft::{card, updates};
 use plasmid_tests::disk::SimDisk;
-
-use crate::host::gossip;
+use plasmid_tests::kit::{gossip, host, host_with, inject, process, sync};
 
 const BUDGET: usize = 1400;
-
-fn process(nonce: u64) -> Process {
-    Process { generation: 1, nonce, seed: nonce }
-}
-
-fn host(id: &[u8], nonce: u64) -> Host {
-    Host::new(id, process(nonce), Config::default()).expect("a valid id")
-}
 
 /// Returns the card of the participant `of` at the host `at`.
 fn card_of<'a>(at: &'a Host, of: &[u8]) -> Option<&'a [u8]> {
@@ -31,7 +22,7 @@ const fn text(card: &[u8]) -> Option<&[u8]> {
 
 #[test]
 fn all_hosts_learn_the_newest_card() {
-    let (mut a, mut b, mut c) = (host(b"a", 1), host(b"b", 2), host(b"c", 3));
+    let (mut a, mut b, mut c) = (host("a"), host("b"), host("c"));
     assert_eq!(a.set_card(b"old"), Ok(1));
     gossip(&mut a, &mut b, BUDGET);
     gossip(&mut b, &mut c, BUDGET);
@@ -46,7 +37,7 @@ fn all_hosts_learn_the_newest_card() {
 
 #[test]
 fn a_host_with_an_empty_card_becomes_known() {
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let (mut a, mut b) = (host("a"), host("b"));
     gossip(&mut a, &mut b, BUDGET);
     assert!(b.participant(b"a").is_none());
     assert_eq!(a.set_card(b""), Ok(1));
@@ -60,8 +51,8 @@ fn a_compaction_keeps_the_newest_card() {
     for (keys, history) in [(3, false), (3, true), (100, false), (100, true)] {
         let config =
             || Config { state: LocalState { history }, auto_compact: false, ..Config::default() };
-        let mut a = Host::new(b"a", process(1), config()).expect("a valid id");
-        let mut b = Host::new(b"b", process(2), config()).expect("a valid id");
+        let mut a = host_with("a", config());
+        let mut b = host_with("b", config());
         a.set_card(b"old").expect("a short card");
         for key in 0..keys {
             a.set(&[key], b"value").expect("a short value");
@@ -81,7 +72,7 @@ fn a_compaction_keeps_the_newest_card() {
             assert!(copy.gc_version() > 0 && copy.len() == 2);
             assert_eq!(copy.card(), text(b"new"));
         }
-        let mut late = host(b"late", 3);
+        let mut late = host("late");
         gossip(&mut b, &mut late, BUDGET);
         assert_eq!(card_of(&late, b"a"), text(b"new"));
     }
@@ -89,12 +80,12 @@ fn a_compaction_keeps_the_newest_card() {
 
 #[test]
 fn snapshots_and_files_keep_the_cards() {
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let (mut a, mut b) = (host("a"), host("b"));
     a.set_card(b"one").expect("a short card");
     b.set_card(b"two").expect("a short card");
     gossip(&mut a, &mut b, BUDGET);
     let restored =
-        Host::restore(&a.snapshot(), process(3), Config::default()).expect("a valid snapshot");
+        Host::restore(&a.snapshot(), process(1, 3), Config::default()).expect("a valid snapshot");
     assert_eq!((card_of(&restored, b"a"), card_of(&restored, b"b")), (text(b"one"), text(b"two")));
 
     let disk = SimDisk::default();
@@ -111,7 +102,7 @@ fn snapshots_and_files_keep_the_cards() {
 
 #[test]
 fn a_host_that_has_left_has_no_card() {
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let (mut a, mut b) = (host("a"), host("b"));
     a.set_card(b"one").expect("a short card");
     gossip(&mut a, &mut b, BUDGET);
     a.leave().expect("the host has not left");
@@ -126,7 +117,7 @@ fn a_host_that_has_left_has_no_card() {
 
 #[test]
 fn a_card_has_a_limit() {
-    let mut a = host(b"a", 1);
+    let mut a = host("a");
     let long = [b'x'; 4_097];
     let refused = Err(Error::Limit { limit: Limit::CardBytes, value: 4_097, max: 4_096 });
     assert_eq!(a.set_card(&long), refused);
@@ -136,7 +127,7 @@ fn a_card_has_a_limit() {
     // A replaced card no longer counts towards `participant_bytes`.
     let mut config = Config::default();
     config.limits.participant_bytes = 1_100;
-    let mut full = Host::new(b"full", process(2), config).expect("valid options");
+    let mut full = host_with("full", config);
     full.set_card(&long[..1_000]).expect("within the limits");
     full.set_card(&long[..1_050]).expect("within the limits");
     full.set_card(b"x").expect("within the limits");
@@ -147,7 +138,7 @@ fn a_card_has_a_limit() {
 
 #[test]
 fn the_change_feed_omits_cards() {
-    let mut a = host(b"a", 1);
+    let mut a = host("a");
     let cursor = a.changes(None, 10, Filter::default()).cursor;
     a.set_card(b"one").expect("a short card");
     let changes = a.changes(Some(&cursor), 10, Filter::default());
@@ -157,17 +148,13 @@ fn the_change_feed_omits_cards() {
 /// The attacker sends a card with exactly the version that the owner writes next.
 #[test]
 fn a_forged_card_does_not_last() {
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let (mut a, mut b) = (host("a"), host("b"));
     a.set_card(b"one").expect("a short card");
     gossip(&mut a, &mut b, BUDGET);
     let forged = updates(b"a", 1, 1, 2, &card(2, b"forged"));
-    let message = Craft::new(3, plasmid_core::wire::cluster_hash(b""));
-    let message = message.section(tag::DELTA, &forged).finish();
-    b.receive(&message, 0).expect("a valid message");
+    inject(&mut b, &forged);
     assert_eq!(card_of(&b, b"a"), text(b"forged"));
     a.set(b"k", b"v").expect("a short value");
-    for _ in 0..3 {
-        gossip(&mut a, &mut b, BUDGET);
-    }
+    sync(&mut a, &mut b, BUDGET);
     assert_eq!(card_of(&b, b"a"), text(b"one"));
 }

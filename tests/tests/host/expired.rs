@@ -3,19 +3,18 @@
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Filter, Host, Limits, Process, persist};
-
-use crate::host::gossip;
+use plasmid_core::{Config, Filter, Host, Limits, persist};
+use plasmid_tests::kit::{answer, host_with, sync};
 
 const NOW: u64 = 1_766_000_000;
+const BUDGET: usize = 60_000;
 const HOUR: u64 = 3600;
 
 /// Returns a host whose clock shows `seconds` after `NOW`.
 fn host(id: u8, seconds: u64) -> Host {
-    let process = Process { generation: 1, nonce: id.into(), seed: 1 };
     let limits = Limits { state_bytes: 25_000, ..Limits::default() };
     let config = Config { remembered: 8, limits, ..Config::default() };
-    let mut host = Host::new(&[id], process, config).expect("a valid id");
+    let mut host = host_with([id], config);
     tick(&mut host, seconds);
     host
 }
@@ -37,10 +36,6 @@ fn stores(host: &Host, key: &str) -> bool {
     host.view().shared_write(key.as_bytes()).is_some_and(|write| write.value.is_some())
 }
 
-fn sync(a: &mut Host, b: &mut Host) {
-    (0..3).for_each(|_| gossip(a, b, 60_000));
-}
-
 #[test]
 fn an_expired_value_is_freed_in_memory_in_snapshots_and_in_joins() {
     let mut a = host(b'a', 0);
@@ -50,7 +45,7 @@ fn an_expired_value_is_freed_in_memory_in_snapshots_and_in_joins() {
     tick(&mut a, 7);
     assert!(!stores(&a, "page") && a.snapshot().len() < 200);
     let mut new = host(b'n', 7);
-    sync(&mut new, &mut a);
+    sync(&mut new, &mut a, BUDGET);
     assert_eq!(new.view().shared_write(b"page"), a.view().shared_write(b"page"));
 }
 
@@ -60,7 +55,7 @@ fn expired_values_never_fill_the_state() {
     for second in 0..20 {
         [&mut a, &mut b].into_iter().for_each(|host| tick(host, second));
         cache(&mut a, &format!("page/{second}"), 1);
-        sync(&mut a, &mut b);
+        sync(&mut a, &mut b, BUDGET);
         assert!(shows(&b, &format!("page/{second}")));
     }
 }
@@ -74,7 +69,7 @@ fn a_new_host_gets_a_live_key_however_many_have_expired_since() {
         cache(&mut a, &format!("event/{second}"), 1);
     }
     let mut new = host(b'n', 40);
-    sync(&mut new, &mut a);
+    sync(&mut new, &mut a, BUDGET);
     assert!(shows(&new, "session"));
     assert_eq!(a.take_warnings(), [""; 0]);
 }
@@ -97,7 +92,7 @@ fn a_new_host_trusts_its_clock_as_far_as_the_writes_of_others_confirm_it() {
     a.set_shared(b"flag", b"on", None).expect("a small value");
     for (ahead, is_freed) in [(0, true), (HOUR / 2, false), (24 * HOUR, false)] {
         let mut new = host(b'n' + ahead as u8 / 16, HOUR + ahead);
-        sync(&mut new, &mut a);
+        sync(&mut new, &mut a, BUDGET);
         // This is just after the expiry if the clock is right, and otherwise before it.
         let seconds = if ahead == 0 { HOUR + 30 } else { HOUR - 60 };
         (1..=seconds / 30).for_each(|step| tick(&mut new, HOUR + ahead + 30 * step));
@@ -120,15 +115,15 @@ fn a_value_is_freed_after_a_jump_when_its_ttl_has_passed_again() {
 fn a_host_whose_clock_is_ahead_keeps_a_value_from_nobody() {
     let (mut a, mut ahead, mut new) = (host(b'a', 0), host(b'b', 20), host(b'n', 0));
     cache(&mut a, "session", 30);
-    sync(&mut a, &mut ahead);
+    sync(&mut a, &mut ahead, BUDGET);
     tick(&mut ahead, 40);
     assert!(!stores(&ahead, "session"));
-    sync(&mut new, &mut ahead);
-    sync(&mut a, &mut ahead);
-    sync(&mut new, &mut a);
+    sync(&mut new, &mut ahead, BUDGET);
+    sync(&mut a, &mut ahead, BUDGET);
+    sync(&mut new, &mut a, BUDGET);
     assert!(shows(&a, "session") && shows(&new, "session"));
     tick(&mut ahead, 1);
-    sync(&mut ahead, &mut a);
+    sync(&mut ahead, &mut a, BUDGET);
     assert!(shows(&ahead, "session"), "its clock is corrected");
 }
 
@@ -139,7 +134,7 @@ fn a_freed_value_keeps_an_older_one_away_while_the_clock_is_set_back() {
     cache(&mut a, "page", 5);
     tick(&mut a, 20);
     tick(&mut a, 0);
-    sync(&mut a, &mut away);
+    sync(&mut a, &mut away, BUDGET);
     assert!(!shows(&a, "page") && !shows(&away, "page"));
 }
 
@@ -147,24 +142,23 @@ fn a_freed_value_keeps_an_older_one_away_while_the_clock_is_set_back() {
 fn a_host_whose_clock_is_behind_passes_a_stub_on() {
     let (mut a, mut away) = (host(b'a', 100), host(b'w', 100));
     a.set_shared(b"page", b"old", None).expect("a small value");
-    sync(&mut a, &mut away);
+    sync(&mut a, &mut away, BUDGET);
     cache(&mut a, "page", 10);
     tick(&mut a, 120);
     // Each host replaces the one before it.
     for (id, seconds) in [(b'b', 90), (b'c', 80), (b'd', 121)] {
         let mut next = host(id, seconds);
-        sync(&mut next, &mut a);
+        sync(&mut next, &mut a, BUDGET);
         a = next;
     }
-    sync(&mut a, &mut away);
+    sync(&mut a, &mut away, BUDGET);
     assert!(!shows(&a, "page") && !shows(&away, "page"));
 }
 
 #[test]
 fn hosts_that_agree_about_an_expiry_do_not_repeat_its_stub() {
     let is_quiet = |from: &mut Host, to: &mut Host| {
-        let syn = from.initiate(60_000).expect("a large budget");
-        let answer = to.receive(&syn, 60_000).expect("a Syn").message.expect("an answer");
+        let answer = answer(from, to, BUDGET);
         let answer = Message::decode(&answer).expect("a SynAck");
         answer.delta.is_none() && answer.want.is_none()
     };
@@ -176,8 +170,8 @@ fn hosts_that_agree_about_an_expiry_do_not_repeat_its_stub() {
         }
         cache(&mut a, "page", 10);
         tick(&mut a, 120);
-        sync(&mut b, &mut a);
-        sync(&mut c, &mut b);
+        sync(&mut b, &mut a, BUDGET);
+        sync(&mut c, &mut b, BUDGET);
         assert!(is_quiet(&mut b, &mut c));
         tick(&mut b, 110);
         assert!(is_quiet(&mut b, &mut a));

@@ -2,14 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use plasmid_core::{Change, Config, Filter, Host, Process};
-
-use crate::host::gossip;
-
-fn host(nonce: u64) -> Host {
-    let process = Process { generation: 1, nonce, seed: nonce };
-    Host::new(&nonce.to_be_bytes(), process, Config::default()).expect("a valid id")
-}
+use plasmid_core::{Change, Filter, Host};
+use plasmid_tests::kit::{gossip, host};
 
 /// Reads a page. Returns the key of each write in it, and whether more pages follow.
 fn read(host: &mut Host, cursor: &mut Vec<u8>) -> (Vec<Vec<u8>>, bool) {
@@ -25,7 +19,7 @@ fn read(host: &mut Host, cursor: &mut Vec<u8>) -> (Vec<Vec<u8>>, bool) {
 
 #[test]
 fn a_slow_reader_gets_each_write_once() {
-    let (mut reader, mut writers) = (host(0), [1, 2, 3, 4].map(host));
+    let (mut reader, mut writers) = (host("reader"), ["a", "b", "c", "d"].map(host));
     for writer in &mut writers {
         writer.set(b"joined", b"v").expect("a short value");
         gossip(&mut reader, writer, 1 << 20);
@@ -60,7 +54,7 @@ fn a_slow_reader_gets_each_write_once() {
 
 #[test]
 fn a_key_that_changes_between_all_pages_is_still_reported() {
-    let mut host = host(0);
+    let mut host = host("reader");
     let mut cursor = host.changes(None, 10, Filter::default()).cursor;
     for burst in 0..5 {
         for count in 0..35 {

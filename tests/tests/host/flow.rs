@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Host, MIN_BUDGET, Process, wire};
 use plasmid_tests::craft::{Craft, answering, tag, varint};
+use plasmid_tests::kit::{self, gossip, round};
 use plasmid_tests::paper::{Experiment, Faults, Mtu, Sizes, jain, max, mean};
 use plasmid_tests::seeds::number;
 
@@ -145,20 +146,9 @@ fn idle_hosts_do_not_save_up_for_a_flood() {
 
 fn host(id: &[u8], writes_per_minute: u64) -> Host {
     let process = Process { generation: 1 << 56, nonce: id[0].into(), seed: 1 };
-    let mut host = Host::new(id, process, answering()).expect("an id");
+    let mut host = kit::start(id, process, answering());
     host.set_writes_per_minute(writes_per_minute);
     host
-}
-
-/// Runs a round, and returns its messages.
-fn round(hosts: [&mut Host; 2], budget: usize) -> Vec<Vec<u8>> {
-    let mut messages = vec![hosts[0].initiate(budget).expect("a budget")];
-    for at in 0.. {
-        let answer = hosts[1 - at % 2].receive(&messages[at], budget).expect("a valid message");
-        let Some(answer) = answer.message else { break };
-        messages.push(answer);
-    }
-    messages
 }
 
 #[test]
@@ -215,7 +205,7 @@ fn a_rate_above_one_write_in_a_millisecond_is_reached() {
         let (mut a, mut b) = (host(b"a", 60 * desired), host(b"b", 0));
         let at = |ms: u64| Duration::from_millis((1 << 40) + ms);
         a.tick(at(1));
-        (0..10).for_each(|_| drop(round([&mut a, &mut b], 1 << 20)));
+        (0..10).for_each(|_| gossip(&mut a, &mut b, 1 << 20));
         let mut count = 0;
         for ms in 1..=2000 {
             a.tick(at(ms));
@@ -244,7 +234,7 @@ fn without_ticks_the_messages_let_time_pass() {
     let (mut a, mut b) = (host(b"a", 30), host(b"b", 0));
     a.set(b"k", b"v").expect("a write");
     assert!(!a.write_delay().is_zero());
-    (0..5).for_each(|_| drop(round([&mut a, &mut b], 1200)));
+    (0..5).for_each(|_| gossip(&mut a, &mut b, 1200));
     assert!(a.write_delay().is_zero());
 }
 
@@ -253,7 +243,7 @@ fn only_a_syn_offers_rates_to_a_host_without_flow_control() {
     let messages = |desired: [u64; 2]| {
         let (mut a, mut b) = (host(b"a", desired[0]), host(b"b", desired[1]));
         a.set(b"k", b"a").and_then(|_| b.set(b"k", b"b")).expect("writes");
-        round([&mut a, &mut b], 1200)
+        round(&mut a, &mut b, 1200)
     };
     let plain = messages([0, 0]);
     assert_eq!(messages([0, 60]), plain);
@@ -268,7 +258,7 @@ fn the_rates_leave_room_for_progress_with_the_longest_ids() {
         (0..200).for_each(|key| _ = b.set(&[key], &[value; 20]).expect("a write"));
         b.set(b"large", &[value; 3000]).and_then(|_| b.compact(None)).expect("a write");
         for _ in 0..600 {
-            assert!(round([&mut a, &mut b], MIN_BUDGET).iter().all(|it| it.len() <= MIN_BUDGET));
+            assert!(round(&mut a, &mut b, MIN_BUDGET).iter().all(|it| it.len() <= MIN_BUDGET));
         }
         assert_eq!(a.participant(b.id()).and_then(|it| it.get(b"large")), b.get(b"large"));
     }
@@ -278,6 +268,6 @@ fn the_rates_leave_room_for_progress_with_the_longest_ids() {
 fn a_host_that_has_left_still_gossips() {
     let (mut a, mut b) = (host(b"a", 60), host(b"b", 60));
     a.set(b"k", b"v").and_then(|_| a.leave()).expect("a departure");
-    round([&mut a, &mut b], 1200);
+    round(&mut a, &mut b, 1200);
     assert_eq!(b.participant(b"a").map(|it| it.status()), Some(plasmid_core::Status::Left));
 }

@@ -3,26 +3,17 @@
 use std::time::Duration;
 
 use plasmid::Host as SharedHost;
-use plasmid_core::{Change, Config, Filter, Host, MemberState, Process, Status};
-
-use crate::host::gossip;
+use plasmid_core::{Change, Config, Filter, Host, MemberState, Status};
+use plasmid_tests::kit::{self, gossip, host, host_with, process};
 
 const BUDGET: usize = 1400;
 
 const STATES: [MemberState; 4] =
     [MemberState::Suspect, MemberState::Failed, MemberState::Stopped, MemberState::Alive];
 
-fn host(id: &[u8], nonce: u64) -> Host {
-    Host::new(id, process(nonce, 1), Config::default()).expect("a valid id")
-}
-
-fn process(nonce: u64, generation: u64) -> Process {
-    Process { generation, nonce, seed: nonce }
-}
-
 /// Returns two hosts in sync, with one key each.
 fn two() -> (Host, Host) {
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let (mut a, mut b) = (host("a"), host("b"));
     a.set(b"k", b"v").expect("a short value");
     b.set(b"k", b"v").expect("a short value");
     gossip(&mut a, &mut b, BUDGET);
@@ -99,7 +90,7 @@ fn a_restart_clears_the_mark() {
     let mut reader = Reader::default();
     a.mark(b"b", MemberState::Failed);
     reader.read(&mut a);
-    let mut b = Host::new(b"b", process(3, 2), Config::default()).expect("a valid id");
+    let mut b = kit::start(b"b", process(2, 3), Config::default());
     b.set(b"k", b"w").expect("a short value");
     gossip(&mut a, &mut b, BUDGET);
     assert_eq!(state(&a, b"b"), Some(MemberState::Alive));
@@ -120,7 +111,7 @@ fn a_restart_clears_the_mark() {
 #[test]
 fn marks_are_neither_gossiped_nor_stored() {
     let (mut a, mut b) = two();
-    let mut c = host(b"c", 3);
+    let mut c = host("c");
     let before = a.snapshot();
     a.mark(b"b", MemberState::Failed);
     a.mark(b"a", MemberState::Failed);
@@ -135,7 +126,7 @@ fn marks_are_neither_gossiped_nor_stored() {
 
 #[test]
 fn the_thread_safe_host_reports_marks_too() {
-    let (a, mut b) = (SharedHost::new("a", Config::default()).expect("a valid id"), host(b"b", 2));
+    let (a, mut b) = (SharedHost::new("a", Config::default()).expect("a valid id"), host("b"));
     b.set(b"k", b"v").expect("a short value");
     a.change(|a| gossip(a, &mut b, BUDGET)).expect("a host");
     let mut cursor = None;
@@ -152,8 +143,8 @@ fn a_participant_that_was_stopped_on_purpose_is_evicted_later() {
     let hour = Duration::from_secs(3600);
     let evicted_after = |mark| {
         let config = Config { evict_after: Some(hour), ..Config::default() };
-        let mut a = Host::new(b"a", process(1, 1), config).expect("a valid id");
-        let mut b = host(b"b", 2);
+        let mut a = host_with("a", config);
+        let mut b = host("b");
         b.set(b"k", b"v").expect("a short value");
         a.tick(hour);
         gossip(&mut a, &mut b, BUDGET);

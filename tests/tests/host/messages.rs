@@ -3,19 +3,13 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use plasmid_core::{Change, Config, Filter, Host, MemberState, MessageKind, Process, ReaderId};
-
-use crate::host::gossip;
+use plasmid_core::{Change, Config, Filter, Host, MemberState, MessageKind, ReaderId};
+use plasmid_tests::kit::{self, gossip, process, sync};
 
 const ALL: usize = 64 << 20;
 
-fn process(generation: u64) -> Process {
-    Process { generation, nonce: generation, seed: generation }
-}
-
 fn host(id: &str) -> Host {
-    let process = Process { nonce: id.as_bytes()[0].into(), ..process(1) };
-    let mut host = Host::new(id.as_bytes(), process, Config::default()).expect("a valid id");
+    let mut host = kit::host(id);
     host.set(b"key", b"value").expect("a short value");
     host.tick(Duration::from_secs(1_000));
     host
@@ -24,13 +18,9 @@ fn host(id: &str) -> Host {
 /// A sender, and a host that knows it and has a reader of all topics.
 fn pair() -> (Host, Host, ReaderId) {
     let (mut a, mut b) = (host("a"), host("b"));
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     let reader = b.subscribe(b"");
     (a, b, reader)
-}
-
-fn sync(a: &mut Host, b: &mut Host) {
-    (0..3).for_each(|_| gossip(a, b, ALL));
 }
 
 fn post(host: &mut Host, values: &[&str]) {
@@ -58,7 +48,7 @@ fn messages_are_no_keys() {
     post(&mut a, &["one", "two"]);
     for seconds in [0..0, 0..35, 35..10_000] {
         wait(&mut a, seconds);
-        sync(&mut a, &mut b);
+        sync(&mut a, &mut b, ALL);
         let copy = b.participant(b"a").expect("a copy");
         assert_eq!((copy.len(), copy.entries().len(), copy.updates().count()), (1, 1, 1));
         assert_eq!(b.changes(Some(&cursor), 100, Filter::default()).list, [] as [Change<'_>; 0]);
@@ -71,15 +61,15 @@ fn messages_are_no_keys() {
 fn a_missed_last_message_is_a_gap() {
     let (mut a, mut b, reader) = pair();
     post(&mut a, &["seen"]);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     post(&mut a, &["missed"]);
     wait(&mut a, 0..30);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["seen", "gap a"]);
     post(&mut a, &["next"]);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     wait(&mut a, 30..60);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["next"]);
 }
 
@@ -89,7 +79,7 @@ fn a_sender_drops_its_oldest_messages() {
         let (mut a, mut b, reader) = pair();
         let value = |number: usize| format!("{number:<6}") + &" ".repeat(len - 6);
         (0..sent).for_each(|number| post(&mut a, &[&value(number)]));
-        (0..10).for_each(|_| sync(&mut a, &mut b));
+        (0..10).for_each(|_| sync(&mut a, &mut b, ALL));
         let newest = (sent - kept..sent).map(|number| format!("{number:<6}"));
         let all = read(&mut b, reader);
         assert_eq!((&*all[0], all.len()), ("gap a", 1 + kept));
@@ -112,9 +102,9 @@ fn a_member_that_breaks_off_is_a_gap() {
         |b| b.mark(b"a", MemberState::Failed),
         |b| b.evict(b"a").map(drop).expect("a member"),
         |b| {
-            let mut successor = Host::new(b"a", process(2), Config::default()).expect("an id");
+            let mut successor = kit::start(b"a", process(2, 2), Config::default());
             successor.set(b"key", b"new").expect("a short value");
-            sync(&mut successor, b);
+            sync(&mut successor, b, ALL);
         },
     ];
     for end in ends {
@@ -129,26 +119,26 @@ fn the_messages_of_a_member_that_has_left_spread_for_a_while_and_are_a_gap_after
     let (mut a, mut b, reader) = pair();
     let mut others = [host("c"), host("d"), host("e"), host("f")];
     post(&mut a, &["first"]);
-    others.iter_mut().for_each(|other| sync(&mut a, other));
+    others.iter_mut().for_each(|other| sync(&mut a, other, ALL));
     let readers = others.each_mut().map(|other| other.subscribe(b""));
     post(&mut a, &["last"]);
     let [c, d, e, f] = &mut others;
-    sync(&mut a, f);
+    sync(&mut a, f, ALL);
     a.leave().expect("a member");
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["first", "last"]);
 
-    sync(&mut b, c);
+    sync(&mut b, c, ALL);
     assert_eq!(read(c, readers[0]), ["last"]);
     // Like an earlier release, a snapshot has only the departure.
-    let mut relay = Host::restore(&b.snapshot(), process(2), Config::default()).expect("a host");
+    let mut relay = Host::restore(&b.snapshot(), process(2, 2), Config::default()).expect("a host");
     relay.rename(b"relay").expect("an id");
-    sync(&mut relay, d);
+    sync(&mut relay, d, ALL);
     assert_eq!(read(d, readers[1]), ["gap a"]);
-    sync(&mut relay, f);
+    sync(&mut relay, f, ALL);
     assert_eq!(read(f, readers[3]), ["last"]);
     wait(c, 0..40);
-    sync(c, e);
+    sync(c, e, ALL);
     assert_eq!(read(e, readers[2]), ["gap a"]);
 }
 
@@ -156,23 +146,23 @@ fn the_messages_of_a_member_that_has_left_spread_for_a_while_and_are_a_gap_after
 fn a_new_generation_or_id_repeats_no_message() {
     let (mut a, mut b, reader) = pair();
     post(&mut a, &["one"]);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     a.renew().expect("a generation");
     post(&mut a, &["two"]);
-    sync(&mut a, &mut b);
-    a = Host::restore(&a.snapshot(), process(1 << 20), Config::default()).expect("a host");
+    sync(&mut a, &mut b, ALL);
+    a = Host::restore(&a.snapshot(), process(1 << 20, 2), Config::default()).expect("a host");
     post(&mut a, &["three"]);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["one", "gap a", "two", "gap a", "three"]);
     a.rename(b"c").expect("a free id");
     post(&mut a, &["four"]);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["gap c", "four"]);
 }
 
 /// Returns a host that starts at a second of [`wait`], with a wrong clock, and its reader.
 fn newcomer(id: &str, second: u64, skew: i64) -> (Host, ReaderId) {
-    let mut host = Host::new(id.as_bytes(), process(2 + second), Config::default()).expect("an id");
+    let mut host = kit::start(id, process(2 + second, 2), Config::default());
     host.tick(Duration::from_secs((1_000 + second).saturating_add_signed(skew)));
     let reader = host.subscribe(b"");
     (host, reader)
@@ -185,11 +175,11 @@ fn a_newcomer_gets_only_new_messages_whatever_its_clock_shows() {
         let (mut a, mut b, _) = pair();
         post(&mut a, &["old"]);
         wait(&mut a, 0..2);
-        sync(&mut a, &mut b);
+        sync(&mut a, &mut b, ALL);
         let (mut c, reader) = newcomer("c", 2, skew);
         post(&mut a, &["new"]);
-        sync(&mut c, &mut b);
-        sync(&mut c, &mut a);
+        sync(&mut c, &mut b, ALL);
+        sync(&mut c, &mut a, ALL);
         assert_eq!(read(&mut c, reader), expected, "{skew}");
     }
 }
@@ -199,7 +189,7 @@ fn a_clock_that_is_corrected_after_a_message_hides_no_loss() {
     let ((mut a, _), (mut b, reader)) = (newcomer("a", 0, -15), newcomer("b", 0, 0));
     post(&mut a, &["new"]);
     [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..1));
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["gap a"]);
 }
 
@@ -209,7 +199,7 @@ fn a_reader_that_never_ticks_gets_late_messages() {
     wait(&mut a, 0..100);
     post(&mut a, &["late"]);
     wait(&mut a, 100..110);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["late"]);
 }
 
@@ -218,14 +208,14 @@ fn a_host_waits_briefly_for_the_messages_that_a_newcomer_has_skipped() {
     for (seconds, expected) in [(4, "oldold"), (5, "gap a")] {
         let (mut a, mut b, reader) = pair();
         post(&mut a, &[&"old".repeat(2000)]);
-        sync(&mut a, &mut host("c"));
+        sync(&mut a, &mut host("c"), ALL);
         [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..5));
         let (mut new, _) = newcomer("new", 5, 0);
-        sync(&mut new, &mut a);
-        sync(&mut b, &mut new);
+        sync(&mut new, &mut a, ALL);
+        sync(&mut b, &mut new, ALL);
         [&mut b, &mut new].into_iter().for_each(|host| wait(host, 5..5 + seconds));
-        sync(&mut b, &mut new);
-        sync(&mut b, &mut a);
+        sync(&mut b, &mut new, ALL);
+        sync(&mut b, &mut a, ALL);
         assert_eq!(read(&mut b, reader), [expected]);
         assert_eq!(a.generation(), 1, "a copy without messages is not corrupt");
     }
@@ -237,8 +227,8 @@ fn a_newcomer_carries_the_messages_that_nobody_else_has() {
     post(&mut a, &[&"old".repeat(2000)]);
     [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..5));
     let (mut hub, its_reader) = newcomer("hub", 5, 0);
-    sync(&mut a, &mut hub);
-    sync(&mut b, &mut hub);
+    sync(&mut a, &mut hub, ALL);
+    sync(&mut b, &mut hub, ALL);
     assert_eq!(read(&mut b, reader), ["oldold"]);
     assert_eq!(read(&mut hub, its_reader), [""; 0]);
 }
@@ -251,11 +241,11 @@ fn a_long_silence_is_a_gap_unless_the_host_was_alone() {
         let (mut a, mut b, reader) = pair();
         if has_left {
             a.leave().expect("a member");
-            sync(&mut a, &mut b);
+            sync(&mut a, &mut b, ALL);
         }
         wait(&mut b, 0..1);
         wait(&mut b, seconds);
-        sync(&mut host("c"), &mut b);
+        sync(&mut host("c"), &mut b, ALL);
         assert_eq!(read(&mut b, reader), vec!["gap "; gaps]);
     }
 }
@@ -267,10 +257,10 @@ fn a_sender_and_its_carriers_keep_messages_for_the_time_that_it_has_set() {
     [&mut a, &mut b].into_iter().for_each(|host| host.keep_messages_for(Duration::from_secs(600)));
     post(&mut a, &["slow"]);
     wait(&mut a, 0..300);
-    sync(&mut a, &mut carrier);
+    sync(&mut a, &mut carrier, ALL);
     wait(&mut carrier, 0..290);
     wait(&mut b, 0..590);
-    sync(&mut carrier, &mut b);
+    sync(&mut carrier, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["slow"]);
 }
 
@@ -278,12 +268,12 @@ fn a_sender_and_its_carriers_keep_messages_for_the_time_that_it_has_set() {
 fn a_message_arrives_once_at_a_host_that_remembers_no_departure() {
     let (mut a, mut stale, mut config) = (host("a"), host("c"), Config::default());
     config.limits.departed = 0;
-    let mut b = Host::new(b"b", process(1), config).expect("an id");
+    let mut b = kit::host_with("b", config);
     let reader = b.subscribe(b"");
     post(&mut a, &["once"]);
-    [&mut b, &mut stale].into_iter().for_each(|host| sync(&mut a, host));
+    [&mut b, &mut stale].into_iter().for_each(|host| sync(&mut a, host, ALL));
     a.leave().expect("a member");
-    [&mut a, &mut stale].into_iter().for_each(|host| sync(host, &mut b));
+    [&mut a, &mut stale].into_iter().for_each(|host| sync(host, &mut b, ALL));
     assert_eq!(read(&mut b, reader), ["once"]);
 }
 
@@ -293,15 +283,15 @@ fn a_restored_snapshot_hides_no_later_loss() {
     post(&mut a, &["1"]);
     let snapshot = a.snapshot();
     post(&mut a, &["2", "3", "4"]);
-    sync(&mut a, &mut b);
-    a = Host::restore(&snapshot, process(1 << 20), Config::default()).expect("a host");
+    sync(&mut a, &mut b, ALL);
+    a = Host::restore(&snapshot, process(1 << 20, 2), Config::default()).expect("a host");
     wait(&mut a, 0..40);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     read(&mut b, reader);
     post(&mut a, &["lost"]);
     wait(&mut a, 40..60);
     post(&mut a, &["next"]);
-    sync(&mut a, &mut b);
+    sync(&mut a, &mut b, ALL);
     assert_eq!(read(&mut b, reader), ["gap a", "next"]);
 }
 
@@ -311,15 +301,15 @@ fn a_host_learns_of_a_sender_that_has_come_and_gone_behind_a_partition() {
     let (mut witness, mut job) = (host("w"), host("job"));
     post(&mut job, &["lost"]);
     job.leave().expect("a member");
-    sync(&mut job, &mut witness);
-    job = Host::new(b"job", process(2), Config::default()).expect("an id");
+    sync(&mut job, &mut witness, ALL);
+    job = kit::start(b"job", process(2, 2), Config::default());
     job.set(b"key", b"new").expect("a short value");
-    sync(&mut job, &mut witness);
+    sync(&mut job, &mut witness, ALL);
     for second in 0..100 {
         [&mut a, &mut b, &mut witness].into_iter().for_each(|it| wait(it, second..second + 1));
-        sync(&mut a, &mut b);
+        sync(&mut a, &mut b, ALL);
     }
-    sync(&mut b, &mut witness);
+    sync(&mut b, &mut witness, ALL);
     assert_eq!(read(&mut b, reader), ["gap job"]);
 }
 
@@ -329,7 +319,7 @@ fn a_device_that_gets_the_time_after_its_start_gets_no_old_message() {
     post(&mut a, &["reboot"]);
     wait(&mut a, 0..15);
     wait(&mut device, 14..15);
-    sync(&mut a, &mut device);
+    sync(&mut a, &mut device, ALL);
     assert_eq!(read(&mut device, reader), ["gap a"]);
 }
 

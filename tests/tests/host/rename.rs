@@ -6,18 +6,13 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid::{DurableState, FileError, Host as SharedHost};
-use plasmid_core::{Config, Error, Host, Limit, MIN_BUDGET, Mode, Process, Rounds};
+use plasmid_core::{Config, Error, Host, Limit, MIN_BUDGET, Mode, Rounds};
 use plasmid_tests::disk::{Faults, SimDisk};
+use plasmid_tests::kit::{self, A, B, Link, fill, gossip, host, process};
 use plasmid_tests::reader::Reader;
-
-use crate::host::gossip;
+use plasmid_tests::world::{Spec, World, pick};
 
 const START: u64 = 1_766_000_000_000;
-
-fn host(id: &[u8], generation: u64, nonce: u64) -> Host {
-    let process = Process { generation, nonce, seed: nonce };
-    Host::new(id, process, Config::default()).expect("a valid id")
-}
 
 /// Returns the version, key and value of each entry of a participant.
 fn map(host: &Host, id: &[u8]) -> Vec<(u64, Vec<u8>, Vec<u8>)> {
@@ -29,7 +24,7 @@ fn map(host: &Host, id: &[u8]) -> Vec<(u64, Vec<u8>, Vec<u8>)> {
 
 #[test]
 fn a_renamed_host_keeps_its_state() {
-    let (mut a, mut b) = (host(b"a", 1, 1), host(b"b", 1, 2));
+    let (mut a, mut b) = (host("a"), host("b"));
     a.tick(Duration::from_secs(10));
     a.set(b"color", b"red").expect("a short value");
     a.set(b"color", b"blue").expect("a short value");
@@ -56,7 +51,7 @@ fn a_renamed_host_keeps_its_state() {
 
 #[test]
 fn the_id_of_another_host_is_refused() {
-    let (mut a, mut b) = (host(b"a", 1, 1), host(b"b", 9, 2));
+    let (mut a, mut b) = (host("a"), kit::start("b", process(9, 2), Config::default()));
     b.set(b"shape", b"round").expect("a short value");
     gossip(&mut a, &mut b, 1400);
     assert_eq!(a.rename(b"b"), Err(Error::Conflict));
@@ -70,7 +65,7 @@ fn the_id_of_another_host_is_refused() {
     gossip(&mut a, &mut b, 1400);
     a.set(b"color", b"red").expect("a short value");
     a.rename(b"b").expect("b has left");
-    let mut c = host(b"c", 1, 3);
+    let mut c = host("c");
     gossip(&mut b, &mut c, 1400);
     gossip(&mut a, &mut c, 1400);
     assert_eq!(map(&c, b"b"), map(&a, b"b"));
@@ -79,123 +74,95 @@ fn the_id_of_another_host_is_refused() {
 #[test]
 fn a_host_can_take_another_id_during_a_round() {
     for moment in 0..8 {
-        let mut hosts = [host(b"a", 1, 1), host(b"b", 1, 2)];
+        let mut link = Link::plain(Rounds::Many, Mode::PushPull);
         // These updates need several messages.
-        for key in 0..9_000u32 {
-            for host in &mut hosts {
-                host.set(&key.to_be_bytes(), b"").expect("a short value");
-            }
-        }
-        let mut stream = hosts[0].create_stream(Rounds::Many, Mode::PushPull);
-        let mut exchange = hosts[1].exchange(Rounds::Many);
+        link.hosts.iter_mut().for_each(|host| fill(host, 9_000, 0));
         for turn in 0..30 {
             if turn == moment / 2 {
-                hosts[moment % 2].rename(b"new").expect("an unused id");
+                link.hosts[moment % 2].rename(b"new").expect("an unused id");
             }
             if turn % 15 == 0 {
-                stream.gossip();
+                link.stream.gossip();
             }
-            let [a, b] = &mut hosts;
-            exchange.receive(b, &stream.transmit(a, usize::MAX)).expect("valid messages");
-            stream.receive(a, &exchange.transmit(usize::MAX)).expect("valid messages");
+            link.send(A);
+            link.send(B);
         }
-        assert_eq!((stream.rounds(), exchange.rounds()), (2, 2));
-        let [a, b] = &hosts;
+        assert_eq!((link.stream.rounds(), link.exchange.rounds()), (2, 2));
+        let [a, b] = &link.hosts;
         assert!(map(a, b.id()) == map(b, b.id()) && map(b, a.id()) == map(a, a.id()), "{moment}");
     }
-}
-
-/// Five hosts, two of which have the id `x`. Either all have clocks or none does.
-struct Fleet {
-    hosts: Vec<Host>,
-    now_ms: Option<u64>,
-    budget: usize,
-    rng: Rng,
 }
 
 /// The indexes of the host that keeps the id, and of the host that is renamed.
 const STAYS: usize = 0;
 const MOVES: usize = 1;
 
-impl Fleet {
-    fn new(seed: u64) -> Fleet {
-        let mut rng = Rng::with_seed(seed);
-        let now_ms = rng.bool().then_some(START);
-        let budget = [MIN_BUDGET, 1400, 1 << 16][rng.usize(..3)];
-        let ids: [&[u8]; 5] = [b"x", b"x", b"a", b"b", b"c"];
-        let hosts = ids
-            .iter()
-            .zip(1..)
-            .map(|(id, nonce)| host(id, (START << 16) + rng.u64(..1 << 30), nonce));
-        let hosts = hosts.collect();
-        Fleet { hosts, now_ms, budget, rng }
+/// Returns five hosts, two of which have the id `x`, and a budget. All have clocks, or none does.
+fn twins(seed: u64) -> (World, usize) {
+    let mut world = World::new(seed);
+    world.now_ms = START;
+    let clock_skew_ms = world.rng.bool().then_some(0);
+    let budget = pick(&mut world.rng, &[MIN_BUDGET, 1400, 1 << 16]);
+    for id in ["x", "x", "a", "b", "c"] {
+        let generation = (START << 16) + world.rng.u64(..1 << 30);
+        world.add(Spec { generation, clock_skew_ms, ..Spec::new(id, Config::default()) });
     }
+    (world, budget)
+}
 
-    /// Advances the clocks by a second, and lets each host gossip with a random peer.
-    fn round(&mut self) {
-        if let Some(now_ms) = &mut self.now_ms {
-            *now_ms += 1_000;
-            let now = Duration::from_millis(*now_ms);
-            self.hosts.iter_mut().for_each(|host| host.tick(now));
-        }
-        for at in 0..self.hosts.len() {
-            let other = (at + self.rng.usize(1..self.hosts.len())) % self.hosts.len();
-            let [a, b] = self.hosts.get_disjoint_mut([at, other]).expect("two hosts");
-            gossip(a, b, self.budget);
-        }
-    }
+fn pass_second(world: &mut World, budget: usize) {
+    world.advance(1_000);
+    world.gossip(budget);
+}
 
-    /// Returns the generation and the conflict count of the host that keeps the id.
-    fn stays(&self) -> (u64, u64) {
-        (self.hosts[STAYS].generation(), self.hosts[STAYS].conflicts())
-    }
-
-    fn write(&mut self, at: usize, value: u64) {
+fn write_everywhere(world: &mut World, value: u64) {
+    for at in world.all() {
         // While both processes have the id, a host can refuse to write.
-        let _ = self.hosts[at].set(&[b'k', at as u8], &value.to_be_bytes());
+        let _ = world[at].set(&[b'k', at as u8], &value.to_be_bytes());
     }
 }
 
 #[test]
 fn the_process_that_keeps_the_id_is_left_alone() {
     for seed in 0..60 {
-        let mut fleet = Fleet::new(seed);
-        let mut readers = vec![Reader::default(); fleet.hosts.len()];
+        let (mut world, budget) = twins(seed);
+        let mut readers = vec![Reader::default(); world.machines.len()];
         // Gossip until the conflict has been detected one to three times.
-        let detections = fleet.rng.u64(1..20);
+        let detections = world.rng.u64(1..20);
         let mut rounds = 0;
-        while fleet.hosts[MOVES].conflicts() < detections.min(3) && rounds < 100 {
-            (0..fleet.hosts.len()).for_each(|at| fleet.write(at, rounds));
-            fleet.round();
-            for (host, reader) in fleet.hosts.iter_mut().zip(&mut readers) {
+        while world[MOVES].conflicts() < detections.min(3) && rounds < 100 {
+            write_everywhere(&mut world, rounds);
+            pass_second(&mut world, budget);
+            for (host, reader) in world.hosts_mut().zip(&mut readers) {
                 reader.page(host, 3);
             }
             rounds += 1;
         }
-        fleet.hosts[MOVES].rename(b"y").expect("an unused id");
+        world[MOVES].rename(b"y").expect("an unused id");
         // If the other process has yielded, it resumes in a new generation after a minute.
-        let mut generations = BTreeSet::from([fleet.stays().0]);
+        let mut generations = BTreeSet::from([world[STAYS].generation()]);
         for round in 0..200 {
-            fleet.round();
-            (0..fleet.hosts.len()).for_each(|at| fleet.write(at, 1_000 + round));
-            generations.insert(fleet.hosts[STAYS].generation());
+            pass_second(&mut world, budget);
+            write_everywhere(&mut world, 1_000 + round);
+            generations.insert(world[STAYS].generation());
         }
         assert!(generations.len() <= 3, "{generations:?}, {seed}");
-        let (generation, conflicts) = fleet.stays();
+        let (generation, conflicts) = (world[STAYS].generation(), world[STAYS].conflicts());
         let ids = ["x", "y", "a", "b", "c"];
         for (at, id) in ids.iter().enumerate() {
             let newest = 1_199u64.to_be_bytes();
-            assert_eq!(fleet.hosts[at].get(&[b'k', at as u8]), Some(&newest[..]), "{id}, {seed}");
+            assert_eq!(world[at].get(&[b'k', at as u8]), Some(&newest[..]), "{id}, {seed}");
         }
-        (0..100).for_each(|_| fleet.round());
+        (0..100).for_each(|_| pass_second(&mut world, budget));
         for id in ids.iter().map(|id| id.as_bytes()) {
-            let owner = fleet.hosts.iter().find(|host| host.id() == id).expect("one of them");
-            for host in &fleet.hosts {
+            let owner = world.hosts().find(|host| host.id() == id).expect("one of them");
+            for host in world.hosts() {
                 assert_eq!(map(host, id), map(owner, id), "{host:?}, {seed}");
             }
         }
-        assert_eq!(fleet.stays(), (generation, conflicts), "{seed}");
-        for (host, reader) in fleet.hosts.iter_mut().zip(&mut readers) {
+        assert_eq!(world[STAYS].generation(), generation, "{seed}");
+        assert_eq!(world[STAYS].conflicts(), conflicts, "{seed}");
+        for (host, reader) in world.hosts_mut().zip(&mut readers) {
             reader.catch_up(host, 3);
         }
     }
@@ -206,31 +173,30 @@ fn the_process_that_keeps_the_id_is_left_alone() {
 #[test]
 fn one_of_two_processes_keeps_the_id() {
     for seed in 0..40 {
-        let mut fleet = Fleet::new(seed);
+        let (mut world, budget) = twins(seed);
         let mut renamed = Vec::new();
         for round in 0..100 {
-            (0..fleet.hosts.len()).for_each(|at| fleet.write(at, round));
+            write_everywhere(&mut world, round);
             for at in [STAYS, MOVES] {
-                if fleet.hosts[at].should_rename() {
+                if world[at].should_rename() {
                     renamed.push(at);
-                    fleet.hosts[at].rename(&[b'y', at as u8]).expect("an unused id");
+                    world[at].rename(&[b'y', at as u8]).expect("an unused id");
                 }
             }
-            fleet.round();
+            pass_second(&mut world, budget);
         }
         assert_eq!(renamed.len(), 1, "{seed}: {renamed:?}");
-        assert!(fleet.hosts.iter().all(|host| host.view().count() == fleet.hosts.len()), "{seed}");
+        assert!(world.hosts().all(|host| host.view().count() == world.machines.len()), "{seed}");
     }
 }
 
 fn open(id: &str, disk: &SimDisk, nonce: u64) -> Result<SharedHost, plasmid::Error> {
-    let process = Process { generation: 1, nonce, seed: nonce };
-    SharedHost::open(id, Config::default(), DurableState::on(disk.clone()).with_process(process))
+    let state = DurableState::on(disk.clone()).with_process(process(1, nonce));
+    SharedHost::open(id, Config::default(), state)
 }
 
 fn open_any(disk: &SimDisk, nonce: u64) -> SharedHost {
-    let process = Process { generation: 1, nonce, seed: nonce };
-    let state = DurableState::on(disk.clone()).with_process(process);
+    let state = DurableState::on(disk.clone()).with_process(process(1, nonce));
     SharedHost::open_any("default", Config::default(), state).expect("a valid file")
 }
 
@@ -265,7 +231,7 @@ fn a_file_keeps_the_new_id() {
 #[test]
 fn a_snapshot_in_place_of_a_file_keeps_its_id() {
     let disk = SimDisk::default();
-    let mut host = host(b"old", 1, 1);
+    let mut host = host("old");
     host.set(b"color", b"red").expect("a short value");
     disk.put(host.snapshot());
     let host = open_any(&disk, 2);

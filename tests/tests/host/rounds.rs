@@ -3,90 +3,36 @@
 
 use std::collections::BTreeMap;
 
-use plasmid_core::wire::{Message, cluster_hash};
-use plasmid_core::{Config, Digests, Host, Limits, Mode, Process, Rounds, Status};
-use plasmid_tests::craft::{self, Craft, tag};
+use plasmid_core::wire::Message;
+use plasmid_core::{Config, Digests, Host, Limits, Mode, Rounds, Status};
+use plasmid_tests::kit::{A, B, Link, fill, host, host_with, len, stream_round, teach};
 
 /// The limits of a message on a stream.
 const MAX_BYTES: usize = 256 << 10;
 const MAX_UPDATES: usize = 4096;
 
-fn host_with(id: &[u8], config: Config) -> Host {
-    let nonce = craft::prefixed(id).into_iter().fold(1, |nonce, byte| nonce * 31 + u64::from(byte));
-    Host::new(id, Process { generation: 1, nonce, seed: nonce }, config).expect("a valid id")
-}
-
-fn host(id: &[u8]) -> Host {
-    host_with(id, Config::default())
-}
-
-/// The two ends of a stream.
-struct Connection {
-    stream: plasmid_core::Stream,
-    exchange: plasmid_core::Exchange,
-    messages: usize,
-}
-
-impl Connection {
-    fn new(a: &Host, b: &Host, rounds: Rounds, mode: Mode) -> Connection {
-        Connection {
-            stream: a.create_stream(rounds, mode),
-            exchange: b.exchange(rounds),
-            messages: 0,
-        }
-    }
-
-    /// Counts the messages in `bytes` and checks their limits. `is_first` skips the hello.
-    fn check(&mut self, bytes: &[u8], is_first: bool) {
-        for frame in craft::frames(bytes).into_iter().skip(usize::from(is_first)) {
-            assert!(frame.len() <= MAX_BYTES, "{} bytes", frame.len());
-            let message = Message::decode(frame).expect("hosts send valid messages");
-            let sections = message.delta.into_iter().flat_map(|delta| delta.participants());
-            let updates: usize = sections.map(|section| section.entries.count()).sum();
-            assert!(updates <= MAX_UPDATES, "{updates} updates");
-            self.messages += 1;
-            assert!(self.messages < 5_000, "the round does not end");
-        }
-    }
-
-    /// Lets each end transmit once. Returns whether any bytes were sent.
-    fn turn(&mut self, a: &mut Host, b: &mut Host) -> bool {
-        let is_first = self.messages == 0;
-        let out = self.stream.transmit(a, usize::MAX);
-        self.check(&out, is_first);
-        self.exchange.receive(b, &out).expect("hosts send valid messages");
-        let back = self.exchange.transmit(usize::MAX);
-        self.check(&back, is_first);
-        self.stream.receive(a, &back).expect("hosts send valid messages");
-        !out.is_empty() || !back.is_empty()
-    }
-}
-
-/// Runs one round on a new stream with `a` as the initiator. Returns the number of messages.
+/// Runs one round on a new stream, and checks the limits of its messages. Returns their number.
 fn round(a: &mut Host, b: &mut Host, mode: Mode) -> usize {
-    let mut connection = Connection::new(a, b, Rounds::One, mode);
-    while connection.turn(a, b) {}
-    assert!(connection.stream.is_finished() && connection.exchange.is_finished());
-    connection.messages
-}
-
-fn len(host: &Host, id: &[u8]) -> usize {
-    host.participant(id).map_or(0, |participant| participant.len())
+    let frames = stream_round(a, b, mode).concat();
+    for frame in &frames {
+        assert!(frame.len() <= MAX_BYTES, "{} bytes", frame.len());
+        let message = Message::decode(frame).expect("hosts send valid messages");
+        let updates: usize = message.updates().map(|delta| delta.entries.count()).sum();
+        assert!(updates <= MAX_UPDATES, "{updates} updates");
+    }
+    frames.len()
 }
 
 fn newcomer(number: u32) -> Host {
-    let mut newcomer = host(&number.to_be_bytes());
+    let mut newcomer = host(number.to_be_bytes());
     newcomer.set(b"k", b"v").expect("a small value");
     newcomer
 }
 
 /// Sends `host` one update for each of `count` participants whose ids start with `prefix`.
 fn add_participants(host: &mut Host, prefix: u8, count: u32) {
-    let update = craft::set(1, b"k", b"v");
     let ids = (0..count).map(|number| [&[prefix][..], &number.to_be_bytes()].concat());
-    let delta: Vec<u8> = ids.flat_map(|id| craft::updates(&id, 1, 0, 1, &update)).collect();
-    let message = Craft::new(3, cluster_hash(b"")).section(tag::DELTA, &delta).finish();
-    host.receive(&message, 0).expect("a valid message");
+    teach(host, &Vec::from_iter(ids), 1);
 }
 
 /// A hub that knows few participants, and one that knows 10,000, pull one newcomer after the other.
@@ -117,12 +63,6 @@ fn every_newcomer_and_the_hub_know_all_after_one_round() {
         };
         assert_eq!(len(&hub, newcomer.id()), 1, "newcomer {number}, after {messages} messages");
         assert_eq!(newcomer.view().participants().len(), number as usize + 2, "newcomer {number}");
-    }
-}
-
-fn fill(host: &mut Host, keys: u32, len: usize) {
-    for key in 0..keys {
-        host.set(&key.to_be_bytes(), &vec![key as u8; len]).expect("a small value");
     }
 }
 
@@ -228,7 +168,7 @@ fn a_refused_participant_does_not_hold_up_the_others() {
         for mode in [Mode::Pull, Mode::PushPull] {
             let mut hub = host(b"hub");
             for number in 0..5u32 {
-                let mut other = host(&number.to_be_bytes());
+                let mut other = host(number.to_be_bytes());
                 fill(&mut other, 1_000, if number == refused { 1_001 } else { 1_000 });
                 round(&mut hub, &mut other, Mode::Pull);
             }
@@ -258,14 +198,9 @@ fn a_round_ends_while_the_responder_writes() {
             round(&mut b, &mut newcomer(number), Mode::Pull);
         }
         let held = b.participant(b"b").expect("b knows itself").max_version();
-        let mut connection = Connection::new(&a, &b, Rounds::One, Mode::Pull);
-        while connection.turn(&mut a, &mut b) {
-            assert!(connection.messages < 200, "{writes} writes for each message");
-            for key in 0..writes {
-                b.set(&u32::to_be_bytes(key), &[1; 100]).expect("a small value");
-            }
-        }
-        assert!(connection.stream.is_finished());
+        let link = Link::new([&mut a, &mut b], Rounds::One, Mode::Pull);
+        let [asked, answered] = link.finish(|[_, b]| fill(b, writes, 100));
+        assert!(asked.len() + answered.len() < 200, "{writes} writes for each message");
         assert!(a.participant(b"b").is_some_and(|b| b.max_version() >= held));
         assert!((0..10u32).all(|number| len(&a, &number.to_be_bytes()) == 1));
     }
@@ -274,21 +209,19 @@ fn a_round_ends_while_the_responder_writes() {
 /// On a persistent stream, each call of `gossip` starts one complete round.
 #[test]
 fn every_round_of_a_persistent_stream_is_complete() {
-    let (mut a, mut b) = (host(b"a"), host(b"b"));
-    let mut connection = Connection::new(&a, &b, Rounds::Many, Mode::PushPull);
+    let mut link = Link::plain(Rounds::Many, Mode::PushPull);
     for round in 1..=200u32 {
         let key = (round % 20).to_be_bytes();
-        a.set(&key, &round.to_be_bytes()).expect("a small value");
-        b.set(&key, &vec![round as u8; 20_000]).expect("a small value");
-        connection.stream.gossip();
-        while connection.turn(&mut a, &mut b) {}
+        link.hosts[A].set(&key, &round.to_be_bytes()).expect("a small value");
+        link.hosts[B].set(&key, &vec![round as u8; 20_000]).expect("a small value");
+        link.round();
         let rounds = u64::from(round);
-        assert_eq!((connection.stream.rounds(), connection.exchange.rounds()), (rounds, rounds));
+        assert_eq!((link.stream.rounds(), link.exchange.rounds()), (rounds, rounds));
         let newest = |host: &Host, id: &[u8]| {
             host.participant(id).and_then(|held| held.get(&key)).map(<[u8]>::to_vec)
         };
-        assert_eq!(newest(&a, b"b"), newest(&b, b"b"), "round {round}");
-        assert_eq!(newest(&b, b"a"), newest(&a, b"a"), "round {round}");
+        assert_eq!(newest(&link.hosts[A], b"b"), newest(&link.hosts[B], b"b"), "round {round}");
+        assert_eq!(newest(&link.hosts[B], b"a"), newest(&link.hosts[A], b"a"), "round {round}");
     }
 }
 
@@ -296,21 +229,18 @@ fn every_round_of_a_persistent_stream_is_complete() {
 /// Large updates are left out, because the responder may have received them from another peer.
 #[test]
 fn a_small_change_needs_only_one_message() {
-    let (mut a, mut b) = (host(b"a"), host(b"b"));
-    let mut connection = Connection::new(&a, &b, Rounds::Many, Mode::PushPull);
+    let mut link = Link::plain(Rounds::Many, Mode::PushPull);
     for (len, is_fast) in [(10, false), (11, true), (5000, false), (12, true)] {
         let key = len.to_string();
-        a.set(key.as_bytes(), &vec![1; len]).expect("a small value");
-        connection.stream.gossip();
-        let syn = connection.stream.transmit(&mut a, usize::MAX);
-        connection.exchange.receive(&mut b, &syn).expect("a Syn");
+        link.hosts[A].set(key.as_bytes(), &vec![1; len]).expect("a small value");
+        link.stream.gossip();
+        link.send(A);
         let held = |b: &Host| b.participant(b"a").is_some_and(|a| a.get(key.as_bytes()).is_some());
-        assert_eq!(held(&b), is_fast, "{len} bytes");
-        while connection.turn(&mut a, &mut b) {}
-        assert!(held(&b));
+        assert_eq!(held(&link.hosts[B]), is_fast, "{len} bytes");
+        link.settle();
+        assert!(held(&link.hosts[B]));
         // The responder acknowledges the value in the next round.
-        connection.stream.gossip();
-        while connection.turn(&mut a, &mut b) {}
+        link.round();
     }
 }
 
@@ -345,7 +275,7 @@ fn every_round_of_a_random_fleet_is_complete() {
     let mut long = 0;
     for seed in 0..20 {
         let mut rng = fastrand::Rng::with_seed(seed);
-        let mut hosts: Vec<Host> = (b'a'..b'h').map(|id| host(&[id])).collect();
+        let mut hosts: Vec<Host> = (b'a'..b'h').map(|id| host([id])).collect();
         for _ in 0..1_000 {
             let at = rng.usize(..hosts.len());
             let other = (at + rng.usize(1..hosts.len())) % hosts.len();

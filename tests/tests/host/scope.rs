@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Batch, Config, Exchange, Host, Mode, Process, Rounds, Scope};
+use plasmid_core::{Batch, Config, Host, Mode, Rounds, Scope};
+use plasmid_tests::craft::prefixed;
+use plasmid_tests::kit::{Link, host_with, stream_round};
 
 fn host(id: &str, config: Config) -> Host {
-    let process = Process { generation: 1, nonce: id.len() as u64, seed: 1 };
-    let mut host = Host::new(id.as_bytes(), process, config).expect("an id");
+    let mut host = host_with(id, config);
     host.tick(Duration::from_secs(1000));
     host
 }
@@ -22,19 +23,9 @@ fn prefix(text: &str) -> Scope {
 }
 
 /// Runs a round, and returns the bytes that the responder has sent.
-fn round_on(mut exchange: Exchange, from: &mut Host, to: &mut Host) -> usize {
-    let (mut stream, mut bytes) = (from.create_stream(Rounds::One, Mode::PushPull), 0);
-    while !stream.is_finished() {
-        exchange.receive(to, &stream.transmit(from, usize::MAX)).expect("a valid message");
-        let answer = exchange.transmit(usize::MAX);
-        stream.receive(from, &answer).expect("a valid answer");
-        bytes += answer.len();
-    }
-    bytes
-}
-
 fn round(from: &mut Host, to: &mut Host) -> usize {
-    round_on(to.exchange(Rounds::One), from, to)
+    let [_, answers] = stream_round(from, to, Mode::PushPull);
+    answers.iter().map(|frame| prefixed(frame).len()).sum()
 }
 
 /// A member with a card, and with the same 3,000 own and shared keys.
@@ -114,6 +105,8 @@ fn a_visitor_gets_the_keys_that_the_gossip_has_dropped() {
 #[test]
 fn a_follower_cannot_demand_a_search() {
     let (mut member, mut follower) = (member(), visitor(prefix("none")));
-    round_on(member.read_only_exchange(Rounds::One), &mut follower, &mut member);
+    let exchange = member.read_only_exchange(Rounds::One);
+    let link = Link::new([&mut follower, &mut member], Rounds::One, Mode::PushPull);
+    Link { exchange, ..link }.finish(|_| ());
     assert_eq!((follower.view().shared_len(), follower.reported_keys()), (3000, None));
 }

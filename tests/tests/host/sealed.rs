@@ -1,11 +1,10 @@
 //! Tests sealed messages. A sender without the secret cannot read them, and gets no answer.
 
 use plasmid::ZSTD;
-use plasmid_core::{
-    Answer, Config, Error, Host, Limits, MIN_BUDGET, Mode, Process, Rounds, Secret,
-};
+use plasmid_core::{Config, Error, Host, Limits, MIN_BUDGET, Mode, Rounds, Secret};
 use plasmid_tests::craft::answering;
 use plasmid_tests::dump::Dump;
+use plasmid_tests::kit::{self, fill, try_round};
 
 const SECRET: [u8; 32] = [7; 32];
 const OTHER: [u8; 32] = [8; 32];
@@ -17,38 +16,14 @@ fn secrets(all: &[[u8; 32]]) -> Vec<Secret> {
     all.iter().map(|bytes| Secret::new(bytes).expect("32 bytes")).collect()
 }
 
-fn empty(id: &str, config: Config) -> Host {
-    let number = id.bytes().fold(0, |sum, byte| sum * 31 + u64::from(byte));
-    let process = Process { generation: 1, nonce: number, seed: number };
-    Host::new(id.as_bytes(), process, config).expect("a valid id")
-}
-
 fn host_with(id: &str, config: Config) -> Host {
-    let mut host = empty(id, config);
+    let mut host = kit::host_with(id, config);
     host.set(b"name", format!("the value of {id}").as_bytes()).expect("a small value");
     host
 }
 
 fn host(id: &str, all: &[[u8; 32]]) -> Host {
     host_with(id, Config { secrets: secrets(all), ..answering() })
-}
-
-/// Runs one round with `a` as the initiator. Returns its messages, or the first error.
-fn try_gossip(a: &mut Host, b: &mut Host, budget: usize) -> Result<Vec<Vec<u8>>, Error> {
-    let mut messages = vec![a.initiate(budget)?];
-    loop {
-        let to = if messages.len() % 2 == 1 { &mut *b } else { &mut *a };
-        let Answer { message, .. } = to.receive(messages.last().expect("a Syn"), budget)?;
-        let Some(message) = message else { return Ok(messages) };
-        messages.push(message);
-    }
-}
-
-/// Sets `count` keys.
-fn fill(host: &mut Host, count: u32) {
-    for key in 0..count {
-        host.set(&key.to_be_bytes(), &[b'v'; 50]).expect("a small value");
-    }
 }
 
 fn knows(host: &Host, id: &str) -> bool {
@@ -65,12 +40,12 @@ fn reveals(bytes: &[u8]) -> bool {
 #[test]
 fn hosts_with_one_secret_gossip_and_reveal_nothing() {
     let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, &[SECRET]));
-    let messages = try_gossip(&mut a, &mut b, 1200).expect("both have the secret");
+    let messages = try_round(&mut a, &mut b, 1200).expect("both have the secret");
     assert!(knows(&a, "bob") && knows(&b, "alice"));
     assert!(messages.iter().all(|message| message[0] == 2 && !reveals(message)));
 
     let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, &[]));
-    let plain = try_gossip(&mut a, &mut b, 1200).expect("neither has a secret");
+    let plain = try_round(&mut a, &mut b, 1200).expect("neither has a secret");
     assert!(plain.iter().any(|message| reveals(message)));
     let lens = |messages: &[Vec<u8>]| messages.iter().map(Vec::len).collect::<Vec<_>>();
     let longer: Vec<usize> = lens(&plain).iter().map(|len| len + SEAL_OVERHEAD).collect();
@@ -131,7 +106,7 @@ fn secrets_are_replaced_in_three_steps_without_a_refusal() {
             for a in 0..hosts.len() {
                 for b in (0..hosts.len()).filter(|b| *b != a) {
                     let [a, b] = hosts.get_disjoint_mut([a, b]).expect("two hosts");
-                    try_gossip(a, b, 1200).expect("one secret is always in both keyrings");
+                    try_round(a, b, 1200).expect("one secret is always in both keyrings");
                 }
             }
         }
@@ -149,17 +124,17 @@ fn a_cluster_can_migrate_to_secrets() {
         || Config { secrets: secrets(&[SECRET]), accept_unsealed: true, ..answering() };
     let [mut new, mut newer] = ["carol", "dave"].map(|id| host_with(id, secrets_of()));
     // A host without the secret cannot read a sealed Syn, but its own Syn gets an unsealed answer.
-    assert!(try_gossip(&mut new, &mut old, 1200).is_err());
-    try_gossip(&mut old, &mut new, 1200).expect("the answer is not sealed");
+    assert!(try_round(&mut new, &mut old, 1200).is_err());
+    try_round(&mut old, &mut new, 1200).expect("the answer is not sealed");
     assert!(knows(&old, "carol") && knows(&new, "alice"));
     // Hosts with the secret relay updates between hosts without it.
-    try_gossip(&mut new, &mut newer, 1200).expect("both have the secret");
-    try_gossip(&mut other, &mut newer, 1200).expect("the answer is not sealed");
+    try_round(&mut new, &mut newer, 1200).expect("both have the secret");
+    try_round(&mut other, &mut newer, 1200).expect("the answer is not sealed");
     assert!(knows(&other, "alice") && knows(&newer, "bob"));
     // `set_secrets` ends the migration: afterwards, the host refuses unsealed messages.
     assert_eq!(new.set_secrets(Vec::new()), Err(Error::NoSecret));
     new.set_secrets(secrets(&[SECRET])).expect("large messages are allowed");
-    assert_eq!(try_gossip(&mut old, &mut new, 1200), Err(Error::Unsealed));
+    assert_eq!(try_round(&mut old, &mut new, 1200), Err(Error::Unsealed));
 }
 
 #[test]
@@ -175,8 +150,8 @@ fn every_sealed_message_fits_into_its_budget() {
     for budget in [needed, 600, 1200, 5000] {
         let lens = |all, budget| {
             let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, all));
-            fill(&mut b, 200);
-            let messages = try_gossip(&mut a, &mut b, budget).expect("both have the same secrets");
+            fill(&mut b, 200, 50);
+            let messages = try_round(&mut a, &mut b, budget).expect("both have the same secrets");
             messages.iter().map(Vec::len).collect::<Vec<_>>()
         };
         let (sealed, plain) = (lens(&[SECRET], budget), lens(&[], budget - SEAL_OVERHEAD));
@@ -188,7 +163,7 @@ fn every_sealed_message_fits_into_its_budget() {
 #[test]
 fn room_needed_includes_the_seal() {
     let config = Config { secrets: secrets(&[SECRET]), ..answering() };
-    let mut sender = empty("bob", config);
+    let mut sender = kit::host_with("bob", config);
     sender.set(b"large", &[1; 3000]).expect("a small value");
     let mut send = |budget| {
         let syn = host("alice", &[SECRET]).initiate(1200).expect("a valid budget");
@@ -196,8 +171,9 @@ fn room_needed_includes_the_seal() {
         sender.room_needed()
     };
     let needed = send(1200);
-    assert_eq!(send(needed - 1), needed);
-    assert_eq!(send(needed), 0);
+    // With a little less room, the update still fits into a random half of the answers.
+    assert_eq!((0..20).map(|_| send(needed - 1)).max(), Some(needed));
+    assert_eq!((0..20).map(|_| send(needed)).max(), Some(0));
 }
 
 #[test]
@@ -220,7 +196,7 @@ fn streams_are_compressed_and_then_sealed() {
     let sizes = [None, Some(ZSTD)].map(|compression| {
         let config = || Config { secrets: secrets(&[SECRET]), compression, ..answering() };
         let [mut a, mut b] = ["alice", "bob"].map(|id| host_with(id, config()));
-        fill(&mut b, 20_000);
+        fill(&mut b, 20_000, 50);
         let mut stream = a.create_stream(Rounds::One, Mode::Pull);
         let mut exchange = b.exchange(Rounds::One);
         let mut sent = 0;
@@ -258,7 +234,7 @@ fn a_secret_has_32_bytes_or_64_digits() {
     assert_eq!(format!("{:?}", same[0]), format!("{:?}", same[1]));
     let [mut a, mut b] = [("alice", 0), ("bob", 1)]
         .map(|(id, at)| host_with(id, Config { secrets: vec![same[at].clone()], ..answering() }));
-    try_gossip(&mut a, &mut b, 1200).expect("the secrets are the same");
+    try_round(&mut a, &mut b, 1200).expect("the secrets are the same");
     let wrong = [
         "",
         "short",

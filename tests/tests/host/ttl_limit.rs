@@ -4,17 +4,15 @@ use std::ops::Range;
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Change, Config, Filter, Host, Process};
-
-use crate::host::gossip;
+use plasmid_core::{Change, Config, Filter, Host};
+use plasmid_tests::kit::{answer, gossip, host_with};
 
 const NOW: u64 = 1_766_000_000_000;
 const HOUR: u64 = 3_600_000;
 
 /// A host that has not ticked yet.
 fn host(id: u8) -> Host {
-    let process = Process { generation: 1, nonce: id.into(), seed: 1 };
-    Host::new(&[id], process, Config { remembered: 8, ..Config::default() }).expect("a valid id")
+    host_with([id], Config { remembered: 8, ..Config::default() })
 }
 
 fn ticked(id: u8) -> Host {
@@ -49,8 +47,7 @@ fn is_reset(host: &mut Host, cursor: &mut Option<Vec<u8>>) -> bool {
 /// Checks that rounds with sketches and with digests neither send nor request anything.
 fn assert_quiet(a: &mut Host, b: &mut Host) {
     for _ in 0..70 {
-        let syn = a.initiate(4096).expect("a valid budget");
-        let answer = b.receive(&syn, 4096).expect("a valid message").message.expect("an answer");
+        let answer = answer(a, b, 4096);
         let answer = Message::decode(&answer).expect("a valid message");
         assert!(answer.delta.is_none() && answer.want.is_none(), "{answer:?}");
     }

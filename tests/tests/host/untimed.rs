@@ -2,20 +2,11 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Config, Host, Process};
-
-use crate::host::gossip;
+use plasmid_core::{Config, Host};
+use plasmid_tests::kit::{gossip, host, process};
 
 const NOW: Duration = Duration::from_secs(1_766_000_000);
 const HOUR: Duration = Duration::from_secs(3600);
-
-fn process(number: u8) -> Process {
-    Process { generation: number.into(), nonce: number.into(), seed: 1 }
-}
-
-fn host(id: u8) -> Host {
-    Host::new(&[id], process(id), Config::default()).expect("a valid id")
-}
 
 fn set(host: &mut Host, value: &str, ttl: Option<Duration>) {
     host.set_shared(b"flag", value.as_bytes(), ttl).expect("a small value");
@@ -31,7 +22,7 @@ fn assert_warns(host: &mut Host, what: &str) {
 
 #[test]
 fn a_script_that_never_ticks_learns_that_its_write_has_lost() {
-    let (mut server, mut script) = (host(b'a'), host(b'b'));
+    let (mut server, mut script) = (host("a"), host("b"));
     server.tick(NOW);
     set(&mut server, "old", None);
     set(&mut script, "new", None);
@@ -52,7 +43,7 @@ fn a_script_that_never_ticks_learns_that_its_write_has_lost() {
 
 #[test]
 fn the_first_tick_reports_the_earlier_writes() {
-    let mut a = host(b'a');
+    let mut a = host("a");
     set(&mut a, "on", None);
     a.delete_shared(b"flag").expect("a short key");
     a.tick(NOW);
@@ -61,18 +52,19 @@ fn the_first_tick_reports_the_earlier_writes() {
 
 #[test]
 fn a_ttl_without_a_clock_is_reported_at_once() {
-    let mut a = host(b'a');
+    let mut a = host("a");
     set(&mut a, "on", Some(HOUR));
     assert_warns(&mut a, "a shared write");
 }
 
 #[test]
 fn a_restored_host_is_told_that_its_clock_was_outdated() {
-    let mut earlier = host(b'a');
+    let mut earlier = host("a");
     earlier.tick(NOW);
     let snapshot = earlier.snapshot();
     for downtime in [Duration::from_millis(1), HOUR] {
-        let mut a = Host::restore(&snapshot, process(200), Config::default()).expect("a snapshot");
+        let mut a =
+            Host::restore(&snapshot, process(200, 200), Config::default()).expect("a snapshot");
         set(&mut a, "on", None);
         a.tick(NOW + downtime);
         assert_warns(&mut a, "a shared write");
@@ -83,7 +75,7 @@ fn a_restored_host_is_told_that_its_clock_was_outdated() {
 
 #[test]
 fn a_cluster_without_clocks_gets_no_warning() {
-    let (mut a, mut b) = (host(b'a'), host(b'b'));
+    let (mut a, mut b) = (host("a"), host("b"));
     set(&mut a, "first", None);
     gossip(&mut a, &mut b, 4096);
     (0..20_000).for_each(|turn| set(&mut b, &turn.to_string(), None));
@@ -94,7 +86,7 @@ fn a_cluster_without_clocks_gets_no_warning() {
 #[test]
 fn a_write_that_loses_to_a_clock_that_is_ahead_is_reported_but_a_late_tick_is_not() {
     for lead in [Duration::from_secs(3), HOUR] {
-        let (mut a, mut ahead) = (host(b'a'), host(b'b'));
+        let (mut a, mut ahead) = (host("a"), host("b"));
         a.tick(NOW);
         ahead.tick(NOW + lead);
         set(&mut ahead, "on", None);
@@ -107,7 +99,7 @@ fn a_write_that_loses_to_a_clock_that_is_ahead_is_reported_but_a_late_tick_is_no
 
 #[test]
 fn the_time_of_a_received_write_is_no_clock() {
-    let (mut server, mut script) = (host(b'a'), host(b'b'));
+    let (mut server, mut script) = (host("a"), host("b"));
     server.tick(NOW);
     set(&mut server, "old", None);
     gossip(&mut script, &mut server, 4096);
@@ -117,7 +109,7 @@ fn the_time_of_a_received_write_is_no_clock() {
 
 #[test]
 fn lost_writes_are_reported_at_most_once_a_minute() {
-    let (mut a, mut ahead) = (host(b'a'), host(b'b'));
+    let (mut a, mut ahead) = (host("a"), host("b"));
     ahead.tick(NOW + HOUR);
     let warnings = [0, 1, 59, 60].map(|second| {
         a.tick(NOW + Duration::from_secs(second));

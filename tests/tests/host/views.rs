@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use plasmid_core::{Batch, Config, Host, Limits, LocalState, Participant, Process, View};
 use plasmid_tests::dump::Copy;
-
-use crate::host::gossip;
+use plasmid_tests::kit::{self, gossip};
 
 /// Larger than every message here.
 const BUDGET: usize = 1 << 20;
@@ -68,7 +67,7 @@ fn host(number: u64, generation: u64) -> Host {
         ..Config::default()
     };
     let process = Process { generation, nonce: 100 * generation + number, seed: number };
-    Host::new(&[b'a' + number as u8], process, config).expect("the options are valid")
+    kit::start([b'a' + number as u8], process, config)
 }
 
 /// Performs a random operation on one host, or a round between two.

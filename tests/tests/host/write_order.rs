@@ -1,51 +1,12 @@
 //! The order of the shared writes of nodes that have not heard of each other's writes yet.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-use plasmid_core::{Config, Host, Process};
+use plasmid_core::{Config, Host};
+use plasmid_tests::kit::{Clock, gossip, host, host_with};
 
-use crate::host::gossip;
-
-const START_NS: u64 = 1_766_000_000_000_000_000;
+const START_MS: u64 = 1_766_000_000_000;
 const MICROSECOND: u64 = 1000;
-
-/// The true time, in nanoseconds since 1970.
-#[derive(Clone)]
-struct Time(Arc<AtomicU64>);
-
-impl Time {
-    fn new() -> Self {
-        Time(Arc::new(START_NS.into()))
-    }
-
-    fn pass(&self, ns: u64) {
-        self.0.fetch_add(ns, Relaxed);
-    }
-
-    fn now_ms(&self) -> u64 {
-        self.0.load(Relaxed) / 1_000_000
-    }
-
-    /// Returns the host of a node whose clock is `lead_ns` ahead.
-    fn node(&self, id: &str, lead_ns: u64) -> Host {
-        self.start(host(id, Config::default()), lead_ns)
-    }
-
-    fn start(&self, mut host: Host, lead_ns: u64) -> Host {
-        let time = self.clone();
-        let read = move || Duration::from_nanos(time.0.load(Relaxed) + lead_ns);
-        host.tick(read());
-        host.follow_clock(Arc::new(read));
-        host
-    }
-}
-
-fn host(id: &str, config: Config) -> Host {
-    let process = Process { generation: 1, nonce: u64::from(id.as_bytes()[0]), seed: 1 };
-    Host::new(id.as_bytes(), process, config).expect("a valid id")
-}
 
 fn set(host: &mut Host, value: &str) -> u64 {
     host.set_shared(b"flag", value.as_bytes(), None).expect("a small value")
@@ -65,31 +26,31 @@ fn written_ms(host: &Host) -> u64 {
 
 #[test]
 fn a_write_that_is_one_microsecond_later_wins() {
-    let time = Time::new();
-    let (mut a, mut b) = (time.node("a", 0), time.node("b", 0));
+    let time = Clock::at(START_MS);
+    let (mut a, mut b) = (time.drive(host("a"), 0), time.drive(host("b"), 0));
     // The writes fall on every microsecond of a millisecond.
     for turn in 0..1000 {
         set(&mut a, &format!("earlier {turn}"));
-        time.pass(MICROSECOND);
+        time.pass_ns(MICROSECOND);
         set(&mut b, &format!("later {turn}"));
         assert_eq!(winner(&mut a, &mut b), Some(format!("later {turn}")));
-        time.pass(2 * MICROSECOND);
+        time.pass_ns(2 * MICROSECOND);
     }
 }
 
 #[test]
 fn a_burst_of_writes_does_not_beat_the_write_of_a_successor() {
     for pause_ns in [100, MICROSECOND, 20 * MICROSECOND] {
-        let time = Time::new();
-        let mut old = time.node("a", 0);
+        let time = Clock::at(START_MS);
+        let mut old = time.drive(host("a"), 0);
         let mut last = 0;
         for turn in 0..10_000 {
             let version = set(&mut old, &turn.to_string());
             assert!(version > std::mem::replace(&mut last, version));
-            time.pass(pause_ns);
+            time.pass_ns(pause_ns);
         }
-        time.pass(2 * MICROSECOND);
-        let mut new = time.node("b", 0);
+        time.pass_ns(2 * MICROSECOND);
+        let mut new = time.drive(host("b"), 0);
         set(&mut new, "new");
         assert_eq!(winner(&mut old, &mut new).as_deref(), Some("new"), "every {pause_ns} ns");
     }
@@ -97,13 +58,13 @@ fn a_burst_of_writes_does_not_beat_the_write_of_a_successor() {
 
 #[test]
 fn writers_with_different_clocks_take_turns_without_outrunning_the_faster_clock() {
-    let time = Time::new();
-    let (mut slow, mut fast) = (time.node("a", 0), time.node("b", 5000 * MICROSECOND));
+    let time = Clock::at(START_MS);
+    let (mut slow, mut fast) = (time.drive(host("a"), 0), time.drive(host("b"), 5_000_000));
     for turn in 0..2000 {
         let writer = if turn % 2 == 0 { &mut fast } else { &mut slow };
         set(writer, &turn.to_string());
         assert_eq!(winner(&mut slow, &mut fast), Some(turn.to_string()));
-        time.pass(50 * MICROSECOND);
+        time.pass_ns(50 * MICROSECOND);
     }
     assert!(written_ms(&slow) <= time.now_ms() + 5);
 }
@@ -112,15 +73,15 @@ fn writers_with_different_clocks_take_turns_without_outrunning_the_faster_clock(
 #[test]
 fn concurrent_writes_seldom_get_equal_versions() {
     // With a lead, both writers must raise their versions above the write that they have seen.
-    for lead_ns in [0, 1000 * MICROSECOND] {
-        let time = Time::new();
-        let mut hosts = [time.node("a", 0), time.node("b", 0)];
-        let mut third = time.node("c", lead_ns);
+    for lead_ns in [0, 1_000_000] {
+        let time = Clock::at(START_MS);
+        let mut hosts = [time.drive(host("a"), 0), time.drive(host("b"), 0)];
+        let mut third = time.drive(host("c"), lead_ns);
         let mut equal = 0;
         for turn in 0..500 {
-            time.pass(100 * MICROSECOND);
+            time.pass_ns(100 * MICROSECOND);
             set(&mut third, &turn.to_string());
-            time.pass(2 * MICROSECOND);
+            time.pass_ns(2 * MICROSECOND);
             let versions = hosts.each_mut().map(|host| {
                 gossip(host, &mut third, 4096);
                 set(host, &turn.to_string())
@@ -134,16 +95,16 @@ fn concurrent_writes_seldom_get_equal_versions() {
 #[test]
 fn take_deletes_exactly_the_values_that_are_older_than_the_node() {
     for (turn, is_older) in (0..100).map(|turn| (turn, turn % 2 == 0)) {
-        let (time, value) = (Time::new(), turn.to_string());
-        let mut writer = time.node("a", 0);
+        let (time, value) = (Clock::at(START_MS), turn.to_string());
+        let mut writer = time.drive(host("a"), 0);
         set(&mut writer, &value);
-        time.pass(10 * MICROSECOND);
-        let mut taker = time.node("b", 0);
-        time.pass(10 * MICROSECOND);
+        time.pass_ns(10 * MICROSECOND);
+        let mut taker = time.drive(host("b"), 0);
+        time.pass_ns(10 * MICROSECOND);
         if !is_older {
             set(&mut writer, &value);
         }
-        time.pass(10 * MICROSECOND);
+        time.pass_ns(10 * MICROSECOND);
         assert_eq!(taker.take_shared(b"flag"), Ok(None));
         assert_eq!(winner(&mut writer, &mut taker), (!is_older).then_some(value));
     }
@@ -151,29 +112,29 @@ fn take_deletes_exactly_the_values_that_are_older_than_the_node() {
 
 #[test]
 fn a_burst_of_a_host_without_a_node_stays_near_its_clock() {
-    let time = Time::new();
-    let mut plain = host("a", Config::default());
+    let time = Clock::at(START_MS);
+    let mut plain = host("a");
     plain.tick(Duration::from_millis(time.now_ms()));
     let versions = Vec::from_iter((0..10_000).map(|turn| set(&mut plain, &turn.to_string())));
     assert!(versions.is_sorted_by(|earlier, later| earlier < later));
-    time.pass(12_000 * MICROSECOND);
-    let mut node = time.node("b", 0);
+    time.pass_ns(12_000 * MICROSECOND);
+    let mut node = time.drive(host("b"), 0);
     set(&mut node, "later");
     assert_eq!(winner(&mut plain, &mut node).as_deref(), Some("later"));
 }
 
 #[test]
 fn take_spares_the_successor_of_the_value_that_it_returns() {
-    let time = Time::new();
-    let (mut writer, mut taker) = (time.node("a", 0), time.node("b", 0));
+    let time = Clock::at(START_MS);
+    let (mut writer, mut taker) = (time.drive(host("a"), 0), time.drive(host("b"), 0));
     for turn in 0..100 {
-        time.pass(2 * MICROSECOND);
+        time.pass_ns(2 * MICROSECOND);
         set(&mut writer, &format!("first {turn}"));
         winner(&mut writer, &mut taker);
-        time.pass(2 * MICROSECOND);
+        time.pass_ns(2 * MICROSECOND);
         let second = (turn % 2 == 0).then(|| format!("second {turn}"));
         second.iter().for_each(|value| _ = set(&mut writer, value));
-        time.pass(2 * MICROSECOND);
+        time.pass_ns(2 * MICROSECOND);
         assert!(taker.take_shared(b"flag").is_ok_and(|version| version.is_some()));
         assert_eq!(winner(&mut writer, &mut taker), second);
     }
@@ -182,14 +143,15 @@ fn take_spares_the_successor_of_the_value_that_it_returns() {
 #[test]
 fn the_take_of_an_old_value_is_remembered_for_half_a_list_of_deletes() {
     for (earlier, ttl) in (1..12).flat_map(|count| [(count, None), (count, Some(Duration::MAX))]) {
-        let time = Time::new();
+        let time = Clock::at(START_MS);
         let config = Config { remembered: 8, ..Config::default() };
-        let [mut writer, mut taker] = ["a", "b"].map(|id| time.start(host(id, config.clone()), 0));
+        let [mut writer, mut taker] =
+            ["a", "b"].map(|id| time.drive(host_with(id, config.clone()), 0));
         writer.set_shared(b"flag", b"old", ttl).expect("a small value");
         winner(&mut writer, &mut taker);
         for key in 0..earlier + 4 {
             // The first delete is much older than the others.
-            time.pass(if key == 1 { 1_000_000 } else { 2000 } * MICROSECOND);
+            time.pass_ns(if key == 1 { 1_000_000 } else { 2000 } * MICROSECOND);
             if key == earlier {
                 taker.take_shared(b"flag").expect("a short key");
             }

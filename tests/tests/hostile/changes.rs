@@ -2,15 +2,14 @@
 
 use plasmid_core::{Change, Config, Filter, Limits};
 use plasmid_tests::craft::{ParticipantDelta, answering, batch, compact, keep_list, set, updates};
+use plasmid_tests::kit::{answering_host, host_with, inject};
 use plasmid_tests::reader::Reader;
-
-use crate::hostile::regressions::{host, host_with, receive};
 
 #[test]
 fn a_reader_sees_an_eviction_that_is_forgotten_at_once() {
     let limits = Limits { departed: 0, ..Limits::default() };
     let mut host = host_with(b"me", Config { limits, ..answering() });
-    receive(&mut host, &updates(b"p", 1, 0, 1, &set(1, b"k", b"v")));
+    inject(&mut host, &updates(b"p", 1, 0, 1, &set(1, b"k", b"v")));
     let cursor = host.changes(None, 100, Filter::default()).cursor;
     host.evict(b"p").expect("a known participant");
     let changes = host.changes(Some(&cursor), 100, Filter::default());
@@ -19,13 +18,13 @@ fn a_reader_sees_an_eviction_that_is_forgotten_at_once() {
 
 #[test]
 fn more_is_set_if_changes_arrive_between_pages() {
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     for key in 0..4u8 {
         host.set(&[key], b"v").expect("a small value");
     }
     let page = host.changes(None, 2, Filter::default());
     let (mut cursor, mut more) = (page.cursor, page.more);
-    receive(&mut host, &updates(b"p", 1, 0, 1, &set(1, b"k", b"v")));
+    inject(&mut host, &updates(b"p", 1, 0, 1, &set(1, b"k", b"v")));
     while more {
         let page = host.changes(Some(&cursor), 2, Filter::default());
         (cursor, more) = (page.cursor, page.more);
@@ -37,17 +36,17 @@ fn more_is_set_if_changes_arrive_between_pages() {
 /// A keep list can remove a whole batch, including a delete that a reader has not seen yet.
 #[test]
 fn a_reader_sees_a_deletion_without_a_tombstone() {
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     let set = |version, key| set(version, key, b"v");
-    receive(&mut host, &updates(b"p", 1, 0, 2, &[set(1, b"k"), set(2, b"l")].concat()));
+    inject(&mut host, &updates(b"p", 1, 0, 2, &[set(1, b"k"), set(2, b"l")].concat()));
     let mut reader = Reader::default();
     reader.catch_up(&mut host, 100);
     let deletes_k = batch(3, &[(b"k", None), (b"l", Some(b"w"))]);
-    receive(&mut host, &updates(b"p", 1, 2, 3, &deletes_k));
+    inject(&mut host, &updates(b"p", 1, 2, 3, &deletes_k));
     // The owner has also deleted `l` and compacted. Only the keep list reveals this.
     let keep = keep_list((5, 0, 3), 3, &[]);
     let delta = ParticipantDelta::new(b"p", 1, 3, 6).gc_version(5).keep(&keep);
-    receive(&mut host, &delta.entries(&[set(5, b"m"), compact(6, 5)].concat()).finish());
+    inject(&mut host, &delta.entries(&[set(5, b"m"), compact(6, 5)].concat()).finish());
     let updates = host.participant(b"p").map(|p| p.updates().count());
     assert_eq!(updates, Some(1), "the batch is gone");
     reader.catch_up(&mut host, 100);

@@ -6,13 +6,12 @@ use std::time::Duration;
 use plasmid_core::Host;
 use plasmid_core::wire::Cell;
 use plasmid_tests::craft::{digest, sketch, tag};
+use plasmid_tests::kit::{answering_host, cluster, from, short};
 use plasmid_tests::sketches::Salt;
-
-use crate::hostile::pair::{cluster, from, host, short};
 
 /// Creates a host that has written three updates.
 fn victim() -> Host {
-    let mut victim = host(b"me", 1);
+    let mut victim = answering_host("me");
     for number in 0..3u8 {
         victim.set(&[number], b"v").expect("a small value");
     }

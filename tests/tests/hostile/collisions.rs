@@ -5,10 +5,9 @@ use std::collections::HashMap;
 
 use plasmid_core::wire::{Kind, Message};
 use plasmid_tests::craft::answering;
+use plasmid_tests::kit::{MAX_DATAGRAM, cluster, id, ids, short, teach, version};
 use plasmid_tests::sketches::{MAX_CELLS, Salt};
 use plasmid_tests::world::{Packet, Spec, World};
-
-use crate::hostile::pair::{BUDGET, cluster, id, ids, short, teach, version};
 
 const UPDATES: usize = 25;
 
@@ -75,7 +74,7 @@ impl Fleet {
 
     /// Lets each host start a round with a random peer.
     fn meet_all(&mut self) {
-        let packets = self.world.gossip(BUDGET);
+        let packets = self.world.gossip(MAX_DATAGRAM);
         let is_retry =
             |message: &Message<'_>| message.kind != Kind::Syn && message.sketch.is_some();
         self.retries += packets.iter().map(Packet::message).filter(is_retry).count();

@@ -4,24 +4,23 @@ use plasmid::ZSTD;
 use plasmid_core::{Config, Error, Host, Mode, Rounds, Stream};
 use plasmid_tests::craft::{frames, prefixed, varint};
 use plasmid_tests::dump::Dump;
-
-use crate::hostile::pair::with;
+use plasmid_tests::kit::host_with;
 
 /// The maximum size of a message on a stream.
 const MAX_MESSAGE: u64 = 256 << 10;
 
-fn host(id: &[u8], number: u64, compresses: bool) -> Host {
-    with(id, number, Config { compression: compresses.then_some(ZSTD), ..Config::default() })
+fn host(id: &[u8], compresses: bool) -> Host {
+    host_with(id, Config { compression: compresses.then_some(ZSTD), ..Config::default() })
 }
 
 /// Starts a pull from a peer with compressible updates. Returns the initiator, its stream, and the
 /// peer's undelivered hello and answer.
 fn pull(compresses: bool) -> (Host, Stream, [Vec<u8>; 2]) {
-    let mut sender = host(b"sender", 1, true);
+    let mut sender = host(b"sender", true);
     for number in 0..100 {
         sender.set(format!("key-{number}").as_bytes(), &[b'v'; 60]).expect("a small value");
     }
-    let mut receiver = host(b"receiver", 2, compresses);
+    let mut receiver = host(b"receiver", compresses);
     let mut stream = receiver.create_stream(Rounds::One, Mode::Pull);
     let mut exchange = sender.exchange(Rounds::One);
     let syn = stream.transmit(&mut receiver, usize::MAX);

@@ -2,9 +2,10 @@
 
 use plasmid_core::Host;
 use plasmid_tests::craft::{ParticipantDelta, answering, keep_list, leave, set, updates};
+use plasmid_tests::kit::inject;
 use plasmid_tests::world::World;
 
-use crate::hostile::fleet::{attack, correct_copies, new_fleet};
+use crate::hostile::fleet::{correct_copies, new_fleet};
 
 /// The maximum version.
 const LAST: u64 = (1 << 60) - 1;
@@ -19,7 +20,7 @@ fn reached(fleet: &World) -> (u64, u64) {
 #[test]
 fn a_forged_update_is_replaced() {
     let forge = |fleet: &mut World, generation: u64, version: u64| {
-        attack(
+        inject(
             &mut fleet[1],
             &updates(b"a", generation, 0, version, &set(version, b"k", b"forged")),
         );
@@ -47,7 +48,7 @@ fn a_forged_next_update_is_replaced() {
         let (generation, version) = reached(&fleet);
         let forged = set(version + 1, b"forged", b"v");
         let forged = updates(b"a", generation, version, version + 1, &forged);
-        (1..8).for_each(|at| attack(&mut fleet[at], &forged));
+        (1..8).for_each(|at| inject(&mut fleet[at], &forged));
         fleet[0].set(b"honest", b"v").expect("the victim writes");
         for round in 0..40u8 {
             if keeps_writing {
@@ -69,7 +70,7 @@ fn a_false_compaction_does_not_block_empty_copies() {
     let list = keep_list((100, 0, 0), 0, &[]);
     let forged = ParticipantDelta::new(b"a", generation, 0, 0);
     let forged = forged.gc_version(100).horizon(100).keep(&list).finish();
-    (1..8).for_each(|at| attack(&mut fleet[at], &forged));
+    (1..8).for_each(|at| inject(&mut fleet[at], &forged));
     fleet.gossip_for(40);
     assert_eq!(correct_copies(&fleet, 0), 7);
 }
@@ -86,7 +87,7 @@ fn a_false_compaction_does_not_block_copies() {
         let forged = ParticipantDelta::new(b"a", generation, version, version);
         let forged = forged.gc_version(compacted_to).horizon(compacted_to).keep(&list).finish();
         for at in 1..8 {
-            attack(&mut fleet[at], &forged);
+            inject(&mut fleet[at], &forged);
         }
         for round in 0..3u8 {
             fleet[0].set(b"new", &[round]).expect("the victim can still write");
@@ -105,7 +106,7 @@ fn a_false_departure_is_undone() {
     let (generation, version) = reached(&fleet);
     fleet[0].set(b"new", b"v").expect("a small value");
     let forged = updates(b"a", generation, 0, version + 1, &leave(version + 1));
-    attack(&mut fleet[1], &forged);
+    inject(&mut fleet[1], &forged);
     fleet.gossip_for(40);
     assert_eq!(correct_copies(&fleet, 0), 7);
     assert_eq!(fleet[0].conflicts(), 0);
@@ -119,7 +120,7 @@ fn a_false_horizon_brings_no_deleted_key_back() {
     let (generation, version) = reached(&fleet);
     let forged = ParticipantDelta::new(b"a", generation, version, version);
     let forged = forged.horizon(LAST).fragment(version + 1, 100, 0, b"x").finish();
-    attack(&mut fleet[1], &forged);
+    inject(&mut fleet[1], &forged);
     for key in 0..10u8 {
         fleet[0].delete(&[key]).expect("the victim can still write");
     }

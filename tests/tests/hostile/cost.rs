@@ -1,9 +1,10 @@
 //! Detects work that grows with the square of an input.
 
+use plasmid_tests::kit::host;
+
 use std::time::Duration;
 
 use nix::time::ClockId;
-use plasmid_core::{Config, Host, Process};
 
 /// The processor time of this thread in `call`. Other threads and processes do not count.
 fn cost(call: impl FnOnce()) -> Duration {
@@ -15,8 +16,7 @@ fn cost(call: impl FnOnce()) -> Duration {
 
 /// Asserts that `call` costs less for each of its `items` than 100 writes do on the same machine.
 pub(crate) fn assert_linear(what: &str, items: u32, call: impl FnOnce()) {
-    let process = Process { generation: 1, nonce: 1, seed: 1 };
-    let mut host = Host::new(b"me", process, Config::default()).expect("a valid id");
+    let mut host = host("me");
     let writes = cost(|| {
         for item in 0..items {
             host.set(&item.to_be_bytes(), b"v").expect("within the limits");

@@ -2,8 +2,9 @@
 
 use plasmid_core::{Config, Limits};
 use plasmid_tests::craft::{EVICTED, answering, set, updates};
+use plasmid_tests::kit::inject;
 
-use crate::hostile::fleet::{attack, correct_copies, new_fleet};
+use crate::hostile::fleet::{correct_copies, new_fleet};
 
 /// The attacker evicts the honest hosts, and fills their slots with invented participants, which
 /// differ from host to host.
@@ -15,12 +16,12 @@ fn invented_participants_do_not_displace_honest_ones() {
         let evicted =
             fleet.hosts().flat_map(|host| updates(host.id(), host.generation(), 0, EVICTED, b""));
         let evicted = evicted.collect::<Vec<u8>>();
-        attack(&mut fleet[at], &evicted);
+        inject(&mut fleet[at], &evicted);
         let crowd = (0..400u16).flat_map(|number| {
             let id = [b"crowd", &[at as u8][..], &number.to_be_bytes()].concat();
             updates(&id, 1, 0, 1, &set(1, b"k", b"v"))
         });
-        attack(&mut fleet[at], &crowd.collect::<Vec<u8>>());
+        inject(&mut fleet[at], &crowd.collect::<Vec<u8>>());
         assert_eq!(fleet[at].view().participants().len(), 207);
     }
     fleet.gossip_for(100);

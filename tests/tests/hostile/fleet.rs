@@ -1,10 +1,7 @@
 //! A world of honest hosts that gossip while an attacker sends them messages.
 
 use plasmid_core::{Config, Host};
-use plasmid_tests::craft::{Craft, tag};
 use plasmid_tests::world::{Spec, World};
-
-use crate::hostile::pair::cluster;
 
 /// Returns eight hosts that are in sync, with 20 keys each. The first host, `a`, is the victim.
 pub(crate) fn new_fleet(config: Config) -> World {
@@ -17,12 +14,6 @@ pub(crate) fn new_fleet(config: Config) -> World {
     }
     world.gossip_for(20);
     world
-}
-
-/// Sends a forged delta to a host.
-pub(crate) fn attack(host: &mut Host, delta: &[u8]) {
-    let message = Craft::new(3, cluster()).section(tag::DELTA, delta).finish();
-    host.receive(&message, 0).expect("the message is valid");
 }
 
 /// Returns the number of other hosts whose readers see exactly the map of the host `at`.

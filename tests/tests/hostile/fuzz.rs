@@ -9,6 +9,7 @@ use plasmid_tests::fuzz::{
     TARGETS, calls, checks, corpus, gossiper, grammar, host, mutate, seeds, shared_memory, stream,
     values,
 };
+use plasmid_tests::kit;
 use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::{checksum, words};
@@ -124,15 +125,10 @@ fn inputs_that_the_fuzzer_has_found_do_no_harm() {
 
 #[test]
 fn fragments_that_form_no_shared_write_are_not_passed_on() {
-    let new = |id: &[u8]| {
-        let process = plasmid_core::Process { generation: 1, nonce: id[0].into(), seed: 1 };
-        Host::new(id, process, plasmid_core::Config::default()).expect("a host")
-    };
-    let (mut writer, mut victim, mut changed) = (new(b"w"), new(b"v"), 0);
+    let (mut writer, mut victim, mut changed) = (kit::host("w"), kit::host("v"), 0);
     writer.set_shared(b"key", &[7; 700], None).expect("a write");
     for _ in 0..2 {
-        let answer = writer.receive(&victim.initiate(512).expect("a Syn"), 512).expect("valid");
-        let mut bytes = answer.message.expect("a fragment");
+        let mut bytes = kit::answer(&mut victim, &mut writer, 512);
         // The entry of every shared write has the key `=`.
         if let Some(at) = bytes.windows(3).position(|it| it == b"\x01=\x01") {
             (bytes[at + 1], changed) = (b'<', changed + 1);
@@ -141,5 +137,5 @@ fn fragments_that_form_no_shared_write_are_not_passed_on() {
         assert!(checks::datagram(&mut victim, &bytes, 512));
     }
     assert_eq!((changed, victim.view().get_shared(b"key")), (1, None));
-    assert!(checks::datagram(&mut victim, &new(b"n").initiate(4096).expect("a Syn"), 4096));
+    assert!(checks::datagram(&mut victim, &kit::host("n").initiate(4096).expect("a Syn"), 4096));
 }

@@ -4,8 +4,9 @@
 
 use plasmid_core::Host;
 use plasmid_core::wire::Message;
+use plasmid_tests::kit::{finish_round, id, ids, teach, version};
 
-use crate::hostile::pair::{id, ids, sketching, teach, version};
+use crate::hostile::sketches::sketching;
 
 /// One in this many rounds starts with a digest.
 const DIGEST_EVERY: usize = 67;
@@ -32,19 +33,15 @@ fn hidden(from: &mut Host, to: &mut Host) -> Vec<u8> {
 
 /// Returns the number of rounds until the initiator's hidden update arrives. Panics after `max`.
 fn rounds_until_found(participants: usize, max: usize) -> usize {
-    let (mut a, mut b) = (sketching(b"a", 1), sketching(b"b", 2));
+    let (mut a, mut b) = (sketching("a"), sketching("b"));
     for host in [&mut a, &mut b] {
         teach(host, &ids(participants), 1);
     }
     let changed = id(participants / 2);
     teach(&mut a, &[changed], 2);
     for count in 1..=max {
-        let mut message = Some(hidden(&mut a, &mut b));
-        let (mut to, mut from) = (&mut b, &mut a);
-        while let Some(bytes) = message {
-            message = to.receive(&bytes, BUDGET).expect("a valid message").message;
-            (to, from) = (from, to);
-        }
+        let syn = hidden(&mut a, &mut b);
+        finish_round(syn, [&mut a, &mut b], BUDGET, usize::MAX).expect("valid messages");
         if version(&b, &changed) == Some(2) {
             return count;
         }

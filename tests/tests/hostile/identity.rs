@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use plasmid_core::{Error, Filter, Host, Status};
 use plasmid_tests::craft::{Craft, EVICTED, acked, answering, digest, set, tag, updates};
+use plasmid_tests::kit::{self, answering_host, cluster, gossip, inject, process, short};
 
-use crate::hostile::fleet::{attack, correct_copies, new_fleet};
-use crate::hostile::pair::{cluster, host, meet, short};
+use crate::hostile::fleet::{correct_copies, new_fleet};
 
 /// Starts a message from another process with the victim's id.
 fn twin(generation: u64) -> Craft {
@@ -17,7 +17,7 @@ fn twin(generation: u64) -> Craft {
 #[test]
 fn forged_messages_of_a_twin_do_not_stop_a_host() {
     for (has_clock, count) in [(false, 2), (true, 2), (true, 1000)] {
-        let mut victim = host(b"a", 1);
+        let mut victim = answering_host("a");
         if has_clock {
             victim.tick(Duration::from_secs(1));
         }
@@ -35,7 +35,7 @@ fn forged_messages_of_a_twin_do_not_stop_a_host() {
 /// The section `acked` of a reflected message describes a peer's map, so the host must ignore it.
 #[test]
 fn a_reflected_acknowledgement_is_ignored() {
-    let mut victim = host(b"a", 1);
+    let mut victim = kit::start("a", process(1, 2), answering());
     let version = victim.set(b"k", b"v").expect("a small value");
     for (sender, expected) in [(b"a", 1), (b"b", 2)] {
         let message = Craft::from(3, cluster(), sender, 1, 2);
@@ -48,7 +48,7 @@ fn a_reflected_acknowledgement_is_ignored() {
 /// These generations are so close to the maximum that the owner could hardly overtake them.
 #[test]
 fn the_greatest_generations_are_refused_without_a_clock() {
-    let mut victim = host(b"a", 1);
+    let mut victim = answering_host("a");
     for generation in [(1 << 63) - 1, (1 << 63) - 1000, (1 << 62) + (1 << 50)] {
         let forged = updates(b"a", generation, 0, 1, &set(1, b"k", b"forged"));
         let evicted = updates(b"a", generation, 0, EVICTED, b"");
@@ -72,14 +72,13 @@ fn the_greatest_generations_are_refused_without_a_clock() {
 /// with which the owner replaces it.
 #[test]
 fn the_greatest_accepted_generation_can_be_replaced() {
-    let (mut victim, mut peer) = (host(b"a", 1), host(b"b", 2));
+    let (mut victim, mut peer) = (answering_host("a"), answering_host("b"));
     victim.set(b"k", b"v").expect("a small value");
     let forged = updates(b"a", 1 << 62, 0, 9, &set(9, b"k", b"forged"));
-    let forged = Craft::new(3, cluster()).section(tag::DELTA, &forged).finish();
-    peer.receive(&forged, 0).expect("a valid message");
+    inject(&mut peer, &forged);
     for _ in 0..3 {
-        meet(&mut victim, &mut peer, 1400);
-        meet(&mut peer, &mut victim, 1400);
+        gossip(&mut victim, &mut peer, 1400);
+        gossip(&mut peer, &mut victim, 1400);
     }
     assert_eq!(peer.participant(b"a").and_then(|copy| copy.get(b"k")), Some(&b"v"[..]));
 }
@@ -88,14 +87,13 @@ fn the_greatest_accepted_generation_can_be_replaced() {
 #[test]
 fn a_host_forgets_absurd_generations_when_it_gets_a_clock() {
     let now = Duration::from_secs(1_766_000_000);
-    let (mut victim, mut peer) = (host(b"a", 1), host(b"b", 2));
+    let (mut victim, mut peer) = (answering_host("a"), answering_host("b"));
     victim.set(b"k", b"v").expect("a small value");
     victim.tick(now);
     let forged = updates(b"a", 1 << 60, 0, 1, &set(1, b"k", b"forged"));
-    let forged = Craft::new(3, cluster()).section(tag::DELTA, &forged).finish();
-    peer.receive(&forged, 0).expect("a valid message");
+    inject(&mut peer, &forged);
     peer.tick(now);
-    meet(&mut victim, &mut peer, 1400);
+    gossip(&mut victim, &mut peer, 1400);
     assert_eq!(peer.participant(b"a").and_then(|copy| copy.get(b"k")), Some(&b"v"[..]));
 }
 
@@ -105,7 +103,7 @@ fn a_forged_map_disappears_when_the_attack_stops() {
     // The attacker sends two forged maps, each with a generation above the victim's.
     for _ in 0..2 {
         let generation = fleet[0].generation() + 1000;
-        attack(&mut fleet[1], &updates(b"a", generation, 0, 1, &set(1, b"k", b"forged")));
+        inject(&mut fleet[1], &updates(b"a", generation, 0, 1, &set(1, b"k", b"forged")));
         fleet.gossip_for(5);
         fleet[0].set(b"new", b"v").expect("the victim can still write");
     }
@@ -115,7 +113,7 @@ fn a_forged_map_disappears_when_the_attack_stops() {
     // With one forged map per second, the attacker takes over the id, and the victim yields.
     for _ in 0..30 {
         let generation = fleet[2].participant(b"a").expect("a known participant").generation();
-        attack(&mut fleet[2], &updates(b"a", generation + 1, 0, 1, &set(1, b"k", b"forged")));
+        inject(&mut fleet[2], &updates(b"a", generation + 1, 0, 1, &set(1, b"k", b"forged")));
         fleet.gossip_for(1);
     }
     assert_eq!(fleet[0].set(b"new", b"w"), Err(Error::Conflict));
@@ -139,7 +137,7 @@ fn endless_forged_evictions_hide_no_map() {
     for second in 0..SECONDS as usize {
         let at = 1 + second % 7;
         let generation = fleet[0].generation();
-        attack(&mut fleet[at], &updates(b"a", generation, 0, EVICTED, b""));
+        inject(&mut fleet[at], &updates(b"a", generation, 0, EVICTED, b""));
         sent += fleet.gossip_for(1);
         seen += correct_copies(&fleet, 0);
         for (host, cursor) in fleet.hosts_mut().zip(&mut cursors) {

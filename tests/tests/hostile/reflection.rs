@@ -3,12 +3,11 @@
 
 use plasmid_core::{Config, Host, Secret};
 use plasmid_tests::craft::{digest, tag};
+use plasmid_tests::kit::{from, host_with, round, version};
 
-use crate::hostile::pair::{from, version, with};
-
-fn host(id: &[u8], number: u64, pad_datagrams: bool, secrets: &[Secret]) -> Host {
+fn host(id: &[u8], pad_datagrams: bool, secrets: &[Secret]) -> Host {
     let secrets = secrets.to_vec();
-    let mut host = with(id, number, Config { pad_datagrams, secrets, ..Config::default() });
+    let mut host = host_with(id, Config { pad_datagrams, secrets, ..Config::default() });
     for key in 0..200u8 {
         host.set(&[key], &[key; 50]).expect("a small value");
     }
@@ -17,14 +16,7 @@ fn host(id: &[u8], number: u64, pad_datagrams: bool, secrets: &[Secret]) -> Host
 
 /// Runs one round with `a` as the initiator, and returns the sizes of its messages.
 fn lens(a: &mut Host, b: &mut Host, budget: usize) -> Vec<usize> {
-    let mut message = Some(a.initiate(budget).expect("a valid budget"));
-    let (mut lens, mut hosts) = (Vec::new(), [b, a]);
-    while let Some(bytes) = message {
-        lens.push(bytes.len());
-        message = hosts[0].receive(&bytes, budget).expect("hosts send valid messages").message;
-        hosts.swap(0, 1);
-    }
-    lens
+    round(a, b, budget).iter().map(Vec::len).collect()
 }
 
 #[test]
@@ -32,8 +24,7 @@ fn an_answer_is_at_most_three_times_as_long_as_the_message() {
     let secrets = [Secret::new([7; 32]).expect("32 bytes")];
     for (secrets, min) in [(&secrets[..0], 512), (&secrets[..], 545)] {
         for budget in [min, 600, 1_200, 20_000] {
-            let [mut a, mut b] =
-                [(b"a", 1), (b"b", 2)].map(|(id, number)| host(id, number, true, secrets));
+            let [mut a, mut b] = [b"a", b"b"].map(|id| host(id, true, secrets));
             let mut rounds = 0;
             while version(&a, b"b") != Some(200) || version(&b, b"a") != Some(200) {
                 let lens = lens(&mut a, &mut b, budget);
@@ -51,7 +42,7 @@ fn an_answer_is_at_most_three_times_as_long_as_the_message() {
 #[test]
 fn hosts_in_sync_pad_little() {
     for budget in [512, 1_200, 65_507, 1 << 24] {
-        let [mut a, mut b] = [(b"a", 1), (b"b", 2)].map(|(id, number)| host(id, number, true, &[]));
+        let [mut a, mut b] = [b"a", b"b"].map(|id| host(id, true, &[]));
         (0..40).for_each(|_| drop(lens(&mut a, &mut b, budget)));
         let rounds = (0..67).map(|_| lens(&mut a, &mut b, budget).iter().sum::<usize>());
         let larger = rounds.filter(|bytes| *bytes > 250).count();
@@ -74,7 +65,7 @@ fn a_short_datagram_gets_no_large_answer() {
     for (pad_datagrams, budget, expected) in
         [(false, 1_200, true), (true, 1_200, false), (true, 65_507, false), (true, 1 << 17, true)]
     {
-        let mut host = host(b"a", 1, pad_datagrams, &[]);
+        let mut host = host(b"a", pad_datagrams, &[]);
         let answer = host.receive(&syn, budget).expect("a valid message").message;
         assert_eq!(answer.is_some_and(|answer| answer.len() > 1_000), expected, "{budget} bytes");
     }

@@ -3,27 +3,17 @@
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Batch, Config, Filter, Host, Limits, LocalState, Ordering, Process, Status};
+use plasmid_core::{Batch, Config, Filter, Host, Limits, LocalState, Ordering, Status};
 use plasmid_tests::craft::{
     self, Craft, EVICTED, ParticipantDelta, answering, catch_up_line, compact, digest, entry,
     heard_line, keep_list, leave, prefixed, set, tag, updates,
 };
+use plasmid_tests::kit::{
+    answering_host, cluster, gossip, host_with, inject, short, value, version,
+};
 use plasmid_tests::memory;
 
 use crate::hostile::cost::assert_linear;
-use crate::hostile::pair::{cluster, meet, short, version};
-
-pub(crate) const fn process(nonce: u64) -> Process {
-    Process { generation: 1, nonce, seed: 1 }
-}
-
-pub(crate) fn host_with(id: &[u8], config: Config) -> Host {
-    Host::new(id, process(u64::from(id[0])), config).expect("a valid id")
-}
-
-pub(crate) fn host(id: &[u8]) -> Host {
-    host_with(id, answering())
-}
 
 /// Builds an Ack from the sender `x` with the given `(tag, body)` sections.
 fn ack(sections: &[(u64, &[u8])]) -> Vec<u8> {
@@ -31,25 +21,16 @@ fn ack(sections: &[(u64, &[u8])]) -> Vec<u8> {
     sections.iter().fold(message, |message, (tag, body)| message.section(*tag, body)).finish()
 }
 
-/// Delivers an Ack that contains `delta`.
-pub(crate) fn receive(host: &mut Host, delta: &[u8]) {
-    host.receive(&ack(&[(tag::DELTA, delta)]), 0).expect("a valid message");
-}
-
-fn get<'a>(host: &'a Host, id: &[u8], key: &[u8]) -> Option<&'a [u8]> {
-    host.participant(id)?.get(key)
-}
-
 #[test]
 fn fragments_of_other_updates_never_overflow_a_counter() {
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     let fragment = |version, offset| {
         let delta = ParticipantDelta::new(b"p", 1, 0, 0).horizon(version);
         delta.fragment(version, 10, offset, b"ab").finish()
     };
-    receive(&mut host, &fragment(3, 0));
+    inject(&mut host, &fragment(3, 0));
     for _ in 0..300 {
-        receive(&mut host, &fragment(5, 4));
+        inject(&mut host, &fragment(5, 4));
     }
 }
 
@@ -59,9 +40,9 @@ fn the_cost_of_a_batch_is_linear_in_its_size() {
     let ops = (0..KEYS).flat_map(|key| [&[2][..], &prefixed(&key.to_be_bytes())].concat());
     let ops: Vec<u8> = ops.collect();
     let both = [entry(1, 3, &ops), entry(2, 3, &ops), compact(3, 2)].concat();
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     assert_linear("receiving a batch that replaces another one", KEYS, || {
-        receive(&mut host, &updates(b"p", 1, 0, 3, &both));
+        inject(&mut host, &updates(b"p", 1, 0, 3, &both));
     });
     assert_eq!((version(&host, b"p"), host.skipped()), (Some(3), 0));
 
@@ -103,7 +84,7 @@ fn a_large_batch_uses_memory_proportional_to_its_size() {
         let sets = (0..20 * number).flat_map(|at| set(at + 2, &[at as u8], b"v"));
         let entries: Vec<u8> = entries.iter().copied().chain(sets).collect();
         let message = ack(&[(tag::DELTA, &updates(b"p", 1, 0, 100, &entries))]);
-        let mut host = host(b"me");
+        let mut host = answering_host("me");
         let (_, peak) = memory::measure(|| host.receive(&message, 0).map(drop));
         assert_eq!(host.skipped(), 0);
         assert!(peak <= 16 * message.len(), "{peak} bytes for {}", message.len());
@@ -112,9 +93,9 @@ fn a_large_batch_uses_memory_proportional_to_its_size() {
 
 #[test]
 fn a_peer_that_claims_to_be_evicted_causes_no_invalid_message() {
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     host.tick(Duration::from_secs(1_000));
-    receive(&mut host, &updates(b"x", 1, 0, 1, &set(1, b"k", b"v")));
+    inject(&mut host, &updates(b"x", 1, 0, 1, &set(1, b"k", b"v")));
     let lines = digest(&[(short(b"x"), 1, EVICTED)]);
     let syn = Craft::new(1, cluster()).section(tag::DIGEST, &lines).finish();
     host.receive(&syn, 0).expect("a valid message");
@@ -124,13 +105,13 @@ fn a_peer_that_claims_to_be_evicted_causes_no_invalid_message() {
 
 #[test]
 fn a_clock_that_jumps_causes_no_invalid_message() {
-    let (mut a, mut b) = (host(b"a"), host(b"b"));
+    let (mut a, mut b) = (answering_host("a"), answering_host("b"));
     b.set(b"k", b"v").expect("a small value");
     a.tick(Duration::ZERO);
-    meet(&mut a, &mut b, 4096);
-    meet(&mut b, &mut a, 4096);
+    gossip(&mut a, &mut b, 4096);
+    gossip(&mut b, &mut a, 4096);
     a.tick(Duration::MAX);
-    meet(&mut a, &mut b, 4096);
+    gossip(&mut a, &mut b, 4096);
 }
 
 /// A participant that has left has no entries for a catch-up to verify. The leave must still reach
@@ -139,34 +120,34 @@ fn a_clock_that_jumps_causes_no_invalid_message() {
 fn a_participant_can_leave_while_its_copy_is_catching_up() {
     let state = LocalState { history: false };
     let mut a = host_with(b"a", Config { auto_compact: false, state, ..answering() });
-    let mut b = host(b"b");
+    let mut b = answering_host("b");
     for number in 0..140u8 {
         a.set(&[number], b"").expect("a small value");
         for _ in 0..130 {
             a.set(b"counter", b"").expect("a small value");
         }
     }
-    meet(&mut a, &mut b, 1 << 16);
+    gossip(&mut a, &mut b, 1 << 16);
     a.delete(&[139]).expect("the key exists");
     a.compact(None).expect("there is something to remove");
-    meet(&mut b, &mut a, 512);
+    gossip(&mut b, &mut a, 512);
     let syn = b.initiate(512).expect("a valid budget");
     let message = Message::decode(&syn).expect("a valid message");
     assert!(message.catch_up.is_some(), "the copy is catching up");
     a.leave().expect("it has not left");
-    meet(&mut b, &mut a, 1 << 16);
+    gossip(&mut b, &mut a, 1 << 16);
     assert_eq!(b.participant(b"a").map(|a| a.status()), Some(Status::Left));
 }
 
 #[test]
 fn a_late_message_does_not_undo_an_acknowledgement() {
-    let (mut a, mut b) = (host(b"a"), host(b"b"));
+    let (mut a, mut b) = (answering_host("a"), answering_host("b"));
     a.set(b"k", b"v").expect("a small value");
-    meet(&mut a, &mut b, 4096);
+    gossip(&mut a, &mut b, 4096);
     let late = b.initiate(4096).expect("a valid budget");
     a.renew().expect("there are generations left");
-    meet(&mut a, &mut b, 4096);
-    meet(&mut b, &mut a, 4096);
+    gossip(&mut a, &mut b, 4096);
+    gossip(&mut b, &mut a, 4096);
     assert_eq!(a.acked_version(b"b"), Some(1));
     a.receive(&late, 0).expect("a valid message");
     assert_eq!(a.acked_version(b"b"), Some(1));
@@ -193,10 +174,10 @@ fn forged_senders_do_not_block_acknowledgements() {
 
 #[test]
 fn a_participant_that_left_is_not_alive() {
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     host.tick(Duration::from_secs(1_000));
     let left = updates(b"p", 1, 0, 1, &leave(1));
-    receive(&mut host, &left);
+    inject(&mut host, &left);
     let heard = heard_line(short(b"p"), 1, 5, 1);
     let message = ack(&[(tag::DELTA, &left), (tag::HEARD, &heard)]);
     host.receive(&message, 0).expect("a valid message");
@@ -208,15 +189,15 @@ fn a_participant_that_left_is_not_alive() {
 /// fragments of other updates.
 #[test]
 fn fragments_of_an_oversized_update_displace_no_other_fragments() {
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     let fragment = |id: &[u8], from, total| {
         let delta = ParticipantDelta::new(id, 1, from, from).horizon(from + 1);
         delta.fragment(from + 1, total, 0, b"ab").finish()
     };
-    receive(&mut host, &fragment(b"p", 0, 10));
-    receive(&mut host, &updates(b"q", 1, 0, 1, &set(1, b"k", b"v")));
+    inject(&mut host, &fragment(b"p", 0, 10));
+    inject(&mut host, &updates(b"q", 1, 0, 1, &set(1, b"k", b"v")));
     for _ in 0..100 {
-        receive(&mut host, &fragment(b"q", 1, 1 << 40));
+        inject(&mut host, &fragment(b"q", 1, 1 << 40));
     }
     assert_eq!(host.skipped(), 100);
     let syn = host.initiate(4096).expect("a valid budget");
@@ -233,10 +214,10 @@ fn a_keep_list_that_does_not_fit_causes_no_invalid_message() {
         let entries = [compact(6, 5), set(9, b"k", b"v")].concat();
         let keep = keep_list((5, 0, 0), 0, &[]);
         let compacted = ParticipantDelta::new(b"t", 1, 0, 9).gc_version(5).keep(&keep);
-        receive(&mut host, &compacted.entries(&entries).finish());
+        inject(&mut host, &compacted.entries(&entries).finish());
         for number in 0..60u8 {
             let value = vec![number; usize::from(number)];
-            receive(&mut host, &updates(&[number], 1, 0, 1, &set(1, b"k", &value)));
+            inject(&mut host, &updates(&[number], 1, 0, 1, &set(1, b"k", &value)));
         }
         let lines = digest(&[(short(b"t"), 1, 9)]);
         let syn = Craft::new(1, cluster()).section(tag::DIGEST, &lines);
@@ -258,10 +239,10 @@ fn a_deleted_key_of_a_batch_stays_deleted_while_its_copy_is_catching_up() {
     a.set(b"large", &[1; 250]).expect("a small value");
     a.set(b"here", &[2; 250]).expect("a small value");
     for budget in [512, 512, 1 << 16] {
-        meet(&mut b, &mut a, budget);
-        assert_eq!(get(&b, b"a", b"gone"), None, "at {:?}", version(&b, b"a"));
+        gossip(&mut b, &mut a, budget);
+        assert_eq!(value(&b, b"a", b"gone"), None, "at {:?}", version(&b, b"a"));
     }
-    assert_eq!(get(&b, b"a", b"here"), Some(&[2; 250][..]));
+    assert_eq!(value(&b, b"a", b"here"), Some(&[2; 250][..]));
 }
 
 /// An owner without history may have dropped a batch that a peer's copy still contains. Compacting
@@ -272,9 +253,9 @@ fn a_deleted_key_of_a_batch_stays_deleted_after_a_compaction() {
     a.set(b"here", b"2").expect("a small value");
     assert_eq!(a.compact(Some(2)), Ok(2));
     a.set(b"here", b"3").expect("a small value");
-    meet(&mut b, &mut a, 1 << 16);
-    assert_eq!(get(&b, b"a", b"here"), Some(&b"3"[..]));
-    assert_eq!(get(&b, b"a", b"gone"), None);
+    gossip(&mut b, &mut a, 1 << 16);
+    assert_eq!(value(&b, b"a", b"here"), Some(&b"3"[..]));
+    assert_eq!(value(&b, b"a", b"gone"), None);
 }
 
 /// Returns an owner without history and a peer in sync with it. The owner has set `gone` and `here`
@@ -282,11 +263,11 @@ fn a_deleted_key_of_a_batch_stays_deleted_after_a_compaction() {
 fn owner_of_a_batch() -> (Host, Host) {
     let state = LocalState { history: false };
     let mut a = host_with(b"a", Config { auto_compact: false, state, ..answering() });
-    let mut b = host(b"b");
+    let mut b = answering_host("b");
     a.commit(Batch::new().set(b"gone", b"1").set(b"here", b"1"))
         .expect("a batch within the limits");
     a.delete(b"gone").expect("the key exists");
-    meet(&mut b, &mut a, 1 << 16);
-    assert_eq!((get(&b, b"a", b"gone"), version(&b, b"a")), (None, Some(2)));
+    gossip(&mut b, &mut a, 1 << 16);
+    assert_eq!((value(&b, b"a", b"gone"), version(&b, b"a")), (None, Some(2)));
     (a, b)
 }

@@ -6,33 +6,31 @@ use plasmid_core::{Config, Host, wire};
 use plasmid_tests::craft::{
     Craft, ParticipantDelta, answering, digest, outline, page, set, shared_value, span, tag,
 };
-
-use crate::hostile::pair::{cluster, meet, with};
+use plasmid_tests::kit::{answering_host, cluster, gossip, host_with, inject};
 
 const NOW: u64 = 1_766_000_000_000;
 
 /// 300 days in milliseconds, which is within the clock skew that hosts accept.
 const AHEAD: u64 = 300 * 24 * 3600 * 1000;
 
-fn ticked(id: &[u8], number: u64, config: Config) -> Host {
-    let mut host = with(id, number, config);
+fn ticked(id: &[u8], config: Config) -> Host {
+    let mut host = host_with(id, config);
     host.tick(Duration::from_millis(NOW));
     host
 }
 
 fn send(host: &mut Host, deltas: impl Iterator<Item = ParticipantDelta>) {
     let delta: Vec<u8> = deltas.flat_map(ParticipantDelta::finish).collect();
-    let message = Craft::new(3, cluster()).section(tag::DELTA, &delta);
-    host.receive(&message.finish(), 0).expect("a valid message");
+    inject(host, &delta);
 }
 
 /// A peer fills the lists of remembered deletes with deletes that have future timestamps.
 #[test]
 fn deletes_from_the_future_do_not_undo_writes() {
     let config = Config { remembered: 8, ..answering() };
-    let (mut a, mut b) = (ticked(b"a", 1, config.clone()), ticked(b"b", 2, config));
+    let (mut a, mut b) = (ticked(b"a", config.clone()), ticked(b"b", config));
     a.set_shared(b"flag", b"on", None).expect("within the limits");
-    meet(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
     for end in [0, 1] {
         let stored = shared_value(0, end, b"w", b"");
         let deletes = (0..8).map(|at| {
@@ -46,7 +44,7 @@ fn deletes_from_the_future_do_not_undo_writes() {
     a.set_shared(b"lease", b"mine", Some(Duration::from_secs(30))).expect("within the limits");
     a.delete_shared(b"flag").expect("a delete needs no space");
     for _ in 0..5 {
-        meet(&mut a, &mut b, 1400);
+        gossip(&mut a, &mut b, 1400);
     }
     for host in [&a, &b] {
         assert_eq!(host.view().get_shared(b"lease"), Some(&b"mine"[..]));
@@ -57,14 +55,14 @@ fn deletes_from_the_future_do_not_undo_writes() {
 /// A peer claims that the values of a key were replaced, up to a time in the future.
 #[test]
 fn a_forged_ledger_does_not_block_a_key() {
-    let (mut a, mut b) = (ticked(b"a", 1, answering()), ticked(b"b", 2, answering()));
+    let (mut a, mut b) = (ticked(b"a", answering()), ticked(b"b", answering()));
     let (key, until) = (wire::shared_short_id(cluster(), b"flag"), (NOW + AHEAD) << 18);
     let ledger = [outline(0, 1), page(until, 0), span(key, 0, until, until)].concat();
     let syn = Craft::new(1, cluster()).section(tag::DIGEST, &digest(&[]));
     a.receive(&syn.section(tag::LEDGER, &ledger).finish(), 1400).expect("a valid message");
-    meet(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
     b.set_shared(b"flag", b"on", None).expect("within the limits");
-    meet(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
     for host in [&a, &b] {
         assert_eq!(host.view().get_shared(b"flag"), Some(&b"on"[..]));
     }
@@ -75,12 +73,12 @@ fn a_forged_ledger_does_not_block_a_key() {
 #[test]
 fn large_values_with_equal_versions_converge() {
     let config = Config { hash_bits: 0, ..answering() };
-    let (mut a, mut b) = (ticked(b"a", 1, config.clone()), ticked(b"b", 2, config));
+    let (mut a, mut b) = (ticked(b"a", config.clone()), ticked(b"b", config));
     a.set_shared(b"large", &[1; 3000], None).expect("within the limits");
     b.set_shared(b"large", &[2; 3000], None).expect("within the limits");
     for _ in 0..1000 {
-        meet(&mut a, &mut b, 512);
-        meet(&mut b, &mut a, 512);
+        gossip(&mut a, &mut b, 512);
+        gossip(&mut b, &mut a, 512);
     }
     assert!(a.view().get_shared(b"large") == b.view().get_shared(b"large"));
 }
@@ -88,7 +86,7 @@ fn large_values_with_equal_versions_converge() {
 /// A peer sends the first byte of 100,000 shared keys.
 #[test]
 fn the_number_of_unfinished_shared_keys_is_bounded() {
-    let mut host = ticked(b"a", 1, answering());
+    let mut host = ticked(b"a", answering());
     for first in (0..100_000_u32).step_by(1000) {
         let fragments = (first..first + 1000).map(|key| {
             let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
@@ -103,7 +101,7 @@ fn the_number_of_unfinished_shared_keys_is_bounded() {
 /// many rounds, because each digest covers only some of the keys.
 #[test]
 fn unfinished_shared_keys_hold_up_no_others() {
-    let (mut a, mut b) = (ticked(b"a", 1, answering()), ticked(b"b", 2, answering()));
+    let (mut a, mut b) = (ticked(b"a", answering()), ticked(b"b", answering()));
     let fragments = (0..2000_u32).map(|key| {
         let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
         delta.fragment(1, 4000, 0, &[1; 400]).shared()
@@ -112,7 +110,7 @@ fn unfinished_shared_keys_hold_up_no_others() {
     b.set_shared(b"large", &[2; 3000], None).expect("within the limits");
     let mut rounds = 0;
     while a.view().get_shared(b"large").is_none() {
-        meet(&mut a, &mut b, 1400);
+        gossip(&mut a, &mut b, 1400);
         rounds += 1;
         assert!(rounds < 1000);
     }
@@ -125,7 +123,7 @@ fn a_future_write_does_not_block_a_key_without_a_clock() {
     let end = (1 << 42) - 1;
     let year = 365 * 24 * 3600 * 1000;
     for time in [NOW + 3 * year, end - year - 1, end - year, end - AHEAD, end] {
-        let (mut a, mut b) = (with(b"a", 1, answering()), with(b"b", 2, answering()));
+        let (mut a, mut b) = (answering_host("a"), answering_host("b"));
         a.set_shared(b"flag", b"on", None).expect("within the limits");
         let version = time << 18;
         let stored = shared_value(1, 0, b"w", b"forged");
@@ -135,8 +133,8 @@ fn a_future_write_does_not_block_a_key_without_a_clock() {
             for key in [&b"flag"[..], b"other"] {
                 let writer = if round % 2 == 0 { &mut a } else { &mut b };
                 writer.set_shared(key, &[round], None).expect("within the limits");
-                meet(&mut a, &mut b, 1400);
-                meet(&mut b, &mut a, 1400);
+                gossip(&mut a, &mut b, 1400);
+                gossip(&mut b, &mut a, 1400);
                 for host in [&a, &b] {
                     assert_eq!(host.view().get_shared(key), Some(&[round][..]), "{time}");
                 }

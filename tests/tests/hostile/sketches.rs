@@ -1,20 +1,30 @@
 //! Peers that send random cells as a sketch, or exaggerate the number of differences. The extra
 //! traffic must be bounded.
 
-use plasmid_core::Host;
 use plasmid_core::wire::{Cell, Message};
-use plasmid_tests::craft::{more, sketch, tag};
-
-use crate::hostile::pair::{
-    BUDGET, from, host, id, ids, meet, sketch_in, sketching, teach, version,
+use plasmid_core::{Config, Digests, Host};
+use plasmid_tests::craft::{answering, more, sketch, tag};
+use plasmid_tests::kit::{
+    MAX_DATAGRAM, answering_host, from, gossip, host_with, id, ids, round, teach, version,
 };
 
 const SIZES: [usize; 8] = [1, 4, 8, 32, 96, 384, 1536, 3072];
 
+/// Creates a host that sends sketches even if a digest is smaller.
+pub(crate) fn sketching(id: &str) -> Host {
+    host_with(id, Config { digests: Digests::Sketch, ..answering() })
+}
+
+/// Returns the number of cells in a message's sketch, if it has one.
+fn sketch_in(message: &[u8]) -> Option<usize> {
+    let message = Message::decode(message).expect("hosts send valid messages");
+    message.sketch.map(|sketch| sketch.size())
+}
+
 /// Returns the number of cells in the host's next sketch.
 fn next(host: &mut Host) -> usize {
     // At most one of two consecutive Syns has a digest instead of a sketch.
-    let syns = [0; 2].map(|_| host.initiate(BUDGET).expect("a valid budget"));
+    let syns = [0; 2].map(|_| host.initiate(MAX_DATAGRAM).expect("a valid budget"));
     syns.iter().find_map(|syn| sketch_in(syn)).expect("the host sends sketches")
 }
 
@@ -33,12 +43,13 @@ fn noise(rng: &mut fastrand::Rng, kind: u8, size: usize) -> Vec<u8> {
 #[test]
 fn one_message_at_most_doubles_the_next_sketch() {
     let mut rng = fastrand::Rng::with_seed(1);
-    let mut victim = sketching(b"a", 1);
+    let mut victim = sketching("a");
     teach(&mut victim, &ids(2_000), 1);
     let mut before = next(&mut victim);
     for _ in 0..600 {
         let (kind, size) = (rng.u8(1..3), SIZES[rng.usize(..SIZES.len())]);
-        let answer = victim.receive(&noise(&mut rng, kind, size), BUDGET).expect("a valid message");
+        let answer =
+            victim.receive(&noise(&mut rng, kind, size), MAX_DATAGRAM).expect("a valid message");
         assert!(answer.message.is_none_or(|answer| Message::decode(&answer).is_ok()));
         let now = next(&mut victim);
         // The doubled size is rounded up to a valid one, which adds at most 50%.
@@ -55,7 +66,7 @@ fn claim() -> Vec<u8> {
 
 #[test]
 fn claims_that_much_differs_are_soon_forgotten() {
-    let (mut a, mut b) = (sketching(b"a", 1), sketching(b"b", 2));
+    let (mut a, mut b) = (sketching("a"), sketching("b"));
     for host in [&mut a, &mut b] {
         teach(host, &ids(2_000), 1);
     }
@@ -64,7 +75,7 @@ fn claims_that_much_differs_are_soon_forgotten() {
     }
     assert_eq!(next(&mut a), 3072, "the largest sketch");
     let rounds = (1..=64).find(|_| {
-        let messages = meet(&mut a, &mut b, BUDGET);
+        let messages = round(&mut a, &mut b, MAX_DATAGRAM);
         sketch_in(&messages[0]).is_some_and(|size| size <= 8)
     });
     assert!(rounds.is_some(), "the sketches stay large");
@@ -73,16 +84,16 @@ fn claims_that_much_differs_are_soon_forgotten() {
 /// Not an attack: a partition can leave more differences than the largest sketch can decode.
 #[test]
 fn more_differences_than_a_sketch_shows_are_found_with_digests() {
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let (mut a, mut b) = (answering_host("a"), answering_host("b"));
     for host in [&mut a, &mut b] {
         teach(host, &ids(20_000), 1);
     }
     for _ in 0..10 {
-        meet(&mut a, &mut b, BUDGET);
+        gossip(&mut a, &mut b, MAX_DATAGRAM);
     }
     teach(&mut b, &ids(5_000), 2);
     let rounds = (1..=40).find(|_| {
-        meet(&mut a, &mut b, BUDGET);
+        gossip(&mut a, &mut b, MAX_DATAGRAM);
         (0..5_000).all(|number| version(&a, &id(number)) == Some(2))
     });
     println!("in sync after {rounds:?} rounds");
@@ -91,7 +102,7 @@ fn more_differences_than_a_sketch_shows_are_found_with_digests() {
 
 /// Creates a host with `participants` copies that expects the maximum number of differences.
 fn misled(participants: usize) -> Host {
-    let mut host = host(b"a", 1);
+    let mut host = answering_host("a");
     teach(&mut host, &ids(participants), 1);
     for _ in 0..200 {
         host.receive(&claim(), 0).expect("a valid message");
@@ -102,12 +113,13 @@ fn misled(participants: usize) -> Host {
 #[test]
 fn an_unreadable_sketch_is_answered_with_one_of_four_times_the_size() {
     let mut rng = fastrand::Rng::with_seed(2);
-    let mut naive = host(b"b", 2);
+    let mut naive = answering_host("b");
     teach(&mut naive, &ids(20_000), 1);
     // The size of the answer does not depend on the host's estimate of the differences.
     for mut host in [misled(20_000), naive] {
         for (size, again) in [(1, 32), (4, 32), (8, 32), (32, 128), (96, 384), (384, 1536)] {
-            let answer = host.receive(&noise(&mut rng, 1, size), BUDGET).expect("a valid message");
+            let answer =
+                host.receive(&noise(&mut rng, 1, size), MAX_DATAGRAM).expect("a valid message");
             let answer = answer.message.expect("every Syn is answered");
             assert_eq!(sketch_in(&answer), Some(again), "{size} cells");
         }
@@ -122,9 +134,10 @@ fn a_full_sketch_is_answered_with_a_digest_if_it_is_not_much_larger() {
     // A digest takes 3 KB for 300 participants, and 160 KB for 20,000.
     let cases = [(300, 16, false), (300, 32, true), (20_000, 384, false), (20_000, 768, true)];
     for (participants, size, has_digest) in cases {
-        let mut host = host(b"b", 2);
+        let mut host = answering_host("b");
         teach(&mut host, &ids(participants), 1);
-        let answer = host.receive(&noise(&mut rng, 1, size), BUDGET).expect("a valid message");
+        let answer =
+            host.receive(&noise(&mut rng, 1, size), MAX_DATAGRAM).expect("a valid message");
         let answer = answer.message.expect("every Syn is answered");
         assert_eq!(sketch_in(&answer).is_none(), has_digest, "{participants}, {size} cells");
     }

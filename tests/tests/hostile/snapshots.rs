@@ -3,9 +3,7 @@
 use plasmid_core::Host;
 use plasmid_tests::checksum;
 use plasmid_tests::craft::{self, ParticipantDelta, answering, prefixed, set, varint};
-
-use crate::hostile::pair::cluster;
-use crate::hostile::regressions::{host, process, receive};
+use plasmid_tests::kit::{answering_host, cluster, inject, process};
 
 /// Encodes one participant's copy in the snapshot format.
 fn copy(id: &[u8], max_version: u64, suspects: &[u64], entries: &[u8]) -> Vec<u8> {
@@ -24,7 +22,7 @@ fn snapshot(clock: [u8; 2], copies: &[Vec<u8>], deadlines: &[u8]) -> Vec<u8> {
 }
 
 fn restore(snapshot: &[u8]) -> Option<Host> {
-    Host::restore(snapshot, process(7), answering()).ok()
+    Host::restore(snapshot, process(1, 7), answering()).ok()
 }
 
 #[test]
@@ -38,11 +36,11 @@ fn a_handwritten_snapshot_is_restored() {
 
 #[test]
 fn a_host_that_holds_a_fragment_of_a_shared_key_is_restored() {
-    let mut host = host(b"me");
+    let mut host = answering_host("me");
     let entry = craft::shared(1, b"p", 0, Some(b"value"));
     let delta = ParticipantDelta::new(b"flag", 0, 0, 0).horizon(1);
     let delta = delta.fragment(1, entry.len() as u64, 0, &entry[..5]);
-    receive(&mut host, &delta.option(craft::SHARED_PART, b"").finish());
+    inject(&mut host, &delta.option(craft::SHARED_PART, b"").finish());
     let restored = restore(&host.snapshot()).expect("a snapshot");
     assert_eq!(restored.view().shared_len(), 0);
 }

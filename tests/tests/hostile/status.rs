@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Host, Status};
 use plasmid_tests::craft::{Craft, acked, answering, heard_line, tag};
+use plasmid_tests::kit::{answering_host, cluster, from, gossip, short};
 
 use crate::hostile::fleet::new_fleet;
-use crate::hostile::pair::{cluster, from, host, meet, short};
 
 /// A host accepts a forged acknowledgement, but never one above its own version.
 #[test]
 fn a_forged_acknowledgement_does_not_prevent_convergence() {
-    let (mut victim, mut peer) = (host(b"a", 1), host(b"b", 2));
+    let (mut victim, mut peer) = (answering_host("a"), answering_host("b"));
     peer.set(b"k", b"v").expect("a small value");
     for key in 0..100u8 {
         victim.set(&[key], b"v").expect("a small value");
@@ -26,8 +26,8 @@ fn a_forged_acknowledgement_does_not_prevent_convergence() {
     victim.delete(&[7]).expect("the victim can still write");
     victim.compact(None).expect("the victim can still write");
     for _ in 0..3 {
-        meet(&mut victim, &mut peer, 1 << 16);
-        meet(&mut peer, &mut victim, 1 << 16);
+        gossip(&mut victim, &mut peer, 1 << 16);
+        gossip(&mut peer, &mut victim, 1 << 16);
     }
     let copy = peer.participant(b"a").expect("the peer has received it");
     assert_eq!(copy.entries(), victim.participant(b"a").expect("its own map").entries());

@@ -6,9 +6,9 @@ use plasmid_core::wire::Message;
 use plasmid_core::{Error, Exchange, Host, Mode, Rounds, Stream};
 use plasmid_tests::craft::{ParticipantDelta, digest, frames, more, prefixed, set, tag, updates};
 use plasmid_tests::dump::Dump;
+use plasmid_tests::kit::{self, answering_host, from, ids, process, short, teach, version};
 
 use crate::hostile::cost::assert_linear;
-use crate::hostile::pair::{from, host, ids, short, teach, version};
 
 /// The maximum size of a message on a stream.
 const MAX_MESSAGE: usize = 256 << 10;
@@ -29,7 +29,7 @@ fn ack(sections: &[(u64, &[u8])]) -> Vec<u8> {
 
 /// Creates a host with 100 copies, and its responder's end of a stream.
 fn victim(rounds: Rounds) -> (Host, Exchange) {
-    let mut victim = host(b"me", 1);
+    let mut victim = answering_host("me");
     victim.set(b"k", b"v").expect("a small value");
     teach(&mut victim, &ids(100), 1);
     let exchange = victim.exchange(rounds);
@@ -90,7 +90,7 @@ fn a_message_out_of_turn_ends_the_stream() {
 /// The initiator accepts no message before it has sent its Syn.
 #[test]
 fn an_answer_before_the_syn_ends_the_stream() {
-    let mut victim = host(b"me", 1);
+    let mut victim = answering_host("me");
     for kind in 1..=3 {
         let mut stream = victim.create_stream(Rounds::Many, Mode::PushPull);
         let message = if kind == 1 { syn() } else { prefixed(&from(b"x", kind).finish()) };
@@ -112,7 +112,7 @@ fn a_syn_with_the_id_of_the_host_ends_the_stream() {
     call(&own.transmit(&mut victim, usize::MAX), &mut victim);
     assert_eq!(Dump::of(&victim), before);
 
-    let mut twin = host(b"me", 2);
+    let mut twin = kit::start("me", process(1, 2), victim.config().clone());
     let mut stream = twin.create_stream(Rounds::One, Mode::Pull);
     call(&stream.transmit(&mut twin, usize::MAX), &mut victim);
     assert_eq!(victim.conflicts(), 1);
@@ -145,7 +145,7 @@ struct Attacked {
 
 impl Attacked {
     fn new(mode: Mode) -> Attacked {
-        let mut victim = host(b"me", 1);
+        let mut victim = answering_host("me");
         teach(&mut victim, &ids(5_000), 1);
         let mut stream = victim.create_stream(Rounds::One, mode);
         assert!(!stream.transmit(&mut victim, usize::MAX).is_empty());
@@ -222,7 +222,7 @@ fn an_endless_participant_is_read_only_to_its_first_horizon() {
 /// before the next. The host's state does not change.
 #[test]
 fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
-    let mut victim = host(b"me", 1);
+    let mut victim = answering_host("me");
     teach(&mut victim, &ids(5_000), 1);
     let mut exchange = victim.exchange(Rounds::One);
     exchange.receive(&mut victim, &[HELLO.to_vec(), syn()].concat()).expect("a Syn");
@@ -246,7 +246,7 @@ fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
 /// The attacker's digest lists 1,000 participants, but it sends none of the requested updates.
 #[test]
 fn a_host_does_not_ask_twice_for_what_it_does_not_get() {
-    let mut victim = host(b"me", 1);
+    let mut victim = answering_host("me");
     let mut exchange = victim.exchange(Rounds::One);
     let mut lines: Vec<_> = ids(1_000).iter().map(|id| (short(id), 1, 1)).collect();
     lines.sort_unstable();

@@ -1,24 +1,18 @@
 //! Forged envelopes.
 
-use plasmid_core::Host;
-use plasmid_tests::craft::{batch, tag, updates};
+use plasmid_tests::craft::{batch, updates};
+use plasmid_tests::kit::{MAX_DATAGRAM, answering_host, gossip, inject};
 use plasmid_tests::values::{envelope, sets, slot, stamp};
-
-use crate::hostile::pair::{BUDGET, from, host, meet};
-
-fn inject(host: &mut Host, delta: &[u8]) {
-    host.receive(&from(b"x", 3).section(tag::DELTA, delta).finish(), 0).expect("a valid message");
-}
 
 /// Forges a message of `a` with a stamp. Then asserts that a later message of `a` arrives.
 fn messages_arrive_after(stamp: &[u8]) {
-    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    let (mut a, mut b) = (answering_host("a"), answering_host("b"));
     inject(&mut b, &sets(b"a", 1, 0, &[(slot(0), envelope(stamp, b"", b"t", b"forged"))]));
-    (0..4).for_each(|_| drop(meet(&mut a, &mut b, BUDGET)));
+    (0..4).for_each(|_| gossip(&mut a, &mut b, MAX_DATAGRAM));
     assert!(a.generation() > 1, "the owner has replaced the forged map");
     let reader = b.subscribe(b"");
     a.broadcast(b"t", b"true").expect("a short value");
-    meet(&mut a, &mut b, BUDGET);
+    gossip(&mut a, &mut b, MAX_DATAGRAM);
     let read = b.take_messages(reader, 10);
     assert!(read.iter().any(|it| it.value() == b"true"), "the reader gets only {read:?}");
 }
@@ -35,7 +29,7 @@ fn a_forged_generation_does_not_silence_a_sender() {
 
 #[test]
 fn a_reserved_key_in_a_batch_is_no_key() {
-    let mut host = host(b"a", 1);
+    let mut host = answering_host("a");
     let entry = batch(1, &[(&slot(0), Some(b"")), (b"key", Some(b""))]);
     inject(&mut host, &updates(b"p", 1, 0, 1, &entry));
     let copy = host.participant(b"p").expect("a copy");

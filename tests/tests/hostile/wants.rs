@@ -2,21 +2,19 @@
 //! amplification than an empty digest.
 
 use plasmid_core::Host;
-use plasmid_tests::craft::{Craft, digest, set, tag, updates, want};
-
-use crate::hostile::pair::{BUDGET, cluster, from, host, id, short};
+use plasmid_tests::craft::{digest, set, tag, updates, want};
+use plasmid_tests::kit::{MAX_DATAGRAM, answering_host, from, id, inject, short};
 
 const PARTICIPANTS: usize = 1_000;
 
 /// Creates a host with `PARTICIPANTS` copies, each with one 64-byte value.
 fn victim() -> Host {
-    let mut victim = host(b"me", 1);
+    let mut victim = answering_host("me");
     victim.set(b"k", b"v").expect("a small value");
     let update = set(1, b"k", &[b'v'; 64]);
     let delta: Vec<u8> =
         (0..PARTICIPANTS).flat_map(|number| updates(&id(number), 1, 0, 1, &update)).collect();
-    let message = Craft::new(3, cluster()).section(tag::DELTA, &delta);
-    victim.receive(&message.finish(), 0).expect("a valid message");
+    inject(&mut victim, &delta);
     victim
 }
 
@@ -37,7 +35,7 @@ fn a_want_amplifies_less_than_an_empty_digest() {
     let all: Vec<_> = all_short_ids().into_iter().map(|short| (short, 0)).collect();
     let empty = from(b"x", 1).section(tag::DIGEST, &digest(&[])).finish();
     let mut victim = victim();
-    for budget in [1_200, BUDGET, 1 << 24] {
+    for budget in [1_200, MAX_DATAGRAM, 1 << 24] {
         let mut factor = |request: &[u8]| {
             let answer = victim.receive(request, budget).expect("a valid message");
             let len = answer.message.expect("there are updates to send").len();
@@ -67,8 +65,8 @@ fn a_flood_of_wants_changes_nothing() {
         shorts.dedup();
         let lines: Vec<_> =
             shorts.into_iter().map(|short| (short, edges[rng.usize(..edges.len())])).collect();
-        let answer = victim.receive(&wants(&lines), BUDGET).expect("a valid message");
-        assert!(answer.message.is_none_or(|answer| answer.len() <= BUDGET));
+        let answer = victim.receive(&wants(&lines), MAX_DATAGRAM).expect("a valid message");
+        assert!(answer.message.is_none_or(|answer| answer.len() <= MAX_DATAGRAM));
     }
     assert_eq!((victim.conflicts(), victim.generation()), (0, 1));
     assert_eq!(victim.view().participants().len(), PARTICIPANTS + 1);
@@ -79,7 +77,7 @@ fn a_want_for_nonexistent_updates_gets_no_answer() {
     let mut victim = victim();
     for from in [1, 2, (1 << 60) - 1] {
         let all: Vec<_> = all_short_ids().into_iter().map(|short| (short, from)).collect();
-        let answer = victim.receive(&wants(&all), BUDGET).expect("a valid message");
+        let answer = victim.receive(&wants(&all), MAX_DATAGRAM).expect("a valid message");
         assert_eq!(answer.message, None);
     }
 }

@@ -6,11 +6,12 @@ use std::time::Duration;
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Limits, LocalState, Ordering};
 use plasmid_tests::datagrams::{name, process};
+use plasmid_tests::kit;
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
 fn host(at: usize, config: Config) -> Host {
-    let mut host = Host::new(&name(at), process(at, NOW_MS), config).expect("a host");
+    let mut host = kit::start(name(at), process(at, NOW_MS), config);
     host.tick(Duration::from_millis(NOW_MS));
     host
 }
@@ -100,8 +101,7 @@ fn a_value_that_is_rewritten_faster_than_it_travels_arrives_and_so_do_the_keys_b
 
 #[test]
 fn a_host_that_learns_nothing_says_why() {
-    let mut device =
-        Host::new(b"device", process(0, 86_400_000), Config::default()).expect("a host");
+    let mut device = kit::start(b"device", process(0, 86_400_000), Config::default());
     device.tick(Duration::from_secs(86_400));
     let mut server = host(1, Config::default());
     rounds([&mut device, &mut server], 1);

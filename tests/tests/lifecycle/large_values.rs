@@ -1,9 +1,10 @@
 //! Values that are far larger than a datagram.
 
 use plasmid_core::{Config, Host, Limits};
+use plasmid_tests::kit::value;
 use plasmid_tests::world::{Spec, World};
 
-use crate::lifecycle::{DATAGRAM, join, value, world_of};
+use crate::lifecycle::{DATAGRAM, join, world_of};
 
 #[test]
 fn a_mebibyte_reaches_all_hosts_in_datagrams_and_delays_no_other_update() {

@@ -1,11 +1,12 @@
 //! Repeated restarts, processes with the same id, and owners that never stop writing.
 
 use plasmid_core::{Config, Error, Host, Status};
+use plasmid_tests::kit::value;
 use plasmid_tests::memory;
 use plasmid_tests::world::World;
 use plasmid_tests::world::checkers::in_sync;
 
-use crate::lifecycle::{LARGE, converge, join, reached, restart, value, values, world_of};
+use crate::lifecycle::{LARGE, converge, join, reached, restart, values, world_of};
 
 #[test]
 fn a_thousand_restarts_of_fifty_ids_leave_fifty_participants() {

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use plasmid_core::{Config, Error, Host, Limits};
+use plasmid_tests::kit::{host, host_with};
 use plasmid_tests::memory::live;
 
-use crate::memory::host;
 use crate::memory::messages::{self, Messages};
 
 /// A log's index grows by doubling. One of these limits is reached just after a doubling, and the
@@ -20,7 +20,7 @@ fn unlimited() -> Limits {
 /// Feeds a new host messages until it skips an update. Returns its heap usage at that point.
 fn fill(limits: Limits, messages: &Messages) -> isize {
     let before = live();
-    let mut host = host(b"me", Config { limits, ..Config::default() });
+    let mut host = host_with("me", Config { limits, ..Config::default() });
     host.tick(Duration::from_secs(1_000));
     for step in 0.. {
         host.receive(&messages(step), 0).expect("a valid message");
@@ -77,7 +77,7 @@ fn fragment_bytes_counts_the_memory_of_unfinished_updates() {
 #[test]
 fn a_deleted_shared_key_uses_130_bytes() {
     let before = live();
-    let mut host = host(b"me", Config::default());
+    let mut host = host("me");
     let messages = messages::deleted();
     for step in 0..700 {
         host.receive(&messages(step), 0).expect("a valid message");
@@ -89,7 +89,7 @@ fn a_deleted_shared_key_uses_130_bytes() {
 #[test]
 fn a_host_estimates_the_memory_of_its_expired_keys() {
     let before = live();
-    let mut host = host(b"me", Config::default());
+    let mut host = host("me");
     for number in 0..70_000 {
         host.tick(Duration::from_millis(1_000_000 + number));
         let (key, ttl) = (format!("cache/{number:010}"), Duration::from_millis(1));
@@ -105,7 +105,7 @@ fn write(history: bool, mut set: impl FnMut(&mut Host, u64) -> Result<u64, Error
         let mut config = Config { limits, auto_compact: !history, ..Config::default() };
         config.state.history = history;
         let before = live();
-        let mut host = host(b"me", config);
+        let mut host = host_with("me", config);
         let refused = (0..).find_map(|number| set(&mut host, number).err());
         assert!(matches!(refused, Some(Error::Limit { .. })), "{refused:?}");
         check("the own map", live() - before, participant_bytes);

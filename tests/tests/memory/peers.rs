@@ -1,11 +1,10 @@
 //! Checks that a peer cannot make a host allocate much memory by sending few bytes.
 
 use plasmid_core::wire::cluster_hash;
-use plasmid_core::{Config, Exchange, Host, Rounds};
+use plasmid_core::{Exchange, Host, Rounds};
 use plasmid_tests::craft::{Craft, digest, prefixed, tag, varint};
+use plasmid_tests::kit::host;
 use plasmid_tests::memory::{live, measure};
-
-use crate::memory::host;
 
 const CONNECTIONS: isize = 60;
 
@@ -37,7 +36,7 @@ fn retained(host: &mut Host, bytes: &[u8]) -> isize {
 
 #[test]
 fn a_host_keeps_one_message_for_a_peer_that_does_not_read() {
-    let mut host = host(b"me", Config::default());
+    let mut host = host("me");
     for number in 0..100u8 {
         host.set(&[number], &[number; 50_000]).expect("a small value");
     }
@@ -47,7 +46,7 @@ fn a_host_keeps_one_message_for_a_peer_that_does_not_read() {
 
 #[test]
 fn a_host_keeps_only_what_a_peer_has_sent_of_a_message() {
-    let mut host = host(b"me", Config::default());
+    let mut host = host("me");
     let start = [&HELLO[..], &varint(MAX_MESSAGE as u64), &[7; 1_000]].concat();
     let retained = retained(&mut host, &start);
     assert!(retained <= 3_000, "{retained} bytes");
@@ -56,7 +55,7 @@ fn a_host_keeps_only_what_a_peer_has_sent_of_a_message() {
 /// The digest fills a message of the maximum size. The memory is only needed during the answer.
 #[test]
 fn a_digest_of_unknown_participants_uses_little_memory() {
-    let mut host = host(b"me", Config::default());
+    let mut host = host("me");
     let lines: Vec<(u64, u64, u64)> = (1..87_000).map(|at| (at * 16, 1, 5)).collect();
     let message = Craft::new(1, cluster_hash(b"")).section(tag::DIGEST, &digest(&lines)).finish();
     assert!((MAX_MESSAGE - 2_000..MAX_MESSAGE).contains(&message.len()), "{}", message.len());

@@ -2,8 +2,9 @@
 
 use plasmid_core::{Mode, Rounds};
 use plasmid_tests::craft::tag;
+use plasmid_tests::kit::{A, B, DIRECTIONS, Link, set};
 
-use crate::push::link::{A, B, DIRECTIONS, Link, is_push, section, set};
+use crate::push::{is_push, section};
 
 fn announcements(frames: &[Vec<u8>]) -> usize {
     frames.iter().filter(|frame| section(frame, tag::FEATURES).is_some()).count()

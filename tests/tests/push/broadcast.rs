@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Broadcast, Config, Host, Process};
+use plasmid_core::{Broadcast, Config, Host};
+use plasmid_tests::kit::host_with;
 
 /// A push, with its subject.
 type Record = (Option<u64>, Vec<u8>);
@@ -10,8 +11,7 @@ type Record = (Option<u64>, Vec<u8>);
 fn host(id: u8) -> Host {
     let mut config = Config::default();
     config.state.history = false;
-    let process = Process { generation: 1, nonce: id.into(), seed: 1 };
-    let mut host = Host::new(&[id], process, config).expect("a valid id");
+    let mut host = host_with([id], config);
     host.tick(Duration::from_secs(1_000));
     host
 }

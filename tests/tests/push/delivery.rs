@@ -3,9 +3,10 @@
 use plasmid_core::wire::Message;
 use plasmid_core::{Batch, Config, Secret, Status};
 use plasmid_tests::craft::frames;
+use plasmid_tests::kit::{A, B, DIRECTIONS, Link, fill, host, pull, set, set_shared};
 use plasmid_tests::{memory, seal};
 
-use crate::push::link::{A, B, DIRECTIONS, Link, is_push, set, set_many, set_shared};
+use crate::push::is_push;
 
 const SECRET: [u8; 32] = [7; 32];
 
@@ -84,7 +85,7 @@ fn a_backlog_takes_several_pushes_and_splits_no_batch() {
 #[test]
 fn the_fullest_push_fits_into_a_message() {
     let mut link = Link::agreed_with([sealing(), sealing()]);
-    set_many(&mut link.hosts[A], 5_000, [0; 100]);
+    fill(&mut link.hosts[A], 5_000, 100);
     (0..5_000).for_each(|n| set_shared(&mut link.hosts[A], n.to_string(), [0; 100]));
     link.stream.pusher().expect("enabled").set_relay(Some((0..2_000).collect()));
     let frames = link.settle();
@@ -96,10 +97,10 @@ fn the_fullest_push_fits_into_a_message() {
 fn a_compaction_between_pushes_removes_deleted_keys() {
     for (from, to) in DIRECTIONS {
         let mut link = Link::agreed();
-        set_many(&mut link.hosts[from], 10, "v");
+        fill(&mut link.hosts[from], 10, 1);
         link.assert_one_push(from);
         // No push carries this tombstone.
-        link.hosts[from].delete(b"3").expect("a present host");
+        link.hosts[from].delete(&3_u32.to_be_bytes()).expect("a present host");
         link.hosts[from].compact(None).expect("a present host");
         link.assert_one_push(from);
         link.assert_pushes(from);
@@ -113,13 +114,11 @@ fn pushes_cross_the_messages_of_a_long_round() {
         let mut link = Link::agreed();
         for (end, id) in [(A, "x"), (B, "y")] {
             // Only a round carries the copy of another participant.
-            let mut other = crate::push::link::host(id, Config::default());
-            set_many(&mut other, 1_000, [0; 1_000]);
-            let syn = link.hosts[end].initiate(2 << 20).expect("a valid budget");
-            let answer = other.receive(&syn, 2 << 20).expect("a Syn").message.expect("an answer");
-            link.hosts[end].receive(&answer, 0).expect("a SynAck");
+            let mut other = host(id);
+            fill(&mut other, 1_000, 1_000);
+            pull(&mut link.hosts[end], &mut other, 2 << 20);
             // The round and the pushes both carry these.
-            set_many(&mut link.hosts[end], writes_before, "v");
+            fill(&mut link.hosts[end], writes_before, 1);
         }
         link.stream.gossip();
         let (mut pushes, mut others) = ([0; 2], 0);
@@ -139,7 +138,7 @@ fn pushes_cross_the_messages_of_a_long_round() {
         assert!(others > 5 && pushes[A] >= others && pushes[B] >= others, "{others}, {pushes:?}");
         for (end, id, peer) in [(A, b"y", b"b"), (B, b"x", b"a")] {
             let keys = |id| link.hosts[end].participant(id).expect("a copy").entries().len();
-            assert_eq!((keys(id), keys(peer)), (1_000, writes_before + 1));
+            assert_eq!((keys(id), keys(peer)), (1_000, writes_before as usize + 1));
         }
         assert_eq!(link.settle_rounds(), 0);
         assert!(link.has_arrived(A) && link.has_arrived(B));

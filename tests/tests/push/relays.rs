@@ -1,15 +1,12 @@
 //! Requests to relay, and pushes of the changes of other participants.
 
-use plasmid_core::wire::{Message, cluster_hash, short_id};
+use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Mode, Rounds, Status};
 use plasmid_tests::craft::frames;
+use plasmid_tests::kit::{
+    A, B, DIRECTIONS, Link, host, process, pull, set, set_shared, short, start,
+};
 use plasmid_tests::world::map_of;
-
-use crate::push::link::{A, B, DIRECTIONS, Link, host, set, set_shared};
-
-fn short(id: &str) -> u64 {
-    short_id(cluster_hash(b""), id.as_bytes())
-}
 
 fn request(link: &mut Link, from: usize, direct: Option<Vec<u64>>) {
     let pusher = if from == A { link.stream.pusher() } else { link.exchange.pusher() };
@@ -61,9 +58,7 @@ fn relaying() -> Link {
 
 /// Gives the relay the changes of `origin`.
 fn tell(link: &mut Link, origin: &mut Host) {
-    let syn = link.hosts[B].initiate(1 << 20).expect("a valid budget");
-    let answer = origin.receive(&syn, 1 << 20).expect("a Syn").message.expect("an answer");
-    link.hosts[B].receive(&answer, 0).expect("a SynAck");
+    pull(&mut link.hosts[B], origin, 1 << 20);
 }
 
 /// Delivers one push of the relay, and returns the ids and shared keys in it.
@@ -85,7 +80,7 @@ fn has_copy(link: &Link, origin: &Host) -> bool {
 #[test]
 fn a_relay_pushes_the_changes_of_the_wanted_origins() {
     let mut link = relaying();
-    let [mut x, mut y] = ["x", "y"].map(|id| host(id, Config::default()));
+    let [mut x, mut y] = ["x", "y"].map(host);
     for n in 0..3 {
         for (origin, key) in [(&mut x, "of x"), (&mut y, "of y")] {
             set(origin, "k", [n]);
@@ -95,7 +90,7 @@ fn a_relay_pushes_the_changes_of_the_wanted_origins() {
         }
     }
     set(&mut link.hosts[B], "k", "v");
-    assert_eq!(relay(&mut link, |origin| origin == short("x")), ["x", "of x"]);
+    assert_eq!(relay(&mut link, |origin| origin == short(b"x")), ["x", "of x"]);
     assert!(has_copy(&link, &x));
     assert_eq!(link.hosts[A].view().get_shared(b"of x"), Some(&[2][..]));
     // The relay's own changes wait until they are wanted. Those of others are passed over.
@@ -105,7 +100,7 @@ fn a_relay_pushes_the_changes_of_the_wanted_origins() {
 
 #[test]
 fn only_a_relay_pushes_the_changes_of_others() {
-    let (mut link, mut x) = (Link::agreed(), host("x", Config::default()));
+    let (mut link, mut x) = (Link::agreed(), host("x"));
     set(&mut x, "k", "v");
     tell(&mut link, &mut x);
     assert_eq!(relay(&mut link, |_| true), [""; 0]);
@@ -117,7 +112,7 @@ fn only_a_relay_pushes_the_changes_of_others() {
 
 #[test]
 fn a_relay_pushes_compactions_and_leaves() {
-    let (mut link, mut x) = (relaying(), host("x", Config::default()));
+    let (mut link, mut x) = (relaying(), host("x"));
     let changes: [fn(&mut Host); 3] = [
         |x| ["k", "l"].into_iter().for_each(|key| set(x, key, "v")),
         |x| _ = x.delete(b"k").and_then(|_| x.compact(None)).expect("a present host"),
@@ -135,14 +130,13 @@ fn a_relay_pushes_compactions_and_leaves() {
 
 #[test]
 fn a_relay_pushes_a_new_generation_that_follows_an_unsent_change() {
-    let (mut link, mut x) = (relaying(), host("x", Config::default()));
+    let (mut link, mut x) = (relaying(), host("x"));
     set(&mut x, "k", "first");
     tell(&mut link, &mut x);
     relay(&mut link, |_| true);
     set(&mut x, "k", "second");
     tell(&mut link, &mut x);
-    let process = plasmid_core::Process { generation: 2, nonce: 2, seed: 2 };
-    let mut x = Host::new(b"x", process, Config::default()).expect("a valid id");
+    let mut x = start("x", process(2, 2), Config::default());
     set(&mut x, "k", "restarted");
     tell(&mut link, &mut x);
     assert_eq!(relay(&mut link, |_| true), ["x"]);
@@ -151,7 +145,7 @@ fn a_relay_pushes_a_new_generation_that_follows_an_unsent_change() {
 
 #[test]
 fn a_large_relayed_change_takes_a_round() {
-    let (mut link, mut x) = (relaying(), host("x", Config::default()));
+    let (mut link, mut x) = (relaying(), host("x"));
     set(&mut x, "k", vec![0; 130 << 10]);
     tell(&mut link, &mut x);
     assert_eq!(relay(&mut link, |_| true), [""; 0]);
@@ -215,8 +209,8 @@ fn a_slip_gathers_the_control_messages() {
 #[test]
 fn a_relay_passes_over_the_changes_of_some_peers() {
     let mut link = Link::agreed();
-    link.hosts[B].relay_all_but([short("x")].into());
-    for mut origin in ["x", "y"].map(|id| host(id, Config::default())) {
+    link.hosts[B].relay_all_but([short(b"x")].into());
+    for mut origin in ["x", "y"].map(host) {
         set(&mut origin, "k", "v");
         tell(&mut link, &mut origin);
     }

@@ -1,8 +1,7 @@
 //! The rounds that follow a push that cannot be built or applied.
 
 use plasmid_core::{Config, Host, Limits};
-
-use crate::push::link::{A, B, DIRECTIONS, Link, set, set_many, set_shared};
+use plasmid_tests::kit::{A, B, DIRECTIONS, Link, fill, set, set_shared};
 
 /// More than fits into a push.
 const LARGE: usize = 130 << 10;
@@ -42,9 +41,9 @@ fn a_large_value_takes_a_round() {
 #[test]
 fn a_long_keep_list_takes_a_round() {
     assert_one_round(|link, from| {
-        set_many(&mut link.hosts[from], 125_000, "");
+        fill(&mut link.hosts[from], 125_000, 0);
         assert_eq!(link.settle_rounds(), 0);
-        link.hosts[from].delete(b"7").expect("a present host");
+        link.hosts[from].delete(&7_u32.to_be_bytes()).expect("a present host");
         link.hosts[from].compact(None).expect("a present host");
     });
 }

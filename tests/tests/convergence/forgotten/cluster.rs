@@ -1,12 +1,11 @@
 //! Hosts with the clock of a node and short lists, and the ways to connect and restart them.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, SharedPosition, StoredCopies};
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Mode, Process, Rounds};
+use plasmid_tests::kit::{self, Clock, Link, finish_round};
 
 pub(crate) const REMEMBERED: usize = 4;
 
@@ -15,15 +14,16 @@ pub(crate) fn config() -> Config {
 }
 
 /// The true time, in milliseconds. It also numbers the processes.
-pub(crate) struct Time(Arc<AtomicU64>);
+pub(crate) struct Time(Clock);
 
 impl Time {
     pub(crate) fn new() -> Self {
-        Time(Arc::new(1_766_000_000_000.into()))
+        Time(Clock::stepping(1_766_000_000_000, 1_000_000))
     }
 
     pub(crate) fn pass(&self, ms: u64) -> u64 {
-        self.0.fetch_add(ms, Ordering::Relaxed) + ms
+        self.0.pass_ns(ms * 1_000_000);
+        self.0.now_ms()
     }
 
     fn process(&self) -> Process {
@@ -32,16 +32,12 @@ impl Time {
     }
 
     /// Gives a host a clock that is `behind_ms` late.
-    fn run(&self, mut host: Host, behind_ms: u64) -> Host {
-        let time = Arc::clone(&self.0);
-        let read = move || Duration::from_millis(time.fetch_add(1, Ordering::Relaxed) - behind_ms);
-        host.tick(read());
-        host.follow_clock(Arc::new(read));
-        host
+    fn run(&self, host: Host, behind_ms: u64) -> Host {
+        self.0.drive(host, -1_000_000 * behind_ms as i64)
     }
 
     pub(crate) fn start_with(&self, id: &str, config: Config, behind_ms: u64) -> Host {
-        self.run(Host::new(id.as_bytes(), self.process(), config).expect("an id"), behind_ms)
+        self.run(kit::start(id, self.process(), config), behind_ms)
     }
 
     pub(crate) fn start(&self, id: &str) -> Host {
@@ -106,30 +102,20 @@ impl Disk {
 
 /// Delivers the first `count` datagrams of a round. Returns the number of shared writes in them.
 pub(crate) fn datagrams(a: &mut Host, b: &mut Host, budget: usize, count: usize) -> usize {
-    let (mut next, mut hosts, mut writes) = (a.initiate(budget).ok(), [b, a], 0);
-    for _ in 0..count {
-        let Some(bytes) = next else { break };
-        assert!(bytes.len() <= budget);
+    let syn = a.initiate(budget).expect("a valid budget");
+    let mut writes = 0;
+    for bytes in finish_round(syn, [a, b], budget, count).expect("valid messages") {
         let message = Message::decode(&bytes).expect("a valid message");
         writes += message.updates().filter(|updates| updates.is_shared).count();
-        next = hosts[0].receive(&bytes, budget).expect("a valid message").message;
-        hosts.reverse();
     }
     writes
 }
 
 /// Runs rounds on a stream that `a` opens.
 pub(crate) fn rounds(a: &mut Host, b: &mut Host, count: usize) {
-    let (mut stream, mut exchange) =
-        (a.create_stream(Rounds::Many, Mode::PushPull), b.exchange(Rounds::Many));
+    let mut link = Link::new([a, b], Rounds::Many, Mode::PushPull);
     for _ in 0..count {
-        stream.gossip();
-        while let bytes = stream.transmit(a, usize::MAX)
-            && !bytes.is_empty()
-        {
-            exchange.receive(b, &bytes).expect("a valid message");
-            stream.receive(a, &exchange.transmit(usize::MAX)).expect("a valid message");
-        }
+        link.round();
     }
 }
 
