@@ -3,13 +3,14 @@
 // results here as in every other language.
 
 const assert = require('node:assert/strict')
-const { readFileSync, readdirSync } = require('node:fs')
+const { existsSync, readFileSync, readdirSync } = require('node:fs')
 const { join } = require('node:path')
 const { test } = require('node:test')
 const { tempDir } = require('./helpers.js')
 const { replay } = require('./replay/driver.js')
 
 const DIRECTORY = process.env.RECORDINGS ?? join(__dirname, '../../target/recordings')
+assert.ok(existsSync(DIRECTORY), `${DIRECTORY} is missing: run "make setup"`)
 const read = (name) => readFileSync(join(DIRECTORY, name), 'utf8')
 
 for (const name of readdirSync(DIRECTORY)) test(name, (t) => replay(read(name), tempDir(t)))

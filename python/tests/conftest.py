@@ -1,5 +1,6 @@
 """Fixtures that several tests use."""
 
+import importlib
 import os
 import signal
 import uuid
@@ -11,6 +12,14 @@ collect_ignore = UNUSABLE_FILES
 
 # A shell makes its background jobs ignore SIGINT. The tests and their programs need that signal.
 signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def pytest_configure() -> None:
+    try:
+        importlib.import_module("plasmid._native")
+    except ImportError as error:
+        advice = "run `make setup`, and then `. .venv/bin/activate`"
+        raise pytest.UsageError(f"{error}: {advice}") from error
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

@@ -37,6 +37,7 @@ def prefix(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (tmp_path / "include").symlink_to(ROOT / "include")
     (tmp_path / "lib").mkdir()
     library = ROOT / "target/debug/libplasmid_ffi.so"
+    assert library.exists(), "run `make setup`"
     headers = subprocess.check_output(["objdump", "-p", library], text=True)
     for name in "libplasmid.so", *re.findall(r"SONAME +(\S+)", headers):
         (tmp_path / "lib" / name).symlink_to(library)

@@ -10,7 +10,7 @@ from common import ROOT
 import plasmid
 from plasmid import DurableState, Host, LocalState
 
-# `make recordings` writes this directory.
+# `make setup` writes this directory.
 DIRECTORY = ROOT / "target" / "recordings"
 
 WORDS = {"true": True, "false": False, "all": None}
@@ -146,7 +146,7 @@ def test_every_call_has_the_recorded_result(path: Path, text: bool, tmp_path: Pa
 
 
 def test_a_replay_fails_at_every_changed_result(tmp_path: Path) -> None:
-    assert DIRECTORY.is_dir(), "run `make recordings`"
+    assert DIRECTORY.is_dir(), "run `make setup`"
     lines = (DIRECTORY / "two_hosts.txt").read_text().splitlines()
     for number, line in enumerate(lines, 1):
         changed = "\n".join([*lines[: number - 1], line + "0"])
