@@ -9,9 +9,7 @@ use plasmid_tests::kit::{self, process, pull};
 use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, number, run_all};
 use plasmid_tests::world::checkers::{ChangeFeed, NewestWins};
-use plasmid_tests::world::{
-    AnyHost, Schedule, Spec, Step, Storage, World, pick, random_config, steps,
-};
+use plasmid_tests::world::{Schedule, Spec, Step, Storage, World, pick, random_config, steps};
 
 const START_MS: u64 = 1_766_000_000_000;
 const HOUR_MS: i64 = 3_600_000;
@@ -97,39 +95,6 @@ fn jump_clock(world: &mut World, at: usize) {
         let hours = pick(&mut world.rng, &[0, 1, -1, 3 * 365 * 24]);
         world.machines[at].spec.clock_skew_ms = Some(hours * HOUR_MS);
         world.tick(at);
-    }
-}
-
-#[test]
-fn a_value_outlives_its_writer() {
-    let mut world = World::new(1);
-    let [a, b] = ["a", "b"].map(|id| world.add(Spec::new(id, Config::default())));
-    world[a].set(b"load", b"17").expect("the value is small");
-    world[a].set_shared(b"flag", b"on", None).expect("the value is small");
-    world.round(b, a, 1200);
-    world[b].evict(b"a").expect("b knows a");
-    assert_eq!(world.view(b).get_shared(b"flag"), Some(&b"on"[..]));
-}
-
-#[test]
-fn the_map_survives_a_power_cut_at_all_hosts() {
-    let mut world = World::new(1);
-    let spec = |id| Spec { storage: Storage::Durable, ..Spec::new(id, Config::default()) };
-    let [a, b] = ["a", "b"].map(|id| world.add(spec(id)));
-    world.now_ms = START_MS;
-    world.tick(a);
-    let host = |world: &World, at: usize| match &world.machines[at].host {
-        AnyHost::Stored(host) => host.clone(),
-        AnyHost::Memory(_) => unreachable!("both hosts have a file"),
-    };
-    host(&world, a).shared().set("flag", "on").expect("the disk works");
-    host(&world, b).shared().set("mode", "new").expect("the disk works");
-    world.all().for_each(|at| steps::cut_power(&mut world, at));
-    world.round(a, b, 1200);
-    for at in [a, b] {
-        let entries = host(&world, at).shared().entries().expect("the host is usable");
-        let expected = [("flag", "on"), ("mode", "new")];
-        assert!(entries.into_iter().eq(expected.map(|(key, value)| (key.into(), value.into()))));
     }
 }
 

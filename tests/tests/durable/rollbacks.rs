@@ -4,56 +4,13 @@ use plasmid::{Config, DurableState, Host};
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::kit::process;
 
-use crate::durable::common::{
-    conflicts, entries, in_memory, kill, meet, open, open_relaxed, reached, store,
-};
+use crate::durable::common::{conflicts, in_memory, kill, meet, open_relaxed, reached, store};
 
 /// Runs two rounds in each direction.
 fn meet_often(host: &Host, peer: &Host) {
     for _ in 0..2 {
         meet(host, peer, 4096);
         meet(peer, host, 4096);
-    }
-}
-
-/// The peer is ahead of the restored file, so the host takes one new generation. The peer then
-/// replaces its copy, which removes the lost writes.
-#[test]
-fn an_older_copy_of_the_file_leads_to_one_new_generation() {
-    for rewritten in 0..8 {
-        let disk = SimDisk::default();
-        let peer = in_memory("b", process(1, 50), Config::default());
-        let write = |host: &Host, key: &str, times: u64| {
-            for n in 0..times {
-                host.set(format!("{key}{n}"), "v").expect("the disk works");
-            }
-        };
-        let host = open(&disk, 1);
-        write(&host, "kept", 3);
-        let old = disk.contents().expect("a file");
-        write(&host, "lost", 4);
-        meet_often(&host, &peer);
-
-        disk.put(old);
-        drop(host);
-        let host = open(&disk, 2);
-        // There can be fewer new writes than lost ones, as many, or more.
-        write(&host, "new", rewritten);
-        assert_eq!(reached(&host, b"a").0, 1);
-        meet_often(&host, &peer);
-        store(&host);
-        assert!(reached(&host, b"a").0 > 1, "after {rewritten} changes");
-        assert!(conflicts(&host) <= 1, "after {rewritten} changes");
-        meet_often(&host, &peer);
-        assert_eq!(entries(&host, b"a"), entries(&peer, b"a"));
-        assert_eq!(entries(&host, b"a").len() as u64, 3 + rewritten);
-
-        // The next process has no conflict.
-        kill(&disk, host);
-        let host = open(&disk, 3);
-        meet_often(&host, &peer);
-        assert_eq!(conflicts(&host), 0);
-        assert_eq!(entries(&host, b"a"), entries(&peer, b"a"));
     }
 }
 

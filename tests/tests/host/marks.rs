@@ -31,18 +31,14 @@ struct Reader {
 }
 
 impl Reader {
-    /// Returns the next page of about `limit` changes, each as `KIND ID`.
-    fn page(&mut self, host: &mut Host, limit: usize) -> Vec<String> {
-        let page = host.changes(self.cursor.as_deref(), limit, Filter::default());
+    /// Returns the next changes, each as `KIND ID`.
+    fn read(&mut self, host: &mut Host) -> Vec<String> {
+        let page = host.changes(self.cursor.as_deref(), 100, Filter::default());
         self.cursor = Some(page.cursor);
         let line = |change: &Change<'_>| {
             format!("{} {}", change.name(), change.origin().participant.escape_ascii())
         };
         page.list.iter().map(line).collect()
-    }
-
-    fn read(&mut self, host: &mut Host) -> Vec<String> {
-        self.page(host, 100)
     }
 }
 
@@ -70,18 +66,6 @@ fn a_slow_reader_gets_only_the_current_mark() {
     STATES[..2].iter().for_each(|mark| a.mark(b"b", *mark));
     assert_eq!(reader.read(&mut a), ["fail b"]);
     assert_eq!(Reader::default().read(&mut a), ["join a", "set a", "join b", "fail b", "set b"]);
-}
-
-/// The participant fails and recovers between the reader's first page and its last.
-#[test]
-fn a_reader_of_small_pages_is_told_that_a_participant_has_recovered() {
-    let (mut a, _) = two();
-    let mut reader = Reader::default();
-    assert_eq!(reader.page(&mut a, 2), ["join a", "set a"]);
-    a.mark(b"b", MemberState::Failed);
-    assert_eq!(reader.page(&mut a, 3), ["join b", "fail b", "set b"]);
-    a.mark(b"b", MemberState::Alive);
-    assert_eq!(reader.read(&mut a), ["recover b"]);
 }
 
 #[test]

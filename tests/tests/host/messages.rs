@@ -58,22 +58,6 @@ fn messages_are_no_keys() {
 }
 
 #[test]
-fn a_missed_last_message_is_a_gap() {
-    let (mut a, mut b, reader) = pair();
-    post(&mut a, &["seen"]);
-    sync(&mut a, &mut b, ALL);
-    post(&mut a, &["missed"]);
-    wait(&mut a, 0..30);
-    sync(&mut a, &mut b, ALL);
-    assert_eq!(read(&mut b, reader), ["seen", "gap a"]);
-    post(&mut a, &["next"]);
-    sync(&mut a, &mut b, ALL);
-    wait(&mut a, 30..60);
-    sync(&mut a, &mut b, ALL);
-    assert_eq!(read(&mut b, reader), ["next"]);
-}
-
-#[test]
 fn a_sender_drops_its_oldest_messages() {
     for (len, sent, kept) in [(6, 120_000, 110_000), (1_000_000, 20, 16)] {
         let (mut a, mut b, reader) = pair();

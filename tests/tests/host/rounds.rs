@@ -1,10 +1,10 @@
-//! Tests how much one round transfers. On a stream, the initiator must receive all updates that the
-//! responder held at the start. With datagrams, `again` must indicate whether another round helps.
+//! Tests how much one round on a stream transfers. The initiator must receive all updates that the
+//! responder held at the start.
 
 use std::collections::BTreeMap;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Digests, Host, Limits, Mode, Rounds, Status};
+use plasmid_core::{Config, Digests, Host, Mode, Rounds, Status};
 use plasmid_tests::kit::{A, B, Link, fill, host, host_with, len, stream_round, teach};
 
 /// The limits of a message on a stream.
@@ -101,24 +101,6 @@ fn a_round_transfers_everything_if_a_sketch_shows_only_a_part() {
     }
 }
 
-/// As after a partition, each host has many updates and participants that the other lacks.
-#[test]
-fn a_round_transfers_everything_both_ways() {
-    let (mut a, mut b) = (host(b"a"), host(b"b"));
-    fill(&mut a, 2_000, 1_000);
-    fill(&mut b, 3_000, 1_000);
-    for number in 0..500 {
-        let mut other = newcomer(number);
-        other.set(b"large", &[1; 2_000]).expect("a small value");
-        round(if number % 2 == 0 { &mut a } else { &mut b }, &mut other, Mode::Pull);
-    }
-    round(&mut a, &mut b, Mode::PushPull);
-    for host in [&a, &b] {
-        assert_eq!((len(host, b"a"), len(host, b"b")), (2_000, 3_000));
-        assert!((0..500u32).all(|number| len(host, &number.to_be_bytes()) == 2));
-    }
-}
-
 /// Each host holds 30,000 participants that the other lacks.
 #[test]
 fn a_round_transfers_everything_even_if_no_digest_fits_into_a_message() {
@@ -148,81 +130,6 @@ fn a_round_transfers_the_deletions_of_a_compaction_that_was_missed() {
     b.set(b"large", &[1; 200_000]).expect("a value within the limit");
     round(&mut a, &mut b, Mode::Pull);
     assert_eq!(len(&a, b"b"), len(&b, b"b"));
-}
-
-#[test]
-fn a_round_transfers_a_value_that_is_larger_than_a_message() {
-    let (mut a, mut b) = (host(b"a"), host(b"b"));
-    let value: Vec<u8> = (0..1_000_000u32).map(|at| (at % 251) as u8).collect();
-    b.set(b"large", &value).expect("a value within the limit");
-    b.set(b"small", b"v").expect("a small value");
-    round(&mut a, &mut b, Mode::Pull);
-    let held = a.participant(b"b").expect("a has pulled it");
-    assert_eq!((held.get(b"large"), held.get(b"small")), (Some(&value[..]), Some(&b"v"[..])));
-}
-
-/// The receiver refuses one large participant. The round ends, and everything else arrives.
-#[test]
-fn a_refused_participant_does_not_hold_up_the_others() {
-    for refused in 0..5u32 {
-        for mode in [Mode::Pull, Mode::PushPull] {
-            let mut hub = host(b"hub");
-            for number in 0..5u32 {
-                let mut other = host(number.to_be_bytes());
-                fill(&mut other, 1_000, if number == refused { 1_001 } else { 1_000 });
-                round(&mut hub, &mut other, Mode::Pull);
-            }
-            let limits = Limits { value_bytes: 1_000, ..Limits::default() };
-            let mut strict = host_with(b"strict", Config { limits, ..Config::default() });
-            for _ in 0..2 {
-                let messages = round(&mut strict, &mut hub, mode);
-                assert!(messages <= 100, "{messages} messages");
-            }
-            for number in 0..5u32 {
-                let expected = if number == refused { 0 } else { 1_000 };
-                assert_eq!(len(&strict, &number.to_be_bytes()), expected, "{refused} is refused");
-            }
-            assert!(strict.skipped() > 0);
-        }
-    }
-}
-
-/// The responder writes faster than the stream transmits. The round still ends, and transfers at
-/// least the updates that existed at its start.
-#[test]
-fn a_round_ends_while_the_responder_writes() {
-    for writes in [1, 1_000, 10_000] {
-        let (mut a, mut b) = (host(b"a"), host(b"b"));
-        fill(&mut b, 20_000, 100);
-        for number in 0..10 {
-            round(&mut b, &mut newcomer(number), Mode::Pull);
-        }
-        let held = b.participant(b"b").expect("b knows itself").max_version();
-        let link = Link::new([&mut a, &mut b], Rounds::One, Mode::Pull);
-        let [asked, answered] = link.finish(|[_, b]| fill(b, writes, 100));
-        assert!(asked.len() + answered.len() < 200, "{writes} writes for each message");
-        assert!(a.participant(b"b").is_some_and(|b| b.max_version() >= held));
-        assert!((0..10u32).all(|number| len(&a, &number.to_be_bytes()) == 1));
-    }
-}
-
-/// On a persistent stream, each call of `gossip` starts one complete round.
-#[test]
-fn every_round_of_a_persistent_stream_is_complete() {
-    let mut link = Link::plain(Rounds::Many, Mode::PushPull);
-    for round in 1..=200u32 {
-        let key = (round % 20).to_be_bytes();
-        link.hosts[A].set(&key, &round.to_be_bytes()).expect("a small value");
-        link.hosts[B].set(&key, &vec![round as u8; 20_000]).expect("a small value");
-        link.round();
-        let rounds = u64::from(round);
-        assert_eq!((link.stream.rounds(), link.exchange.rounds()), (rounds, rounds));
-        let newest = |host: &Host, id: &[u8]| {
-            host.participant(id).and_then(|held| held.get(&key)).map(<[u8]>::to_vec)
-        };
-        assert_eq!(newest(&link.hosts[A], b"b"), newest(&link.hosts[B], b"b"), "round {round}");
-        assert_eq!(newest(&link.hosts[B], b"a"), newest(&link.hosts[A], b"a"), "round {round}");
-    }
 }
 
 /// Once the responder has acknowledged a version, a Syn includes the initiator's newer updates.
@@ -303,65 +210,4 @@ fn every_round_of_a_random_fleet_is_complete() {
         }
     }
     assert!(long > 100, "only {long} rounds had more than four messages");
-}
-
-/// Runs one datagram round with `a` as the initiator. Returns whether either host reports `again`.
-fn exchange_datagrams(a: &mut Host, b: &mut Host, budget: usize) -> bool {
-    let mut message = Some(a.initiate(budget).expect("a valid budget"));
-    let mut again = false;
-    for turn in 0.. {
-        let Some(bytes) = message else {
-            break;
-        };
-        assert!(bytes.len() <= budget && turn < 4);
-        let to = if turn % 2 == 0 { &mut *b } else { &mut *a };
-        let answer = to.receive(&bytes, budget).expect("hosts send valid messages");
-        again |= answer.again;
-        message = answer.message;
-    }
-    again
-}
-
-/// A loop that starts rounds while `again` is set transfers the whole value and then terminates.
-#[test]
-fn again_is_set_until_a_large_value_has_arrived() {
-    for sends in [true, false] {
-        let (mut a, mut b) = (host(b"a"), host(b"b"));
-        let value: Vec<u8> = (0..50_000u32).map(|at| (at % 251) as u8).collect();
-        let (from, id) = if sends { (&mut a, b"a") } else { (&mut b, b"b") };
-        from.set(b"large", &value).expect("a value within the limit");
-        let mut rounds = 1;
-        while exchange_datagrams(&mut a, &mut b, 1_200) {
-            rounds += 1;
-            assert!(rounds <= 100, "the transfer does not finish");
-        }
-        let to = if sends { &b } else { &a };
-        let held = to.participant(id).and_then(|held| held.get(b"large"));
-        assert_eq!(held, Some(&value[..]), "after {rounds} rounds");
-        assert!(!exchange_datagrams(&mut a, &mut b, 1_200), "they are in sync");
-    }
-}
-
-/// The peer always has more updates, but the receiver refuses them, so another round is pointless.
-#[test]
-fn again_is_false_if_nothing_new_came() {
-    let limits = Limits { value_bytes: 100, ..Limits::default() };
-    let mut strict = host_with(b"strict", Config { limits, ..Config::default() });
-    let mut other = host(b"other");
-    fill(&mut other, 100, 101);
-    for _ in 0..10 {
-        assert!(!exchange_datagrams(&mut strict, &mut other, 1_200));
-    }
-    assert!(strict.skipped() >= 10);
-}
-
-/// An incomplete answer sets `again` only the first time, because a duplicate contains nothing new.
-#[test]
-fn a_repeated_message_does_not_ask_for_another_round() {
-    let (mut a, mut b) = (host(b"a"), host(b"b"));
-    fill(&mut b, 100, 100);
-    let syn = a.initiate(1_200).expect("a valid budget");
-    let answer = b.receive(&syn, 1_200).expect("a valid message").message.expect("an answer");
-    assert!(a.receive(&answer, 1_200).expect("a valid message").again);
-    assert!(!a.receive(&answer, 1_200).expect("a valid message").again);
 }

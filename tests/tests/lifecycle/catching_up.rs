@@ -107,23 +107,6 @@ fn a_lagging_reader_gets_in_sync_while_its_owner_writes_and_compacts() {
     }
 }
 
-/// A host that starts another round whenever `again` is set receives all updates, and then stops.
-#[test]
-fn repeating_rounds_while_again_is_set_delivers_everything() {
-    let (mut world, [owner, reader]) = world_of(1, ["owner", "reader"], Config::default());
-    for number in 0..KEYS {
-        world[owner].set(&key(number), &[1; 30]).expect("the value is small");
-    }
-    let (mut rounds, mut again) = (0, true);
-    while again {
-        rounds += 1;
-        again = pull(&mut world, reader, owner);
-    }
-    assert_eq!(values(&world[reader], b"owner"), values(&world[owner], b"owner"));
-    // 300 updates of about 40 bytes take 30 datagrams or a few more.
-    assert!((25..45).contains(&rounds), "{rounds} rounds");
-}
-
 /// A copy that has missed a compaction has all updates after the first round, but must still be
 /// compared with a keep list that spans several datagrams.
 #[test]

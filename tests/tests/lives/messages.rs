@@ -115,22 +115,6 @@ fn pair(rule: DeliveryRule) -> World {
 }
 
 #[test]
-fn a_restarted_reader_gets_no_old_message() {
-    let world = &mut pair(Fresh);
-    world.advance(10_000);
-    lives::wipe(world, 1);
-    lives::settle(world, 0);
-}
-
-#[test]
-fn a_newcomer_downloads_no_backlog() {
-    let world = &mut pair(NoBacklog);
-    world.advance(10_000);
-    lives::join(world, 0);
-    lives::settle(world, 0);
-}
-
-#[test]
 fn the_messages_of_a_silent_sender_go() {
     let world = &mut pair(Freed);
     for _ in 0..12 {
@@ -148,14 +132,6 @@ fn a_rename_before_readiness_repeats_no_message() {
     world[0].set_searching(true);
     lives::rename(world, 0);
     lives::settle(world, 0);
-}
-
-#[test]
-fn a_renamed_host_gets_its_own_messages_once() {
-    let world = &mut pair(Once);
-    lives::rename(world, 0);
-    lives::meet(world, 0, 1);
-    messages::read_all(world, 0);
 }
 
 #[test]
