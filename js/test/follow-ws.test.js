@@ -89,19 +89,6 @@ test('own and shared keys expire on an idle node', async (t) => {
   await until(() => flags.size === 0)
 })
 
-test('a follower moves to another server with another state', async (t) => {
-  const [a, b] = [new Host(), new Host()]
-  a.batch((batch) => batch.set('flags/only-a', 1).set('flags/both', 'a'))
-  for (let i = 0; i < 2000; i += 1) b.set(`flags/${i}`, String(i).padEnd(200))
-  b.set('flags/both', 'b')
-  const flags = following(t, [(await serve(t, a)).url, (await serve(t, b)).url])
-  await flags.waitReady()
-  assert.deepEqual(flags.entries(), a.entries())
-  a.close()
-  await once(flags, 'connect')
-  assert.deepEqual(flags.entries(), b.entries())
-})
-
 test('a follower that stops reading catches up later', async (t) => {
   const host = new Host()
   const { server, url } = await serve(t, host)

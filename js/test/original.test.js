@@ -7,7 +7,6 @@ const { once } = require('node:events')
 const { createServer } = require('node:net')
 const { test } = require('node:test')
 const tls = require('node:tls')
-const { setImmediate: nextTurn } = require('node:timers/promises')
 const plasmid = require('../lib/index.js')
 const { listen, until } = require('./helpers.js')
 
@@ -77,39 +76,6 @@ test('versions begin at 0 and grow by one, and the newest value of a key comes f
     { version: 3, key: 'a', value: 'z' },
     { version: 1, key: 'a', value: 'x' },
   ])
-})
-
-test('four hosts in a ring converge after three rounds', async () => {
-  const hosts = [1, 2, 3, 4].map((id) => new plasmid.Host(id))
-  const streams = hosts.map((host, at) => {
-    const stream = host.createStream({ end: false })
-    stream.pipe(hosts[(at + 1) % 4].exchange()).pipe(stream)
-    return stream
-  })
-  const exchangeAll = async () => {
-    for (const stream of streams) stream.gossip()
-    // A round over pipes takes one turn of the event loop.
-    await nextTurn()
-  }
-  for (const [at, host] of hosts.entries()) {
-    for (let key = 0; key < 4; key += 1) {
-      for (let time = 0; time <= key; time += 1) host.set(key, `${at} ${time}`)
-    }
-  }
-  for (let round = 0; round < 2; round += 1) await exchangeAll()
-  assert.equal(hosts[0].maxVersion(4), 0, 'two rounds are not enough')
-  await exchangeAll()
-  const values = (key) => hosts.map((host) => hosts.map(({ id }) => host.history(key, id).length))
-  // Keys that were set one to four times have one to four values at every host.
-  for (let key = 0; key < 4; key += 1) {
-    assert.deepEqual(values(key), Array(4).fill(Array(4).fill(key + 1)))
-  }
-
-  for (const host of hosts) host.compact()
-  for (let round = 0; round < 3; round += 1) await exchangeAll()
-  for (let key = 0; key < 4; key += 1) {
-    assert.deepEqual(values(key), Array(4).fill(Array(4).fill(1)))
-  }
 })
 
 test('numbers round-trip with the encoding json', () => {

@@ -1,4 +1,4 @@
-"""`Host.changes`: pages, cursors and filters."""
+"""`Host.changes`: pages, cursors and the classes of changes."""
 
 import copy
 import pickle
@@ -9,15 +9,6 @@ from common import exchange
 import plasmid
 
 RESET = plasmid.ParticipantChange("reset", "", None, None, 0, 0, False)
-
-
-def fleet() -> list[plasmid.Host]:
-    hosts = [plasmid.Host(name) for name in "abc"]
-    for host in hosts:
-        for key in range(5):
-            host[key] = "v"
-        exchange(hosts[0], host)
-    return hosts
 
 
 def test_with_a_cursor_each_changed_key_comes_once() -> None:
@@ -44,20 +35,6 @@ def test_a_page_has_at_most_limit_changes() -> None:
         host[key] = "v"
     assert len(host.changes()[0]) == 1024
     assert len(host.changes(limit=10)[0]) == 10
-
-
-def test_filters_select_changes() -> None:
-    a, *_ = fleet()
-    a["load.cpu"], a["load.io"], a["name"] = "1", "2", "a"
-    changes, cursor = a.changes(prefix="load.", participant="a")
-    assert [change.key for change in changes if change.key] == ["load.cpu", "load.io"]
-    assert {change.participant for change in changes} == {"a"}
-    a["name"] = "b"
-    assert a.changes(cursor, prefix="load.", participant="a")[0] == []
-    a["load.io"] = "3"
-    changes, _ = a.changes(cursor, prefix=b"load.", participant=b"a")
-    assert [(change.key, change.value) for change in changes] == [("load.io", "3")]
-    assert a.changes(participant="nobody")[0] == []
 
 
 def test_an_empty_page_means_that_there_are_no_more_changes() -> None:

@@ -77,24 +77,6 @@ def test_a_write_above_a_limit_is_refused() -> None:
     assert host.set("k", "1234") == 2
 
 
-def test_an_update_above_message_bytes_is_refused() -> None:
-    host = plasmid.Host("a", message_bytes=600)
-    with pytest.raises(plasmid.LimitError) as caught:
-        host["k"] = bytes(600)
-    assert caught.value.limit == "message_bytes"
-    assert host.max_version() == 0
-
-
-def test_a_message_above_the_limit_is_refused() -> None:
-    small, large = plasmid.Host("a", message_bytes=512), plasmid.Host("b")
-    large["k"] = bytes(600)
-    before = observable_state(small)
-    with pytest.raises(plasmid.LimitError) as caught:
-        small.receive(large.receive(small.initiate()))
-    assert caught.value.limit == "message_bytes"
-    assert observable_state(small) == before
-
-
 @pytest.mark.parametrize("budget", [1, 511])
 def test_a_small_budget_is_refused(budget: int) -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
@@ -107,22 +89,6 @@ def test_a_small_budget_is_refused(budget: int) -> None:
     with pytest.raises(plasmid.BudgetError):
         a.initiate(budget)
     assert observable_state(a) == before
-
-
-def test_a_message_of_another_cluster_is_refused() -> None:
-    a, b = plasmid.Host("a", cluster="red"), plasmid.Host("b", cluster="green")
-    a["k"] = "v"
-    before = observable_state(b)
-    with pytest.raises(plasmid.ForeignError):
-        b.receive(a.initiate())
-    assert observable_state(b) == before
-
-
-def test_garbage_is_refused() -> None:
-    host = plasmid.Host("a")
-    for garbage in (b"\0", b"GET / HTTP/1.1\r\n\r\n", bytes(600)):
-        with pytest.raises(plasmid.DecodeError, match="malformed message"):
-            host.receive(garbage)
 
 
 def test_errors_can_be_pickled() -> None:

@@ -111,25 +111,10 @@ def test_the_same_seed_produces_the_same_messages() -> None:
     assert talk(1) != talk(2)
 
 
-def test_hosts_without_a_seed_produce_different_messages() -> None:
-    first, second = plasmid.Host("a"), plasmid.Host("a")
-    assert first.generation != second.generation
-    assert first.initiate() != second.initiate()
-
-
 def test_the_generation_grows_with_time_and_is_an_option() -> None:
     # The bound is January 2020, in milliseconds since 1970.
     assert plasmid.Host("a").generation >> 16 > 1_577_836_800_000
     assert plasmid.Host("a", generation=7).generation == 7
-
-
-def test_with_a_budget_of_0_there_is_no_answer() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a["k"], b["k"] = "1", "2"
-    syn_ack = b.receive(a.initiate())
-    assert a.receive(syn_ack, 0) == b""
-    assert a.get("k", participant="b") == "2"
-    assert b.receive(a.initiate(), budget=0) == b""
 
 
 def test_an_empty_message_does_nothing() -> None:
@@ -171,27 +156,6 @@ def test_local_state_has_value_semantics() -> None:
     assert pickle.loads(pickle.dumps(state)) == copy.deepcopy(state) == state
     with pytest.raises(AttributeError):
         state.history = True  # type: ignore[misc]
-
-
-def test_hosts_without_a_seed_choose_at_random() -> None:
-    def ranges() -> list[bytes]:
-        """Return Syns that are too small for the whole digest, so each covers a random range."""
-        host = plasmid.Host("a", nonce=1, generation=1, digests="plain")
-        for owner in owners:
-            host.receive(owner.receive(host.initiate()))
-        return [host.initiate(512) for _ in range(8)]
-
-    owners = [plasmid.Host(f"owner-{number}", generation=1) for number in range(80)]
-    for owner in owners:
-        owner["key"] = "value"
-    assert ranges() != ranges()
-
-
-def test_default_nonces_differ() -> None:
-    # Only the nonce differs between these two.
-    a, twin = plasmid.Host("a", generation=1), plasmid.Host("a", generation=1)
-    twin.receive(a.initiate())
-    assert twin.conflicts == 1
 
 
 def test_again_is_true_while_the_peer_has_more_updates() -> None:

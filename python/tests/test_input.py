@@ -1,25 +1,12 @@
-"""Seeds, addresses and secrets as people type them."""
+"""Addresses and secrets as people type them."""
 
-import base64
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
-from common import TIMEOUT, exchange
+from common import TIMEOUT
 
 import plasmid
-
-
-def test_a_secret_can_be_base64() -> None:
-    secret = bytes(range(200, 232))
-    a = plasmid.Host("a", secrets=[secret.hex()])
-    b = plasmid.Host("b", secrets=[base64.b64encode(secret).decode()])
-    b["color"] = "red"
-    exchange(a, b)
-    assert a.get("color", participant="b") == "red"
-    with pytest.raises(ValueError, match="this one is empty"):
-        a.set_secrets([""])
 
 
 def test_a_password_works_with_one_warning(cluster: str, caplog: pytest.LogCaptureFixture) -> None:
@@ -27,15 +14,6 @@ def test_a_password_works_with_one_warning(cluster: str, caplog: pytest.LogCaptu
         assert node.report()["events"] == []
     assert len(caplog.messages) == 1
     assert caplog.messages[0].startswith("a secret looks like a password")
-
-
-def test_a_seeds_file_from_windows_is_used(cluster: str, tmp_path: Path) -> None:
-    path = tmp_path / "seeds"
-    with plasmid.Node(cluster, "a", listen="localhost:0") as a:
-        path.write_text(f'10.1.7\r\n"tcp://{a.address}", # a\r\n', encoding="utf-16")
-        with plasmid.Node(cluster, "b", listen="localhost:0", seeds=[f"file:{path}"]) as b:
-            b.wait_joined(TIMEOUT)
-            assert f"{path}, line 1: an IPv4 address" in " ".join(b.report()["problems"])
 
 
 @pytest.mark.parametrize(

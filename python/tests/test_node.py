@@ -15,25 +15,6 @@ import plasmid
 import plasmid.aio
 
 
-def test_nodes_with_the_same_cluster_name_share_their_keys(cluster: str) -> None:
-    with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b") as b:
-        a["color"] = "red"
-        a.shared["flag"] = True
-        wait_until(lambda: b.get("color", participant="a") == "red" and "flag" in b.shared)
-        assert b.shared == {"flag": "true"}
-        with plasmid.Node(cluster, "c") as c:
-            c.wait_joined(TIMEOUT)
-            assert c.get("color", participant="a") == "red"
-
-
-def test_nodes_of_another_cluster_share_nothing(cluster: str) -> None:
-    with plasmid.Node(cluster, "a") as a, plasmid.Node(f"{cluster} 2", "b") as b:
-        a["k"] = "v"
-        with pytest.raises(TimeoutError, match="no other node was found: start another one"):
-            b.wait_joined(0.5)
-        assert b.host.participants() == ["b"]
-
-
 def test_a_node_is_used_like_the_map_of_its_host(cluster: str) -> None:
     with plasmid.Node(cluster) as node:
         node["load"] = 17

@@ -87,12 +87,3 @@ def test_wrong_secrets_are_refused() -> None:
     with pytest.raises(ValueError, match="a running host must keep one"):
         a.set_secrets([])
     exchange(a, b)
-
-
-def test_the_minimum_budget_includes_the_seal() -> None:
-    a = host("a", OLD)
-    assert len(a.initiate(545)) <= 545
-    with pytest.raises(plasmid.BudgetError, match="use at least 545 bytes"):
-        a.initiate(544)
-    with pytest.raises(plasmid.LimitError, match="message_bytes is 512, the minimum is 545"):
-        plasmid.Host("a", secrets=[OLD], message_bytes=512)

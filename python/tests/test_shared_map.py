@@ -16,13 +16,6 @@ NOW = 1_700_000_000_000
 YEAR = 365 * 24 * 3600 * 1000
 
 
-def pair() -> tuple[plasmid.Host, plasmid.Host]:
-    hosts = plasmid.Host("a", generation=1), plasmid.Host("b", generation=1)
-    for host in hosts:
-        host.tick(NOW)
-    return hosts
-
-
 def test_the_shared_map_is_a_mutable_mapping() -> None:
     shared = plasmid.Host("a").shared
     assert isinstance(shared, MutableMapping)
@@ -136,18 +129,6 @@ def test_other_types_are_refused(wrong: Any) -> None:
             shared.set("k", "v", ttl_ms=ttl)  # type: ignore[arg-type]
         assert caught.value.__notes__ == ["while processing 'ttl_ms'"]
     assert shared == {}
-
-
-def test_changes_contain_the_writer() -> None:
-    a, b = pair()
-    version = a.shared.set("flag", "on")
-    exchange(a, b)
-    changes, cursor = b.changes(prefix="flag")
-    assert ("set", "a", "flag", "on", version, 0, True) in changes
-    assert [change.shared for change in changes if change.kind == "join"] == [False]
-    deleted = b.shared.delete("flag")
-    exchange(a, b)
-    assert b.changes(cursor)[0] == [("delete", "b", "flag", None, deleted, 0, True)]
 
 
 @pytest.mark.parametrize("relaxed", [False, True])

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from common import TIMEOUT, exchange
+from common import exchange
 
 import plasmid
 
@@ -30,12 +30,6 @@ def test_a_delete_works_before_the_key_has_arrived(
         assert delete(node.shared) is None
         exchange(writer, node.host)
         assert "sale" not in writer.shared
-
-
-def test_wait_seen_accepts_the_version_of_a_shared_write(cluster: str) -> None:
-    with plasmid.Node(cluster) as a, plasmid.Node(cluster) as b:
-        a.wait_seen(a.shared.set("sale", "on"), timeout=TIMEOUT)
-        assert b.shared["sale"] == "on"
 
 
 @pytest.mark.deep

@@ -77,12 +77,6 @@ def test_a_write_that_nobody_has_received_gives_one_warning(cluster: str, end: s
     assert result.stderr.count(LOST_WRITE) == 1
 
 
-def test_a_stored_write_gives_no_warning(cluster: str, tmp_path: Path) -> None:
-    for option in ("data_dir", "path"):
-        result = script(cluster, "node.shared['a'] = 1", f"{option}={str(tmp_path / option)!r}")
-        assert (result.returncode, result.stderr) == (0, "")
-
-
 def test_a_node_that_python_never_drops_leaves_at_exit(cluster: str) -> None:
     with plasmid.Node(cluster) as watcher:
         code = f"{BUSY_THREAD}\nimport atexit; atexit.register(node.shared.set, 'last', 'word')"
@@ -91,19 +85,6 @@ def test_a_node_that_python_never_drops_leaves_at_exit(cluster: str) -> None:
         assert [line for line in result.stderr.splitlines() if LOST_WRITE not in line] == []
         wait_until(lambda: watcher.shared.get("last") == "word")
         wait_until(lambda: watcher.host.participants(status="left") == ["script"])
-
-
-def test_the_last_node_does_not_warn_of_writes_that_others_have_received(
-    cluster: str, caplog: pytest.LogCaptureFixture
-) -> None:
-    for _ in range(5):
-        with plasmid.Node(cluster) as last, plasmid.Node(cluster) as other:
-            last.wait_ready(TIMEOUT)
-            other.wait_ready(TIMEOUT)
-            last.wait_seen(timeout=TIMEOUT)
-            last.shared["sale"] = "on"
-            wait_until(lambda: "sale" in other.shared)
-    assert "received" not in caplog.text
 
 
 def test_a_node_starts_with_its_saved_keys_on_a_full_disk(cluster: str, tmp_path: Path) -> None:

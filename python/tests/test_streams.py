@@ -3,7 +3,7 @@
 import gc
 
 import pytest
-from common import observable_state, pump, state
+from common import pump, state
 
 import plasmid
 
@@ -51,21 +51,6 @@ def test_transmit_returns_at_most_max_bytes() -> None:
     assert len(b"".join(whole)) > 3
 
 
-def test_an_error_ends_a_stream_and_changes_nothing() -> None:
-    a, b = pair()
-    stream, responder = a.create_stream(), b.exchange()
-    responder.receive(stream.transmit())
-    answer = bytearray(responder.transmit())
-    answer[-1] ^= 1
-    before = observable_state(a)
-    for _ in range(2):
-        with pytest.raises(plasmid.DecodeError):
-            stream.receive(answer)
-    assert stream.transmit() == b""
-    assert not stream.finished
-    assert observable_state(a) == before
-
-
 def test_a_frame_above_the_limit_is_refused_at_its_first_bytes() -> None:
     host = plasmid.Host("a")
     with pytest.raises(plasmid.LimitError) as caught:
@@ -79,16 +64,3 @@ def test_a_stream_keeps_its_host_alive() -> None:
     gc.collect()
     pump(*ends)
     assert ends[0].finished
-
-
-def test_a_host_can_have_many_streams_at_once() -> None:
-    a, _ = pair()
-    others = [plasmid.Host(number) for number in range(20)]
-    for other in others:
-        other["k"] = "v"
-    ends = [(other.create_stream(mode="push-pull"), a.exchange()) for other in others]
-    while not all(stream.finished for stream, _ in ends):
-        for stream, responder in ends:
-            responder.receive(stream.transmit(5))
-            stream.receive(responder.transmit(5))
-    assert len(a.participants()) == 21

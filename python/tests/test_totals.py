@@ -1,6 +1,5 @@
 """Totals, and the storage for the package limits."""
 
-import shutil
 import subprocess
 import sys
 import time
@@ -139,21 +138,6 @@ def test_a_node_reports_totals_before_their_limit(cluster: str) -> None:
             node.totals("hits/").add(name, 1, DAY * 1000)
         assert "has 13 totals, and refuses new totals at 14" in node.report()["problems"][0]
         assert [node.stats()[it] for it in ("totals", "shares", "max_totals")] == [13, 13, 14]
-
-
-def test_the_workers_of_a_directory_continue_its_slot_but_not_that_of_a_copy(
-    cluster: str, tmp_path: Path
-) -> None:
-    def run(directory: str) -> tuple[int, int]:
-        with plasmid.Node(cluster, data_dir=tmp_path / directory) as node:
-            return node.totals("hits/").add("alice", 1, DAY * 1000), node.stats()["shares"]
-
-    # The first worker finds no totals at its start, and so has no slot yet.
-    assert [run("data") for _ in range(5)] == [(1, 1), (2, 2), (3, 2), (4, 2), (5, 2)]
-    shutil.copytree(tmp_path / "data", tmp_path / "copy")
-    assert run("copy") == (6, 3)
-    shutil.copytree(tmp_path / "copy", tmp_path / "data", dirs_exist_ok=True)
-    assert run("data") == (7, 4)
 
 
 def test_a_backup_takes_back_no_add_from_a_peer_without_own_keys(tmp_path: Path) -> None:

@@ -1,6 +1,5 @@
-// Batches: a batch has one version, is atomic, can be reused, and can outlive its host.
+// Batches: a batch has its own errors, can be reused, and can outlive its host.
 
-#include "entries.h"
 #include "hosts.h"
 
 static plasmid_batch *batch_of(plasmid_host *host) {
@@ -17,39 +16,25 @@ static int limit_error_contains(const plasmid_batch *batch, const char *word) {
   return strstr(text, word) != NULL;
 }
 
-static void a_batch_is_one_change(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
+static void a_batch_can_be_used_again(void) {
+  plasmid_host *host = host_of("a", NULL);
   uint64_t version = 77;
-  OK(plasmid_host_set(a, BYTES("old"), BYTES("v"), NULL));
-  plasmid_batch *batch = batch_of(a);
-  OK(plasmid_batch_set(batch, BYTES("y"), BYTES("1")));
+  plasmid_batch *batch = batch_of(host);
   OK(plasmid_batch_set(batch, BYTES("x"), NULL, 0));
-  OK(plasmid_batch_set(batch, BYTES("y"), BYTES("2")));
-  OK(plasmid_batch_delete(batch, BYTES("old")));
-  OK(plasmid_batch_delete(batch, BYTES("never")));
   // An uncommitted batch neither changes nor locks the host.
-  CHECK(version_of(a, "a") == 1);
-  OK(plasmid_host_set(a, BYTES("between"), BYTES("v"), NULL));
+  CHECK(version_of(host, "a") == 0);
+  OK(plasmid_host_set(host, BYTES("between"), BYTES("v"), NULL));
   OK(plasmid_batch_commit(batch, &version));
-  CHECK(version == 3 && version_of(a, "a") == 3);
-  exchange(a, b);
+  CHECK(version == 2);
 
-  plasmid_entries *entries = NULL;
-  OK(plasmid_host_entries(b, BYTES("a"), PLASMID_BY_KEY, &entries));
-  next_is(entries, "between", "v", 2);
-  next_is(entries, "x", "", 3);
-  next_is(entries, "y", "2", 3);
-  check_end_and_free(entries);
-
-  // The batch is empty now, and can be used again.
+  // The batch is empty now.
   OK(plasmid_batch_commit(batch, &version));
-  CHECK(version == 3);
+  CHECK(version == 2);
   OK(plasmid_batch_set(batch, BYTES("x"), BYTES("3")));
   OK(plasmid_batch_commit(batch, NULL));
-  CHECK(version_of(a, "a") == 4);
+  CHECK(version_of(host, "a") == 3);
   plasmid_batch_free(batch);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
+  plasmid_host_free(host);
 }
 
 static void a_batch_that_fails_changes_nothing(void) {
@@ -103,7 +88,7 @@ static void a_batch_can_outlive_its_host(void) {
 }
 
 int main(void) {
-  a_batch_is_one_change();
+  a_batch_can_be_used_again();
   a_batch_that_fails_changes_nothing();
   a_batch_can_outlive_its_host();
   return 0;

@@ -5,15 +5,14 @@
 
 #include "check.h"
 
-// Check the next entry. If `value` is NULL, it must be a deletion.
+// Check the next entry. Its value must not be NULL, even if it is empty.
 static void next_is(plasmid_entries *entries, const char *key, const char *value,
                     uint64_t version) {
   plasmid_entry next;
   OK(plasmid_entries_next(entries, &next));
   CHECK(next.key.len == strlen(key) && memcmp(next.key.data, key, next.key.len) == 0);
-  CHECK((value == NULL) == (next.value.data == NULL));
-  CHECK(next.value.len == (value ? strlen(value) : 0));
-  CHECK(next.value.len == 0 || memcmp(next.value.data, value, next.value.len) == 0);
+  CHECK(next.value.data != NULL && next.value.len == strlen(value));
+  CHECK(memcmp(next.value.data, value, next.value.len) == 0);
   CHECK(next.version == version);
 }
 

@@ -17,37 +17,20 @@ static uint64_t generation(const plasmid_host *host) {
   return generation;
 }
 
-static void a_restored_host_continues(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL), *restored = NULL;
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("old"), NULL));
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  OK(plasmid_host_set(b, BYTES("l"), BYTES("w"), NULL));
-  exchange(a, b);
-  const uint64_t before = generation(a);
+static void the_bytes_outlive_their_host_and_can_be_restored_twice(void) {
+  plasmid_host *host = host_of("a", NULL), *restored = NULL;
+  OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
   plasmid_slice all;
-  plasmid_bytes *bytes = snapshot_of(a, &all);
-  plasmid_host_free(a);
+  plasmid_bytes *bytes = snapshot_of(host, &all);
+  plasmid_host_free(host);
 
-  // The bytes can outlive their host, and can be restored several times.
   OK(plasmid_host_restore(all.data, all.len, NULL, &restored));
   plasmid_host_free(restored);
   OK(plasmid_host_restore(all.data, all.len, NULL, &restored));
   plasmid_bytes_free(bytes);
-  OK(plasmid_host_id(restored, out, sizeof out, &len));
-  CHECK(IS("a", out, len) && generation(restored) > before);
   OK(plasmid_host_get(restored, BYTES("k"), out, sizeof out, &len));
   CHECK(IS("v", out, len));
-  OK(plasmid_host_get_from(restored, BYTES("b"), BYTES("l"), out, sizeof out, &len));
-  CHECK(IS("w", out, len) && version_of(restored, "a") == 2);
-
-  uint64_t version = 0;
-  OK(plasmid_host_set(restored, BYTES("k"), BYTES("new"), &version));
-  CHECK(version == 3);
-  exchange(restored, b);
-  OK(plasmid_host_get_from(b, BYTES("a"), BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("new", out, len));
   plasmid_host_free(restored);
-  plasmid_host_free(b);
 }
 
 static void options_come_from_the_config(void) {
@@ -92,7 +75,7 @@ static void options_come_from_the_config(void) {
 }
 
 int main(void) {
-  a_restored_host_continues();
+  the_bytes_outlive_their_host_and_can_be_restored_twice();
   options_come_from_the_config();
   return 0;
 }

@@ -13,7 +13,7 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-pub(crate) const PROGRAMS: [(&str, Language); 40] = [
+pub(crate) const PROGRAMS: [(&str, Language); 39] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -49,7 +49,6 @@ pub(crate) const PROGRAMS: [(&str, Language); 40] = [
     ("tests/c/threads.c", C11),
     ("tests/c/uninterrupted.c", C99),
     ("tests/c/warnings.c", C99),
-    ("tests/c/writes.c", C99),
     ("tests/c/wrapper.cpp", CPP17),
     ("tests/c/wrapper_of_node.cpp", CPP17),
     ("tests/c/wrapper_of_ranges.cpp", CPP20),
