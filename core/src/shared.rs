@@ -502,7 +502,7 @@ impl SharedMap {
         until: Duration,
     ) -> Result<Option<u64>, Error> {
         let now = self.write_time(state);
-        let held = self.written(state, key, state.shared_key(key));
+        let held = self.newest_write(state, key);
         let held = held.as_ref();
         let end_ms = held.and_then(SharedKey::write).map_or(0, |held| held.expiry_ms());
         // A higher number would make the delete a stub.
@@ -533,7 +533,7 @@ impl SharedMap {
     }
 
     /// Hides the value of a key from this host's readers, or shows it again. Peers and stores
-    /// notice nothing.
+    /// still get the value.
     pub(crate) fn set_hidden(&mut self, state: &mut State, key: &[u8], is_hidden: bool) {
         if let Some(held) = state.shared_key(key)
             && held.is_hidden != is_hidden
@@ -621,7 +621,9 @@ impl SharedMap {
                 false => Err(error),
             };
         }
-        if state.is_untimed() {
+        // A yielding write takes its time from the one that it replaces, so it needs no clock.
+        let is_yielding = now.is_zero() && held.is_some();
+        if state.is_untimed() && !is_yielding {
             // With a file, the write outlives this process, which could not warn of it later.
             self.losses.untimed.add(value.is_some() && end_ms > 0 || storage != Storage::None);
         }
@@ -650,13 +652,26 @@ impl SharedMap {
         self.lasting_writes.push((self.writes, until_ms));
     }
 
-    /// Adds the unsaved writes of the watched keys to `copy`, which is a clone of the state's view.
-    /// Its sketch and its usage stay as they are, so the result only serves for storing.
-    pub(crate) fn add_unsaved_to(&self, state: &State, copy: &mut View) {
-        let is_watched = state.events.watched();
+    /// Returns the newest write of a key, even if that is not stored and visible yet.
+    pub(crate) fn newest_write<'a>(
+        &'a self,
+        state: &'a State,
+        key: &'a [u8],
+    ) -> Option<SharedKey<'a>> {
+        self.written(state, key, state.shared_key(key))
+    }
+
+    /// Adds the unsaved writes of some keys to `copy`, which is a clone of the state's view. Its
+    /// sketch and its usage stay as they are, so the result only serves for storing.
+    pub(crate) fn add_unsaved_to(
+        &self,
+        state: &State,
+        copy: &mut View,
+        is_wanted: impl Fn(&[u8]) -> bool,
+    ) {
         for key in self.unsaved.keys() {
-            if is_watched(key)
-                && let Some(newest) = self.written(state, key, state.shared_key(key))
+            if is_wanted(key)
+                && let Some(newest) = self.newest_write(state, key)
             {
                 copy.shared.keys.put(shared_short_id(state.cluster, key), &newest, |_| 0);
             }

@@ -111,7 +111,8 @@ pub fn end(host: &mut Host) {
 /// delete, which is visible already. A file with only the delete would lose the totals.
 pub fn stored_view(host: &Host) -> View {
     let mut view = host.view().clone();
-    host.data.shared.add_unsaved_to(&host.data.state, &mut view);
+    let is_pack = |key: &[u8]| host.totals.is_pack(&host.data, key);
+    host.data.shared.add_unsaved_to(&host.data.state, &mut view, is_pack);
     if host.data.sinks.queue.as_ref().is_some_and(|queue| queue.is_starting) {
         // Until the `Start` record is saved, the visible deadlines are still durations. With a
         // clock, recovery would mistake them for absolute times.

@@ -121,8 +121,8 @@ impl Packs {
     }
 
     /// Takes in a write of a shared key. One that has lost to another has no `version`, and still
-    /// brings its records. Returns `None` unless the write is new. Otherwise returns the records of
-    /// the write that the key does not keep: this one, or the earlier one.
+    /// brings its records. Returns `None` unless the write is new, and it or the held one is a
+    /// pack. Otherwise returns the records of the write that the key does not keep.
     pub(super) fn read(
         &mut self,
         index: &mut Index,
@@ -155,6 +155,9 @@ impl Packs {
         };
         text::read(prefix, value, &mut take);
         legacy::read_pack(value, &mut take);
+        if pack.count == 0 && held.is_none() {
+            return None;
+        }
         if version.is_none() {
             return Some(pack.ids);
         }

@@ -96,12 +96,21 @@ impl Store {
         left_out: &[RecordId],
     ) -> Result<(), Error> {
         let Some((prefix, number)) = text::split_key(key) else { return Ok(()) };
-        let mut records = self.unpacked(left_out);
-        let pack = self.packs.get(prefix, number);
-        match judge(&data.state, key, pack.as_deref()) {
-            Verdict::Safe => return Ok(()),
-            Verdict::Foreign if records.is_empty() => return Ok(()),
-            Verdict::Foreign | Verdict::EndsEarly => {}
+        let pack = self.packs.peek(prefix, number);
+        let verdict = judge(data, key, pack);
+        if verdict == Verdict::Safe {
+            return Ok(());
+        }
+        // The host can have joined those records with others. The results are in no pack either.
+        let mut records = self.index.records.strays();
+        records.retain(|it| it.whole.starts_with(prefix));
+        records.extend(self.unpacked(left_out));
+        if verdict == Verdict::Expired {
+            let now_ms = data.state.shared_now();
+            records.retain(|it| now_ms < it.fact.expiry_ms());
+        }
+        if records.is_empty() && verdict != Verdict::EndsEarly {
+            return Ok(());
         }
         if let Some(pack) = pack {
             records.extend(pack.needed(&self.index.records));
@@ -241,6 +250,7 @@ impl Store {
 }
 
 /// What the write that a key holds means for the records of that key.
+#[derive(PartialEq)]
 enum Verdict {
     /// The records that it lacks have moved to other packs, or have expired.
     Safe,
@@ -248,16 +258,24 @@ enum Verdict {
     Foreign,
     /// It is foreign, and also expires before its own records.
     EndsEarly,
+    /// It has expired and lost its value, so nothing tells whether it was foreign.
+    Expired,
 }
 
-/// Judges the write that a key holds. `pack` has its records, if it has any.
-fn judge(view: &View, key: &[u8], pack: Option<&Pack>) -> Verdict {
-    let Some(held) = view.shared_key(key).filter(|it| it.withheld.is_none()) else {
+/// Judges the newest write of a key, which may still wait for the disk. `pack` has its records, if
+/// it has any.
+fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
+    let Some(held) = data.shared.newest_write(&data.state, key) else { return Verdict::Safe };
+    let Some(write) = held.write() else { return Verdict::Safe };
+    // Peers send another write for a withheld key, and the value for an early stub.
+    if held.withheld.is_some() || held.is_early {
         return Verdict::Safe;
-    };
-    let Some(write) = held.write().filter(|it| !it.is_stub()) else { return Verdict::Safe };
-    // A pack with another version is a write of this host that waits for the disk. The first format
-    // has other expiry times.
+    }
+    if write.is_stub() {
+        return Verdict::Expired;
+    }
+    // With another version, the event of the newest write is still to come. The first format has
+    // other expiry times.
     if pack.is_some_and(|it| it.version != held.version || it.is_legacy) {
         return Verdict::Safe;
     }

@@ -259,6 +259,12 @@ fn recover(file: impl Iterator<Item = Vec<u8>>) -> Host {
     next.finish().expect("a whole file")
 }
 
+fn save(host: &mut Host) {
+    while let Some(unsaved) = persist::unsaved(host) {
+        persist::saved(host, unsaved);
+    }
+}
+
 /// A durable host shows its own write only when that is stored.
 #[test]
 fn a_power_cut_between_a_stored_delete_and_its_undoing_loses_no_add() {
@@ -267,14 +273,12 @@ fn a_power_cut_between_a_stored_delete_and_its_undoing_loses_no_add() {
         if has_clock {
             tick(&mut b, 0);
         }
-        while let Some(unsaved) = persist::unsaved(&mut b) {
-            persist::saved(&mut b, unsaved);
-        }
+        save(&mut b);
         add(&mut a, 7);
         sync(&mut b, &mut a);
         let checkpoint = Checkpoint::new(&mut b);
         receive_write(&mut b, &pack(&a).0, None, time_ms(1), 0);
-        assert_eq!(b.view().shared_len(), 0);
+        assert_eq!((b.view().shared_len(), b.take_lost_writes()), (0, None));
 
         let delete = StoredCopies::new(&checkpoint).update(b.view());
         let appended = recover(checkpoint.records().chain([delete]));
@@ -284,6 +288,48 @@ fn a_power_cut_between_a_stored_delete_and_its_undoing_loses_no_add() {
             assert_eq!(stored(&next), 7, "with a clock: {has_clock}");
         }
     }
+}
+
+#[test]
+fn an_undoing_that_waits_for_the_disk_takes_in_a_newer_share() {
+    let (mut a, mut b) = (host("a"), recovery(1).finish().expect("a new host"));
+    a.set_slot(7 << 32);
+    tick(&mut b, 0);
+    save(&mut b);
+    add(&mut a, 7);
+    sync(&mut b, &mut a);
+    add(&mut a, 10);
+    let (key, newer) = pack(&a);
+    receive_write(&mut b, &key, None, time_ms(1), 0);
+    receive_write(&mut b, &key, Some(&newer), time_ms(1) - 1, time_ms(62));
+    save(&mut b);
+    assert_eq!(stored(&b), 17);
+}
+
+#[test]
+fn a_host_undoes_an_overwrite_that_has_expired_on_its_way() {
+    let (mut a, mut b) = (host("a"), start("b", 1, 1, Limits::default()));
+    add(&mut a, 7);
+    b.set_shared(&pack(&a).0, b"0", Some(Duration::from_millis(50))).expect("room");
+    wait(&mut a, 1..10);
+    wait(&mut b, 1..10);
+    sync(&mut a, &mut b);
+    assert_eq!(stored(&a), 7);
+}
+
+/// Two first adds have raced. So the host keeps a longer version of its share, which is in no pack.
+#[test]
+fn a_host_undoes_a_delete_with_the_newest_version_of_a_share() {
+    let (mut a, mut b) = (host("a"), start("b", 1, 3, Limits::default()));
+    a.set_slot(7 << 32);
+    add(&mut a, 7);
+    let key = pack(&a).0;
+    add(&mut b, 1);
+    sync(&mut a, &mut b);
+    tick(&mut a, 3);
+    receive_write(&mut a, &key, None, time_ms(3), 0);
+    a.add_to_total(b"hits/", b"bob", 1, MINUTE).expect("room for a share");
+    assert_eq!(stored(&a), 8);
 }
 
 #[test]
