@@ -3,7 +3,7 @@
 # TARGETS=... selects among the targets in tools/release/targets.py, and PROFILE=dev builds faster.
 # The tools and all intermediate files go into target/dist-build.
 
-PROFILE ?= dist
+PROFILE ?= small
 dist_tools := target/dist-build/tools
 dist_python := $(dist_tools)/bin/python -u
 dist_native := $(shell uname -m)-unknown-linux-gnu

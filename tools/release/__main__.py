@@ -49,7 +49,7 @@ def main() -> None:
     """Compile, and then pack."""
     parser = argparse.ArgumentParser(prog="python -m tools.release", description=__doc__)
     parser.add_argument("targets", nargs="*", help="Rust's names of the targets (default: all)")
-    parser.add_argument("--profile", default="dist", help="the profile of Cargo")
+    parser.add_argument("--profile", default="small", help="the profile of Cargo")
     parser.add_argument("--no-verify", action="store_true", help="do not compile the crates")
     arguments = parser.parse_args()
     targets = select(arguments.targets)
