@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    #[ignore = "needs IPv6"]
+    #[cfg_attr(target_os = "linux", ignore = "needs IPv6, which many containers lack")]
     fn a_listener_on_any_overlapping_address_is_found() {
         let all: [IpAddr; 3] = [
             Ipv4Addr::LOCALHOST.into(),
