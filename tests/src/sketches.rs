@@ -1,8 +1,6 @@
 //! A naive implementation of sketches, used as an oracle. It follows `core/PROTOCOL.md`, which
-//! defines the terms *place* and *check*. It uses plain 128-bit modular arithmetic, and decodes a
-//! difference one cell at a time.
+//! defines the terms *place* and *check*. It uses plain 128-bit modular arithmetic.
 
-use std::collections::BTreeMap;
 use std::hash::Hasher as _;
 
 use plasmid_core::wire::Cell;
@@ -82,35 +80,6 @@ impl Salt {
         }
         cells
     }
-
-    /// Decodes `theirs` minus `mine`. Returns the differences found, and whether they are complete.
-    pub fn differences(&self, mine: &[Cell], theirs: &[Cell]) -> (Vec<Ahead>, bool) {
-        let mut cells: Vec<Cell> = theirs.iter().zip(mine).map(|(a, b)| minus(a, b)).collect();
-        let mut ahead: BTreeMap<u64, (i64, i64)> = BTreeMap::new();
-        for _ in 0..cells.len() {
-            let Some((place, value)) =
-                (0..cells.len()).find_map(|at| self.single_number(&cells, at))
-            else {
-                break;
-            };
-            self.add(&mut cells, place, -i128::from(value));
-            let element = (place - self.offset).rem_euclid(P) * inverse(self.factor) % P;
-            let one = ahead.entry((element as u64 & !1) << 3).or_default();
-            *(if element & 1 == 1 { &mut one.0 } else { &mut one.1 }) += value;
-        }
-        let is_complete = cells.iter().all(|cell| *cell == Cell::default());
-        (ahead.into_iter().map(|(short, by)| (short, by.0, by.1)).collect(), is_complete)
-    }
-
-    /// Returns the place and value of the number in the cell `at`, if it contains exactly one.
-    fn single_number(&self, cells: &[Cell], at: usize) -> Option<(i128, i64)> {
-        let value = cells[at].sum as i64;
-        let inverse = inverse(i128::from(value).rem_euclid(P));
-        let place = i128::from(cells[at].places) * inverse % P;
-        let (check, own) = self.check_and_cells(place, cells.len());
-        let fits = (i128::from(value) * check).rem_euclid(P_CHECK) == i128::from(cells[at].checks);
-        (inverse > 0 && fits && own.contains(&at)).then_some((place, value))
-    }
 }
 
 /// The finalizer of SplitMix64.
@@ -118,19 +87,6 @@ fn mixed(mut value: u64) -> u64 {
     value = (value ^ value >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     value = (value ^ value >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
     value ^ value >> 31
-}
-
-/// Returns the inverse modulo [`P`], by Fermat's little theorem. Returns 0 for 0.
-fn inverse(value: i128) -> i128 {
-    let (mut power, mut product, mut left) = (value, 1, P - 2);
-    while left > 0 {
-        if left & 1 == 1 {
-            product = product * power % P;
-        }
-        power = power * power % P;
-        left >>= 1;
-    }
-    product
 }
 
 fn minus(a: &Cell, b: &Cell) -> Cell {
