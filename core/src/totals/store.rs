@@ -267,8 +267,8 @@ enum Verdict {
 fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
     let Some(held) = data.shared.newest_write(&data.state, key) else { return Verdict::Safe };
     let Some(write) = held.write() else { return Verdict::Safe };
-    // Peers send another write for a withheld key, and the value for an early stub.
-    if held.withheld.is_some() || held.is_early {
+    // Peers send another write for a withheld key.
+    if held.withheld.is_some() {
         return Verdict::Safe;
     }
     if write.is_stub() {

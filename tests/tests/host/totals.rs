@@ -308,13 +308,16 @@ fn an_undoing_that_waits_for_the_disk_takes_in_a_newer_share() {
 
 #[test]
 fn a_host_undoes_an_overwrite_that_has_expired_on_its_way() {
-    let (mut a, mut b) = (host("a"), start("b", 1, 1, Limits::default()));
-    add(&mut a, 7);
-    b.set_shared(&pack(&a).0, b"0", Some(Duration::from_millis(50))).expect("room");
-    wait(&mut a, 1..10);
-    wait(&mut b, 1..10);
-    sync(&mut a, &mut b);
-    assert_eq!(stored(&a), 7);
+    // After 0 seconds, the overwrite would still be live by the clock of `a`.
+    for seconds in [0, 10] {
+        let (mut a, mut b) = (host("a"), start("b", 1, 1, Limits::default()));
+        add(&mut a, 7);
+        b.set_shared(&pack(&a).0, b"0", Some(Duration::from_millis(50))).expect("room");
+        wait(&mut a, 0..seconds);
+        wait(&mut b, 1..10);
+        sync(&mut a, &mut b);
+        assert_eq!(stored(&a), 7);
+    }
 }
 
 /// Two first adds have raced. So the host keeps a longer version of its share, which is in no pack.
