@@ -35,7 +35,7 @@ const STEPS: &[(u32, Step)] = &[
 #[ignore = "a long random search"]
 fn the_newest_write_wins_at_every_host() {
     let minimums = [("ties between versions", 0.001), ("forgotten writes", 0.001)];
-    run_all(500 * number("SEARCH", 1), &minimums, |seed| run(seed, STEPS));
+    run_all(1_000 * number("SEARCH", 1), &minimums, |seed| run(seed, STEPS));
 }
 
 fn the_newest_write_wins_with_pushes(runs: u64) {
