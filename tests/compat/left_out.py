@@ -59,6 +59,13 @@ RUST = {
     ),
 }
 
+# Items of the hidden module `plasmid_core::internal` in 5af267ac, which only the crate `plasmid`
+# may use: its collections, its sorts, and a hook that took one of these collections.
+RUST_INTERNAL = (
+    r"(FlatMap|FlatSet)::\w+|Entry::(and_modify|or_default|or_insert|or_insert_with)"
+    r"|ascending|by|by_key|by_cached_key|Gossiper::confirm"
+)
+
 # In go/.
 GO = {
     "TestRecordings": BYTES,

@@ -62,4 +62,5 @@ def test_functions_and_fields_keep_their_types(release, description):
     old = rust_api.types(release.home / description.name)
     assert "Host::set" in dict(old)
     changed = sorted(name for name, _ in old - rust_api.types(description))
+    changed = [name for name in changed if not re.fullmatch(left_out.RUST_INTERNAL, name)]
     assert not changed, f"gone, or with another type: {', '.join(changed)}"
