@@ -19,7 +19,8 @@ report() {
 program() {
     ${CC:-cc} -O2 "$1" $flags -o "$file"
     found=no
-    if nm -C "$file" | grep -q plasmid::node::; then
+    # The compiler merges equal destructors of standard types, and may name one after the node.
+    if nm -C "$file" | grep -vE 'drop_in_place<(alloc|std)::' | grep -q plasmid::node::; then
         found=some
     fi
     if [ "$found" != "$2" ]; then
