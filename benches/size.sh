@@ -19,8 +19,8 @@ report() {
 program() {
     ${CC:-cc} -O2 "$1" $flags -o "$file"
     found=no
-    # The compiler merges equal destructors of standard types, and may name one after the node.
-    if nm -C "$file" | grep -vE 'drop_in_place<(alloc|std)::' | grep -q plasmid::node::; then
+    # The compiler merges equal destructors, and keeps any one of their names.
+    if nm -C "$file" | grep -v 'drop_in_place<' | grep -q plasmid::node::; then
         found=some
     fi
     if [ "$found" != "$2" ]; then

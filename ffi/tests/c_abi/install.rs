@@ -97,13 +97,9 @@ fn a_program_without_nodes_links_no_code_of_them() {
             .arg(&program));
         let symbols = run(Command::new("nm").arg("-C").arg(&program)).stdout;
         let symbols = String::from_utf8_lossy(&symbols);
-        // The compiler merges equal functions, and keeps one of their names. So the destructor of a
-        // standard type, such as `Vec<u64>`, can be named after an item type of the node.
-        let is_standard = |line: &str| {
-            line.contains("drop_in_place<alloc::") || line.contains("drop_in_place<std::")
-        };
-        let found =
-            symbols.lines().find(|line| line.contains("plasmid::node::") && !is_standard(line));
+        // The compiler merges equal destructors, and keeps any one of their names.
+        let mut functions = symbols.lines().filter(|line| !line.contains("drop_in_place<"));
+        let found = functions.find(|line| line.contains("plasmid::node::"));
         assert_eq!(found.is_some(), has_node, "{source}: {found:?}");
     }
 }
