@@ -203,7 +203,7 @@ impl Messages {
     fn expire(&mut self, data: &mut Data, step_ms: u64) {
         let (kept_ms, now_us) = (self.kept_ms(), data.state.senders.ticked.uptime_us);
         for short in self.inbox.take_stale(&mut data.state.view) {
-            data.copies.drop_slots(&mut data.state, short, u64::MAX);
+            data.copies.drop_messages(&mut data.state, short, u64::MAX);
         }
         self.contact.on_tick(&data.state, step_ms, kept_ms);
         self.waiting.retain(|_, since_us| now_us < *since_us + 2000 * kept_ms);

@@ -33,7 +33,7 @@ use crate::error::{Error, Limit};
 use crate::maps::copy::Replica;
 use crate::maps::member_state::MemberState;
 use crate::maps::status::Status;
-use crate::shared::losses::Tally;
+use crate::shared::losses::Occurrences;
 use crate::state::events::Event;
 use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
@@ -89,7 +89,7 @@ pub(crate) struct Totals {
     pace: Pace,
     old_keys: legacy::OwnKeys,
     /// The calls on the shared map that have left a pack as it is, and the key of the last one.
-    spared: (Tally, Vec<u8>),
+    spared: (Occurrences, Vec<u8>),
 }
 
 // What the host passes on.

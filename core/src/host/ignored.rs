@@ -5,7 +5,7 @@ use alloc::string::String;
 use core::time::Duration;
 
 use crate::error::Error;
-use crate::shared::losses::Tally;
+use crate::shared::losses::Occurrences;
 use crate::state::view::View;
 
 /// Why a host has ignored a message.
@@ -21,7 +21,7 @@ pub(crate) enum Reason {
 
 #[derive(Debug, Default)]
 pub(crate) struct Ignored {
-    tally: Tally,
+    tally: Occurrences,
     last: Option<Reason>,
 }
 

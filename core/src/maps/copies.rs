@@ -19,7 +19,7 @@ use crate::state::view::View;
 use crate::wire::ages::Omitted;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
-use crate::wire::reserved::{changes_slot, stamp_of};
+use crate::wire::reserved::{changes_message_key, stamp_of};
 use crate::wire::short::ShortId;
 
 /// The indexes and the counts of the copies in a [`View`].
@@ -156,18 +156,19 @@ impl Copies {
     }
 
     /// Drops the slots of a copy up to a version.
-    pub(crate) fn drop_slots(&mut self, state: &mut State, short: ShortId, up_to: u64) {
-        let slots =
-            || state.at(short).into_iter().flat_map(|it| it.log.after(0)).filter(changes_slot);
+    pub(crate) fn drop_messages(&mut self, state: &mut State, short: ShortId, up_to: u64) {
+        let slots = || {
+            state.at(short).into_iter().flat_map(|it| it.log.after(0)).filter(changes_message_key)
+        };
         let dropped =
             slots().take_while(|it| it.version <= up_to).map(|it| (it.version, stamp_of(&it)));
         let last = dropped.reduce(|older, newer| if newer.1.is_some() { newer } else { older });
-        let has_slots = slots().any(|it| it.version > up_to);
+        let has_messages = slots().any(|it| it.version > up_to);
         if last.is_some() {
-            self.retain(state, short, |it| it.version > up_to || !changes_slot(it));
+            self.retain(state, short, |it| it.version > up_to || !changes_message_key(it));
         }
         let sender = state.view.senders.entry(short);
-        sender.has_slots = has_slots;
+        sender.has_messages = has_messages;
         if let Some((version, Some(stamp))) = last
             && sender.omitted.is_none_or(|omitted| omitted.version < version)
         {
@@ -179,12 +180,12 @@ impl Copies {
     /// there are none.
     #[cold]
     pub(crate) fn shed(&mut self, state: &mut State) -> bool {
-        let senders = state.senders.others.iter().filter(|(_, sender)| sender.has_slots);
+        let senders = state.senders.others.iter().filter(|(_, sender)| sender.has_messages);
         let senders = Vec::from_iter(senders.map(|(short, _)| *short));
         for &short in &senders {
             let entries = state.at(short).into_iter().flat_map(|copy| copy.log.after(0));
-            let versions = Vec::from_iter(entries.filter(changes_slot).map(|it| it.version));
-            self.drop_slots(state, short, versions.get(versions.len() / 2).map_or(0, |it| *it));
+            let versions = Vec::from_iter(entries.filter(changes_message_key).map(|it| it.version));
+            self.drop_messages(state, short, versions.get(versions.len() / 2).map_or(0, |it| *it));
         }
         !senders.is_empty()
     }

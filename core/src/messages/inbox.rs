@@ -105,7 +105,7 @@ impl Inbox {
         }
         let sender = view.senders.entry(short);
         (sender.origin, sender.clock) = (origin, SenderClock::new(arrival.clock, arrival.now));
-        (sender.stamped, sender.has_slots) = (sender.stamped.max(stamped), true);
+        (sender.stamped, sender.has_messages) = (sender.stamped.max(stamped), true);
         sender.is_delivered = stage == Stage::Delivered && is_cluster_whole;
         sender.is_needed = left_us > 0 && !sender.is_delivered;
         let all_omitted =

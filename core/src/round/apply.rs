@@ -29,7 +29,7 @@ use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entries::Entries;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
-use crate::wire::reserved::{changes_slot, is_slot};
+use crate::wire::reserved::{changes_message_key, is_message_key};
 use crate::wire::short::ShortId;
 
 /// The two kinds of maps, to which a round gives updates.
@@ -191,8 +191,8 @@ fn try_apply(
         }
         outcome
     });
-    if found.has_slot && !state.message_sender(short).is_some_and(|sender| sender.has_slots) {
-        state.view.senders.entry(short).has_slots = true;
+    if found.has_message && !state.message_sender(short).is_some_and(|sender| sender.has_messages) {
+        state.view.senders.entry(short).has_messages = true;
     }
     if found.has_card {
         copies.note_card();
@@ -307,7 +307,7 @@ struct Found {
     /// The participants that they evict, and their generations.
     evicted: Vec<(Box<[u8]>, u64)>,
     has_card: bool,
-    has_slot: bool,
+    has_message: bool,
     /// Whether they have a watched key or a `Leave`.
     is_watched: bool,
 }
@@ -390,7 +390,7 @@ impl Target<'_> {
             }
             Body::Compact { up_to } => copy.schedule_compaction(up_to),
             Body::Card(_) => found.has_card = true,
-            Body::One(op) => found.has_slot |= is_slot(op.key),
+            Body::One(op) => found.has_message |= is_message_key(op.key),
             Body::Batch(_) => {}
         }
         found.is_watched |= entry.ops().any(|op| is_watched(op.key));
@@ -406,7 +406,8 @@ impl Target<'_> {
         let Target { copy, before, settings, others, .. } = self;
         let check = |copy: &Replica| {
             // A message must not hold up the keys behind it. The host sheds it once it is read.
-            let free = (!changes_slot(entry)).then(|| others.free_bytes(copy, settings.config));
+            let free =
+                (!changes_message_key(entry)).then(|| others.free_bytes(copy, settings.config));
             copy.check_limits(entry, *settings, free.unwrap_or(u64::MAX), 0)
         };
         if check(copy).is_ok() {
@@ -433,7 +434,11 @@ impl Target<'_> {
         let kept = if self.copy.is_plain() { log.len().saturating_sub(replaced) } else { 0 };
         let room = log.memory() as u64 + self.others.free_bytes(self.copy, config);
         Limit::ParticipantBytes.check(kept as u64 + len, 0, config.limits.participant_bytes)?;
-        Limit::StateBytes.check(kept as u64 + len, 0, if is_slot(key) { u64::MAX } else { room })
+        Limit::StateBytes.check(
+            kept as u64 + len,
+            0,
+            if is_message_key(key) { u64::MAX } else { room },
+        )
     }
 
     /// Adds a fragment of the next update, and appends the update once it is complete.

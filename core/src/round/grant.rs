@@ -12,7 +12,7 @@ use crate::state::view::View;
 use crate::wire::ages::Omitted;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
-use crate::wire::reserved::{changes_slot, stamp_of};
+use crate::wire::reserved::{changes_message_key, stamp_of};
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 
@@ -128,7 +128,7 @@ fn without_backlog(
     let (stamp, Entry { version, .. }) = last.filter(|_| len > MAX_CARRIED_BYTES)?;
     let skipped = Omitted { origin, stamp, version };
     line.omitted = line.omitted.filter(|it| it.version > version).or(Some(skipped));
-    let is_needed = |entry: &Entry<'_>| entry.version > version || !changes_slot(entry);
+    let is_needed = |entry: &Entry<'_>| entry.version > version || !changes_message_key(entry);
     Some(join(missing.updates.clone().filter(is_needed), budget))
 }
 

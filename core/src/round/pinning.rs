@@ -12,7 +12,7 @@ use crate::state::held::Held;
 use crate::state::pins::Pin;
 use crate::state::view::View;
 use crate::wire::message::Message;
-use crate::wire::reserved::changes_slot;
+use crate::wire::reserved::changes_message_key;
 
 /// The number of pins that one answer can make. Each can cost a copy of a map.
 const MAX_NEW_PINS: usize = 2;
@@ -36,7 +36,7 @@ pub(super) fn serve<'a>(
                 && missing
                     .updates
                     .first()
-                    .is_some_and(|it| changes_slot(&it) || it.bytes.len() <= budget / 2)
+                    .is_some_and(|it| changes_message_key(&it) || it.bytes.len() <= budget / 2)
         };
         let is_replaced = missing.partial.is_some() && !missing.has_partial();
         if let Some((pin, former)) =

@@ -10,7 +10,7 @@ use crate::wire::ages::AgeLine;
 use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
-use crate::wire::reserved::changes_slot;
+use crate::wire::reserved::changes_message_key;
 use crate::wire::varint;
 
 /// An upper bound on the size of a participant delta without its id, entries and keep list.
@@ -60,7 +60,8 @@ impl<'a> Missing<'a> {
 
     /// Whether messages between members come soon among the updates. Those of others go first.
     pub(super) fn is_backlog(&self) -> bool {
-        self.age.is_some() && self.updates.clone().take(LOOK_AHEAD).any(|it| changes_slot(&it))
+        self.age.is_some()
+            && self.updates.clone().take(LOOK_AHEAD).any(|it| changes_message_key(&it))
     }
 
     /// Returns the line that the message needs for the updates that were put into it.

@@ -12,7 +12,7 @@ use crate::config::Config;
 use crate::feed::journal::{CopyState, ForgottenKind};
 use crate::maps::copy::Cost;
 use crate::shared::key::{SharedKey, Withheld};
-use crate::shared::losses::Tally;
+use crate::shared::losses::Occurrences;
 use crate::shared::remembered::{Expiring, Remembered, Retention};
 use crate::shared::stubs::Stubs;
 use crate::state::State;
@@ -273,7 +273,7 @@ impl Keys {
 impl Keys {
     /// Stops gossiping the deleted and the expiring keys beyond `Config::remembered`. Those that
     /// still have a value are withheld and count as `dropped`. The others are forgotten.
-    pub(super) fn forget_surplus(&mut self, state: &mut State, dropped: &mut Tally) {
+    pub(super) fn forget_surplus(&mut self, state: &mut State, dropped: &mut Occurrences) {
         while let Some((version, short)) = self.remembered.take_surplus() {
             state.view.shared.ledger.note_forgotten(version);
             let held = state.shared.get(short).map(|held| SharedKey { is_hidden: false, ..held });

@@ -14,7 +14,7 @@ pub(crate) const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
 
 /// The occurrences of one kind of problem.
 #[derive(Debug, Default)]
-pub(crate) struct Tally {
+pub(crate) struct Occurrences {
     pub(crate) count: u64,
     /// The count at the last warning.
     warned: u64,
@@ -22,7 +22,7 @@ pub(crate) struct Tally {
     quiet_until: u64,
 }
 
-impl Tally {
+impl Occurrences {
     /// If a warning is due, returns the number of occurrences since the last one.
     pub(crate) fn take(&mut self, elapsed_ms: u64) -> Option<u64> {
         if self.count == self.warned || elapsed_ms < self.quiet_until {
@@ -48,7 +48,7 @@ pub(crate) struct Untimed {
     /// The number of these writes.
     count: u64,
     /// The number of those that the program must be told of.
-    due: Tally,
+    due: Occurrences,
 }
 
 impl Untimed {
@@ -73,13 +73,13 @@ impl Untimed {
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
     /// The keys that the limit on keys with a TTL has dropped before they expired.
-    pub(crate) dropped: Tally,
+    pub(crate) dropped: Occurrences,
     /// The number of keys that were too far ahead of the host's clock at the last check.
     ahead: u64,
     /// A copy of the count in `Refusals`.
-    refused: Tally,
+    refused: Occurrences,
     /// The writes that were overruled, and the last of them.
-    pub(crate) overruled: (Tally, Overruled),
+    pub(crate) overruled: (Occurrences, Overruled),
     pub(crate) untimed: Untimed,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     pub(crate) newest_missed: u64,

@@ -12,7 +12,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::shared::losses::Tally;
+use crate::shared::losses::Occurrences;
 use crate::shared::spans::may_have_overflowed;
 use crate::state::held::Held;
 use crate::state::view::View;
@@ -54,7 +54,7 @@ pub(super) struct Revivals {
     /// The highest version that a peer which lacks suspects has forgotten.
     forgotten: u64,
     /// The suspects to which no peer has objected, and the key of the last one.
-    revived: (Tally, Vec<u8>),
+    revived: (Occurrences, Vec<u8>),
 }
 
 impl Revivals {

@@ -101,7 +101,7 @@ pub(crate) struct Sender {
     /// Whether its own rounds have the section `ages`. An earlier release lacks that.
     pub(crate) tells_ages: bool,
     /// Whether the copy may have slots.
-    pub(crate) has_slots: bool,
+    pub(crate) has_messages: bool,
     /// Whether all members have confirmed its last message.
     pub(crate) is_delivered: bool,
     /// Whether some member may still fetch the messages, so that no new node should take this id.

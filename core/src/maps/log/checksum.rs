@@ -7,7 +7,7 @@
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::wire::entry::{Body, Entry, Op};
-use crate::wire::reserved::is_slot;
+use crate::wire::reserved::is_message_key;
 
 /// The checksum of the values and the card in a log. It does not depend on deleted keys and
 /// replaced values, so a compaction does not change it. Messages do not count either.
@@ -26,7 +26,7 @@ impl Checksum {
     #[inline]
     pub(crate) fn add(&mut self, entry: &Entry<'_>, is_newest: impl Fn(Op<'_>) -> bool) {
         match entry.body {
-            Body::One(op) if op.value.is_some() && !is_slot(op.key) && is_newest(op) => {
+            Body::One(op) if op.value.is_some() && !is_message_key(op.key) && is_newest(op) => {
                 self.change(xxh3_64(entry.bytes));
             }
             Body::Batch(ops) => {

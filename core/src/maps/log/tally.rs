@@ -4,7 +4,7 @@ use crate::maps::log::batches::{Batches, Superseded};
 use crate::maps::log::checksum::Checksum;
 use crate::maps::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
-use crate::wire::reserved::{is_reserved, is_slot};
+use crate::wire::reserved::{is_message_key, is_reserved};
 
 /// The running counts of a log.
 #[derive(Clone, Debug, Default)]
@@ -59,7 +59,7 @@ impl Tally {
         // A message is no key, and has no history.
         let history = history && !is_reserved(key);
         self.keys -= u32::from(!is_reserved(key));
-        if let Some(checksum) = self.checksum.as_mut().filter(|_| !is_slot(key)) {
+        if let Some(checksum) = self.checksum.as_mut().filter(|_| !is_message_key(key)) {
             checksum.remove_entry(set);
         }
         self.dead += if history { set.len() as u32 } else { 0 };
