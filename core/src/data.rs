@@ -4,18 +4,17 @@ use alloc::boxed::Box;
 use core::time::Duration;
 
 use crate::error::{Error, Limit};
+use crate::ground::clock::Clock;
+use crate::ground::sink::{Sink, Storage};
 use crate::maps::change::OwnChange;
-use crate::maps::copies::Copies;
 use crate::maps::copy::Replica;
-use crate::maps::own::{OwnMap, OwnWriter};
+use crate::maps::own::{OwnSink, OwnWriter};
 use crate::persist::queue::Queue;
-use crate::round::apply::Maps;
 use crate::round::flow::Flow;
-use crate::shared::SharedMap;
 use crate::shared::key::SharedKey;
+use crate::shared::view::SharedRef;
+use crate::shared::writer::{SharedSink, SharedWriter};
 use crate::state::State;
-use crate::state::sink::{Sink, Storage};
-use crate::state::view::View;
 use crate::stream::outbox::{Item, Outbox, Source};
 use crate::wire::short::ShortId;
 
@@ -23,40 +22,38 @@ use crate::wire::short::ShortId;
 #[derive(Debug)]
 pub(crate) struct Data {
     pub(crate) state: State,
-    pub(crate) own: OwnMap,
-    pub(crate) copies: Copies,
-    pub(crate) shared: SharedMap,
     pub(crate) sinks: Sinks,
 }
 
 impl Data {
     pub(crate) fn new(state: State) -> Self {
-        let (own, copies, sinks) = Default::default();
-        Data { shared: SharedMap::new(&state.config), state, own, copies, sinks }
+        Data { state, sinks: Sinks::default() }
     }
 
     /// The host's own participant, including unsaved changes that readers do not see yet.
     pub(crate) fn own(&self) -> &Replica {
-        self.own.newest(&self.state)
-    }
-
-    /// Returns the maps for the updates of a peer.
-    pub(crate) const fn maps(&mut self) -> Maps<'_> {
-        Maps { state: &mut self.state, copies: &mut self.copies, shared: &mut self.shared }
+        self.state.own_map.newest(&self.state.copies)
     }
 
     /// Counts the time of a tick, or that of a message at a host without a clock.
     pub(crate) fn pass_time(&mut self, step_ms: u64) {
-        self.state.view.elapsed_ms += step_ms;
-        self.state.view.pins.expire(self.state.elapsed_ms);
-        self.sinks.flow.iter_mut().for_each(|flow| flow.on_time(step_ms));
+        self.state.view.env.elapsed_ms += step_ms;
+        self.state.view.pins.expire(self.state.env.elapsed_ms);
+        if let Some(flow) = &mut self.sinks.flow {
+            flow.on_time(step_ms);
+        }
     }
 
     /// Returns the writer of the host's own map.
     #[inline]
-    pub(crate) const fn writer(&mut self) -> OwnWriter<'_, Sinks> {
-        let Data { state, own, copies, sinks, .. } = self;
-        OwnWriter { map: own, copies, state, sink: sinks }
+    pub(crate) fn writer(&mut self) -> OwnWriter<'_, Sinks> {
+        self.state.own_writer(&mut self.sinks)
+    }
+
+    /// Returns the writer of the shared map.
+    #[inline]
+    pub(crate) fn shared_writer(&mut self) -> SharedWriter<'_, Sinks> {
+        self.state.shared_mut().writer(&mut self.sinks)
     }
 
     #[inline]
@@ -66,19 +63,19 @@ impl Data {
         value: &[u8],
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
-        self.write_shared(|shared, state, sinks| shared.set(state, sinks, key, value, ttl))
+        self.write_shared(|writer| writer.set(key, value, ttl))
     }
 
     /// Makes a shared write. Messages give way if it finds no room.
     #[inline]
     pub(crate) fn write_shared(
         &mut self,
-        write: impl Fn(&mut SharedMap, &mut State, &mut Sinks) -> Result<u64, Error>,
+        write: impl Fn(&mut SharedWriter<'_, Sinks>) -> Result<u64, Error>,
     ) -> Result<u64, Error> {
         loop {
-            match write(&mut self.shared, &mut self.state, &mut self.sinks) {
+            match write(&mut self.shared_writer()) {
                 Err(Error::Limit { limit: Limit::StateBytes, .. })
-                    if self.copies.shed(&mut self.state) => {}
+                    if self.state.copies_mut().shed() => {}
                 result => return result,
             }
         }
@@ -102,26 +99,44 @@ impl Sink for Sinks {
 
     #[inline]
     fn on_write(&mut self, bytes: usize) {
-        self.flow.iter_mut().for_each(|flow| flow.on_write(bytes));
+        if let Some(flow) = &mut self.flow {
+            flow.on_write(bytes);
+        }
     }
 
+    fn on_clock_jump(&mut self, clock: Clock) {
+        if let Some(queue) = &mut self.queue {
+            queue.push_clock(clock);
+        }
+    }
+}
+
+impl OwnSink for Sinks {
     #[inline]
     fn on_own_change(&mut self, change: &OwnChange<'_>) {
-        self.queue.iter_mut().for_each(|queue| queue.push_own(change));
+        if let Some(queue) = &mut self.queue {
+            queue.push_own(change);
+        }
+    }
+}
+
+impl SharedSink for Sinks {
+    #[inline]
+    fn on_shared_write(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>) {
+        if let Some(queue) = &mut self.queue {
+            queue.push_shared(map, short, new);
+        }
     }
 
     #[inline]
-    fn on_shared_write(&mut self, view: &View, short: ShortId, new: &SharedKey<'_>) {
-        self.queue.iter_mut().for_each(|queue| queue.push_shared(view, short, new));
+    fn on_shared_shown(&mut self, writer: ShortId, short: ShortId, version: u64) {
+        self.outbox.add(Item { short, source: Source::own(writer), version });
     }
 
-    #[inline]
-    fn on_shared_shown(&mut self, view: &View, short: ShortId, version: u64) {
-        self.outbox.add(Item { short, source: Source::own(view.own_short()), version });
-    }
-
-    fn on_clock_jump(&mut self, view: &View, ahead: &[ShortId]) {
-        self.queue.iter_mut().for_each(|queue| queue.push_clock(view, ahead));
+    fn on_key_ahead(&mut self, key: SharedKey<'_>) {
+        if let Some(queue) = &mut self.queue {
+            queue.push_key_ahead(key);
+        }
     }
 }
 
@@ -130,13 +145,13 @@ impl Data {
     /// Returns the data of a new host whose clock shows one second.
     pub(crate) fn of(id: &[u8]) -> Self {
         let mut state = State::new(Replica::new(id, 1), 1, Default::default(), 1);
-        state.set_clock(1000);
+        state.view.env.set_clock(1000);
         Data::new(state)
     }
 
     /// Returns the event at a host whose copy of this map has advanced from the version `from`.
-    pub(crate) fn advanced(&self, from: u64) -> crate::state::events::Event {
+    pub(crate) fn advanced(&self, from: u64) -> crate::maps::event::Event {
         let (short, copy) = (self.state.own_short(), self.own().clone().into());
-        crate::state::events::Event::Advanced { short, copy, from }
+        crate::maps::event::Event::Advanced { short, copy, from }
     }
 }

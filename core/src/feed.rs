@@ -6,7 +6,6 @@
 
 pub(crate) mod change;
 pub(crate) mod cursor;
-pub(crate) mod journal;
 mod page;
 mod read_ahead;
 
@@ -42,7 +41,7 @@ pub(crate) struct Feed {
 impl Feed {
     /// Starts a feed that accepts no cursor of another process, or of another generation.
     pub(crate) fn new(view: &View) -> Self {
-        let instance_id = short_id(view.nonce, &view.generation().to_be_bytes());
+        let instance_id = short_id(view.env.nonce, &view.generation().to_be_bytes());
         Feed { instance_id, read_ahead: ReadAhead::default() }
     }
 

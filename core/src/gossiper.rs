@@ -36,10 +36,10 @@ use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::pushes::Pushes;
 use crate::gossiper::seeds::Seeds;
+use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::maps::copy::Replica;
-use crate::maps::status::Status;
 use crate::round::terms::Terms;
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
@@ -134,13 +134,14 @@ impl Gossiper {
         host.is_searching = !seeds.are_tried();
         host.messages.keep_by_default(KEPT_ROUNDS * pace.interval_ms);
         if host.config().evict_after.is_none() {
-            Arc::make_mut(&mut host.data.state.view.config).evict_after = config.eviction(&pace);
+            Arc::make_mut(&mut host.data.state.view.env.config).evict_after =
+                config.eviction(&pace);
         }
         Ok(Gossiper {
             pace,
             // Processes with the same seed must not expect the same tokens.
             rng: Rng::with_seed(
-                host.data.state.rng.u64(..) ^ short_id(host.view().nonce, host.id()),
+                host.data.state.rng.u64(..) ^ short_id(host.view().env.nonce, host.id()),
             ),
             pushes: Pushes::new(&mut host.data),
             members: Members::new(host, config.address, pace),
@@ -235,10 +236,11 @@ impl Gossiper {
     /// Whether the seeds may still bring members.
     fn is_searching(&self, host: &Host) -> bool {
         // The card of a seed can arrive long after its first answer.
-        let has_ended = |short| host.view().at(short).is_some_and(|copy| !copy.is_running());
+        let has_ended = |short| host.view().copies.at(short).is_some_and(|copy| !copy.is_running());
         // A host without a gossiper has no card, and confirms only this host's own map.
         let has_all = |short| {
-            host.data.own.acks.of(host.view(), short) == Some(host.view().own().max_version)
+            host.data.state.own_map.acks.of(&host.view().copies, short)
+                == Some(host.view().own().max_version)
                 && !host.view().own().is_running()
                 && host.unexpired_write_count() == 0
         };
@@ -415,7 +417,10 @@ impl Gossiper {
         let peer = answer.sender.short;
         match self.audits.on_answer(view, answer) {
             Some(it) if it.ticket < FAREWELL => self.confirmation = Some(it),
-            Some(it) if it.refuses.is_none() && view.at(peer).is_some_and(Replica::is_running) => {
+            Some(it)
+                if it.refuses.is_none()
+                    && view.copies.at(peer).is_some_and(Replica::is_running) =>
+            {
                 self.farewell = Some(it.ticket);
             }
             _ => {}
@@ -510,7 +515,7 @@ impl Gossiper {
             let question = |member| self.audits.question(member, host.view(), terms.budget);
             let datagram = if let Some((out, ages)) = attempt.audited.and_then(question) {
                 let own = host.data.state.own();
-                host.data.own.sent.add(own.max_version, own.log.checksum());
+                host.data.state.own_map.sent.add(own.max_version, own.log.checksum());
                 let (call, padded_len) = (terms.call, terms.padded_len(true));
                 finish(
                     out,
@@ -545,7 +550,7 @@ fn farewell_ticket(host: &Host) -> u64 {
 
 /// Builds a ping or its answer: an Ack that has only the section `call`.
 fn signal(data: &mut Data, terms: &Terms, call: CallSection) -> Vec<u8> {
-    let out = Writer::new(Kind::Ack, data.state.cluster, data.state.sender(), MIN_BUDGET);
+    let out = Writer::new(Kind::Ack, data.state.env.cluster, data.state.sender(), MIN_BUDGET);
     finish(out, data, terms, Extensions { call: Some(call), ..Extensions::default() })
 }
 

@@ -11,8 +11,8 @@ pub(crate) mod steps;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::fmt;
 use core::time::Duration;
+use core::{fmt, mem};
 
 use crate::batch::Batch;
 use crate::config::{Config, Process, millis};
@@ -20,14 +20,14 @@ use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::feed::change::Filter;
 use crate::feed::{Changes, Feed};
+use crate::ground::clock::Step;
+use crate::ground::membership::{MemberState, Status};
 use crate::host::ignored::Ignored;
 use crate::host::refused::RefusedMessages;
 use crate::maps::copy::Replica;
 use crate::maps::identity::Identity;
-use crate::maps::member_state::MemberState;
 use crate::maps::participant::Participant;
 use crate::maps::silence::Silence;
-use crate::maps::status::Status;
 use crate::messages::Messages;
 use crate::messages::arrivals::Told;
 use crate::messages::delivery::Message;
@@ -38,7 +38,6 @@ use crate::round::flow::Flow;
 use crate::seal::Secret;
 use crate::shared::refusal::Refusal;
 use crate::state::State;
-use crate::state::clock::Step;
 use crate::state::view::View;
 use crate::stream::unheard::Unheard;
 use crate::totals::Totals;
@@ -84,7 +83,8 @@ impl Host {
 
         let own = Replica::new(id, generation);
         let mut state = State::new(own, nonce, Arc::new(config), seed);
-        state.events.watch(|key| Messages::watches(key) || Totals::watches(key));
+        state.events.is_watched = |key| Messages::watches(key) || Totals::watches(key);
+        state.shared_map.events().is_watched = Totals::watches;
         Ok(Host {
             identity: Identity::default(),
             silence: Silence::default(),
@@ -103,31 +103,34 @@ impl Host {
     }
 
     /// Tells the parts above the maps what has happened. Each call that can cause an
-    /// [event](crate::state::events::Event) ends with this.
+    /// [event](crate::maps::event::Event) ends with this.
     #[inline]
     pub(crate) fn pass_on(&mut self) {
-        while !self.data.state.events.is_empty() {
+        while self.data.state.has_events() {
             self.pass_on_waiting((None, None));
         }
     }
 
     fn pass_on_waiting(&mut self, source: (Option<ShortId>, Option<Told>)) {
-        for event in self.data.state.events.take() {
+        for event in mem::take(&mut self.data.state.events.waiting) {
             self.messages.on_event(&mut self.data, &event, source, self.is_searching);
             self.totals.on_event(&mut self.data, &event);
+        }
+        for write in mem::take(&mut self.data.state.shared_map.events().waiting) {
+            self.totals.on_shared_write(&mut self.data, &write);
         }
     }
 
     /// The current state of the host. Clone the view to get a snapshot that later changes do not
     /// affect.
     pub const fn view(&self) -> &View {
-        debug_assert!(self.data.state.events.is_empty(), "a call has not passed its events on");
+        debug_assert!(!self.data.state.has_events(), "a call has not passed its events on");
         &self.data.state.view
     }
 
     /// The options of the host.
     pub fn config(&self) -> &Config {
-        &self.view().config
+        &self.view().env.config
     }
 
     /// The id of the host's own participant.
@@ -155,18 +158,24 @@ impl Host {
     /// Returns the version of this host's own map that `peer` has acknowledged directly to this
     /// host. Returns `None` if the peer has acknowledged nothing yet, or has restarted since.
     pub fn acked_version(&self, peer: &[u8]) -> Option<u64> {
-        self.data.own.acks.of(&self.data.state, self.view().short(peer))
+        self.data.state.own_map.acks.of(&self.data.state.copies, self.view().env.short(peer))
     }
 
     /// Returns the number of peers whose [`acked_version`](Host::acked_version) is at least
     /// `version`. Peers that have left or were evicted do not count.
     pub fn acked_by(&self, version: u64) -> u64 {
-        self.data.own.acks.all(&self.data.state).filter(|acked| *acked >= version).count() as u64
+        self.data
+            .state
+            .own_map
+            .acks
+            .all(&self.data.state.copies)
+            .filter(|acked| *acked >= version)
+            .count() as u64
     }
 
     /// The number of other participants that are present, and not marked as failed or stopped.
     pub fn others_alive(&self) -> usize {
-        self.data.state.others().filter(|(_, copy)| copy.is_running()).count()
+        self.data.state.copies.others().filter(|(_, copy)| copy.is_running()).count()
     }
 
     /// The budget that the last answer would have needed to contain its largest update in full. 0
@@ -185,7 +194,7 @@ impl Host {
     /// The approximate memory of all maps and shared keys, in bytes. It includes the deleted and
     /// the expired keys, which do not count towards any limit.
     pub fn memory(&self) -> u64 {
-        let valueless = self.data.shared.remembered().valueless_memory();
+        let valueless = self.data.state.shared_map.remembered().valueless_memory();
         (self.data.state.usage.cost.memory + self.data.state.own().log.memory() + valueless) as u64
     }
 
@@ -436,7 +445,7 @@ impl Host {
         if self.totals.is_pack(&self.data, key) {
             return Ok(self.totals.hide_pack(&mut self.data, key));
         }
-        let result = self.data.shared.delete(&mut self.data.state, &mut self.data.sinks, key);
+        let result = self.data.shared_writer().delete(key);
         self.pass_on();
         result
     }
@@ -448,7 +457,7 @@ impl Host {
     /// get [`Change::Reset`](crate::Change::Reset). A host that has the key and a clock keeps it
     /// until it expires, up to 65,536 such keys.
     pub const fn shared_dropped(&self) -> u64 {
-        self.data.shared.dropped_count()
+        self.data.state.shared_map.dropped_count()
     }
 
     /// The number of times that a write of a shared key was refused because the writer's clock is
@@ -650,8 +659,11 @@ impl Host {
         filter: Filter<'_>,
     ) -> Changes<'_> {
         // On a node, the time passes between two ticks too.
-        let shared_ms = self.data.shared.report_expiries(&mut self.data.state);
-        if let Some(clock) = self.view().deadlines().and_then(|_| self.view().current_clock()) {
+        let shared_ms = self.data.state.shared_mut().keys.report_expiries();
+        let View { env, copies, .. } = self.view();
+        if copies.deadlines(env).is_some()
+            && let Some(clock) = env.current_clock()
+        {
             self.data.writer().delete_expired(clock.now_ms);
         }
         self.feed.read(&mut self.data.state, shared_ms, cursor, limit, filter)
@@ -677,7 +689,7 @@ impl Host {
     /// A number that grows with every change that concerns a failure detector: another participant
     /// joins, restarts, departs or writes its card, or one that is not marked as alive writes.
     pub const fn member_change_count(&self) -> u64 {
-        self.data.copies.member_changes().0
+        self.data.state.view.copies.member_changes().0
     }
 
     /// Sets the member state of another participant. It appears in
@@ -706,7 +718,7 @@ impl Host {
     /// ```
     pub fn mark(&mut self, participant: &[u8], state: MemberState) {
         let before = self.change_count();
-        self.data.copies.mark(&mut self.data.state, participant, state);
+        self.data.state.copies_mut().mark(participant, state);
         // A mark is not gossiped, so keep it out of `written_count`.
         self.learned += self.change_count() - before;
         self.pass_on();
@@ -728,17 +740,18 @@ impl Host {
     /// another process with its id, it resumes writing when that process has been silent for a
     /// minute.
     pub fn tick(&mut self, now: Duration) {
-        let before = self.data.state.clock;
-        let (clock, step) = self.data.state.set_clock(millis(now));
+        let before = self.data.state.env.clock;
+        let (clock, step) = self.data.state.view.env.set_clock(millis(now));
         if step != Step::Forward {
-            self.data.copies.forget_future_generations(&mut self.data.state);
+            self.data.state.copies_mut().forget_future_generations();
         }
-        self.data.shared.tick(&mut self.data.state, &mut self.data.sinks, before, step);
+        self.data.state.shared_mut().tick(&mut self.data.sinks, before, clock, step);
         let now_ms = clock.now_ms;
         self.data.pass_time(clock.step_ms);
         self.identity.renew_if_due(&mut self.data.writer());
-        self.data.copies.show_evictions(&mut self.data.state, now_ms);
+        self.data.state.copies_mut().show_evictions(now_ms);
         self.data.writer().start_deadlines(before, clock);
+        self.data.state.view.env.untimed_above = None;
         self.data.writer().delete_expired(now_ms);
         self.pass_on();
         self.messages.tick(&mut self.data, clock.wall_ms, step);
@@ -827,7 +840,7 @@ impl Host {
         }
         let config = Config { secrets, accept_unsealed: false, ..self.config().clone() };
         config.validate()?;
-        self.data.state.view.config = Arc::new(config);
+        self.data.state.view.env.config = Arc::new(config);
         Ok(())
     }
 

@@ -9,9 +9,9 @@ use alloc::vec::Vec;
 use core::panic::AssertUnwindSafe;
 use core::time::Duration;
 
-use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::gossiper::Gossiper;
+use crate::ground::clock::TimeSource;
 use crate::host::Host;
 use crate::host::steps::Answer;
 use crate::maps::participant::Participant;
@@ -20,7 +20,6 @@ use crate::round::flow::Flow;
 use crate::round::terms::Terms;
 use crate::seal::Secret;
 use crate::shared::write::write_of;
-use crate::state::clock::TimeSource;
 use crate::state::view::View;
 use crate::stream::{Exchange, Stream};
 use crate::visitors;
@@ -52,14 +51,14 @@ impl Host {
 
     /// Whether this is the host of a node.
     pub const fn has_node(&self) -> bool {
-        self.view().is_node()
+        self.view().env.is_node()
     }
 
     /// Makes this the host of a node, which must have ticked already. The host then calls `read`
     /// for the time since 1970 whenever it stamps a write or checks a TTL. It still needs ticks.
     pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
-        self.data.state.view.time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
-        self.data.shared.on_node_started(&self.data.state);
+        self.data.state.view.env.time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
+        self.data.state.shared_map.on_node_started(self.data.state.view.shared());
     }
 
     /// Whether the host keeps any message of its own, which a peer may still lack.
@@ -126,7 +125,8 @@ impl Host {
 
     /// Like [`member_change_count`](Host::member_change_count), but counts this host too.
     pub const fn all_member_change_count(&self) -> u64 {
-        self.data.copies.member_changes().0 + self.data.copies.member_changes().1
+        self.data.state.view.copies.member_changes().0
+            + self.data.state.view.copies.member_changes().1
     }
 
     /// The rate of writes that flow control allows, in bytes per 1,000 seconds.
@@ -169,48 +169,48 @@ impl Host {
         if self.totals.is_pack(&self.data, key) {
             return Ok(self.totals.hide_pack(&mut self.data, key));
         }
-        let result = self.data.shared.take(&mut self.data.state, &mut self.data.sinks, key);
+        let result = self.data.shared_writer().take(key);
         self.pass_on();
         result
     }
 
     /// Like [`get`](Host::get), but also sees the own writes that still wait for the disk.
     pub fn get_newest(&self, key: &[u8]) -> Option<&[u8]> {
-        let update = self.data.own().log.get(key, &self.data.state.hasher)?;
+        let update = self.data.own().log.get(key, &self.data.state.copies.hasher)?;
         // Only a visible value can have expired.
         if update.version > self.view().own().max_version { update.value } else { self.get(key) }
     }
 
     /// The number of shared sets and deletes that this process has made.
     pub const fn shared_write_count(&self) -> u64 {
-        self.data.shared.write_count()
+        self.data.state.shared_map.counts().writes
     }
 
     /// The number of shared sets and deletes that this process has made, up to the last one that
     /// has not expired.
     pub fn unexpired_write_count(&self) -> u64 {
-        self.data.shared.unexpired_write_count(&self.data.state)
+        self.data.state.shared_map.writes.unexpired_count(self.view().shared().now_ms())
     }
 
     /// Whether the host holds a value or a delete of a shared key that has not expired.
     pub fn has_unexpired_writes(&self) -> bool {
-        let now_ms = self.data.state.shared_now();
+        let now_ms = self.data.state.shared().now_ms();
         self.view().shared_writes().any(|write| write.end_ms.is_none_or(|end_ms| now_ms < end_ms))
     }
 
     /// The number of shared sets and deletes that this process has made or received.
     pub const fn shared_change_count(&self) -> u64 {
-        self.data.shared.change_count()
+        self.data.state.shared_map.counts().changes
     }
 
     /// Whether `version` is that of a shared write, and not of the host's own map.
     pub fn is_shared_version(&self, version: u64) -> bool {
-        version > self.data.own().max_version && self.data.state.could_be_shared(version)
+        version > self.data.own().max_version && self.data.state.shared().could_be_shared(version)
     }
 
     /// Returns the new warnings about shared keys.
     pub fn take_warnings(&mut self) -> Vec<String> {
-        let mut warnings = self.data.shared.take_warnings(&self.data.state);
+        let mut warnings = self.data.state.shared_map.take_warnings(self.data.state.view.shared());
         warnings.extend(self.totals.take_warning(&self.data.state));
         warnings
     }
@@ -218,14 +218,17 @@ impl Host {
     /// Returns only a warning about ignored peers, or about shared keys that may be wrong.
     /// The program can see the other problems in the counters of a host without a node.
     pub fn take_lost_writes(&mut self) -> Option<String> {
-        let Data { state, shared, .. } = &mut self.data;
-        let warning = self.ignored.take_warning(state).or_else(|| shared.take_lost_writes(state));
+        let state = &mut self.data.state;
+        let warning = self
+            .ignored
+            .take_warning(state)
+            .or_else(|| state.shared_map.take_lost_writes(state.view.shared()));
         warning.or_else(|| self.totals.take_warning(state))
     }
 
     /// Describes the shared keys that this host has set aside, if there are any.
     pub fn set_aside_problem(&self) -> Option<String> {
-        self.data.shared.set_aside_problem(&self.data.state)
+        self.data.state.shared_map.set_aside_problem(self.data.state.view.shared())
     }
 
     // Visitors.
@@ -269,7 +272,7 @@ impl View {
 
     /// Returns the short id of a participant.
     pub fn short_id(&self, id: &[u8]) -> ShortId {
-        self.short(id)
+        self.env.short(id)
     }
 
     /// Returns the id of the participant with this short id, or the shared key and its writer.
@@ -280,7 +283,7 @@ impl View {
 
     /// The size of the entries of the host's own map, in bytes.
     pub fn own_bytes(&self) -> usize {
-        self.own.log.len()
+        self.own().log.len()
     }
 
     /// The highest version of any shared key so far.
@@ -290,26 +293,28 @@ impl View {
 
     /// Returns the newest write of a shared key.
     pub fn shared_write(&self, key: &[u8]) -> Option<SharedWrite<'_>> {
-        write_of(self.shared_key(key).filter(|copy| !copy.is_set_aside())?)
+        write_of(self.shared().key(key).filter(|copy| !copy.is_set_aside())?)
     }
 
     /// Returns the milliseconds until the value of a shared key expires. The inner `None` is for a
     /// value without a TTL.
     pub fn shared_ttl_ms(&self, key: &[u8]) -> Option<Option<u64>> {
         let end_ms = self.get_shared(key).and(self.shared_write(key))?.end_ms;
-        Some(end_ms.map(|end_ms| end_ms.saturating_sub(self.shared_now())))
+        Some(end_ms.map(|end_ms| end_ms.saturating_sub(self.shared().now_ms())))
     }
 
     /// Returns the newest write of each shared key, in no particular order.
     pub fn shared_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
-        self.shared_keys()
+        self.shared()
+            .keys()
             .filter(|(_, copy)| !copy.is_set_aside())
             .filter_map(|(_, copy)| write_of(copy))
     }
 
     /// Returns the values that are set aside, in no particular order.
     pub fn set_aside_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
-        self.shared_keys()
+        self.shared()
+            .keys()
             .filter(|(_, copy)| copy.is_set_aside())
             .filter_map(|(_, copy)| write_of(copy))
     }

@@ -25,8 +25,9 @@ use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
+use crate::ground::clock::Step;
+use crate::ground::membership::{MemberState, Status};
+use crate::maps::event::Event;
 use crate::messages::arrivals::{OpenSections, Told};
 use crate::messages::contact::Contact;
 use crate::messages::delivery::Delivery;
@@ -37,8 +38,6 @@ use crate::messages::queues::ReaderId;
 use crate::messages::section::Facts;
 use crate::messages::start::{Arrival, Start};
 use crate::state::State;
-use crate::state::clock::Step;
-use crate::state::events::Event;
 use crate::state::view::View;
 use crate::visitors;
 use crate::wire::ages::{Ages, Omitted};
@@ -159,8 +158,10 @@ impl Messages {
         let is_stored = |it| {
             if it == view.own_short() { self.posted() == 0 } else { !self.contact.has_begun() }
         };
-        let stored =
-            view.copies().filter(|(it, copy)| is_stored(*it) && copy.has_marker(&view.hasher));
+        let stored = view
+            .copies
+            .all()
+            .filter(|(it, copy)| is_stored(*it) && copy.has_marker(&view.copies.hasher));
         for (short, copy) in Vec::from_iter(stored.map(|(short, copy)| (short, copy.clone()))) {
             if let Some(mut arrival) = arrivals::guess(view, &copy, 0, true) {
                 // A stamp from the future shows that one of the two clocks is wrong.
@@ -178,9 +179,9 @@ impl Messages {
 
     /// Follows the clock. Deletes this host's old messages, and drops those of silent senders.
     pub(crate) fn tick(&mut self, data: &mut Data, wall_ms: u64, step: Step) {
-        let (before, wall_us) = (data.state.senders.ticked, 1000 * wall_ms);
+        let (before, wall_us) = (data.state.copies.senders.ticked, 1000 * wall_ms);
         if step == Step::First {
-            data.state.view.senders.ticked = before.set_to(wall_us);
+            data.state.view.copies.senders.ticked = before.set_to(wall_us);
             self.adopt(data);
             return self.expire(data, 0);
         }
@@ -193,7 +194,7 @@ impl Messages {
             self.inbox.queues.on_clock_set();
         }
         self.poster.before_step(data, (now.uptime_us - before.uptime_us) / 1000);
-        data.state.view.senders.ticked = now;
+        data.state.view.copies.senders.ticked = now;
         // A gossiper ticks for each datagram.
         if let seconds @ 1.. = now.uptime_us / 1_000_000 - before.uptime_us / 1_000_000 {
             self.expire(data, 1000 * seconds);
@@ -201,15 +202,15 @@ impl Messages {
     }
 
     fn expire(&mut self, data: &mut Data, step_ms: u64) {
-        let (kept_ms, now_us) = (self.kept_ms(), data.state.senders.ticked.uptime_us);
+        let (kept_ms, now_us) = (self.kept_ms(), data.state.copies.senders.ticked.uptime_us);
         for short in self.inbox.take_stale(&mut data.state.view) {
-            data.copies.drop_messages(&mut data.state, short, u64::MAX);
+            data.state.copies_mut().drop_messages(short, u64::MAX);
         }
         self.contact.on_tick(&data.state, step_ms, kept_ms);
         self.waiting.retain(|_, since_us| now_us < *since_us + 2000 * kept_ms);
-        let gone = Arc::make_mut(&mut data.state.view.senders.gone);
+        let gone = Arc::make_mut(&mut data.state.view.copies.senders.gone);
         gone.retain(|it| now_us < it.until_us + if it.is_needed { GONE_US } else { 0 });
-        if let Some(until_ms) = data.state.elapsed_ms.checked_sub(kept_ms + kept_ms / 2) {
+        if let Some(until_ms) = data.state.env.elapsed_ms.checked_sub(kept_ms + kept_ms / 2) {
             self.poster.delete_until(data, until_ms);
         }
     }
@@ -225,14 +226,14 @@ impl Messages {
 
     /// Whether peers can still hold messages from before the start of this process.
     fn is_new(&self, view: &View) -> bool {
-        view.senders.ticked.uptime_us < 2000 * self.kept_ms()
+        view.copies.senders.ticked.uptime_us < 2000 * self.kept_ms()
     }
 
     /// Returns the facts for a Syn.
     pub(crate) fn facts(&self, state: &State) -> Facts {
-        let is_new = self.is_new(state) && !state.is_untimed();
+        let is_new = self.is_new(state) && !state.env.is_untimed();
         Facts {
-            heard_us: state.senders.ticked.uptime_us,
+            heard_us: state.copies.senders.ticked.uptime_us,
             uptime_ms: is_new.then(|| state.moment().uptime_us / 1000),
             ..Facts::default()
         }
@@ -240,17 +241,19 @@ impl Messages {
 
     /// Handles a peer's message before its updates. Returns the facts for the answer.
     pub(crate) fn on_message(&mut self, data: &Data, message: &Message<'_>, number: u64) -> Facts {
-        let (view, acks, peer) = (&data.state, &data.own.acks, message.sender.short);
+        let (view, acks, peer) = (&data.state, &data.state.own_map.acks, message.sender.short);
         let mut facts = Facts { peer_uptime_ms: self.open(message, number), ..self.facts(view) };
         facts.heard_us = acks.heard_us(peer);
         if acks.has_met(&message.sender) {
-            facts.acquaintance_ms = acks.acquaintance_ms(view, peer);
+            facts.acquaintance_ms = acks.acquaintance_ms(&view.copies, peer);
         }
         // A new host can be the only way to the other members.
         if facts.peer_uptime_ms.is_some() && self.has_own() && view.own().is_running() {
-            let has_others =
-                view.others().any(|(short, copy)| short != peer && copy.status == Status::Present);
-            facts.spread = if has_others { acks.highest(view, peer) } else { u64::MAX };
+            let has_others = view
+                .copies
+                .others()
+                .any(|(short, copy)| short != peer && copy.status == Status::Present);
+            facts.spread = if has_others { acks.highest(&view.copies, peer) } else { u64::MAX };
         }
         facts
     }
@@ -310,24 +313,24 @@ impl Messages {
                     self.inbox.on_updates(view, (*short, copy, *from), arrival, omitted);
                 }
                 self.inbox.check_leave(view, copy, *from);
-                let Data { state, copies, .. } = data;
-                let max = state.config.limits.state_bytes;
-                while state.usage.cost.memory as u64 > max && copies.shed(state) {}
+                let state = &mut data.state;
+                let max = state.env.config.limits.state_bytes;
+                while state.usage.cost.memory as u64 > max && state.copies_mut().shed() {}
             }
             Event::BrokenOff { short, id, was } => {
                 // A new node learns of many members that have failed long ago.
                 let is_unheard = is_searching || *was == MemberState::Suspect;
-                self.inbox.on_broken_off(view, *short, id, is_unheard && view.is_node());
+                self.inbox.on_broken_off(view, *short, id, is_unheard && view.env.is_node());
             }
             Event::Returned => self.inbox.report(b""),
             Event::Removed { short, id } => self.inbox.on_removed(view, *short, id),
-            Event::SharedWrite { .. } | Event::Stranger => {}
+            Event::Stranger => {}
         }
     }
 
     /// Gives every reader a gap, unless the sender goes on under another id.
     pub(crate) fn report_gap(&mut self, view: &View, sender: &[u8]) {
-        if !self.inbox.has_moved(view, view.short(sender)) {
+        if !self.inbox.has_moved(view, view.env.short(sender)) {
             self.inbox.report(sender);
         }
     }
@@ -336,8 +339,8 @@ impl Messages {
     #[inline]
     pub(crate) fn close(&mut self, view: &mut View, message: &Message<'_>, number: u64) {
         let peer = message.sender;
-        if message.kind != Kind::Ack && view.senders.others.contains_key(&peer.short) {
-            view.senders.entry(peer.short).tells_ages = Extensions::has_ages(message);
+        if message.kind != Kind::Ack && view.copies.senders.others.contains_key(&peer.short) {
+            view.copies.senders.entry(peer.short).tells_ages = Extensions::has_ages(message);
         }
         let is_new = || Extensions::ages(message).is_some_and(|ages| ages.uptime_ms.is_some());
         let is_member = !visitors::has_prefix(peer.id) && peer.short != view.own_short();

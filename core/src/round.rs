@@ -32,11 +32,12 @@ mod write;
 
 use alloc::vec::Vec;
 
-use crate::maps::alive::note_alive;
+use crate::ground::outcome::Outcome;
+use crate::maps::event::Event;
 use crate::maps::identity::Identity;
-use crate::maps::own::{OwnMap, OwnWriter};
+use crate::maps::own::{OwnSink, OwnWriter};
 use crate::round::answer::Report;
-use crate::round::apply::{Maps, Tally};
+use crate::round::apply::Tally;
 use crate::round::compare::{Comparison, Missing};
 use crate::round::decide::Payload;
 use crate::round::describe::Request;
@@ -48,10 +49,7 @@ use crate::round::sweep::Sweep;
 use crate::round::terms::{Pushes, Terms};
 use crate::round::write::Draft;
 use crate::state::State;
-use crate::state::events::Event;
 use crate::state::held::Held;
-use crate::state::outcome::Outcome;
-use crate::state::sink::Sink;
 use crate::state::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
@@ -110,7 +108,7 @@ impl Reconciler {
     }
 
     /// Chooses between a digest and a sketch, and whether the Syn has the host's own new updates.
-    pub(crate) fn begin(&mut self, state: &mut State, own: &mut OwnMap, terms: &Terms) -> Plan {
+    pub(crate) fn begin(&mut self, state: &mut State, terms: &Terms) -> Plan {
         let usual = self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
         let (request, sweeps) = match terms.stream {
             None => self.sweep.request(state, terms.full_budget, usual),
@@ -121,10 +119,10 @@ impl Reconciler {
         }
         // On a stream with pushes, the peer already has the host's new updates.
         let stream = terms.stream.filter(|it| !it.is_pull && it.pushes != Pushes::Agreed);
-        let held = stream.and_then(|stream| own.acks.of(state, stream.peer?));
+        let held = stream.and_then(|stream| state.own_map.acks.of(&state.copies, stream.peer?));
         let held = held.filter(|held| own_updates(state, *held).is_some());
         if held.is_some() {
-            own.sent.add(state.own().max_version, state.own().log.checksum());
+            state.own_map.sent.add(state.own().max_version, state.own().log.checksum());
         }
         Plan { request, sweeps, held, seed: state.rng.u64(..) }
     }
@@ -165,8 +163,8 @@ fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
 }
 
 /// Reports the sender of a message as an event, if the host has not met that process.
-pub(crate) fn greet(state: &mut State, own: &OwnMap, sender: &Sender<'_>) {
-    if !own.acks.has_met(sender) {
+pub(crate) fn greet(state: &mut State, sender: &Sender<'_>) {
+    if !state.own_map.acks.has_met(sender) {
         state.events.add(Event::Stranger);
     }
 }
@@ -191,17 +189,13 @@ pub(crate) fn compare<'a>(
 
 impl Reconciler {
     /// Prepares for a received message. The answer only reads, so this builds all that it needs.
-    pub(crate) fn prepare(
-        &self,
-        Maps { state, copies, .. }: Maps<'_>,
-        message: &Message<'_>,
-    ) -> Tally {
+    pub(crate) fn prepare(&self, state: &mut State, message: &Message<'_>) -> Tally {
         if needs_sketch(message) {
             state.view.track_full_sketch();
         }
         let peer = message.sender.short;
         if state.has_whole_copies() {
-            copies.track_checksums(state, peer);
+            state.copies_mut().track_checksums(peer);
         }
         Tally { peer, sweep: self.sweep, seed: state.rng.u64(..), ..Tally::default() }
     }
@@ -211,11 +205,11 @@ impl Reconciler {
     #[inline]
     pub(crate) fn apply(
         &mut self,
-        maps: Maps<'_>,
+        state: &mut State,
         updates: &ParticipantDelta<'_>,
         tally: &mut Tally,
     ) {
-        let outcome = apply::apply(maps, updates, tally);
+        let outcome = apply::apply(state, updates, tally);
         if outcome != Outcome::Complete {
             tally.has_skipped = true;
             self.skipped += 1;
@@ -230,28 +224,29 @@ impl Reconciler {
     /// whether another process uses this host's id.
     pub(crate) fn learn(
         &mut self,
-        own: &mut OwnWriter<'_, impl Sink>,
+        state: &mut State,
+        sink: &mut impl OwnSink,
         identity: &mut Identity,
         message: &Message<'_>,
         report: &Report,
         sender: Standing,
     ) {
-        if sender != Standing::Doubtful && own.state.clock.is_some() {
+        let own = &mut state.own_writer(sink);
+        if sender != Standing::Doubtful && own.env().clock.is_some() {
             note_signs_of_life(own, identity, message);
         }
         if sender == Standing::Member {
-            own.map.acks.on_message(own.state, message, report.own);
+            own.map.acks.on_message(&own.copies, own.copies.env(), message, report.own);
         }
         identity.on_message(own, message, report.own);
         self.sizing.note_differences(report.differences);
         if report.datagram_budget.is_some() {
             self.sweep = report.sweep;
-            let (View { pins, config, .. }, (used, is_all)) =
-                (&mut own.state.view, &report.pinning);
+            let (View { pins, env, .. }, (used, is_all)) = (&mut state.view, &report.pinning);
             if *is_all {
                 pins.release(report.peer);
             }
-            pins.renew(used, config.limits.fragment_bytes);
+            pins.renew(used, env.config.limits.fragment_bytes);
         }
         self.room_needed = report.room_needed;
     }
@@ -271,22 +266,16 @@ impl Reconciler {
 
 /// Records that the sender is alive, and the signs of life that it reports of others.
 fn note_signs_of_life(
-    own: &mut OwnWriter<'_, impl Sink>,
+    own: &mut OwnWriter<'_, impl OwnSink>,
     identity: &mut Identity,
     message: &Message<'_>,
 ) {
     let Sender { short, generation, .. } = message.sender;
-    note_alive(&mut own.state.view, short, generation as u16, 0, None);
+    own.copies.note_alive(short, generation as u16, 0, None);
     for HeardLine { short, generation, age_ms, version } in message.heard.into_iter().flatten() {
-        if short == own.state.own_short() {
+        if short == own.copies.own_short() {
             identity.note_twin_alive(own, generation, age_ms);
         }
-        note_alive(
-            &mut own.state.view,
-            short,
-            generation,
-            age_ms,
-            (version > 0).then_some(version),
-        );
+        own.copies.note_alive(short, generation, age_ms, (version > 0).then_some(version));
     }
 }

@@ -1,15 +1,8 @@
-//! What both kinds of maps have in common: the [`View`] that holds them, one limit on their memory,
-//! and one order of their changes.
+//! Holds the two kinds of maps: those of the participants, and the shared one. It gives out
+//! [views](View) of both, and lends each map the [`Ground`] that a change needs.
 
-pub(crate) mod clock;
-pub(crate) mod events;
-pub(crate) mod fragments;
 pub(crate) mod held;
-pub(crate) mod outcome;
 pub(crate) mod pins;
-pub(crate) mod senders;
-pub(crate) mod sink;
-pub(crate) mod usage;
 pub(crate) mod view;
 
 use alloc::sync::Arc;
@@ -18,125 +11,113 @@ use core::ops::Deref;
 use fastrand::Rng;
 
 use crate::config::Config;
-use crate::feed::journal::{CopyState, Journal};
-use crate::maps::copy::{COPY_COST, Replica, Settings};
-use crate::maps::log::index::KeyHasher;
-use crate::maps::table::Table;
+use crate::ground::env::Env;
+use crate::ground::events::Events;
+use crate::ground::journal::Journal;
+use crate::ground::usage::Usage;
+use crate::ground::{Ground, Summary};
+use crate::maps::copies::{Copies, CopiesMut};
+use crate::maps::copy::Replica;
+use crate::maps::event::Event;
+use crate::maps::own::{OwnMap, OwnWriter};
+use crate::shared::own_span::OwnId;
 use crate::shared::view::SharedView;
-use crate::state::clock::{Clock, Step};
-use crate::state::events::Events;
+use crate::shared::{SharedMap, SharedMut};
 use crate::state::pins::Pins;
-use crate::state::senders::Senders;
-use crate::state::usage::Usage;
 use crate::state::view::View;
-use crate::wire::short::{ShortId, cluster_hash, short_id};
+use crate::wire::short::ShortId;
+
+/// The number of shared keys at which a host builds its sketch. Building it later, for the first
+/// peer, would block the host's readers for long.
+const MAX_UNSKETCHED: usize = 1 << 14;
 
 /// A [`View`], to which it dereferences, plus the bookkeeping that is needed to change it.
 #[derive(Debug)]
 pub(crate) struct State {
     pub(crate) view: View,
+    pub(crate) own_map: OwnMap,
+    pub(crate) shared_map: SharedMap,
+    /// The events of the participants' maps.
+    pub(crate) events: Events<Event>,
     pub(crate) usage: Usage,
-    pub(crate) rng: Rng,
     pub(crate) journal: Journal,
-    pub(crate) events: Events,
-    /// Set between a restore and the first tick after it. The TTLs of own values above this version
-    /// start at that tick.
-    pub(crate) untimed_above: Option<u64>,
+    pub(crate) rng: Rng,
 }
 
 impl State {
     pub(crate) fn new(own: Replica, nonce: u64, config: Arc<Config>, seed: u64) -> Self {
         let mut rng = Rng::with_seed(seed);
-        let hash_seed = rng.u64(..);
-        let cluster = cluster_hash(&config.cluster);
-        let own_short = short_id(cluster, &own.id);
         let mut journal = Journal::new(config.limits.change_records);
-        let changed_at = journal.note(own_short, 0, CopyState::UNKNOWN);
+        let shared_map = SharedMap::new(&config);
+        let env = Env::new(config, nonce);
+        let view = View {
+            copies: Copies::new(own, rng.u64(..), &env, &mut journal),
+            env,
+            shared: SharedView::default(),
+            summary: Summary::default(),
+            pins: Pins::default(),
+            own_scope: None,
+            peer_scope: None,
+        };
         State {
-            view: View {
-                config,
-                nonce,
-                cluster,
-                hasher: KeyHasher::with_seed(hash_seed),
-                own: Replica { changed_at, ..own },
-                own_short,
-                others: Table::default(),
-                former: Arc::default(),
-                shared: SharedView::default(),
-                clock: None,
-                time_source: None,
-                elapsed_ms: 0,
-                expiry: Arc::default(),
-                unfinished: Arc::default(),
-                full_sketch: None,
-                own_scope: None,
-                peer_scope: None,
-                forgotten: 0,
-                pins: Pins::default(),
-                senders: Senders::default(),
-            },
+            view,
+            own_map: OwnMap::default(),
+            shared_map,
+            events: Events::default(),
             usage: Usage::default(),
-            rng,
             journal,
-            events: Events::new(),
-            untimed_above: None,
+            rng,
         }
     }
 
-    /// Whether this process has not ticked yet. A restored host has an outdated clock until then.
-    pub(crate) const fn is_untimed(&self) -> bool {
-        self.view.clock.is_none() || self.untimed_above.is_some()
+    /// Whether either kind of map has events that the host has yet to pass on.
+    pub(crate) const fn has_events(&self) -> bool {
+        !self.events.waiting.is_empty() || self.shared_map.has_events()
     }
 
-    /// Sets the clock to the time of a tick.
-    pub(crate) fn set_clock(&mut self, wall_ms: u64) -> (Clock, Step) {
-        let clock = Clock::advance(self.clock, wall_ms);
-        let step = match self.clock.filter(|_| !self.is_untimed()) {
-            None => Step::First,
-            Some(before) if clock.wall_ms < before.wall_ms => Step::Back,
-            Some(_) => Step::Forward,
-        };
-        self.view.clock = Some(clock);
-        (clock, step)
-    }
-
-    /// Calls `change` on the host's own copy, and records the change in the journal.
-    pub(crate) fn change_own<R>(
-        &mut self,
-        change: impl FnOnce(&mut Replica, Settings<'_>) -> R,
-    ) -> R {
-        let View { own, own_short, config, hasher, .. } = &mut self.view;
-        own.changed_at = self.journal.note(*own_short, own.changed_at, CopyState::of(own));
-        change(own, Settings { config, hasher })
-    }
-
-    /// Records the memory of a partial update, or that there is none.
     #[inline]
-    pub(crate) fn add_partial(
-        &mut self,
-        short: ShortId,
-        memory: Option<usize>,
-        is_unfinished: bool,
-    ) {
-        self.usage.add_partial(short, memory);
-        match (self.unfinished.contains(&short), is_unfinished) {
-            (false, true) => Arc::make_mut(&mut self.view.unfinished).insert(short),
-            (true, false) => Arc::make_mut(&mut self.view.unfinished).remove(&short),
-            _ => return,
-        };
+    pub(crate) fn copies_mut(&mut self) -> CopiesMut<'_> {
+        let State { view, events, usage, journal, .. } = self;
+        let View { env, copies, shared, summary, .. } = view;
+        CopiesMut::new(copies, events, Ground { env, journal, usage, summary, other_kind: shared })
     }
 
-    /// Returns whether an empty copy for the new participant `id` fits into `state_bytes`.
-    pub(crate) fn has_space_for(&self, id: &[u8]) -> bool {
-        let needed = self.usage.cost.memory + COPY_COST + id.len();
-        needed as u64 <= self.config.limits.state_bytes
+    #[inline]
+    pub(crate) fn own_writer<'a, S>(&'a mut self, sink: &'a mut S) -> OwnWriter<'a, S> {
+        let State { view, own_map, events, usage, journal, rng, .. } = self;
+        let View { env, copies, shared, summary, .. } = view;
+        let ground = Ground { env, journal, usage, summary, other_kind: shared };
+        OwnWriter { map: own_map, copies: CopiesMut::new(copies, events, ground), rng, sink }
     }
 
-    /// Reports in the change feed that another process has written under the host's id.
-    pub(crate) fn note_conflict(&mut self) {
-        let View { own, own_short, .. } = &mut self.view;
-        let before = CopyState::of(own);
-        own.changed_at = self.journal.note_conflict(*own_short, own.changed_at, before);
+    #[inline]
+    pub(crate) fn shared_mut(&mut self) -> SharedMut<'_> {
+        if self.shared.len() >= MAX_UNSKETCHED {
+            self.view.track_full_sketch();
+        }
+        let State { view, shared_map, usage, journal, .. } = self;
+        let View { env, copies, shared, summary, .. } = view;
+        let own = OwnId { id: &copies.own().id, short: copies.own_short() };
+        shared_map.edit(shared, own, Ground { env, journal, usage, summary, other_kind: copies })
+    }
+
+    /// Removes another participant or a shared key, without a record in the journal.
+    pub(crate) fn remove(&mut self, short: ShortId) {
+        self.copies_mut().remove(short);
+        self.shared_mut().keys.remove(short);
+    }
+
+    /// Discards another partly received update, to make room for a fragment of `short`. Returns
+    /// `false` if none should give way.
+    pub(crate) fn discard_partial_for(&mut self, short: ShortId) -> bool {
+        let view = &self.view;
+        let is_key = |other| view.shared.partial(other).is_some();
+        match self.usage.pick_victim(short, |other| view.partial(other), is_key) {
+            None => return false,
+            Some(key) if is_key(key) => self.shared_mut().keys.drop_partial(key),
+            Some(participant) => self.copies_mut().drop_partial(participant),
+        }
+        true
     }
 }
 
@@ -159,7 +140,7 @@ mod tests {
     fn hosts_hash_keys_differently() {
         let hash = |seed| {
             let state = State::new(Replica::new(b"a", 1), 1, Arc::default(), seed);
-            state.hasher.hash_one(&b"key"[..])
+            state.copies.hasher.hash_one(&b"key"[..])
         };
         assert_eq!(hash(1), hash(1));
         assert_ne!(hash(1), hash(2));

@@ -30,12 +30,12 @@ use core::time::Duration;
 use crate::config::{Limits, millis};
 use crate::data::Data;
 use crate::error::{Error, Limit};
+use crate::ground::membership::{MemberState, Status};
+use crate::ground::sink::{Sink as _, Storage};
 use crate::maps::copy::Replica;
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
+use crate::maps::event::Event;
+use crate::shared::keys::WatchedWrite;
 use crate::shared::losses::Occurrences;
-use crate::state::events::Event;
-use crate::state::sink::{Sink as _, Storage};
 use crate::state::view::View;
 use crate::totals::pace::Pace;
 use crate::totals::packs::PLACE_BITS;
@@ -111,21 +111,23 @@ impl Totals {
         text::has_suffix(key)
     }
 
+    pub(crate) fn on_shared_write(&mut self, data: &mut Data, write: &WatchedWrite) {
+        let WatchedWrite { version, key, value } = write;
+        let Some(ids) = self.store.read(&data.state, (key, value), *version) else {
+            return;
+        };
+        // A delete comes from another host's upkeep, which must not postpone this one's.
+        if !value.is_empty() {
+            self.pace.on_arrival(&data.state);
+        }
+        if !visitors::has_prefix(data.state.id()) {
+            // After a failure, the upkeep writes the records.
+            let _ = self.store.undo_foreign_write(data, self.shelf(data), key, &ids);
+        }
+    }
+
     pub(crate) fn on_event(&mut self, data: &mut Data, event: &Event) {
         match event {
-            Event::SharedWrite { version, key, value } => {
-                let Some(ids) = self.store.read(&data.state, (key, value), *version) else {
-                    return;
-                };
-                // A delete comes from another host's upkeep, which must not postpone this one's.
-                if !value.is_empty() {
-                    self.pace.on_arrival(&data.state);
-                }
-                if !visitors::has_prefix(data.state.id()) {
-                    // After a failure, the upkeep writes the records.
-                    let _ = self.store.undo_foreign_write(data, self.shelf(data), key, &ids);
-                }
-            }
             Event::Advanced { copy, from, .. } => self.read_map(copy, *from),
             // Its first round must bring all records.
             Event::Stranger
@@ -141,7 +143,7 @@ impl Totals {
     /// Indexes all records. The copies from a file need that, and so does a clock that was ahead.
     pub(crate) fn index_all(&mut self, data: &Data) {
         self.store.read_all(&data.state);
-        data.state.copies().for_each(|(_, copy)| self.read_map(copy, 0));
+        data.state.copies.all().for_each(|(_, copy)| self.read_map(copy, 0));
         self.old_keys.adopt(data);
     }
 
@@ -152,9 +154,10 @@ impl Totals {
     }
 
     pub(crate) fn tick(&mut self, data: &mut Data) {
-        let Data { state, shared, .. } = data;
-        let (now_ms, index) = (state.shared_now(), &mut self.store.index);
-        index.review(now_ms, |start_ms, end_ms| shared.has_surely_passed(state, start_ms..end_ms));
+        let (shared, map) = (&data.state.shared_map, data.state.shared());
+        let state = &data.state;
+        let (now_ms, index) = (state.shared().now_ms(), &mut self.store.index);
+        index.review(now_ms, |start_ms, end_ms| shared.has_surely_passed(map, start_ms..end_ms));
         if !self.pace.take_upkeep(state) {
             return;
         }
@@ -178,7 +181,7 @@ impl Totals {
     /// Writes the records that are in no pack, without waiting for the upkeep.
     pub(crate) fn pack_strays(&mut self, data: &mut Data) {
         let strays = self.store.index.records.strays();
-        if !strays.is_empty() && !data.state.is_untimed() {
+        if !strays.is_empty() && !data.state.env.is_untimed() {
             let _ = self.store.adopt(data, self.shelf(data), strays);
         }
     }
@@ -225,7 +228,7 @@ impl Totals {
         } else {
             self.note_spared(key);
         }
-        data.shared.set_hidden(&mut data.state, key, false);
+        data.state.shared_mut().keys.set_hidden(key, false);
         Ok(version)
     }
 
@@ -234,8 +237,8 @@ impl Totals {
     pub(crate) fn hide_pack(&mut self, data: &mut Data, key: &[u8]) -> Option<u64> {
         data.state.get_shared(key)?;
         self.note_spared(key);
-        data.shared.set_hidden(&mut data.state, key, true);
-        data.state.shared_key(key).map(|held| held.version)
+        data.state.shared_mut().keys.set_hidden(key, true);
+        data.state.shared().key(key).map(|held| held.version)
     }
 
     fn note_spared(&mut self, key: &[u8]) {
@@ -246,7 +249,7 @@ impl Totals {
 
     /// Returns the warning about the calls that have left a pack as it is, if one is due.
     pub(crate) fn take_warning(&mut self, view: &View) -> Option<String> {
-        let count = self.spared.0.take(view.elapsed_ms)?;
+        let count = self.spared.0.take(view.env.elapsed_ms)?;
         let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
         Some(format!(
             "the shared key '{}'{more} stays in the cluster as it is, because it holds totals. To \
@@ -267,15 +270,15 @@ impl Totals {
         is_searching: bool,
     ) -> Result<i64, Error> {
         Limit::Ttl.check(millis(ttl), 1, u64::MAX)?;
-        if data.state.is_untimed() {
+        if data.state.env.is_untimed() {
             return Err(Error::Untimed);
         }
         data.writer().check_writable()?;
-        let (whole, now_ms) = ([prefix, name].concat(), data.state.shared_now());
+        let (whole, now_ms) = ([prefix, name].concat(), data.state.shared().now_ms());
         let (index, writer) = (&self.store.index, self.writer(data, is_searching));
         let total = index.get(&whole);
         if total.is_none() {
-            self.check_room_for_total(&data.state.config.limits, &whole)?;
+            self.check_room_for_total(&data.state.env.config.limits, &whole)?;
         }
         let sum = total.map(|total| total.sum(now_ms)).unwrap_or_default();
         let window = sum.window.unwrap_or_else(|| {
@@ -290,7 +293,7 @@ impl Totals {
         let line = total.map_or(&[][..], |total| total.line(writer.slot, window));
         if line.is_empty() {
             // Further slots must not take the room of other keys either.
-            let [_, Room { limit, used, max }] = self.rooms(&data.state.config.limits);
+            let [_, Room { limit, used, max }] = self.rooms(&data.state.env.config.limits);
             limit.check(used + 1, 0, 2 * max)?;
         }
         let shares = || line.iter().filter_map(|record| record.share().copied());
@@ -311,16 +314,16 @@ impl Totals {
     }
 
     pub(crate) fn get(&self, data: &Data, prefix: &[u8], name: &[u8]) -> Result<i64, Error> {
-        narrow(self.sum(prefix, name, data.state.shared_now()).value)
+        narrow(self.sum(prefix, name, data.state.shared().now_ms()).value)
     }
 
     pub(crate) fn ttl(&self, data: &Data, prefix: &[u8], name: &[u8]) -> Option<Duration> {
-        let now_ms = data.state.shared_now();
+        let now_ms = data.state.shared().now_ms();
         self.sum(prefix, name, now_ms).window.map(|it| Duration::from_millis(it.end_ms - now_ms))
     }
 
     pub(crate) fn names(&self, data: &Data, prefix: &[u8]) -> Vec<&[u8]> {
-        let now_ms = data.state.shared_now();
+        let now_ms = data.state.shared().now_ms();
         let live = self.store.index.below(prefix).filter(|it| it.sum(now_ms).window.is_some());
         let mut names = Vec::from_iter(live.map(|it| &it.name()[prefix.len()..]));
         names.sort_unstable();
@@ -336,7 +339,7 @@ impl Totals {
     ) -> Result<(), Error> {
         data.writer().check_writable()?;
         let (whole, now_ms) =
-            ([prefix, name.unwrap_or_default()].concat(), data.state.shared_now());
+            ([prefix, name.unwrap_or_default()].concat(), data.state.shared().now_ms());
         let reach = if name.is_some() { Reach::Name } else { Reach::Prefix };
         let (mut clear, mut ended, mut old) =
             (Clear { reach, before: 0, keep_ms: 0 }, None, Vec::new());
@@ -404,7 +407,7 @@ impl Totals {
     /// its shares without asking anybody then, although its volume can have been rolled back. Those
     /// merges must not replace what it has added among its peers.
     fn writer(&self, data: &Data, is_searching: bool) -> Writer {
-        let nonce = keyed_hash(data.state.nonce, 1, data.state.id());
+        let nonce = keyed_hash(data.state.env.nonce, 1, data.state.id());
         let is_alone = data.sinks.storage() != Storage::None
             && members(data).next().is_none()
             && !has_heard(data, is_searching);
@@ -413,9 +416,10 @@ impl Totals {
 
     /// Such a process still uses the keys of its id again, once it can see which of them are free.
     fn shelf(&self, data: &Data) -> u64 {
-        let has_heard =
-            data.state.count() > 1 || data.shared.change_count() > data.shared.write_count();
-        let of_id = || keyed_hash(if has_heard { 0 } else { data.state.nonce }, 0, data.state.id());
+        let has_heard = data.state.count() > 1
+            || data.state.shared_map.counts().changes > data.state.shared_map.counts().writes;
+        let of_id =
+            || keyed_hash(if has_heard { 0 } else { data.state.env.nonce }, 0, data.state.id());
         slot_number(self.slot(data).unwrap_or_else(of_id))
     }
 
@@ -437,12 +441,12 @@ fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
 
 /// Whether a peer has spoken to this process. A peer without own keys is not in [`members`].
 fn has_heard(data: &Data, is_searching: bool) -> bool {
-    !is_searching && data.own.acks.all(&data.state).next().is_some()
+    !is_searching && data.state.own_map.acks.all(&data.state.copies).next().is_some()
 }
 
 /// The copies of the other members' maps.
 fn members(data: &Data) -> impl Iterator<Item = &Replica> {
-    data.state.others().map(|(_, copy)| copy).filter(|copy| copy.status == Status::Present)
+    data.state.copies.others().map(|(_, copy)| copy).filter(|copy| copy.status == Status::Present)
 }
 
 /// Makes a slot of a random number. All slots have the same number of digits.

@@ -40,20 +40,20 @@ pub(crate) fn scope(message: &Message<'_>, terms: &Terms) -> Option<Scope> {
 
 /// Returns the section `time` for the answer to a Syn on a stream, if its sender is a visitor.
 pub(crate) fn time(view: &View, sender: &[u8], permanent_keys: u64) -> Option<Time> {
-    let wall_ms = has_prefix(sender).then(|| view.current_clock())??.wall_ms;
+    let wall_ms = has_prefix(sender).then(|| view.env.current_clock())??.wall_ms;
     Some(Time { wall_ms, permanent_keys: view.peer_scope.as_ref().map(|_| permanent_keys) })
 }
 
 /// Evicts another participant without a change of the host's own map.
-pub(crate) fn evict(Data { state, copies, .. }: &mut Data, id: &[u8]) -> Result<(), Error> {
+pub(crate) fn evict(Data { state, .. }: &mut Data, id: &[u8]) -> Result<(), Error> {
     if *id == *state.id() {
         return Err(Error::OwnParticipant);
     }
     let generation = state.copy(id).ok_or(Error::UnknownParticipant)?.generation;
-    let short = state.short(id);
-    let generation = copies.remembered_generation(state, generation, short);
+    let short = state.env.short(id);
+    let generation = state.copies_mut().remembered_generation(generation, short);
     Limit::Generation.check(generation, 0, MAX_GENERATION)?;
-    copies.follow_eviction(state, id, generation);
-    copies.show_eviction(state, short);
+    state.copies_mut().follow_eviction(id, generation);
+    state.copies_mut().show_eviction(short);
     Ok(())
 }

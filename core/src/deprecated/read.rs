@@ -3,9 +3,9 @@
 use alloc::vec::Vec;
 
 use crate::config::millis;
+use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::maps::log::subject::Update;
-use crate::maps::status::Status;
 use crate::persist;
 use crate::state::view::View;
 
@@ -100,7 +100,7 @@ impl Host {
     /// The host's clock in milliseconds, or `None` before the first [`tick`](Host::tick).
     #[deprecated(note = "use `view().now()`")]
     pub fn now_ms(&self) -> Option<u64> {
-        self.view().now_ms()
+        self.view().env.now_ms()
     }
 }
 

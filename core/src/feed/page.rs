@@ -5,11 +5,10 @@ use alloc::vec::Vec;
 
 use crate::feed::change::{Change, Filter, Origin};
 use crate::feed::cursor::{Cursor, Progress, Start};
-use crate::feed::journal::{CopyState, Forgotten, ForgottenKind};
 use crate::feed::read_ahead::{Position, ReadAhead};
+use crate::ground::journal::{CopyState, Forgotten, ForgottenKind};
+use crate::ground::membership::{MemberState, Status};
 use crate::maps::copy::Replica;
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
 use crate::shared::key::SharedKey;
 use crate::state::State;
 use crate::state::held::Held;
@@ -145,7 +144,7 @@ impl<'a> Page<'a, '_> {
     ) -> Option<Progress> {
         match held {
             Held::Map(copy) => {
-                let copy = self.state.shown(copy);
+                let copy = self.state.copies.shown(&self.state.env, copy);
                 self.participant(short, copy, plan(copy))
             }
             Held::Key(key) => self.shared(short, &key),
@@ -209,7 +208,8 @@ impl<'a> Page<'a, '_> {
             at = entry.version;
         }
         // A whole map omits deletes, so the next pass must see its newest entries again.
-        let is_ahead = || self.state.at(short).is_some_and(|copy| copy.changed_at > self.pass.to);
+        let is_ahead =
+            || self.state.copies.at(short).is_some_and(|copy| copy.changed_at > self.pass.to);
         if at > start && !report.is_whole && is_ahead() {
             self.pass.ahead[1] = self.lists.add(self.pass.ahead[1], short, (generation, at));
         }
@@ -231,7 +231,7 @@ impl<'a> Page<'a, '_> {
         if self.wants(shared.writer) && self.has_prefix(key) {
             let origin =
                 Origin { participant: shared.writer, generation: 0, version, is_shared: true };
-            match self.state.shared_value_at(copy, || self.shared_ms) {
+            match self.state.shared().value_at(copy, || self.shared_ms) {
                 Some(value) => self.list.push(Change::Set { origin, key, value }),
                 None if is_new => {}
                 None => self.list.push(Change::Delete { origin, key }),
@@ -261,7 +261,7 @@ impl<'a> Page<'a, '_> {
     fn entry(&mut self, copy: &'a Replica, entry: &Entry<'a>, is_whole: bool) {
         let origin = Origin { version: entry.version, ..origin(copy) };
         for op in entry.ops() {
-            let is_newest = || copy.log.is_current(entry, op.key, &self.state.hasher);
+            let is_newest = || copy.log.is_current(entry, op.key, &self.state.copies.hasher);
             let is_reported = (op.value.is_some() || !is_whole) && !is_reserved(op.key);
             if is_reported && self.has_prefix(op.key) && is_newest() {
                 self.list.push(match op.value {

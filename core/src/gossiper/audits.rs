@@ -94,7 +94,7 @@ impl Audits {
         len: usize,
     ) -> Option<(Writer, Option<Ages>)> {
         let audit = self.0.get_mut(&member).filter(|audit| !audit.open.is_empty())?;
-        let writer = |kind| Writer::new(kind, view.cluster, view.sender(), len);
+        let writer = |kind| Writer::new(kind, view.env.cluster, view.sender(), len);
         Some(match audit.stuck.last() {
             Some(wanted) => audit.offer(*wanted, view, writer(Kind::Ack)),
             None => (audit.page(writer(Kind::Syn)), None),

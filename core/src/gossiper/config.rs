@@ -60,7 +60,7 @@ impl GossiperConfig {
 
     pub(super) fn pace(&self, view: &View) -> Result<Pace, Error> {
         check_address(&self.address)?;
-        let budget = view.syn_terms(self.budget)?.budget + view.config.seal_len();
+        let budget = view.syn_terms(self.budget)?.budget + view.env.config.seal_len();
         let interval_ms = millis(self.interval);
         Limit::Interval.check(interval_ms, 10, DAY_MS)?;
         let datagram_ms = (budget as u64 * 1000).checked_div(self.bytes_per_second).unwrap_or(0);

@@ -15,10 +15,9 @@ use fastrand::Rng;
 use crate::gossiper::calls::{Callee, Purpose};
 use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, tag_of};
 use crate::gossiper::config::Pace;
+use crate::ground::membership::{MemberState, Status};
 use crate::host::Host;
 use crate::maps::copy::Replica;
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
 use crate::random;
 use crate::state::view::View;
 use crate::wire::short::{ShortId, keyed_hash};
@@ -104,8 +103,10 @@ impl Members {
         members.publish(host);
         // These members come from a file, and may have ended long ago.
         let view = host.view();
-        let known =
-            view.others().filter(|(_, copy)| copy.is_running() && card_of(view, copy).is_some());
+        let known = view
+            .copies
+            .others()
+            .filter(|(_, copy)| copy.is_running() && card_of(view, copy).is_some());
         for short in Vec::from_iter(known.map(|(short, _)| short)) {
             mark(host, short, MemberState::Suspect);
         }
@@ -134,7 +135,7 @@ impl Members {
         let cards = self.all.values().map(|member| &member.card).chain([&self.own]);
         self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
         // Only witnesses can check a member whose card has not arrived.
-        for (short, copy) in host.view().others().filter(|(_, copy)| is_arriving(copy)) {
+        for (short, copy) in host.view().copies.others().filter(|(_, copy)| is_arriving(copy)) {
             if self.doubts.contains(&tag_of(copy)) && !self.all.contains_key(&short) {
                 self.meet(host.view(), short, &[], now);
             }
@@ -168,7 +169,7 @@ impl Members {
     fn read_cards(&mut self, view: &View, now: u64) -> Vec<ShortId> {
         let mut unproven = Vec::new();
         let mut known = mem::take(&mut self.all).into_iter().peekable();
-        let members = view.others().filter_map(|(short, copy)| {
+        let members = view.copies.others().filter_map(|(short, copy)| {
             while known.next_if(|(other, _)| *other < short).is_some() {}
             let old = known.next_if(|(other, _)| *other == short).map(|(_, old)| old);
             let tag = (copy.status == Status::Present).then(|| tag_of(copy))?;
@@ -202,7 +203,7 @@ impl Members {
     /// before its card arrives.
     pub(super) fn meet(&mut self, view: &View, short: ShortId, address: &[u8], now: u64) {
         let is_new = |copy: &&Replica| is_arriving(copy) && card_of(view, copy).is_none();
-        if let Some(copy) = view.at(short).filter(is_new) {
+        if let Some(copy) = view.copies.at(short).filter(is_new) {
             let card = Card { address: address.into(), doubts: Vec::new(), ..self.own };
             self.all.insert(short, Member::new(card, tag_of(copy), now));
             self.list_live();
@@ -212,7 +213,8 @@ impl Members {
     /// Marks the new members that their source does not show as alive. They must answer first.
     pub(super) fn on_unheard(&self, host: &mut Host, shorts: Vec<ShortId>) {
         for short in shorts.into_iter().filter(|short| !self.all.contains_key(short)) {
-            if host.view().at(short).is_some_and(|copy| card_of(host.view(), copy).is_some()) {
+            if host.view().copies.at(short).is_some_and(|copy| card_of(host.view(), copy).is_some())
+            {
                 mark(host, short, MemberState::Suspect);
             }
         }
@@ -405,11 +407,11 @@ const fn is_arriving(copy: &Replica) -> bool {
 }
 
 fn card_of(view: &View, copy: &Replica) -> Option<Card> {
-    Card::parse(copy.log.card(&view.hasher)?)
+    Card::parse(copy.log.card(&view.copies.hasher)?)
 }
 
 fn mark(host: &mut Host, short: ShortId, state: MemberState) {
-    if let Some(id) = host.view().at(short).map(|copy| copy.id.clone()) {
+    if let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone()) {
         host.mark(&id, state);
     }
 }

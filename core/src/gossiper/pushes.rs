@@ -69,7 +69,7 @@ impl Pushes {
         let source =
             sources.next().filter(|first| from.own == end.own && sources.all(|it| it == *first));
 
-        let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
+        let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
         let (start, last) = (out.len(), out.len() + out.remaining() - RESERVED_LEN);
         let free = |out: &Vec<u8>, ages: &[AgeLine]| {
             let used = out.len() + ages.iter().map(AgeLine::len).sum::<usize>();
@@ -90,7 +90,7 @@ impl Pushes {
             return None;
         }
         Extensions { ages: Ages::of(ages), ..Extensions::default() }.put(&mut out);
-        data.own.sent.add(view.own().max_version, view.own().log.checksum());
+        data.state.own_map.sent.add(view.own().max_version, view.own().log.checksum());
         let len = if from == end { out.len() } else { pace.budget } as u64;
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);
         self.paid_at = self.paid_at.max(now) + cost_ms;

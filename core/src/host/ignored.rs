@@ -33,8 +33,8 @@ impl Ignored {
 
     /// Returns a warning about the last message, at most once a minute.
     pub(crate) fn take_warning(&mut self, view: &View) -> Option<String> {
-        self.tally.take(view.elapsed_ms)?;
-        let wall = Duration::from_millis(view.clock.map_or(0, |clock| clock.wall_ms));
+        self.tally.take(view.env.elapsed_ms)?;
+        let wall = Duration::from_millis(view.env.clock.map_or(0, |clock| clock.wall_ms));
         Some(match self.last? {
             Reason::Clock if view.is_too_early(wall) => {
                 "this host learns nothing from its peers, because its clock is far behind: `tick` \

@@ -2,10 +2,11 @@
 //! what they add to a message. A round needs none of this to reconcile two hosts.
 
 use crate::data::Data;
+use crate::ground::membership::MemberState;
 use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
-use crate::maps::member_state::MemberState;
+use crate::maps::event::Event;
 use crate::messages::arrivals::Told;
 use crate::round::apply::Tally;
 use crate::round::compare::Comparison;
@@ -14,8 +15,7 @@ use crate::round::grant::{Backlog, Grant};
 use crate::round::terms::{Pushes, Terms};
 use crate::round::{Plan, Standing};
 use crate::shared::losses::FIRST_REAL_MS;
-use crate::shared::{revivals, vouch};
-use crate::state::events::Event;
+use crate::shared::{revivals, sections};
 use crate::state::view::View;
 use crate::stream::control::ReceivedPush;
 use crate::stream::lack::Lack;
@@ -48,10 +48,10 @@ pub(super) struct Before {
 impl Host {
     /// Adds to the plan of a Syn what a view does not know.
     pub(super) fn opening(&mut self, plan: Plan, terms: &Terms) -> Opening {
-        let Data { state, copies, shared, sinks, .. } = &mut self.data;
-        let objections = shared.begin(state, terms.stream.and_then(|stream| stream.peer));
+        let Data { state, sinks } = &mut self.data;
+        let objections = state.shared_mut().begin(terms.stream.and_then(|stream| stream.peer));
         let rates = sinks.flow.as_mut().filter(|_| !terms.is_stream()).map(|flow| {
-            flow.on_syn(terms.full_budget as u64, copies.present(state) as u64);
+            flow.on_syn(terms.full_budget as u64, state.copies.present() as u64);
             flow.rates()
         });
         Opening { plan, objections, rates, facts: self.messages.facts(state) }
@@ -59,21 +59,21 @@ impl Host {
 
     /// Gives the parts the optional sections that they need before the updates.
     pub(super) fn read_extensions(&mut self, message: &Message<'_>) {
-        self.data.shared.prepare(&mut self.data.state, &mut self.data.sinks, message);
+        self.data.state.shared_mut().prepare(&mut self.data.sinks, message);
         self.unheard.read(&self.data.state, message);
         self.pass_on();
     }
 
     /// Adds to the tally of a message what a view does not know.
     pub(super) fn applied(&mut self, tally: Tally, message: &Message<'_>) -> Applied {
-        let Data { state, shared, sinks, .. } = &self.data;
+        let Data { state, sinks } = &self.data;
         let source = || Source { host: tally.peer, is_push: Extensions::has_push(message) };
         Applied {
             tally,
             source: (state.has_whole_copies() && sinks.outbox.relays(tally.peer)).then(source),
-            permanent_keys: shared.remembered().permanent,
-            oldest_recent: shared.remembered().oldest_recent(),
-            suspect_below: shared.suspect_below(message),
+            permanent_keys: state.shared_map.remembered().permanent,
+            oldest_recent: state.shared_map.remembered().oldest_recent(),
+            suspect_below: state.shared_map.suspect_below(message),
             rates: sinks.flow.as_deref().map(Flow::rates),
             facts: self.messages.on_message(&self.data, message, tally.seed),
         }
@@ -89,7 +89,7 @@ impl Host {
         let (view, peer) = (&self.data.state, applied.tally.peer);
         let told = self.messages.told(view, updates, applied.tally.seed);
         let short =
-            (told.is_some() || applied.source.is_some()).then(|| updates.short(view.cluster));
+            (told.is_some() || applied.source.is_some()).then(|| updates.short(view.env.cluster));
         if short.zip(told).is_some_and(|(it, told)| it != peer && self.messages.waits(it, told)) {
             return None;
         }
@@ -105,24 +105,32 @@ impl Host {
 
     #[inline]
     pub(super) fn after_updates(&mut self, updates: &ParticipantDelta<'_>, before: Before) {
-        let Data { state, copies, sinks, .. } = &mut self.data;
+        let Data { state, sinks } = &mut self.data;
         if let Some((source, short)) = before.relayed {
             sinks.outbox.add_if_changed(state, short, before.reached, source);
         }
         if before.is_unheard {
-            copies.mark(state, updates.id, MemberState::Suspect);
+            state.copies_mut().mark(updates.id, MemberState::Suspect);
         }
         self.learned += state.journal.changes() - before.changes;
         if let Some((_, short)) = before.told {
             // Updates that omit all their messages have no watched key.
-            let copy =
-                state.view.others.get(short).filter(|it| Some(it.reached()) > before.reached);
-            if let Some(copy) = copy.filter(|_| !state.events.has_advanced()).cloned() {
+            let copy = state.copies.other(short).filter(|it| Some(it.reached()) > before.reached);
+            if let Some(copy) = copy
+                .filter(|_| {
+                    !state
+                        .events
+                        .waiting
+                        .iter()
+                        .any(|event| matches!(event, Event::Advanced { .. }))
+                })
+                .cloned()
+            {
                 let from = before.reached.filter(|it| it.0 == copy.generation).map_or(0, |it| it.1);
                 state.events.add(Event::Advanced { short, copy, from });
             }
         }
-        if !state.events.is_empty() {
+        if state.has_events() {
             self.pass_on_waiting((Some(before.peer), before.told.map(|(told, _)| told)));
         }
         self.pass_on();
@@ -130,21 +138,21 @@ impl Host {
 
     /// Returns how far the host relies on the sender.
     pub(super) fn after_message(&mut self, message: &Message<'_>, answer: &Answer) -> Standing {
-        if self.view().clock.is_none() {
+        if self.view().env.clock.is_none() {
             self.data.pass_time(MESSAGE_MS);
         }
-        let Data { state, copies, shared, sinks, .. } = &mut self.data;
+        let Data { state, sinks } = &mut self.data;
         let standing = standing(state, &message.sender);
         if let Some(reason) = why_ignored(state, message, answer) {
             self.ignored.add(reason);
         }
         if let Some(flow) = sinks.flow.as_mut().filter(|_| standing != Standing::Doubtful) {
-            flow.on_message(message, &answer.report, copies.present(state) as u64);
+            flow.on_message(message, &answer.report, state.copies.present() as u64);
         }
         if answer.message.is_some() {
-            shared.on_answered(state, message.sender.short);
+            state.shared_mut().on_answered(message.sender.short);
         }
-        shared.learn(state, message, answer.has_all_shared, &answer.suspects);
+        state.shared_mut().learn(message, answer.has_all_shared, &answer.suspects);
         self.unheard.clear();
         self.messages.close(&mut state.view, message, answer.seed);
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
@@ -156,8 +164,10 @@ impl Host {
 fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Reason> {
     let must_answer = message.kind == Kind::Syn && answer.report.datagram_budget > Some(0);
     // A node reports a wrong clock among its problems.
-    let clock =
-        view.clock.filter(|_| !view.is_node() && view.is_too_far_ahead(message.sender.generation));
+    let clock = view
+        .env
+        .clock
+        .filter(|_| !view.env.is_node() && view.env.is_too_far_ahead(message.sender.generation));
     let has_map = || message.updates().any(|updates| !updates.is_shared && updates.to > 0);
     if clock.is_some_and(|clock| clock.wall_ms < FIRST_REAL_MS || has_map()) {
         Some(Reason::Clock)
@@ -167,7 +177,7 @@ fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Re
 }
 
 fn standing(view: &View, sender: &Sender<'_>) -> Standing {
-    if *sender.id == *view.id() || view.is_too_far_ahead(sender.generation) {
+    if *sender.id == *view.id() || view.env.is_too_far_ahead(sender.generation) {
         Standing::Doubtful
     } else if visitors::is_visitor(view, sender.id) {
         Standing::Passing
@@ -199,7 +209,7 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
     Extensions {
         scope: view.own_scope.as_ref().filter(|_| terms.is_stream()),
         call: terms.call,
-        keeps_lasting: vouch::keeps_lasting(view),
+        keeps_lasting: sections::keeps_lasting(view.shared()),
         ..Extensions::default()
     }
 }
@@ -213,7 +223,7 @@ pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -
         None => out.rates = opening.rates,
     }
     if !visitors::has_prefix(view.id()) {
-        out.ledger = vouch::for_syn(view, !terms.is_pull(), opening.plan.seed);
+        out.ledger = sections::for_syn(view.shared(), !terms.is_pull(), opening.plan.seed);
     }
     out.ages = opening.facts.section(view, None, false, opening.plan.seed);
     out.objections.clone_from(&opening.objections);
@@ -232,7 +242,7 @@ pub(super) fn extend_answer<'a>(
     let (mut out, is_syn) = (extend(view, terms), message.kind == Kind::Syn);
     if let Some(stream) = terms.stream {
         answer.features = Extensions::features(message).unwrap_or_default();
-        answer.is_first_ledger = vouch::is_first_ledger(view, message);
+        answer.is_first_ledger = sections::is_first_ledger(view.shared(), message);
         if message.asks() {
             answer.lacks = found.missing.iter().filter_map(Lack::of).collect();
             out.unheard = Unheard::among(view, &found.missing);
@@ -259,14 +269,16 @@ pub(super) fn extend_answer<'a>(
     if terms.is_read_only() {
         return out;
     }
-    let lacked = found.missing.iter().map(|missing| (missing.short, missing.copy));
+    let lacked =
+        found.missing.iter().filter_map(|missing| Some((missing.short, missing.copy.key()?)));
     answer.suspects = revivals::suspects(lacked, applied.suspect_below);
     out.objections = view.shared.ledger().objections_for(message.sender.short);
     if is_syn && !visitors::has_prefix(message.sender.id) {
         // The grant of a visitor has removed some of the keys that the peer lacks.
         let is_all = found.is_complete() && !visitors::is_visiting(view);
-        let lacked = is_all.then(|| found.missing.iter().map(|missing| missing.copy));
-        out.ledger = vouch::for_answer(view, message, lacked, terms.budget, applied.tally.seed);
+        let lacked = is_all.then(|| found.missing.iter().filter_map(|missing| missing.copy.key()));
+        out.ledger =
+            sections::for_answer(view.shared(), message, lacked, terms.budget, applied.tally.seed);
     }
     out
 }

@@ -19,6 +19,7 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
+use crate::data::Data;
 use crate::error::Error;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::host::{Host, parts};
@@ -45,7 +46,7 @@ impl Host {
     /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
     /// whether to include the host's own new updates.
     pub fn begin(&mut self, terms: &Terms) -> Opening {
-        let plan = self.reconciler.begin(&mut self.data.state, &mut self.data.own, terms);
+        let plan = self.reconciler.begin(&mut self.data.state, terms);
         self.opening(plan, terms)
     }
 
@@ -102,10 +103,10 @@ impl Host {
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
-        round::greet(&mut self.data.state, &self.data.own, &message.sender);
+        round::greet(&mut self.data.state, &message.sender);
         self.pass_on();
         self.read_extensions(message);
-        let tally = self.reconciler.prepare(self.data.maps(), message);
+        let tally = self.reconciler.prepare(&mut self.data.state, message);
         self.applied(tally, message)
     }
 
@@ -116,7 +117,7 @@ impl Host {
             applied.tally.has_skipped = true;
             return;
         };
-        self.reconciler.apply(self.data.maps(), updates, &mut applied.tally);
+        self.reconciler.apply(&mut self.data.state, updates, &mut applied.tally);
         self.after_updates(updates, before);
     }
 }
@@ -143,7 +144,7 @@ impl View {
             parts::read_push(view, message, push, tally, &mut answer);
         } else if *message.sender.id == *self.id() {
             // Either this host received its own message, or another process uses its id.
-            answer.is_for_twin = message.sender.nonce != self.nonce;
+            answer.is_for_twin = message.sender.nonce != self.env.nonce;
         } else {
             let mut found = round::compare(view, message, (terms, &grant), tally.seed);
             let extensions =
@@ -163,11 +164,18 @@ impl Host {
         // The host believes nothing that a follower says. It notes only what it has sent.
         if !answer.is_for_follower {
             let sender = self.after_message(message, answer);
-            let own = &mut self.data.writer();
-            self.reconciler.learn(own, &mut self.identity, message, &answer.report, sender);
+            let Data { state, sinks } = &mut self.data;
+            self.reconciler.learn(
+                state,
+                sinks,
+                &mut self.identity,
+                message,
+                &answer.report,
+                sender,
+            );
         }
         if let Some((version, checksum)) = answer.report.sent {
-            self.data.own.sent.add(version, checksum);
+            self.data.state.own_map.sent.add(version, checksum);
         }
     }
 }

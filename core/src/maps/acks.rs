@@ -2,8 +2,9 @@
 
 use alloc::collections::BTreeMap;
 
-use crate::maps::status::Status;
-use crate::state::view::View;
+use crate::ground::env::Env;
+use crate::ground::membership::Status;
+use crate::maps::copies::Copies;
 use crate::wire::message::{Message, Sender};
 use crate::wire::short::ShortId;
 
@@ -32,30 +33,19 @@ impl Acks {
     /// generation and version in its digest or sketch.
     pub(crate) fn on_message(
         &mut self,
-        view: &View,
+        copies: &Copies,
+        env: &Env,
         message: &Message<'_>,
         shown: Option<(u64, u64)>,
     ) {
-        let issued = (view.generation(), view.own().max_version);
+        let issued = (copies.own().generation, copies.own().max_version);
         let acked = message.acked.map(|acked| (acked.generation, acked.version));
         let holds = shown.max(acked).filter(|holds| *holds <= issued);
-        let Sender { short, generation, nonce, .. } = message.sender;
-        self.note(short, (generation, nonce), holds, view);
-    }
-
-    /// Records that a peer has sent a message. `holds` is the generation and version of the host's
-    /// own map that the peer holds, if the peer reported it.
-    fn note(
-        &mut self,
-        peer: ShortId,
-        (generation, nonce): (u64, u64),
-        holds: Option<(u64, u64)>,
-        view: &View,
-    ) {
+        let Sender { short: peer, generation, nonce, .. } = message.sender;
         let known = match self.peers.get_mut(&peer) {
             Some(known) => known,
             None => {
-                if self.peers.len() as u64 >= view.config.limits.participants {
+                if self.peers.len() as u64 >= env.config.limits.participants {
                     self.forget_one(peer);
                 }
                 self.peers.entry(peer).or_default()
@@ -67,11 +57,11 @@ impl Acks {
                 generation,
                 nonce,
                 holds: (0, 0),
-                met_us: view.moment().uptime_us,
+                met_us: copies.senders.moment(env).uptime_us,
                 heard_us: 0,
             };
         }
-        known.heard_us = view.senders.ticked.uptime_us;
+        known.heard_us = copies.senders.ticked.uptime_us;
         // Ignore delayed messages: those from an earlier generation of the peer, and lower
         // acknowledgements.
         if known.generation == generation
@@ -88,8 +78,8 @@ impl Acks {
     }
 
     /// The time since the first message of the process that has this short id.
-    pub(crate) fn acquaintance_ms(&self, view: &View, peer: ShortId) -> u64 {
-        let now_us = view.senders.ticked.uptime_us;
+    pub(crate) fn acquaintance_ms(&self, copies: &Copies, peer: ShortId) -> u64 {
+        let now_us = copies.senders.ticked.uptime_us;
         self.peers.get(&peer).map_or(0, |peer| now_us.saturating_sub(peer.met_us) / 1000)
     }
 
@@ -99,9 +89,9 @@ impl Acks {
     }
 
     /// The highest version that any peer but one has acknowledged, even one that has left.
-    pub(crate) fn highest(&self, view: &View, but: ShortId) -> u64 {
+    pub(crate) fn highest(&self, copies: &Copies, but: ShortId) -> u64 {
         let peers = self.peers.keys().filter(|peer| **peer != but);
-        peers.filter_map(|peer| self.of(view, *peer)).max().unwrap_or(0)
+        peers.filter_map(|peer| self.of(copies, *peer)).max().unwrap_or(0)
     }
 
     /// Drops an arbitrary peer to make space for `new`. A real peer is added again with its next
@@ -115,17 +105,17 @@ impl Acks {
 
     /// Returns the version of this host's map that `peer` has acknowledged. Acknowledgements from
     /// its earlier generations do not count, because it may have lost its state.
-    pub(crate) fn of(&self, view: &View, peer: ShortId) -> Option<u64> {
-        let since = view.at(peer).map_or(0, |peer| peer.generation);
+    pub(crate) fn of(&self, copies: &Copies, peer: ShortId) -> Option<u64> {
+        let since = copies.at(peer).map_or(0, |peer| peer.generation);
         let known = self.peers.get(&peer).filter(|known| known.generation >= since)?;
-        (known.holds.0 == view.generation() + 1).then_some(known.holds.1)
+        (known.holds.0 == copies.own().generation + 1).then_some(known.holds.1)
     }
 
     /// Iterates over the version that each present peer has acknowledged, with 0 for none.
-    pub(crate) fn all(&self, view: &View) -> impl Iterator<Item = u64> {
+    pub(crate) fn all(&self, copies: &Copies) -> impl Iterator<Item = u64> {
         // A peer that has never written has no copy here, but counts as present.
         let is_present =
-            |peer: &&ShortId| view.at(**peer).is_none_or(|it| it.status == Status::Present);
-        self.peers.keys().filter(is_present).map(|peer| self.of(view, *peer).unwrap_or(0))
+            |peer: &&ShortId| copies.at(**peer).is_none_or(|it| it.status == Status::Present);
+        self.peers.keys().filter(is_present).map(|peer| self.of(copies, *peer).unwrap_or(0))
     }
 }

@@ -110,13 +110,17 @@ impl Replica {
                 if let Some((_, last)) = known {
                     entries.skip_to(last);
                 } else if kept.peek() == Some(&held.version) {
-                    range.take().into_iter().for_each(|range| suspects.add(range));
+                    if let Some(range) = range.take() {
+                        suspects.add(range);
+                    }
                     continue;
                 }
                 let (first, last) = known.unwrap_or((held.version, held.version));
                 range = Some((range.map_or(first, |range| range.0), last));
             }
-            range.into_iter().for_each(|range| suspects.add(range));
+            if let Some(range) = range {
+                suspects.add(range);
+            }
             if let Some(catch_up) = catch_up {
                 catch_up.checked_to = keep.end;
             }

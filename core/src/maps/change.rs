@@ -3,10 +3,10 @@
 
 use alloc::sync::Arc;
 
+use crate::ground::membership::Status;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::expiry::Expiry;
 use crate::maps::log::index::KeyHasher;
-use crate::maps::status::Status;
 use crate::wire::entry::{Body, Entry};
 
 /// One change of the host's own participant.

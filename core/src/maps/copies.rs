@@ -1,208 +1,171 @@
-//! Adds, changes and removes the copies of participants. Each change updates the usage, the sketch
-//! and the journal.
+//! The copies of all participants' maps. [`Copies`] reads them, and [`CopiesMut`] changes them.
+//!
+//! A live participant that is evicted soon returns in a new generation. So a host with a recent
+//! sign of life from it keeps the *former copy* for a *grace period* of a minute, and shows that
+//! copy to readers. The former copy is never sent to peers. If the participant returns with the
+//! same map, the change feed reports nothing.
 
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Deref;
 
-use crate::feed::journal::{CopyState, ForgottenKind};
+use crate::config::millis;
+use crate::ground::env::Env;
+use crate::ground::events::Events;
+use crate::ground::journal::{CopyState, ForgottenKind, Journal};
+use crate::ground::membership::{MemberState, Status};
+use crate::ground::usage::OtherUsage;
+use crate::ground::{Ground, ShortIds};
 use crate::maps::change::{self, OwnChange};
 use crate::maps::copy::{Replica, Settings};
-use crate::maps::former::{SILENCE_MS, continues, forget_former, seems_alive};
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
-use crate::state::State;
-use crate::state::events::{Event, Events};
-use crate::state::fragments::PartialUpdate;
-use crate::state::usage::OtherUsage;
-use crate::state::view::View;
+use crate::maps::event::Event;
+use crate::maps::evidence::{Evidence, SILENCE_MS};
+use crate::maps::expiry::{Deadlines, Expiry};
+use crate::maps::log::index::KeyHasher;
+use crate::maps::log::subject::Update;
+use crate::maps::participant::Participant;
+use crate::maps::senders::{Sender, Senders};
+use crate::maps::table::Table;
 use crate::wire::ages::Omitted;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::reserved::{changes_message_key, stamp_of};
 use crate::wire::short::ShortId;
 
-/// The indexes and the counts of the copies in a [`View`].
-#[derive(Debug, Default)]
+/// The copies that a host holds, with its own. A clone is cheap, and is a snapshot.
+#[derive(Clone)]
 pub(crate) struct Copies {
-    /// The participants that left or were evicted, sorted by generation, without the host's own.
-    departed: BTreeSet<(u64, ShortId)>,
+    pub(crate) hasher: KeyHasher,
+    /// The host's own copy. It is not in the table, because most calls read or write it.
+    own: Replica,
+    own_short: ShortId,
+    /// The deadlines of the host's own values.
+    pub(crate) expiry: Arc<Expiry>,
+    others: Table<Arc<Replica>>,
+    /// The former copies of recently evicted participants, each with the end of its grace period.
+    former: Arc<BTreeMap<ShortId, (u64, Replica)>>,
+    /// The other participants that left or were evicted, sorted by generation.
+    departed: Arc<BTreeSet<(u64, ShortId)>>,
+    /// The number of departed participants that the host has forgotten.
+    forgotten: u64,
     /// The value of `Host::member_change_count`.
     member_changes: u64,
     /// Likewise for this host's own card, status and generation.
     own_member_changes: u64,
     /// The generation of a received eviction of this host, until the host handles it.
     own_evicted: Option<u64>,
+    pub(crate) senders: Senders,
 }
 
 impl Copies {
-    /// Calls `change` on the copy of another participant, and records the change in the journal.
-    /// Returns `None` if there is no such copy.
-    pub(crate) fn change<R>(
-        &mut self,
-        state: &mut State,
-        short: ShortId,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
-    ) -> Option<R> {
-        self.change_copy(state, short, true, change)
-    }
-
-    /// Like [`change`](Copies::change), but does not report anything to the change feed.
-    fn change_quietly<R>(
-        &mut self,
-        state: &mut State,
-        short: ShortId,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
-    ) -> Option<R> {
-        self.change_copy(state, short, false, change)
-    }
-
-    /// Calls `change` on a copy, and updates the usage and all indexes. With `is_reported`, also
-    /// records the copy's previous state in the journal.
-    fn change_copy<R>(
-        &mut self,
-        state: &mut State,
-        short: ShortId,
-        is_reported: bool,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
-    ) -> Option<R> {
-        let View { others: copies, config, hasher, full_sketch, former, .. } = &mut state.view;
-        let settings = Settings { config, hasher };
-        let copy = Arc::make_mut(copies.get_mut(short)?);
-        if is_reported {
-            let shown = former.get(&short).map_or(&*copy, |(_, former)| former);
-            copy.changed_at = state.journal.note(short, copy.changed_at, CopyState::of(shown));
-        }
-        let others = state.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
-        let (numbers_before, status, generation) = (copy.numbers(), copy.status, copy.generation);
-        let (was_unfinished, was) = (copy.is_unfinished(), copy.extras.member_state);
-        let result = change(copy, settings, &others);
-        if (copy.status, copy.generation, copy.extras.member_state) != (status, generation, was) {
-            tell_of_change(&mut state.events, short, copy, (status, generation, was));
-        }
-
-        state.usage.cost += copy.cost();
-        if let Some(full_sketch) = full_sketch.as_mut().filter(|_| copy.numbers() != numbers_before)
-        {
-            Arc::make_mut(full_sketch).change(short, numbers_before, copy.numbers());
-        }
-        let is_doubted = is_reported && copy.extras.member_state != MemberState::Alive;
-        self.member_changes += u64::from(is_doubted);
-        if (copy.status, copy.generation) != (status, generation) {
-            self.member_changes += 1;
-            self.departed.remove(&(generation, short));
-            if copy.status != Status::Present {
-                self.departed.insert((copy.generation, short));
-            }
-        }
-        let partial = copy.extras.partial.as_deref().map(PartialUpdate::memory);
-        let is_unfinished = copy.is_unfinished();
-        if was_unfinished || is_unfinished {
-            state.add_partial(short, partial, is_unfinished);
-        }
-        if !state.former.is_empty() {
-            self.handle_return(state, short);
-        }
-        Some(result)
-    }
-
-    /// Adds an empty copy of another participant. Its short id must be free.
-    pub(crate) fn insert(&mut self, state: &mut State, short: ShortId, empty: Replica) {
-        let changed_at = state.journal.note(short, 0, CopyState::UNKNOWN);
-        let copy = Replica { changed_at, ..empty };
-        state.usage.cost += copy.cost();
-        self.member_changes += 1;
-        state.view.others.get_or_insert(short, || Arc::new(copy));
-    }
-
-    /// Removes another participant, without a record in the journal.
-    pub(crate) fn remove(&mut self, state: &mut State, short: ShortId) {
-        let Some(copy) = state.view.others.remove(short) else {
-            return;
-        };
-        forget_former(state, short);
-        state.events.add(Event::Removed { short, id: copy.id.clone() });
-        state.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
-        state.add_partial(short, None, false);
-        if let Some(full_sketch) = &mut state.view.full_sketch {
-            Arc::make_mut(full_sketch).change(short, copy.numbers(), (0, 0));
-        }
-        self.departed.remove(&(copy.generation, short));
-    }
-
-    /// Keeps the checksums of the host's own map and of the copy of a peer up to date from now on.
-    pub(crate) fn track_checksums(&mut self, state: &mut State, peer: ShortId) {
-        let View { own, hasher, .. } = &mut state.view;
-        own.log.track_checksum(hasher);
-        if state.at(peer).is_some_and(|copy| copy.log.checksum().is_none()) {
-            self.change_quietly(state, peer, |copy, settings, _| {
-                copy.log.track_checksum(settings.hasher)
-            });
+    pub(crate) fn new(own: Replica, hash_seed: u64, env: &Env, journal: &mut Journal) -> Self {
+        let own_short = env.short(&own.id);
+        let changed_at = journal.note(own_short, 0, CopyState::UNKNOWN);
+        Copies {
+            hasher: KeyHasher::with_seed(hash_seed),
+            own: Replica { changed_at, ..own },
+            own_short,
+            expiry: Arc::default(),
+            others: Table::default(),
+            former: Arc::default(),
+            departed: Arc::default(),
+            forgotten: 0,
+            member_changes: 0,
+            own_member_changes: 0,
+            own_evicted: None,
+            senders: Senders::default(),
         }
     }
 
-    /// Discards the partly received update of a copy.
-    pub(crate) fn drop_partial(&mut self, state: &mut State, short: ShortId) {
-        self.change_quietly(state, short, |copy, _, _| {
-            copy.extras.clear(|extras| extras.partial = None)
-        });
+    /// Computes the host's own short id again, because the cluster in `env` has changed.
+    pub(crate) fn adopt_cluster(&mut self, env: &Env) {
+        self.own_short = env.short(&self.own.id);
     }
 
-    /// Removes the entries that `keeps` refuses, which no reader of keys needs to hear of.
-    fn retain(&mut self, state: &mut State, short: ShortId, keeps: impl Fn(&Entry<'_>) -> bool) {
-        self.change_quietly(state, short, |copy, settings, _| {
-            copy.log.retain(settings.hasher, keeps)
-        });
+    pub(crate) const fn own(&self) -> &Replica {
+        &self.own
     }
 
-    /// Drops the slots of a copy up to a version.
-    pub(crate) fn drop_messages(&mut self, state: &mut State, short: ShortId, up_to: u64) {
-        let slots = || {
-            state.at(short).into_iter().flat_map(|it| it.log.after(0)).filter(changes_message_key)
-        };
-        let dropped =
-            slots().take_while(|it| it.version <= up_to).map(|it| (it.version, stamp_of(&it)));
-        let last = dropped.reduce(|older, newer| if newer.1.is_some() { newer } else { older });
-        let has_messages = slots().any(|it| it.version > up_to);
-        if last.is_some() {
-            self.retain(state, short, |it| it.version > up_to || !changes_message_key(it));
+    pub(crate) const fn own_short(&self) -> ShortId {
+        self.own_short
+    }
+
+    /// Returns the copy of the participant with the given id.
+    pub(crate) fn get(&self, env: &Env, id: &[u8]) -> Option<&Replica> {
+        if *id == *self.own.id {
+            return Some(&self.own);
         }
-        let sender = state.view.senders.entry(short);
-        sender.has_messages = has_messages;
-        if let Some((version, Some(stamp))) = last
-            && sender.omitted.is_none_or(|omitted| omitted.version < version)
-        {
-            sender.omitted = Some(Omitted { origin: sender.origin, stamp, version });
-        }
+        self.at(env.short(id)).filter(|copy| *copy.id == *id)
     }
 
-    /// Makes room for keys: drops about the older half of each copy's slots. Returns `false` if
-    /// there are none.
-    #[cold]
-    pub(crate) fn shed(&mut self, state: &mut State) -> bool {
-        let senders = state.senders.others.iter().filter(|(_, sender)| sender.has_messages);
-        let senders = Vec::from_iter(senders.map(|(short, _)| *short));
-        for &short in &senders {
-            let entries = state.at(short).into_iter().flat_map(|copy| copy.log.after(0));
-            let versions = Vec::from_iter(entries.filter(changes_message_key).map(|it| it.version));
-            self.drop_messages(state, short, versions.get(versions.len() / 2).map_or(0, |it| *it));
-        }
-        !senders.is_empty()
+    /// Returns the copy of another participant.
+    pub(crate) fn other(&self, short: ShortId) -> Option<&Arc<Replica>> {
+        self.others.get(short)
     }
 
-    /// Sets the member state of another participant that is present.
-    pub(crate) fn mark(&mut self, state: &mut State, id: &[u8], new: MemberState) {
-        let copy = state.copy(id).filter(|copy| copy.status == Status::Present);
-        if copy.is_some_and(|copy| copy.extras.member_state != new) && *id != *state.id() {
-            self.change(state, state.short(id), |copy, _, _| {
-                copy.extras.change(|extras| extras.member_state = new);
-            });
+    /// Returns the copy of the participant with the given short id.
+    pub(crate) fn at(&self, short: ShortId) -> Option<&Replica> {
+        if short == self.own_short {
+            return Some(&self.own);
+        }
+        self.others.get(short).map(Arc::as_ref)
+    }
+
+    /// Returns the short id of the participant at position `nth` in short id order, including the
+    /// host's own.
+    pub(crate) fn nth(&self, nth: usize) -> Option<ShortId> {
+        let own = self.others.rank(self.own_short);
+        if nth == own {
+            Some(self.own_short)
+        } else {
+            self.others.nth(nth - usize::from(nth > own))
         }
     }
 
-    /// Records that the copy of another participant has a new card.
-    pub(crate) const fn note_card(&mut self) {
-        self.member_changes += 1;
+    /// Returns the copies of participants with short ids from `first` to `last`, both included. If
+    /// `first` is above `last`, there are none.
+    pub(crate) fn between(
+        &self,
+        first: ShortId,
+        last: ShortId,
+    ) -> impl Iterator<Item = (ShortId, &Replica)> {
+        let own = self.own_short;
+        let has_own = first <= own && own <= last;
+        let below = self.others.range(first, last.min(own)).map(|(short, copy)| (short, &**copy));
+        let above = self.others.range(first.max(own), last).map(|(short, copy)| (short, &**copy));
+        below.chain(has_own.then_some((own, &self.own))).chain(above)
+    }
+
+    /// The copies of all participants, including the host's own, sorted by short id.
+    pub(crate) fn all(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
+        self.between(0, ShortId::MAX)
+    }
+
+    /// The copies of all other participants, sorted by short id.
+    pub(crate) fn others(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
+        self.others.range(0, ShortId::MAX).map(|(short, copy)| (short, &**copy))
+    }
+
+    /// Returns the record of a participant that has sent messages.
+    #[inline]
+    pub(crate) fn message_sender(&self, short: ShortId) -> Option<&Sender> {
+        let Senders { own, others, .. } = &self.senders;
+        if short == self.own_short { own.as_ref() } else { others.get(&short) }
+    }
+
+    /// The number of participants, with the host's own and the departed ones.
+    pub(crate) const fn count(&self) -> usize {
+        self.others.len() + 1
+    }
+
+    /// The number of participants that are present, with the host's own.
+    pub(crate) fn present(&self) -> usize {
+        self.count() - self.departed.len()
+    }
+
+    pub(crate) const fn forgotten(&self) -> u64 {
+        self.forgotten
     }
 
     /// The number of changes that concern a failure detector: of other participants, and of this.
@@ -210,100 +173,379 @@ impl Copies {
         (self.member_changes, self.own_member_changes)
     }
 
-    /// The number of participants that are present, the host's own included.
-    pub(crate) fn present(&self, state: &State) -> usize {
-        state.count() - self.departed.len()
+    /// Returns the copy that readers see: the former copy during the grace period of an eviction,
+    /// and otherwise `copy` itself.
+    pub(crate) fn shown<'a>(&'a self, env: &Env, copy: &'a Replica) -> &'a Replica {
+        if self.former.is_empty() {
+            return copy;
+        }
+        self.former.get(&env.short(&copy.id)).map_or(copy, |(_, former)| former)
+    }
+
+    /// Returns the handle through which a program reads one of the copies.
+    pub(crate) fn participant<'a>(&'a self, env: &'a Env, copy: &'a Replica) -> Participant<'a> {
+        let is_own = core::ptr::eq(copy, &self.own);
+        let copy = self.shown(env, copy);
+        let deadlines = if is_own { self.deadlines(env) } else { None };
+        Participant { copy, hasher: &self.hasher, now_ms: env.now_ms(), is_own, deadlines }
+    }
+
+    /// The deadlines that readers of the host's own values must check. `None` if there are none,
+    /// or if only ticks advance the time.
+    pub(crate) fn deadlines<'a>(&'a self, env: &'a Env) -> Option<Deadlines<'a>> {
+        let source = env.time_source.as_ref()?;
+        if self.expiry.is_empty() {
+            return None;
+        }
+        Some(Deadlines { expiry: &self.expiry, ticked: &env.clock, source })
+    }
+}
+
+impl ShortIds for Copies {
+    fn contains(&self, short: ShortId) -> bool {
+        self.at(short).is_some()
+    }
+}
+
+/// Changes the [`Copies`]. Each change also updates the usage, the sketch and the journal.
+pub(crate) struct CopiesMut<'a> {
+    copies: &'a mut Copies,
+    pub(super) events: &'a mut Events<Event>,
+    pub(super) ground: Ground<'a>,
+}
+
+impl Deref for CopiesMut<'_> {
+    type Target = Copies;
+
+    fn deref(&self) -> &Copies {
+        self.copies
+    }
+}
+
+impl<'a> CopiesMut<'a> {
+    pub(crate) const fn new(
+        copies: &'a mut Copies,
+        events: &'a mut Events<Event>,
+        ground: Ground<'a>,
+    ) -> Self {
+        CopiesMut { copies, events, ground }
+    }
+
+    pub(crate) const fn env(&self) -> &'a Env {
+        self.ground.env
+    }
+
+    pub(super) fn settings(&self) -> Settings<'_> {
+        Settings { config: &self.env().config, hasher: &self.hasher }
+    }
+
+    /// Calls `change` on the copy of another participant, and records the change in the journal.
+    /// Returns `None` if there is no such copy.
+    pub(crate) fn change<R>(
+        &mut self,
+        short: ShortId,
+        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
+    ) -> Option<R> {
+        self.change_copy(short, true, change)
+    }
+
+    /// Like [`change`](Self::change), but does not report anything to the change feed.
+    fn change_quietly(&mut self, short: ShortId, change: impl FnOnce(&mut Replica, &KeyHasher)) {
+        self.change_copy(short, false, |copy, settings, _| change(copy, settings.hasher));
+    }
+
+    /// Calls `change` on a copy, and updates the usage and all indexes. With `is_reported`, also
+    /// records the copy's previous state in the journal.
+    fn change_copy<R>(
+        &mut self,
+        short: ShortId,
+        is_reported: bool,
+        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
+    ) -> Option<R> {
+        let CopiesMut { copies, events, ground } = self;
+        let copy = Arc::make_mut(copies.others.get_mut(short)?);
+        if is_reported {
+            let shown = copies.former.get(&short).map_or(&*copy, |(_, former)| former);
+            copy.changed_at = ground.journal.note(short, copy.changed_at, shown.journal_state());
+        }
+        let others = ground.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
+        let before = Membership::of(copy);
+        let numbers_before = copy.numbers();
+        let was_unfinished = copy.is_unfinished();
+
+        let settings = Settings { config: &ground.env.config, hasher: &copies.hasher };
+        let result = change(copy, settings, &others);
+
+        if Membership::of(copy) != before {
+            tell_of_change(events, short, copy, before);
+        }
+        ground.usage.cost += copy.cost();
+        ground.update_sketch(short, numbers_before, copy.numbers());
+        if is_reported && copy.extras.member_state != MemberState::Alive {
+            copies.member_changes += 1;
+        }
+        if copy.status != before.status || copy.generation != before.generation {
+            copies.member_changes += 1;
+            if before.status != Status::Present {
+                Arc::make_mut(&mut copies.departed).remove(&(before.generation, short));
+            }
+            if copy.status != Status::Present {
+                Arc::make_mut(&mut copies.departed).insert((copy.generation, short));
+            }
+        }
+        if was_unfinished || copy.is_unfinished() {
+            ground.add_partial(short, copy.extras.partial.as_deref(), copy.is_unfinished());
+        }
+        if !copies.former.is_empty() {
+            self.handle_return(short);
+        }
+        Some(result)
+    }
+
+    /// Adds an empty copy of another participant. Its short id must be free.
+    pub(crate) fn insert(&mut self, short: ShortId, empty: Replica) {
+        let changed_at = self.ground.journal.note(short, 0, CopyState::UNKNOWN);
+        let copy = Replica { changed_at, ..empty };
+        self.ground.usage.cost += copy.cost();
+        self.copies.member_changes += 1;
+        self.copies.others.get_or_insert(short, || Arc::new(copy));
+    }
+
+    /// Removes another participant, without a record in the journal.
+    pub(crate) fn remove(&mut self, short: ShortId) {
+        let Some(copy) = self.copies.others.remove(short) else {
+            return;
+        };
+        self.forget_former(short);
+        self.events.add(Event::Removed { short, id: copy.id.clone() });
+        self.ground.usage.subtract(copy.cost(), copy.extras.partial.as_deref());
+        self.ground.add_partial(short, None, false);
+        self.ground.update_sketch(short, copy.numbers(), (0, 0));
+        if copy.status != Status::Present {
+            Arc::make_mut(&mut self.copies.departed).remove(&(copy.generation, short));
+        }
+    }
+
+    /// Keeps the checksums of the host's own map and of the copy of a peer up to date from now on.
+    pub(crate) fn track_checksums(&mut self, peer: ShortId) {
+        self.copies.own.log.track_checksum(&self.copies.hasher);
+        if self.at(peer).is_some_and(|copy| copy.log.checksum().is_none()) {
+            self.change_quietly(peer, |copy, hasher| copy.log.track_checksum(hasher));
+        }
+    }
+
+    /// Discards the partly received update of a copy.
+    pub(crate) fn drop_partial(&mut self, short: ShortId) {
+        self.change_quietly(short, |copy, _| copy.extras.clear(|extras| extras.partial = None));
+    }
+}
+
+// The entries that carry messages. A host may drop them from a copy, to make room for keys.
+impl CopiesMut<'_> {
+    /// Records that the copy of another participant has such an entry.
+    pub(super) fn note_message(&mut self, short: ShortId) {
+        if !self.message_sender(short).is_some_and(|sender| sender.has_messages) {
+            self.copies.senders.entry(short).has_messages = true;
+        }
+    }
+
+    fn message_entries(&self, short: ShortId) -> impl Iterator<Item = Entry<'_>> {
+        self.at(short).into_iter().flat_map(|copy| copy.log.after(0)).filter(changes_message_key)
+    }
+
+    /// Drops the messages of a copy up to a version. The host tells its peers the last of them, so
+    /// that they notice the gap.
+    pub(crate) fn drop_messages(&mut self, short: ShortId, up_to: u64) {
+        let mut has_older = false;
+        let mut has_newer = false;
+        let mut last_dropped = None;
+        for entry in self.message_entries(short) {
+            if entry.version > up_to {
+                has_newer = true;
+                break;
+            }
+            has_older = true;
+            if let Some(stamp) = stamp_of(&entry) {
+                last_dropped = Some((entry.version, stamp));
+            }
+        }
+        if has_older {
+            self.change_quietly(short, |copy, hasher| {
+                copy.log.retain(hasher, |it| it.version > up_to || !changes_message_key(it));
+            });
+        }
+        let sender = self.copies.senders.entry(short);
+        sender.has_messages = has_newer;
+        if let Some((version, stamp)) = last_dropped
+            && sender.omitted.is_none_or(|omitted| omitted.version < version)
+        {
+            sender.omitted = Some(Omitted { origin: sender.origin, stamp, version });
+        }
+    }
+
+    /// Drops about the older half of each copy's messages. Returns `false` if there are none.
+    #[cold]
+    pub(crate) fn shed(&mut self) -> bool {
+        let senders = self.senders.others.iter().filter(|(_, sender)| sender.has_messages);
+        let senders = Vec::from_iter(senders.map(|(short, _)| *short));
+        for &short in &senders {
+            let versions = Vec::from_iter(self.message_entries(short).map(|entry| entry.version));
+            self.drop_messages(short, versions.get(versions.len() / 2).copied().unwrap_or(0));
+        }
+        !senders.is_empty()
+    }
+}
+
+// Who is alive.
+impl CopiesMut<'_> {
+    /// Sets the member state of another participant that is present.
+    pub(crate) fn mark(&mut self, id: &[u8], new: MemberState) {
+        if let Some(copy) = self.get(self.env(), id)
+            && copy.status == Status::Present
+            && copy.extras.member_state != new
+            && *id != *self.own.id
+        {
+            self.change(self.env().short(id), |copy, _, _| {
+                copy.extras.change(|extras| extras.member_state = new);
+            });
+        }
+    }
+
+    /// Records that the copy of another participant has a new card.
+    pub(super) const fn note_card(&mut self) {
+        self.copies.member_changes += 1;
+    }
+
+    /// Records that another participant was alive `age_ms` ago. `generation` is the low 16 bits of
+    /// its generation. `version` is the version that it had reached then, if that is known.
+    pub(crate) fn note_alive(
+        &mut self,
+        short: ShortId,
+        generation: u16,
+        age_ms: u64,
+        version: Option<u64>,
+    ) {
+        if let Some(copy) = self.other(short)
+            && copy.generation as u16 == generation
+            && let Some(now) = self.env().now_ms()
+            && let Some(evidence) = copy.evidence_with(now, age_ms, version)
+            // A write without a change would still copy the log while a snapshot has it.
+            && copy.extras.evidence != Some(evidence)
+        {
+            self.set_evidence(short, evidence);
+        }
+    }
+
+    /// Sets the evidence that a participant is alive. This does not appear in the change feed.
+    pub(super) fn set_evidence(&mut self, short: ShortId, evidence: Evidence) {
+        if let Some(copy) = self.copies.others.get_mut(short) {
+            Arc::make_mut(copy).extras.change(|extras| extras.evidence = Some(evidence));
+        }
     }
 }
 
 // The copy of the host's own participant.
-impl Copies {
+impl CopiesMut<'_> {
+    /// Calls `change` on the host's own copy, and records the change in the journal.
+    pub(crate) fn change_own(&mut self, change: impl FnOnce(&mut Replica, Settings<'_>)) {
+        let Copies { own, own_short, hasher, .. } = self.copies;
+        own.changed_at = self.ground.journal.note(*own_short, own.changed_at, own.journal_state());
+        change(own, Settings { config: &self.ground.env.config, hasher });
+    }
+
     /// Applies a change of the host's own participant.
-    pub(crate) fn apply_own(&mut self, state: &mut State, change: &OwnChange<'_>) {
+    pub(crate) fn apply_own(&mut self, change: &OwnChange<'_>) {
         if let OwnChange::Entry(entry) = change {
-            return self.append(state, entry);
+            return self.append(entry);
         }
         if let OwnChange::Rename { id, .. } = change {
-            self.prepare_rename(state, id);
+            self.prepare_rename(id);
         }
-        self.own_member_changes += u64::from(!matches!(change, OwnChange::Deadline { .. }));
-        let View { own, expiry, hasher, .. } = &mut state.view;
+        if !matches!(change, OwnChange::Deadline { .. }) {
+            self.copies.own_member_changes += 1;
+        }
+        let Copies { own, expiry, hasher, .. } = self.copies;
         change.apply_to_expiry(expiry, own, hasher);
-        state.change_own(|own, settings| change.apply(own, settings));
+        self.change_own(|own, settings| change.apply(own, settings));
     }
 
     /// Appends an entry to the host's own map.
     #[inline(always)]
-    pub(crate) fn append(&mut self, state: &mut State, entry: &Entry<'_>) {
-        let View { own, expiry, hasher, .. } = &mut state.view;
+    pub(super) fn append(&mut self, entry: &Entry<'_>) {
+        let Copies { own, expiry, hasher, .. } = self.copies;
         change::cancel_deadlines(expiry, own, entry, hasher);
-        state.change_own(|own, settings| change::append(own, entry, settings));
+        self.change_own(|own, settings| change::append(own, entry, settings));
         if let Body::Evict { participant, generation } = entry.body {
-            self.evict(state, participant, generation);
+            self.evict(participant, generation);
         } else if let Body::Card(_) = entry.body {
-            self.own_member_changes += 1;
+            self.copies.own_member_changes += 1;
         }
+    }
+
+    /// Removes the deadline of the host's own value with this version.
+    pub(super) fn cancel_deadline(&mut self, version: u64) {
+        Arc::make_mut(&mut self.copies.expiry).cancel(version);
     }
 
     /// Prepares for renaming the host to `id`: removes the copy of the id's previous owner, and
     /// invalidates all cursors.
-    fn prepare_rename(&mut self, state: &mut State, id: &[u8]) {
-        let short = state.short(id);
-        self.remove(state, short);
-        state.view.own_short = short;
-        self.own_evicted = None;
-        state.journal.restart();
+    fn prepare_rename(&mut self, id: &[u8]) {
+        let short = self.env().short(id);
+        self.remove(short);
+        self.copies.own_short = short;
+        self.copies.own_evicted = None;
+        self.ground.journal.restart();
+    }
+
+    /// Reports in the change feed that another process has written under the host's id.
+    pub(super) fn note_conflict(&mut self) {
+        let Copies { own, own_short, .. } = self.copies;
+        let before = own.journal_state();
+        own.changed_at = self.ground.journal.note_conflict(*own_short, own.changed_at, before);
     }
 
     /// Returns the generation in which a peer has evicted this host, if one has since the last
     /// call.
     pub(super) const fn take_own_eviction(&mut self) -> Option<u64> {
-        self.own_evicted.take()
+        self.copies.own_evicted.take()
     }
 }
 
 // Departures.
-impl Copies {
+impl CopiesMut<'_> {
     /// Evicts another participant in `generation`, unless its copy here is newer. Returns whether
     /// that changed anything.
-    fn evict(&mut self, state: &mut State, id: &[u8], generation: u64) -> bool {
-        let short = state.short(id);
-        if short == state.own_short() {
-            if *state.own().id == *id {
-                self.own_evicted = self.own_evicted.max(Some(generation));
+    fn evict(&mut self, id: &[u8], generation: u64) -> bool {
+        let short = self.env().short(id);
+        if short == self.own_short {
+            if *self.own.id == *id {
+                self.copies.own_evicted = self.own_evicted.max(Some(generation));
             }
             return false;
         }
-        let copy = state.held(short);
-        let is_newer =
-            copy.is_none_or(|copy| copy.head().id == id && copy.reached() < (generation, EVICTED));
-        if !is_newer || (copy.is_none() && !self.would_remember(state, generation, short)) {
-            return false;
+        match self.at(short) {
+            Some(copy) if *copy.id == *id && copy.reached() < (generation, EVICTED) => {}
+            Some(_) => return false,
+            None if self.ground.other_kind.contains(short) => return false,
+            None if !self.would_remember(generation, short) => return false,
+            None => self.insert(short, Replica::new(id, generation)),
         }
-        if copy.is_none() {
-            self.insert(state, short, Replica::new(id, generation));
-        }
-        self.change(state, short, |copy, settings, _| {
+        self.change(short, |copy, settings, _| {
             if copy.generation < generation {
                 copy.restart(generation);
             }
             copy.depart(Status::Evicted, settings.hasher);
             copy.max_version = 0;
         });
-        forget_former(state, short);
-        self.forget_departed(state);
+        self.forget_former(short);
+        self.forget_departed();
         true
     }
 
     /// Returns the generation in which to record a departure: `generation`, or a higher one if the
     /// list of departed participants is full and would drop it immediately.
-    pub(crate) fn remembered_generation(
-        &self,
-        state: &State,
-        generation: u64,
-        short: ShortId,
-    ) -> u64 {
-        if self.would_remember(state, generation, short) {
+    pub(crate) fn remembered_generation(&self, generation: u64, short: ShortId) -> u64 {
+        if self.would_remember(generation, short) {
             return generation;
         }
         self.departed.last().map_or(generation, |(last, _)| generation.max(last + 1))
@@ -312,93 +554,114 @@ impl Copies {
     /// Returns whether a departure in `generation` would be kept in the list of departed
     /// participants. A full list drops the lowest generations, so all hosts forget the same
     /// participants.
-    pub(crate) fn would_remember(&self, state: &State, generation: u64, short: ShortId) -> bool {
-        let is_full = self.departed.len() as u64 >= state.config.limits.departed;
+    pub(crate) fn would_remember(&self, generation: u64, short: ShortId) -> bool {
+        let is_full = self.departed.len() as u64 >= self.env().config.limits.departed;
         let first = self.departed.first();
         !is_full || first.is_some_and(|first| *first < (generation, short))
     }
 
     /// Forgets departed participants until there are no more than the limit allows.
-    pub(crate) fn forget_departed(&mut self, state: &mut State) {
-        while self.departed.len() as u64 > state.config.limits.departed
-            && let Some((_, short)) = self.departed.pop_first()
+    pub(crate) fn forget_departed(&mut self) {
+        while self.departed.len() as u64 > self.env().config.limits.departed
+            && let Some((_, short)) = Arc::make_mut(&mut self.copies.departed).pop_first()
         {
-            self.forget_participant(state, short);
-            state.view.forgotten += 1;
+            self.forget_participant(short);
+            self.copies.forgotten += 1;
         }
     }
 
     /// Forgets the participants whose generations are too far ahead of the host's clock. They may
     /// have been accepted before the clock was set or corrected.
-    pub(crate) fn forget_future_generations(&mut self, state: &mut State) {
-        let is_ahead = |copy: &Replica| state.is_too_far_ahead(copy.generation);
-        let ahead = state.others().filter(|(_, copy)| is_ahead(copy)).map(|(short, _)| short);
+    pub(crate) fn forget_future_generations(&mut self) {
+        let is_ahead = |copy: &Replica| self.env().is_too_far_ahead(copy.generation);
+        let ahead = self.others().filter(|(_, copy)| is_ahead(copy)).map(|(short, _)| short);
         for short in ahead.collect::<Vec<_>>() {
-            self.forget_participant(state, short);
+            self.forget_participant(short);
         }
     }
 
     /// Removes another participant, and reports its removal in the change feed.
-    pub(crate) fn forget_participant(&mut self, state: &mut State, short: ShortId) {
-        if let Some(copy) = state.at(short) {
-            let (id, generation, status) = (copy.id.clone(), copy.generation, copy.status);
-            state.journal.note_forgotten(&id, generation, ForgottenKind::Participant(status));
+    pub(crate) fn forget_participant(&mut self, short: ShortId) {
+        if let Some(copy) = self.copies.at(short) {
+            let kind = ForgottenKind::Participant(copy.status);
+            self.ground.journal.note_forgotten(&copy.id, copy.generation, kind);
         }
-        self.remove(state, short);
+        self.remove(short);
     }
 }
 
 // The grace period of an eviction.
-impl Copies {
+impl CopiesMut<'_> {
     /// Applies an eviction received from another host. If the participant seems to be alive,
     /// readers see the eviction only after a minute.
-    pub(crate) fn follow_eviction(&mut self, state: &mut State, id: &[u8], generation: u64) {
-        let short = state.short(id);
-        let now_ms = state.now_ms();
-        let shown = now_ms.and(state.at(short)).map(|copy| state.shown(copy));
-        let shown = shown.filter(|copy| copy.status == Status::Present && copy.max_version > 0);
-        let shown = shown.filter(|copy| seems_alive(state, short, copy)).cloned();
-        if self.evict(state, id, generation)
-            && let Some((mut copy, now)) = shown.zip(now_ms)
-            && state.at(short).is_some()
+    pub(crate) fn follow_eviction(&mut self, id: &[u8], generation: u64) {
+        let short = self.env().short(id);
+        let former = self.shown_if_alive(short).cloned();
+        if self.evict(id, generation)
+            && let Some(mut former) = former
+            && let Some(now) = self.env().now_ms()
+            && self.at(short).is_some()
         {
-            copy.extras.clear(|extras| extras.partial = None);
-            state.usage.cost += copy.cost();
+            former.extras.clear(|extras| extras.partial = None);
+            self.ground.usage.cost += former.cost();
             let until = now.saturating_add(SILENCE_MS);
-            Arc::make_mut(&mut state.view.former).insert(short, (until, copy));
+            Arc::make_mut(&mut self.copies.former).insert(short, (until, former));
         }
     }
 
+    /// Returns the copy that readers see, if its participant is probably alive: its last sign of
+    /// life is more recent than half of `evict_after`, or 30 seconds without that option.
+    fn shown_if_alive(&self, short: ShortId) -> Option<&Replica> {
+        let now = self.env().now_ms()?;
+        // Signs of life are not recorded for an evicted participant. So if it is evicted again
+        // during its grace period, assume that it is still alive.
+        if let Some((_, former)) = self.former.get(&short) {
+            return Some(former);
+        }
+        let copy = self.at(short)?;
+        let age = now.saturating_sub(copy.extras.evidence?.heard_at?);
+        let max_age = self.env().config.evict_after.map_or(SILENCE_MS, millis) / 2;
+        (copy.is_running() && copy.max_version > 0 && age < max_age).then_some(copy)
+    }
+
+    /// Removes the former copy of a participant, if there is one.
+    fn forget_former(&mut self, short: ShortId) -> Option<Replica> {
+        self.former.get(&short)?;
+        let (_, former) = Arc::make_mut(&mut self.copies.former).remove(&short)?;
+        self.ground.usage.cost -= former.cost();
+        Some(former)
+    }
+
     /// Ends all grace periods that have expired, so that readers see the evictions.
-    pub(crate) fn show_evictions(&mut self, state: &mut State, now_ms: u64) {
-        let former = state.former.iter();
+    pub(crate) fn show_evictions(&mut self, now_ms: u64) {
+        let former = self.former.iter();
         let due = former.filter(|(_, (until, _))| *until <= now_ms).map(|(short, _)| *short);
         for short in due.collect::<Vec<_>>() {
-            self.show_eviction(state, short);
+            self.show_eviction(short);
         }
     }
 
     /// Ends a participant's grace period, if any, so that readers see its eviction.
-    pub(crate) fn show_eviction(&mut self, state: &mut State, short: ShortId) {
-        if state.former.contains_key(&short) {
+    pub(crate) fn show_eviction(&mut self, short: ShortId) {
+        if self.former.contains_key(&short) {
             // An empty change adds a journal record, so that the change feed reports the eviction.
-            self.change(state, short, |_, _, _| {});
-            forget_former(state, short);
+            self.change(short, |_, _, _| {});
+            self.forget_former(short);
         }
     }
 
     /// Ends the grace period if the evicted participant has returned and its new copy is complete.
     /// Readers then see the new copy.
-    fn handle_return(&mut self, state: &mut State, short: ShortId) {
+    fn handle_return(&mut self, short: ShortId) {
         let is_back =
             |copy: &Replica| copy.status != Status::Evicted && copy.max_version >= copy.horizon;
-        if !state.at(short).is_some_and(is_back) {
+        if !self.at(short).is_some_and(is_back) {
             return;
         }
-        if let Some(former) = forget_former(state, short)
-            && state.at(short).is_some_and(|copy| continues(copy, &former, &state.hasher))
+        if let Some(former) = self.forget_former(short)
+            && self.at(short).is_some_and(|copy| continues(copy, &former, &self.hasher))
         {
-            self.change(state, short, |copy, _, _| {
+            self.change(short, |copy, _, _| {
                 copy.extras
                     .change(|extras| extras.first_generation = Some(former.first_generation()));
                 // Readers that had not reached the end of the former copy get the whole map again.
@@ -408,14 +671,41 @@ impl Copies {
     }
 }
 
-/// Adds the events for a copy that had this status, generation and member state.
+/// Returns whether a copy differs from the former one only by later changes.
+fn continues(copy: &Replica, former: &Replica, hasher: &KeyHasher) -> bool {
+    let last = former.max_version;
+    let has = |copy: &Replica, update: &Update<'_>| {
+        let held = copy.log.get(update.key, hasher);
+        held.is_some_and(|held| held == *update || held.version > last)
+    };
+    copy.status == Status::Present
+        && copy.max_version >= last
+        && former.log.newest().iter().all(|update| has(copy, update))
+        && copy.log.newest().iter().all(|update| update.version > last || has(former, update))
+}
+
+/// The fields of a copy that say whether, and in which process, its participant runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Membership {
+    status: Status,
+    generation: u64,
+    state: MemberState,
+}
+
+impl Membership {
+    fn of(copy: &Replica) -> Self {
+        Membership {
+            status: copy.status,
+            generation: copy.generation,
+            state: copy.extras.member_state,
+        }
+    }
+}
+
+/// Adds the events for a copy whose membership has changed.
 #[cold]
-fn tell_of_change(
-    events: &mut Events,
-    short: ShortId,
-    copy: &Replica,
-    (status, generation, was): (Status, u64, MemberState),
-) {
+fn tell_of_change(events: &mut Events<Event>, short: ShortId, copy: &Replica, before: Membership) {
+    let Membership { status, generation, state: was } = before;
     let is_gone = copy.generation != generation || copy.status == Status::Evicted;
     let could_run = status == Status::Present && was != MemberState::Stopped;
     if could_run && (is_gone || copy.extras.member_state == MemberState::Failed) {

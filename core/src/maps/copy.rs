@@ -1,53 +1,21 @@
 //! One copy of a participant's state, and the limits on it.
 
-use core::ops::{AddAssign, SubAssign};
-
 use crate::config::Config;
 use crate::error::{Error, Limit};
+use crate::ground::journal::CopyState;
+use crate::ground::membership::{MemberState, Status};
+use crate::ground::memory::{COPY_COST, COPY_LEN, Cost, Size};
+use crate::maps::evidence::Evidence;
 use crate::maps::extras::LazyExtras;
 use crate::maps::id::Id;
 use crate::maps::log::Log;
 use crate::maps::log::index::KeyHasher;
-use crate::maps::log::memory::Size;
 use crate::maps::log::subject::Subject;
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
 use crate::sketch::Numbers;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
 use crate::wire::reserved::{self, MARKER, is_reserved};
-
-/// The approximate memory of a copy without its entries, in bytes: the struct, and its records in
-/// the table, the journal and the list of peers. It counts towards `state_bytes`, so a peer cannot
-/// bypass that limit with many empty participants.
-pub(crate) const COPY_COST: usize = 220;
-
-/// The approximate size of a stored copy in bytes, without its id and its entries.
-pub(crate) const COPY_LEN: usize = 24;
-
-/// The size of one or more copies, in memory and on disk.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Cost {
-    /// The bytes that count towards `state_bytes`.
-    pub(crate) memory: usize,
-    /// The approximate number of bytes in a checkpoint.
-    pub(crate) stored: usize,
-}
-
-impl AddAssign for Cost {
-    fn add_assign(&mut self, more: Cost) {
-        self.memory += more.memory;
-        self.stored += more.stored;
-    }
-}
-
-impl SubAssign for Cost {
-    fn sub_assign(&mut self, less: Cost) {
-        self.memory -= less.memory;
-        self.stored -= less.stored;
-    }
-}
 
 /// The settings of the host that concern every copy.
 #[derive(Clone, Copy)]
@@ -107,6 +75,26 @@ impl Replica {
         if version == 0 { (0, 0) } else { (generation, version) }
     }
 
+    /// What the journal records before the copy changes.
+    pub(super) fn journal_state(&self) -> CopyState {
+        let Replica { generation, status, max_version, .. } = *self;
+        let member_state = Some(self.extras.member_state);
+        CopyState { generation, status: Some(status), version: max_version, member_state }
+    }
+
+    /// Returns the evidence with one more sign of life, or `None` if the participant has departed.
+    #[inline]
+    pub(crate) fn evidence_with(
+        &self,
+        now: u64,
+        age_ms: u64,
+        version: Option<u64>,
+    ) -> Option<Evidence> {
+        let mut evidence = self.extras.evidence.unwrap_or(Evidence::new(now));
+        evidence.add(now.saturating_sub(age_ms), version, self.max_version);
+        (self.status == Status::Present).then_some(evidence)
+    }
+
     /// The progress of the catch-up after a missed compaction, if one is running.
     pub(crate) fn catch_up(&self) -> Option<CatchUp> {
         self.extras.missed.as_ref()?.catch_up
@@ -120,7 +108,10 @@ impl Replica {
     /// The checksum of the map, or 0 if it is not tracked or the copy may be incomplete.
     pub(crate) fn checksum(&self) -> u32 {
         let is_complete = self.extras.missed.is_none() && self.horizon <= self.max_version;
-        self.log.checksum().filter(|_| is_complete).map_or(0, |checksum| checksum.0)
+        match self.log.checksum() {
+            Some(checksum) if is_complete => checksum.0,
+            _ => 0,
+        }
     }
 
     /// Whether this is the ordinary case: a present participant, with no catch-up and no suspects.

@@ -1,5 +1,8 @@
 //! Signs of life of a participant. All times are by this host's clock.
 
+/// The time without a sign of life after which a process is presumed dead.
+pub(crate) const SILENCE_MS: u64 = 60_000;
+
 /// The times at which a participant was known to be alive, in its current generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Evidence {

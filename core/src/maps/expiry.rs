@@ -4,7 +4,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::state::clock::{Clock, TimeSource};
+use crate::ground::clock::{Clock, TimeSource};
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::reader::Reader;
 use crate::wire::varint;

@@ -5,10 +5,10 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use core::ops::Deref;
 
+use crate::ground::fragments::PartialUpdate;
+use crate::ground::membership::MemberState;
 use crate::maps::evidence::Evidence;
-use crate::maps::member_state::MemberState;
 use crate::maps::suspects::Suspects;
-use crate::state::fragments::PartialUpdate;
 use crate::wire::keep::CatchUp;
 
 /// [`Extras`] that are allocated only while a field differs from its default. Dereferences to the

@@ -11,14 +11,13 @@
 use alloc::vec::Vec;
 
 use crate::error::{Error, Limit};
+use crate::ground::membership::Status;
 use crate::maps::change::OwnChange;
+use crate::maps::copies::CopiesMut;
 use crate::maps::copy::Replica;
-use crate::maps::former::SILENCE_MS;
-use crate::maps::own::OwnWriter;
+use crate::maps::evidence::SILENCE_MS;
+use crate::maps::own::{OwnSink, OwnWriter};
 use crate::maps::sent::SentVersions;
-use crate::maps::status::Status;
-use crate::state::sink::Sink;
-use crate::state::view::View;
 use crate::wire::bounds::{EVICTED, MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::extensions::Extensions;
 use crate::wire::lines::Acked;
@@ -69,7 +68,7 @@ enum RenewalReason {
 }
 
 /// The state for detecting and resolving conflicts with *twins*: other processes with this host's
-/// id. All times are values of [`View::elapsed_ms`].
+/// id. All times are values of `Env::elapsed_ms`.
 #[derive(Debug, Default)]
 pub(crate) struct Identity {
     /// The number of messages that revealed a past or present twin.
@@ -134,7 +133,7 @@ impl Identity {
     /// and version in the sender's digest or sketch.
     pub(crate) fn on_message(
         &mut self,
-        writer: &mut OwnWriter<'_, impl Sink>,
+        writer: &mut OwnWriter<'_, impl OwnSink>,
         message: &Message<'_>,
         own: Option<(u64, u64)>,
     ) {
@@ -151,13 +150,13 @@ impl Identity {
     /// if `generation` matches the low 16 bits of a twin that is ahead of this host.
     pub(crate) fn note_twin_alive(
         &mut self,
-        writer: &OwnWriter<'_, impl Sink>,
+        writer: &OwnWriter<'_, impl OwnSink>,
         generation: u16,
         age_ms: u64,
     ) {
         let seen = self.seen.0;
         if seen > writer.own().generation && seen as u16 == generation {
-            let at = writer.state.elapsed_ms.saturating_sub(age_ms);
+            let at = writer.env().elapsed_ms.saturating_sub(age_ms);
             self.twin_at = self.twin_at.max(at);
         }
     }
@@ -168,15 +167,15 @@ impl Identity {
     /// A message never changes the host's own map.
     fn look_for_conflict(
         &mut self,
-        writer: &mut OwnWriter<'_, impl Sink>,
+        writer: &mut OwnWriter<'_, impl OwnSink>,
         message: &Message<'_>,
         own: Option<(u64, u64)>,
     ) -> Finding {
         let made = (writer.own().generation, writer.own().max_version);
         let evicted = writer.copies.take_own_eviction().filter(|generation| *generation >= made.0);
-        let shown = shown_in(writer.state, message)
+        let shown = shown_in(&writer.copies, message)
             .max(own)
-            .filter(|shown| !writer.state.is_too_far_ahead(shown.0));
+            .filter(|shown| !writer.env().is_too_far_ahead(shown.0));
         let (shown, seen) = (shown.unwrap_or_default(), self.seen);
         let evicted_at = evicted.map_or((0, 0), |generation| (generation, EVICTED));
         self.seen = seen.max(shown).max(evicted_at);
@@ -185,13 +184,13 @@ impl Identity {
         }
         // A twin with an older generation is ignored here. It detects the conflict itself when it
         // sees this host's generation.
-        let is_own_id = *message.sender.id == *writer.state.id();
+        let is_own_id = *message.sender.id == *writer.copies.own().id;
         let has_come_back = is_own_id && self.is_own_nonce(writer, message);
         let is_twin = is_own_id && !has_come_back && shown.0 >= made.0;
         // Check whether a peer holds updates that were missing from this host's file. An echo of
         // the host's own message is no evidence of that.
         let is_forgotten = !has_come_back && self.is_forgotten(writer, shown)
-            || acked_in(writer.state, message)
+            || acked_in(&writer.copies, message)
                 .is_some_and(|acked| self.is_forgotten(writer, acked));
         // A (generation, version) that was seen before is not a new conflict: peers keep reporting
         // it until this host starts a newer generation.
@@ -206,15 +205,15 @@ impl Identity {
     }
 
     /// Returns whether this process, or an earlier one with the same file, has sent the message.
-    fn is_own_nonce(&self, writer: &OwnWriter<'_, impl Sink>, message: &Message<'_>) -> bool {
+    fn is_own_nonce(&self, writer: &OwnWriter<'_, impl OwnSink>, message: &Message<'_>) -> bool {
         let nonce = message.sender.nonce;
-        nonce == writer.state.nonce || self.earlier_nonces.contains(&nonce)
+        nonce == writer.env().nonce || self.earlier_nonces.contains(&nonce)
     }
 
     /// Returns whether a peer's (generation, version) of this host's map is above both the
     /// recovered version and every version that this process has sent. If so, an earlier process
     /// sent those updates, and this one started from an outdated file.
-    fn is_forgotten(&self, writer: &OwnWriter<'_, impl Sink>, holds: (u64, u64)) -> bool {
+    fn is_forgotten(&self, writer: &OwnWriter<'_, impl OwnSink>, holds: (u64, u64)) -> bool {
         self.taken_over.is_some_and(|(generation, version)| {
             holds.0 == generation && holds.1 > version.max(writer.map.sent.version())
         })
@@ -222,7 +221,7 @@ impl Identity {
 
     /// Handles the eviction of this host in `generation`. A present host returns in a new
     /// generation. A host that had left accepts the eviction.
-    fn handle_own_eviction(&mut self, writer: &mut OwnWriter<'_, impl Sink>, generation: u64) {
+    fn handle_own_eviction(&mut self, writer: &mut OwnWriter<'_, impl OwnSink>, generation: u64) {
         if writer.own().status == Status::Left {
             writer.change(&OwnChange::Membership {
                 generation,
@@ -240,9 +239,9 @@ impl Identity {
 
     /// Records that another process writes, or wrote, under this host's id, and schedules a new
     /// generation.
-    fn conflict(&mut self, writer: &mut OwnWriter<'_, impl Sink>) {
+    fn conflict(&mut self, writer: &mut OwnWriter<'_, impl OwnSink>) {
         let generation = writer.own().generation;
-        let now = writer.state.elapsed_ms;
+        let now = writer.env().elapsed_ms;
         self.conflicts += 1;
         if now - self.twin_at >= SILENCE_MS {
             self.attempts = 0;
@@ -255,7 +254,7 @@ impl Identity {
         self.pending_renewal = Some(RenewalReason::Overtaken);
         // Stop checking for an outdated file: the new generation resolves that case too.
         self.taken_over = None;
-        writer.state.note_conflict();
+        writer.copies.note_conflict();
     }
 }
 
@@ -263,7 +262,7 @@ impl Identity {
 impl Identity {
     /// Starts the pending new generation if its backoff has elapsed. After too many attempts,
     /// yields to the twin instead.
-    pub(crate) fn renew_if_due(&mut self, writer: &mut OwnWriter<'_, impl Sink>) {
+    pub(crate) fn renew_if_due(&mut self, writer: &mut OwnWriter<'_, impl OwnSink>) {
         let Some(pending_renewal) = self.pending_renewal else {
             return;
         };
@@ -271,7 +270,7 @@ impl Identity {
             return;
         }
         let is_behind = self.seen.0 > writer.own().generation;
-        let now = writer.state.elapsed_ms;
+        let now = writer.env().elapsed_ms;
         if pending_renewal == RenewalReason::Overtaken && self.attempts >= MAX_ATTEMPTS && is_behind
         {
             writer.map.is_fenced = true;
@@ -302,29 +301,31 @@ impl Identity {
         }
     }
 
-    pub(crate) fn renew(&mut self, writer: &mut OwnWriter<'_, impl Sink>) -> Result<u64, Error> {
+    pub(crate) fn renew(&mut self, writer: &mut OwnWriter<'_, impl OwnSink>) -> Result<u64, Error> {
         if writer.is_read_only() {
             return Err(Error::Store);
         }
         let generation = self.next_generation(writer)?;
-        (self.pending_renewal, self.renewed_at, writer.map.is_fenced) = (None, None, false);
+        self.pending_renewal = None;
+        self.renewed_at = None;
+        writer.map.is_fenced = false;
         self.take_generation(writer, generation, Status::Present);
         Ok(generation)
     }
 
     pub(crate) fn rename(
         &mut self,
-        writer: &mut OwnWriter<'_, impl Sink>,
+        writer: &mut OwnWriter<'_, impl OwnSink>,
         id: &[u8],
     ) -> Result<u64, Error> {
         Limit::IdBytes.check(id.len() as u64, 1, MAX_ID_BYTES as u64)?;
         if writer.is_read_only() {
             return Err(Error::Store);
         }
-        let short = writer.state.short(id);
-        let before = writer.state.at(short);
+        let short = writer.env().short(id);
+        let before = writer.copies.at(short);
         if before.is_some_and(|copy| copy.status == Status::Present || *copy.id != *id)
-            || writer.state.shared.get(short).is_some()
+            || writer.copies.ground.other_kind.contains(short)
         {
             return Err(Error::Conflict);
         }
@@ -339,7 +340,7 @@ impl Identity {
     /// Starts a new generation of at least `lowest`, because a store has lost changes.
     pub(crate) fn renew_after_loss(
         &mut self,
-        writer: &mut OwnWriter<'_, impl Sink>,
+        writer: &mut OwnWriter<'_, impl OwnSink>,
         lowest: u64,
     ) -> Result<(), Error> {
         let generation = self.next_generation(writer)?.max(lowest);
@@ -349,7 +350,7 @@ impl Identity {
 
     /// Picks a random generation above all that the host has seen for its id. The nonce is mixed
     /// in, so twins pick different generations even if they have the same seed.
-    fn next_generation(&self, writer: &mut OwnWriter<'_, impl Sink>) -> Result<u64, Error> {
+    fn next_generation(&self, writer: &mut OwnWriter<'_, impl OwnSink>) -> Result<u64, Error> {
         generation_above(writer, writer.own().generation.max(self.seen.0))
     }
 
@@ -357,7 +358,7 @@ impl Identity {
     /// their delayed messages now have an older generation and cannot cause a conflict.
     fn take_generation(
         &mut self,
-        writer: &mut OwnWriter<'_, impl Sink>,
+        writer: &mut OwnWriter<'_, impl OwnSink>,
         generation: u64,
         status: Status,
     ) {
@@ -368,9 +369,9 @@ impl Identity {
     }
 }
 
-fn generation_above(writer: &mut OwnWriter<'_, impl Sink>, above: u64) -> Result<u64, Error> {
-    let process = short_id(writer.state.nonce, writer.state.id()) as u16;
-    let generation = above + 1 + u64::from(writer.state.rng.u16(..) ^ process);
+fn generation_above(writer: &mut OwnWriter<'_, impl OwnSink>, above: u64) -> Result<u64, Error> {
+    let process = short_id(writer.env().nonce, &writer.copies.own().id) as u16;
+    let generation = above + 1 + u64::from(writer.rng.u16(..) ^ process);
     Limit::Generation.check(generation, 0, MAX_GENERATION)?;
     Ok(generation)
 }
@@ -379,27 +380,27 @@ fn generation_above(writer: &mut OwnWriter<'_, impl Sink>, above: u64) -> Result
 /// generation. Such a copy waits for updates or a compaction that never happened, or contains
 /// data that this process never wrote. The cause is a forged message, or a host that was
 /// restored from an outdated file.
-fn has_bad_copy(writer: &OwnWriter<'_, impl Sink>, message: &Message<'_>) -> bool {
+fn has_bad_copy(writer: &OwnWriter<'_, impl OwnSink>, message: &Message<'_>) -> bool {
     let own = writer.own();
     let acked = message.acked.filter(|copy| copy.generation == own.generation);
     let Some(copy) = acked else {
         return false;
     };
     let mut catch_up = message.catch_up.into_iter().flatten();
-    let catch_up = catch_up.find(|line| line.short == writer.state.own_short());
+    let catch_up = catch_up.find(|line| line.short == writer.copies.own_short());
     let waits_for_compaction =
         catch_up.is_some_and(|line| line.catch_up.compacted_to > own.gc_version);
     let waits = copy.horizon > own.max_version || waits_for_compaction;
-    // A peer that sends no ages counts the slots in the checksum.
-    let is_comparable = writer.state.senders.own.is_none() || Extensions::has_ages(message);
+    // A release without the section `ages` counts messages in the checksum, and this one does not.
+    let is_comparable = writer.copies.senders.own.is_none() || Extensions::has_ages(message);
     // Hosts keep different parts of the reserved keys of a participant that has left.
     own.status == Status::Present && (waits || is_comparable && has_wrong_checksum(writer, copy))
 }
 
 /// Returns whether the checksum of a peer's copy differs from that of this host's map at the
 /// same version. `false` if either checksum is unknown.
-fn has_wrong_checksum(writer: &OwnWriter<'_, impl Sink>, copy: Acked) -> bool {
-    let own = writer.state.own();
+fn has_wrong_checksum(writer: &OwnWriter<'_, impl OwnSink>, copy: Acked) -> bool {
+    let own = writer.copies.own();
     let expected = if copy.version == own.max_version {
         own.log.checksum()
     } else {
@@ -409,9 +410,9 @@ fn has_wrong_checksum(writer: &OwnWriter<'_, impl Sink>, copy: Acked) -> bool {
 }
 
 /// Returns the highest (generation, version) that the message contains for this host's id.
-fn shown_in(view: &View, message: &Message<'_>) -> Option<(u64, u64)> {
+fn shown_in(copies: &CopiesMut<'_>, message: &Message<'_>) -> Option<(u64, u64)> {
     let Message { sender, delta, digest, .. } = message;
-    let (id, short) = (view.id(), view.own_short());
+    let (id, short) = (&*copies.own().id, copies.own_short());
     let sent = (*sender.id == *id).then_some((sender.generation, 0));
     let sections = delta.iter().flat_map(|delta| delta.participants());
     let sections = sections.filter(|section| !section.is_shared && *section.id == *id);
@@ -419,14 +420,14 @@ fn shown_in(view: &View, message: &Message<'_>) -> Option<(u64, u64)> {
     let lines = lines.filter(|line| line.short == short);
     let lines = lines.map(|line| (line.generation, line.max_version));
     let all = lines.chain(sections.map(|section| section.reaches())).chain(sent);
-    all.filter(|shown| !view.is_too_far_ahead(shown.0)).max()
+    all.filter(|shown| !copies.env().is_too_far_ahead(shown.0)).max()
 }
 
 /// Returns the (generation, version) of this host's map that the sender acknowledges. An
 /// acknowledgement contains no id, and may have been meant for another host. So it is trusted
 /// only if the message also requests this host's updates from that version on.
-fn acked_in(view: &View, message: &Message<'_>) -> Option<(u64, u64)> {
-    let short = view.own_short();
+fn acked_in(copies: &CopiesMut<'_>, message: &Message<'_>) -> Option<(u64, u64)> {
+    let short = copies.own_short();
     let asked = message.want?.lines().find(|line| line.short == short)?;
     let acked = message.acked.filter(|acked| acked.version == asked.from)?;
     Some((acked.generation, acked.version))

@@ -11,21 +11,22 @@ use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
 
+use fastrand::Rng;
+
 use crate::config::millis;
 use crate::error::{Error, Limit, RESERVED_KEY};
+use crate::ground::clock::Clock;
+use crate::ground::env::Env;
+use crate::ground::membership::Status;
+use crate::ground::memory::Size;
+use crate::ground::sink::{Sink, Storage};
 use crate::maps::acks::Acks;
 use crate::maps::change::OwnChange;
-use crate::maps::copies::Copies;
+use crate::maps::copies::{Copies, CopiesMut};
 use crate::maps::copy::Replica;
 use crate::maps::expiry::Expiry;
-use crate::maps::log::memory::Size;
 use crate::maps::log::subject::Subject;
 use crate::maps::sent::SentVersions;
-use crate::maps::status::Status;
-use crate::state::State;
-use crate::state::clock::Clock;
-use crate::state::sink::{Sink, Storage};
-use crate::state::view::View;
 use crate::wire::bounds::{MAX_GENERATION, MAX_VERSION};
 use crate::wire::entry::{self, Entry, MAX_CARD_BYTES, Op};
 use crate::wire::reserved::is_reserved;
@@ -55,8 +56,8 @@ pub(crate) struct OwnMap {
     next_compaction: usize,
     /// Samples of (time, version) of the map, oldest first. They give the age of tombstones.
     versions: Vec<(u64, u64)>,
-    /// Whether writes are refused, because the host has yielded to a twin, or its store has failed
-    /// or was closed.
+    /// Whether writes are refused, because the host has yielded to another process with its id, or
+    /// its store has failed or was closed.
     pub(super) is_fenced: bool,
     pub(crate) acks: Acks,
     /// The versions that this process has recently sent in this generation.
@@ -66,13 +67,13 @@ pub(crate) struct OwnMap {
 impl OwnMap {
     /// The host's own participant, including unsaved changes.
     #[inline]
-    pub(crate) fn newest<'a>(&'a self, view: &'a View) -> &'a Replica {
-        self.written.as_ref().map_or(view.own(), |written| &written.own)
+    pub(crate) fn newest<'a>(&'a self, copies: &'a Copies) -> &'a Replica {
+        self.written.as_ref().map_or(copies.own(), |written| &written.own)
     }
 
-    /// Keeps all further changes out of `view` until they are stored.
-    pub(crate) fn hide_unsaved(&mut self, view: &View) {
-        let (own, expiry) = (view.own().clone(), Arc::clone(&view.expiry));
+    /// Keeps all further changes out of `copies` until they are stored.
+    pub(crate) fn hide_unsaved(&mut self, copies: &Copies) {
+        let (own, expiry) = (copies.own().clone(), Arc::clone(&copies.expiry));
         self.written = Some(Box::new(Written { own, expiry }));
     }
 
@@ -87,24 +88,34 @@ impl OwnMap {
     }
 }
 
+/// Hears of each change of the host's own participant.
+pub(crate) trait OwnSink: Sink {
+    fn on_own_change(&mut self, change: &OwnChange<'_>);
+}
+
 /// The own map, with all that a write to it changes.
 pub(crate) struct OwnWriter<'a, S> {
     pub(crate) map: &'a mut OwnMap,
-    pub(crate) copies: &'a mut Copies,
-    pub(crate) state: &'a mut State,
+    pub(crate) copies: CopiesMut<'a>,
+    /// Picks new generations.
+    pub(crate) rng: &'a mut Rng,
     pub(crate) sink: &'a mut S,
 }
 
-impl<S: Sink> OwnWriter<'_, S> {
+impl<S: OwnSink> OwnWriter<'_, S> {
+    pub(crate) const fn env(&self) -> &Env {
+        self.copies.env()
+    }
+
     /// The host's own participant, including unsaved changes that readers do not see yet.
     #[inline]
     pub(crate) fn own(&self) -> &Replica {
-        self.map.newest(self.state)
+        self.map.newest(&self.copies)
     }
 
     /// The deadlines of the host's own values, including unsaved ones.
     fn expiry(&self) -> &Expiry {
-        self.map.written.as_ref().map_or(&self.state.expiry, |written| &written.expiry)
+        self.map.written.as_ref().map_or(&self.copies.expiry, |written| &written.expiry)
     }
 
     /// Whether writes are permanently refused, because the store has failed or was closed.
@@ -135,14 +146,14 @@ impl<S: Sink> OwnWriter<'_, S> {
     pub(crate) fn write(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
         self.check_writable()?;
         for op in ops {
-            self.state.config.limits.check_op(*op)?;
+            self.env().config.limits.check_op(*op)?;
             if is_reserved(op.key) {
                 return Err(Error::Malformed(RESERVED_KEY));
             }
         }
         let own = self.own();
         let has_value = |key: &[u8]| {
-            own.log.get(key, &self.state.hasher).is_some_and(|held| held.value.is_some())
+            own.log.get(key, &self.copies.hasher).is_some_and(|held| held.value.is_some())
         };
         // Deleting a key without a value changes nothing.
         let changes = |op: &Op<'_>| op.value.is_some() || has_value(op.key);
@@ -187,8 +198,8 @@ impl<S: Sink> OwnWriter<'_, S> {
     pub(crate) fn leave(&mut self) -> Result<u64, Error> {
         self.check_writable()?;
         let version = self.next_version()?;
-        let (own, short) = (self.own(), self.state.own_short());
-        let generation = self.copies.remembered_generation(self.state, own.generation, short);
+        let (own, short) = (self.own(), self.copies.own_short());
+        let generation = self.copies.remembered_generation(own.generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
         let mut leave_entry = Vec::new();
         entry::put_leave(&mut leave_entry, version);
@@ -198,18 +209,18 @@ impl<S: Sink> OwnWriter<'_, S> {
     }
 
     pub(crate) fn evict(&mut self, participant: &[u8]) -> Result<u64, Error> {
-        if *participant == *self.state.id() {
+        if *participant == *self.copies.own().id {
             return Err(Error::OwnParticipant);
         }
-        let copy = self.state.copy(participant).ok_or(Error::UnknownParticipant)?;
+        let copy = self.copies.get(self.env(), participant).ok_or(Error::UnknownParticipant)?;
         let (generation, status) = (copy.generation, copy.status);
         self.check_writable()?;
-        let short = self.state.short(participant);
+        let short = self.env().short(participant);
         if status == Status::Evicted {
-            self.copies.show_eviction(self.state, short);
+            self.copies.show_eviction(short);
             return Ok(self.own().max_version);
         }
-        let generation = self.copies.remembered_generation(self.state, generation, short);
+        let generation = self.copies.remembered_generation(generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
         self.append_control(|out, version| {
             entry::put_evict(out, version, participant, generation);
@@ -244,15 +255,15 @@ impl<S: Sink> OwnWriter<'_, S> {
     /// entry.
     fn append(&mut self, version: u64, ops: &[Op<'_>]) -> Result<(), Error> {
         // Peers reassemble an update from fragments only up to `message_bytes`.
-        let max_len = self.state.config.limits.message_bytes;
+        let max_len = self.env().config.limits.message_bytes;
         Limit::MessageBytes.check(self.map.scratch.len() as u64, 0, max_len)?;
         let deadlines = self.expiry().memory();
-        let OwnWriter { map, copies, state, sink } = self;
+        let OwnWriter { map, copies, sink, .. } = self;
         let entry = Entry::written(version, ops, &map.scratch);
-        map.newest(state).check_limits(&entry, state.settings(), u64::MAX, deadlines)?;
+        map.newest(copies).check_limits(&entry, copies.settings(), u64::MAX, deadlines)?;
         match sink.storage() {
-            Storage::None => copies.append(state, &entry),
-            _ => apply(&OwnChange::Entry(entry), &mut map.written, copies, state, *sink),
+            Storage::None => copies.append(&entry),
+            _ => apply(&OwnChange::Entry(entry), &mut map.written, copies, *sink),
         }
         if !ops.is_empty() {
             sink.on_write(map.scratch.len());
@@ -262,19 +273,19 @@ impl<S: Sink> OwnWriter<'_, S> {
 
     /// Applies a change that is no entry.
     pub(super) fn change(&mut self, change: &OwnChange<'_>) {
-        apply(change, &mut self.map.written, self.copies, self.state, self.sink);
+        apply(change, &mut self.map.written, &mut self.copies, self.sink);
     }
 }
 
 // Values with a TTL.
-impl<S: Sink> OwnWriter<'_, S> {
+impl<S: OwnSink> OwnWriter<'_, S> {
     pub(crate) fn set_expiring(
         &mut self,
         key: &[u8],
         value: &[u8],
         ttl: Duration,
     ) -> Result<u64, Error> {
-        let now = self.state.current_clock().map_or(0, |clock| clock.now_ms);
+        let now = self.env().current_clock().map_or(0, |clock| clock.now_ms);
         let version = self.write(&[Op { key, value: Some(value) }])?;
         self.change(&OwnChange::Deadline { version, deadline: now.saturating_add(millis(ttl)) });
         Ok(version)
@@ -284,10 +295,10 @@ impl<S: Sink> OwnWriter<'_, S> {
     /// `before` is the outdated clock of a restored host.
     pub(crate) fn start_deadlines(&mut self, before: Option<Clock>, clock: Clock) {
         let Clock { now_ms, wall_ms, .. } = clock;
-        match (before, self.state.untimed_above.take()) {
+        match (before, self.env().untimed_above) {
             (None, _) => self.change(&OwnChange::Start { now_ms, wall_ms }),
             (Some(before), Some(version)) => {
-                self.postpone_deadlines(version, now_ms - before.now_ms)
+                self.postpone_deadlines(version, now_ms - before.now_ms, clock)
             }
             (Some(_), None) => {}
         }
@@ -295,11 +306,11 @@ impl<S: Sink> OwnWriter<'_, S> {
 
     /// Postpones the deadlines of own values above `version` by `by` milliseconds. They were
     /// computed from the outdated clock of a restored host, before its first tick.
-    fn postpone_deadlines(&mut self, version: u64, by: u64) {
+    fn postpone_deadlines(&mut self, version: u64, by: u64, clock: Clock) {
         if self.is_read_only() {
             return;
         }
-        self.sink.on_clock_jump(self.state, &[]);
+        self.sink.on_clock_jump(clock);
         for (version, deadline) in self.expiry().above(version) {
             let deadline = deadline.saturating_add(by);
             self.change(&OwnChange::Deadline { version, deadline });
@@ -328,15 +339,15 @@ impl<S: Sink> OwnWriter<'_, S> {
 
     /// Removes the deadline of the value with `version`, which no longer exists.
     fn cancel_deadline(&mut self, version: u64) {
-        let written = self.map.written.as_mut();
-        let shown = &mut self.state.view.expiry;
-        let expiry = written.map_or(shown, |written| &mut written.expiry);
-        Arc::make_mut(expiry).cancel(version);
+        match &mut self.map.written {
+            Some(written) => Arc::make_mut(&mut written.expiry).cancel(version),
+            None => self.copies.cancel_deadline(version),
+        }
     }
 }
 
 // Compaction, which removes replaced values and tombstones, here and at all other hosts.
-impl<S: Sink> OwnWriter<'_, S> {
+impl<S: OwnSink> OwnWriter<'_, S> {
     pub(crate) fn compact(&mut self, up_to: Option<u64>) -> Result<u64, Error> {
         self.check_writable()?;
         Limit::Version.check(up_to.unwrap_or(0), 0, self.own().max_version)?;
@@ -346,8 +357,8 @@ impl<S: Sink> OwnWriter<'_, S> {
         let own = self.own();
         let gc_version = own.gc_version;
         let up_to = up_to.unwrap_or(own.max_version);
-        let (up_to, _) = own.log.compactable(up_to, &self.state.hasher);
-        if up_to <= gc_version || !own.log.has_removable(up_to, &self.state.hasher) {
+        let (up_to, _) = own.log.compactable(up_to, &self.copies.hasher);
+        if up_to <= gc_version || !own.log.has_removable(up_to, &self.copies.hasher) {
             return Ok(gc_version);
         }
         self.append_control(|out, version| entry::put_compact(out, version, up_to))?;
@@ -358,12 +369,12 @@ impl<S: Sink> OwnWriter<'_, S> {
     /// `changes` is the number of keys in that entry. Returns whether the map was compacted.
     fn compact_to_fit(&mut self, changes: usize) -> bool {
         let log = &self.own().log;
-        if !self.state.config.auto_compact || log.dead() == 0 || log.has_batches() {
+        if !self.env().config.auto_compact || log.dead() == 0 || log.has_batches() {
             return false;
         }
         // Estimate the log afterwards: the surviving entries with one key each, plus the compaction
         // entry and the new entry.
-        let kept = log.size().entries - log.removable_count(&self.state.hasher);
+        let kept = log.size().entries - log.removable_count(&self.copies.hasher);
         let needed = Size {
             len: log.len() - log.dead() + self.map.scratch.len() + COMPACTION_LEN,
             entries: kept + 2,
@@ -371,26 +382,28 @@ impl<S: Sink> OwnWriter<'_, S> {
             batches: usize::from(changes > 1),
         };
         let needed = (needed.memory() + self.expiry().memory()) as u64;
-        needed <= self.state.config.limits.participant_bytes && self.compact(None).is_ok()
+        needed <= self.env().config.limits.participant_bytes && self.compact(None).is_ok()
     }
 
     /// Rewrites the current values of the batches that block a compaction up to `up_to` as new
     /// entries, so that the batches become removable.
     fn rewrite_blocking_batches(&mut self, up_to: u64) {
-        let (_, blocking) = self.own().log.compactable(up_to, &self.state.hasher);
+        let (_, blocking) = self.own().log.compactable(up_to, &self.copies.hasher);
         for batch in blocking {
             let mut scratch = mem::take(&mut self.map.scratch);
             let own = self.own();
             let held = own.log.after(batch - 1).next().filter(|held| held.version == batch);
             let is_live = |op: &Op<'_>| {
                 let key = Subject::Key(op.key);
-                op.value.is_some() && own.log.is_newest(key, batch, &self.state.hasher)
+                op.value.is_some() && own.log.is_newest(key, batch, &self.copies.hasher)
             };
             let ops: Vec<Op<'_>> =
                 held.iter().flat_map(|held| held.ops()).filter(is_live).collect();
             let version = self.next_version();
             scratch.clear();
-            if let (Ok(version), false) = (version, ops.is_empty()) {
+            if let Ok(version) = version
+                && !ops.is_empty()
+            {
                 entry::put_ops(&mut scratch, version, &ops);
             }
             self.map.scratch = scratch;
@@ -405,7 +418,9 @@ impl<S: Sink> OwnWriter<'_, S> {
 
     /// Rewrites blocking batches and then compacts up to `up_to`, ignoring errors.
     fn auto_compact(&mut self, up_to: Option<u64>) {
-        if let (Some(up_to), true) = (up_to, self.check_writable().is_ok()) {
+        if let Some(up_to) = up_to
+            && self.check_writable().is_ok()
+        {
             self.rewrite_blocking_batches(up_to);
         }
         // This fails only if the host cannot write at all.
@@ -420,14 +435,14 @@ impl<S: Sink> OwnWriter<'_, S> {
     fn compact_if_worthwhile(&mut self) {
         let own = self.own();
         let (len, dead) = (own.log.len(), own.log.dead());
-        if !self.state.config.auto_compact || dead < MIN_COMPACTED || dead < len / 2 {
+        if !self.env().config.auto_compact || dead < MIN_COMPACTED || dead < len / 2 {
             return;
         }
         let is_urgent = dead / 4 >= len - dead;
         if !is_urgent && len < self.map.next_compaction {
             return;
         }
-        let acked = if is_urgent { None } else { self.map.acks.all(self.state).min() };
+        let acked = if is_urgent { None } else { self.map.acks.all(&self.copies).min() };
         let up_to = acked.filter(|acked| *acked < own.max_version);
         self.auto_compact(up_to);
         let len = self.own().log.len();
@@ -435,10 +450,10 @@ impl<S: Sink> OwnWriter<'_, S> {
     }
 
     pub(crate) fn compact_old_tombstones(&mut self, now_ms: u64) {
-        let Some(age) = self.state.config.tombstone_age.map(millis) else {
+        let Some(age) = self.env().config.tombstone_age.map(millis) else {
             return;
         };
-        if !self.state.config.auto_compact {
+        if !self.env().config.auto_compact {
             return;
         }
         let own = self.own();
@@ -461,19 +476,18 @@ impl<S: Sink> OwnWriter<'_, S> {
 fn apply(
     change: &OwnChange<'_>,
     written: &mut Option<Box<Written>>,
-    copies: &mut Copies,
-    state: &mut State,
-    sink: &mut impl Sink,
+    copies: &mut CopiesMut<'_>,
+    sink: &mut impl OwnSink,
 ) {
     if sink.storage() == Storage::Closed {
         return;
     }
     sink.on_own_change(change);
     match written.as_deref_mut() {
-        None => copies.apply_own(state, change),
+        None => copies.apply_own(change),
         Some(Written { own, expiry }) => {
-            change.apply_to_expiry(expiry, own, &state.hasher);
-            change.apply(own, state.settings());
+            change.apply_to_expiry(expiry, own, &copies.hasher);
+            change.apply(own, copies.settings());
         }
     }
 }

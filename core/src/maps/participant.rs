@@ -4,12 +4,11 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::time::Duration;
 
+use crate::ground::membership::{MemberState, Status};
 use crate::maps::copy::Replica;
 use crate::maps::expiry::Deadlines;
 use crate::maps::log::index::KeyHasher;
 use crate::maps::log::subject::Update;
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
 
 /// A read-only handle to a host's copy of one participant, returned by
 /// [`View::participant`](crate::View::participant).
@@ -65,7 +64,10 @@ impl<'a> Participant<'a> {
     /// Returns the newest value of a key.
     pub fn get(&self, key: &[u8]) -> Option<&'a [u8]> {
         let update = self.copy.log.get(key, self.hasher)?;
-        update.value.filter(|_| self.deadlines.is_none_or(|all| !all.has_expired(update.version)))
+        if self.deadlines.is_some_and(|all| all.has_expired(update.version)) {
+            return None;
+        }
+        update.value
     }
 
     /// Returns all stored changes of a key, newest first.

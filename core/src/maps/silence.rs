@@ -1,20 +1,26 @@
-//! Evicts the participants that have been silent for `Config::evict_after`.
+//! Finds the participants that give no sign of life, and evicts them after `Config::evict_after`.
 
 use alloc::vec::Vec;
 
+use fastrand::Rng;
+
 use crate::config::millis;
-use crate::maps::alive::set_evidence;
-use crate::maps::evidence::Evidence;
-use crate::maps::member_state::MemberState;
-use crate::maps::own::OwnWriter;
-use crate::maps::status::Status;
-use crate::state::clock::Clock;
-use crate::state::sink::Sink;
+use crate::ground::clock::Clock;
+use crate::ground::env::Env;
+use crate::ground::membership::{MemberState, Status};
+use crate::maps::copies::Copies;
+use crate::maps::evidence::{Evidence, SILENCE_MS};
+use crate::maps::own::{OwnSink, OwnWriter};
+use crate::random;
 use crate::wire::short::{ShortId, short_id};
 
 /// The factor by which `evict_after` is extended for a participant that was stopped on purpose,
 /// because it is expected to return.
 const STOPPED_FACTOR: u64 = 24;
+
+/// The number of random participants among which the longest silent one is chosen. A full scan
+/// would be too slow.
+const SAMPLE_SIZE: usize = 16;
 
 #[derive(Debug, Default)]
 pub(crate) struct Silence {
@@ -28,11 +34,11 @@ impl Silence {
     /// Follows a tick. `before` is the clock of the previous one.
     pub(crate) fn tick(
         &mut self,
-        writer: &mut OwnWriter<'_, impl Sink>,
+        writer: &mut OwnWriter<'_, impl OwnSink>,
         before: Option<Clock>,
         now_ms: u64,
     ) {
-        let after = writer.state.config.evict_after.map_or(0, millis);
+        let after = writer.env().config.evict_after.map_or(0, millis);
         // A process that was paused could not receive anything.
         if before.is_none_or(|before| now_ms - before.now_ms > after / 4) {
             self.awake_since = now_ms;
@@ -43,11 +49,11 @@ impl Silence {
         }
     }
 
-    fn evict_silent(&self, writer: &mut OwnWriter<'_, impl Sink>, after: u64, now_ms: u64) {
+    fn evict_silent(&self, writer: &mut OwnWriter<'_, impl OwnSink>, after: u64, now_ms: u64) {
         let mut unknown: Vec<ShortId> = Vec::new();
         let mut silent: Vec<(u64, Vec<u8>)> = Vec::new();
         let (mut present, mut quiet) = (0, 0);
-        for (short, copy) in writer.state.others() {
+        for (short, copy) in writer.copies.others() {
             if copy.status != Status::Present {
                 continue;
             }
@@ -63,13 +69,13 @@ impl Silence {
             let after = if is_stopped { after.saturating_mul(STOPPED_FACTOR) } else { after };
             // Stagger the timeout across hosts, so that most of them receive the eviction before
             // they would write their own.
-            let turn = short_id(writer.state.own_short(), &copy.id) % 8;
-            if silence > after.saturating_add(after / 8 * turn) {
+            let delay = short_id(writer.copies.own_short(), &copy.id) % 8;
+            if silence > after.saturating_add(after / 8 * delay) {
                 silent.push((silence, copy.id.to_vec()));
             }
         }
         for short in unknown {
-            set_evidence(&mut writer.state.view, short, Evidence::new(now_ms));
+            writer.copies.set_evidence(short, Evidence::new(now_ms));
         }
         // If many participants are quiet, this host is probably the one that is cut off, so wait
         // longer.
@@ -79,4 +85,26 @@ impl Silence {
             let _ = writer.evict(&id);
         }
     }
+}
+
+/// Picks a participant without a sign of life in the last minute, if a random sample contains
+/// one.
+///
+/// A host stores a limited number of participants, and a peer can forge ids. If forged participants
+/// were never removed, they could keep real ones out forever. So at the limit, a participant that
+/// contacts the host directly replaces a silent one.
+pub(crate) fn pick_silent(copies: &Copies, env: &Env, rng: &mut Rng) -> Option<ShortId> {
+    let mut sample = Vec::new();
+    for _ in 0..SAMPLE_SIZE {
+        if let Some(short) = copies.nth(random::below(rng, copies.count()))
+            && let Some(copy) = copies.other(short)
+            && copy.status == Status::Present
+        {
+            sample.push((copy.extras.evidence.and_then(|evidence| evidence.heard_at), short));
+        }
+    }
+    // Ties go to the first candidate, which is random because the sample is.
+    let (heard_at, short) = sample.into_iter().min_by_key(|(heard_at, _)| *heard_at)?;
+    let since = env.now_ms().map_or(0, |now| now.saturating_sub(SILENCE_MS));
+    heard_at.is_none_or(|at| at < since).then_some(short)
 }

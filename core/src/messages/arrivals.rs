@@ -44,10 +44,10 @@ impl OpenSections {
         number: u64,
     ) -> Option<Told> {
         let (_, Ages { acquaintance_ms, lines, .. }) = self.0.iter().find(|it| it.0 == number)?;
-        let short = updates.short(view.cluster);
+        let short = updates.short(view.env.cluster);
         let at = lines.partition_point(|line| line.short < short);
         let (line, now) = (lines.get(at).filter(|line| line.short == short)?, view.moment());
-        let clock = if view.is_node() { now.after_pause(line.clock) } else { line.clock };
+        let clock = if view.env.is_node() { now.after_pause(line.clock) } else { line.clock };
         let arrival = Arrival { now, clock, acquaintance_ms: *acquaintance_ms };
         Some(Told { arrival, omitted: line.omitted })
     }
@@ -60,7 +60,8 @@ impl OpenSections {
 
 /// Returns the clock of a sender that tells ages, but has not repeated them in this push.
 pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
-    let sender = view.message_sender(short).filter(|it| it.stamped > 0 && it.origin != short)?;
+    let sender =
+        view.copies.message_sender(short).filter(|it| it.stamped > 0 && it.origin != short)?;
     let now = view.moment();
     Some(Arrival { now, clock: sender.clock.read(now), acquaintance_ms: 0 })
 }
@@ -72,6 +73,6 @@ pub(super) fn guess(view: &View, copy: &Replica, before: u64, may_be_old: bool) 
     let newest_us = values.map(|it| Envelope::of(&it).map_or(0, |it| it.stamp.sent_us)).max()?;
     let (now, is_real) = (view.moment(), newest_us / 1000 > FIRST_REAL_MS);
     let now_us = if may_be_old && is_real { newest_us.max(now.wall_us) } else { newest_us };
-    let clock = Reading { now_us, lag_ms: if view.is_node() { 0 } else { 1000 }, steady_ms: 0 };
+    let clock = Reading { now_us, lag_ms: if view.env.is_node() { 0 } else { 1000 }, steady_ms: 0 };
     Some(Arrival { now, clock, acquaintance_ms: 0 })
 }

@@ -1,7 +1,7 @@
 //! Notices when a host was out of touch for longer than senders keep messages. In that time, a
 //! sender can have come and gone without a trace.
 
-use crate::maps::member_state::MemberState;
+use crate::ground::membership::MemberState;
 use crate::state::view::View;
 use crate::wire::short::ShortId;
 
@@ -30,7 +30,7 @@ impl Contact {
         is_new: impl Fn() -> bool,
         kept_ms: u64,
     ) -> bool {
-        let now_us = view.senders.ticked.uptime_us;
+        let now_us = view.copies.senders.ticked.uptime_us;
         if self.first_us.is_none() {
             (self.first_us, self.last) =
                 (Some(now_us), self.last.or((!is_new()).then_some((0, 0))));
@@ -47,8 +47,10 @@ impl Contact {
             self.last = Some((0, 0));
         }
         self.last.take_if(|(peer, _)| {
-            view.at(*peer).is_some_and(|copy| copy.extras.member_state != MemberState::Failed)
-                && !view.others().any(|(_, copy)| copy.is_running())
+            view.copies
+                .at(*peer)
+                .is_some_and(|copy| copy.extras.member_state != MemberState::Failed)
+                && !view.copies.others().any(|(_, copy)| copy.is_running())
         });
     }
 
@@ -57,6 +59,7 @@ impl Contact {
     }
 
     pub(super) fn is_joining(&self, view: &View) -> bool {
-        self.first_us.is_none_or(|first_us| view.senders.ticked.uptime_us < first_us + JOIN_US)
+        self.first_us
+            .is_none_or(|first_us| view.copies.senders.ticked.uptime_us < first_us + JOIN_US)
     }
 }

@@ -7,13 +7,13 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::ground::membership::Status;
 use crate::maps::copy::Replica;
-use crate::maps::status::Status;
+use crate::maps::senders::{Gone, Sender, SenderClock};
 use crate::messages::envelope::{Content, Envelope, Header, KEPT_MS, Stage};
 use crate::messages::positions::Positions;
 use crate::messages::queues::Queues;
 use crate::messages::start::{Arrival, Start, Verdict};
-use crate::state::senders::{Gone, Sender, SenderClock};
 use crate::state::view::View;
 use crate::wire::ages::{Omitted, Stamp};
 use crate::wire::reserved::MARKER;
@@ -61,7 +61,7 @@ impl Inbox {
         // The updates may only have totals.
         if omitted.is_none()
             && held.peek().is_none()
-            && view.message_sender(short).is_some_and(|it| it.stamped > 0)
+            && view.copies.message_sender(short).is_some_and(|it| it.stamped > 0)
         {
             return;
         }
@@ -70,7 +70,7 @@ impl Inbox {
             held.peek().is_some_and(|it| it.1.content.is_some()) && copy.max_version == before + 1;
         let known = self.recent.get(&short).filter(|_| is_next).map(|recent| recent.header);
         let header @ Header { origin, kept_ms } =
-            known.unwrap_or_else(|| Header::of(copy, short, &view.hasher));
+            known.unwrap_or_else(|| Header::of(copy, short, &view.copies.hasher));
         let origin = omitted.map_or(origin, |omitted| omitted.origin);
         let (own, queues, position) = (view.id(), &mut self.queues, self.positions.of(origin));
         let skipped = omitted.map(|Omitted { version, stamp, .. }| {
@@ -99,11 +99,11 @@ impl Inbox {
         let recent =
             Recent { generation: copy.generation, header, stage, until_us: now_us + left_us };
         self.recent.insert(short, recent);
-        if !view.senders.gone.is_empty() && view.senders.entry(short).stamped == 0 {
+        if !view.copies.senders.gone.is_empty() && view.copies.senders.entry(short).stamped == 0 {
             // The process has only begun a new generation.
-            Arc::make_mut(&mut view.senders.gone).retain(|gone| gone.last.origin != origin);
+            Arc::make_mut(&mut view.copies.senders.gone).retain(|gone| gone.last.origin != origin);
         }
-        let sender = view.senders.entry(short);
+        let sender = view.copies.senders.entry(short);
         (sender.origin, sender.clock) = (origin, SenderClock::new(arrival.clock, arrival.now));
         (sender.stamped, sender.has_messages) = (sender.stamped.max(stamped), true);
         sender.is_delivered = stage == Stage::Delivered && is_cluster_whole;
@@ -111,13 +111,14 @@ impl Inbox {
         let all_omitted =
             sender.omitted.into_iter().chain(omitted.filter(|it| before < it.version));
         sender.omitted = all_omitted.max_by_key(|it| it.version).map(|it| Omitted { origin, ..it });
-        self.positions.keep_bounded(&view.senders);
+        self.positions.keep_bounded(&view.copies.senders);
     }
 
     /// Reports a `Leave` that has come without the marker before it. A file and an earlier release
     /// pass on only the `Leave`.
     pub(super) fn check_leave(&mut self, view: &View, copy: &Replica, before: u64) {
-        let marker = (copy.status == Status::Left).then(|| copy.log.get(&MARKER, &view.hasher));
+        let marker =
+            (copy.status == Status::Left).then(|| copy.log.get(&MARKER, &view.copies.hasher));
         if marker.flatten().is_some_and(|it| (it.version + 1).max(before + 2) < copy.max_version) {
             self.report(&copy.id);
         }
@@ -143,7 +144,11 @@ impl Inbox {
         may_be_long_gone: bool,
     ) {
         let now = view.moment();
-        if view.at(short).is_some_and(|copy| copy.status == Status::Present && !copy.is_running()) {
+        if view
+            .copies
+            .at(short)
+            .is_some_and(|copy| copy.status == Status::Present && !copy.is_running())
+        {
             self.failed_us = Some(now.uptime_us);
         } else if self.recent.get(&short).is_some_and(|it| it.stage > Stage::Running) {
             return;
@@ -153,7 +158,7 @@ impl Inbox {
         }
         if !may_be_long_gone {
             self.report(id);
-        } else if let Some(sender) = view.message_sender(short) {
+        } else if let Some(sender) = view.copies.message_sender(short) {
             let (last, clock) = (self.positions.of(sender.origin).last, sender.clock.read(now));
             let arrival = Arrival { now, clock, acquaintance_ms: 0 };
             self.queues.add_gap(id, |start| start.judge(last, &arrival));
@@ -162,7 +167,7 @@ impl Inbox {
 
     /// Whether the process of a map goes on under another id.
     pub(super) fn has_moved(&self, view: &View, short: ShortId) -> bool {
-        let origin = |short| view.message_sender(short).map(|sender| sender.origin);
+        let origin = |short| view.copies.message_sender(short).map(|sender| sender.origin);
         self.recent.get(&short).is_some_and(|former| {
             let mut later = self.recent.iter().filter(|(_, it)| it.generation > former.generation);
             later.any(|(other, _)| origin(*other) == origin(short))
@@ -171,8 +176,8 @@ impl Inbox {
 
     /// Remembers the last message of a map that is gone, for the peers that have missed it.
     pub(super) fn on_removed(&mut self, view: &mut View, short: ShortId, id: &[u8]) {
-        let Some(sender) = view.senders.others.get(&short).copied() else { return };
-        Arc::make_mut(&mut view.senders.others).remove(&short);
+        let Some(sender) = view.copies.senders.others.get(&short).copied() else { return };
+        Arc::make_mut(&mut view.copies.senders.others).remove(&short);
         let (recent, position) = (self.recent.remove(&short), self.positions.of(sender.origin));
         let kept_ms = recent.map_or(KEPT_MS, |recent| recent.header.kept_ms);
         position.until_us = view.moment().uptime_us + 10_000 * kept_ms + GONE_US;
@@ -218,7 +223,7 @@ impl Inbox {
                 );
             }
         }
-        self.positions.keep_bounded(&view.senders);
+        self.positions.keep_bounded(&view.copies.senders);
     }
 
     /// Delivers a message of this host to its own readers.
@@ -231,16 +236,17 @@ impl Inbox {
 
     /// Returns the senders whose messages have all become old. Each is returned once.
     pub(super) fn take_stale(&mut self, view: &mut View) -> Vec<ShortId> {
-        let now_us = view.senders.ticked.uptime_us;
-        self.positions.prune(&view.senders, now_us);
+        let now_us = view.copies.senders.ticked.uptime_us;
+        self.positions.prune(&view.copies.senders, now_us);
         let stale = self.recent.iter().filter(|(_, recent)| recent.until_us <= now_us);
         let stale = Vec::from_iter(stale.map(|(short, _)| *short));
         for short in &stale {
             let kept_ms = self.recent.remove(short).map_or(KEPT_MS, |recent| recent.header.kept_ms);
-            let sender = *view.senders.entry(*short);
-            view.senders.entry(*short).is_needed = false;
+            let sender = *view.copies.senders.entry(*short);
+            view.copies.senders.entry(*short).is_needed = false;
             // A file and an earlier release pass on a departure without its messages.
-            let copy = view.at(*short).filter(|it| it.status == Status::Left && sender.is_needed);
+            let copy =
+                view.copies.at(*short).filter(|it| it.status == Status::Left && sender.is_needed);
             if let Some(id) = copy.map(|copy| copy.id.clone()) {
                 self.tell_peers(view, &id, sender, kept_ms);
             }
@@ -252,13 +258,13 @@ impl Inbox {
     pub(super) fn take_own(&mut self, view: &mut View) {
         let short = view.own_short();
         if self.recent.remove(&short).is_some() {
-            view.senders.own = Arc::make_mut(&mut view.senders.others).remove(&short);
+            view.copies.senders.own = Arc::make_mut(&mut view.copies.senders.others).remove(&short);
         }
     }
 }
 
 fn remember(view: &mut View, gone: Gone) {
-    let all = Arc::make_mut(&mut view.senders.gone);
+    let all = Arc::make_mut(&mut view.copies.senders.gone);
     if all.len() == MAX_GONE {
         all.remove(all.iter().position(|it| !it.is_needed).unwrap_or(0));
     }

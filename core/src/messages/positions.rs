@@ -3,7 +3,7 @@
 
 use alloc::collections::{BTreeMap, BTreeSet};
 
-use crate::state::senders::Senders;
+use crate::maps::senders::Senders;
 use crate::wire::ages::Stamp;
 
 /// The maximum number of positions beside those of the present maps.

@@ -4,9 +4,9 @@ use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::{Error, Limit};
+use crate::maps::senders::{EVER_MS, LEAP_MS, Sender, SenderClock};
 use crate::messages::envelope::{Content, Envelope, Header, Stage, slot_key, slot_of};
 use crate::messages::slots::Slots;
-use crate::state::senders::{EVER_MS, LEAP_MS, Sender, SenderClock};
 use crate::state::view::View;
 use crate::wire::ages::{Reading, Stamp};
 use crate::wire::entry::Op;
@@ -33,7 +33,10 @@ pub(super) struct Poster {
 
 impl Poster {
     pub(super) fn new(view: &View) -> Self {
-        Poster { origin: keyed_hash(view.nonce, view.generation(), view.id()), ..Poster::default() }
+        Poster {
+            origin: keyed_hash(view.env.nonce, view.generation(), view.id()),
+            ..Poster::default()
+        }
     }
 
     pub(super) fn has_messages(&self) -> bool {
@@ -52,13 +55,13 @@ impl Poster {
         kept_ms: u64,
     ) -> Result<(u64, Stamp), Error> {
         data.writer().check_writable()?;
-        let (limits, topic_len) = (&data.state.config.limits, content.topic.len() as u64);
+        let (limits, topic_len) = (&data.state.env.config.limits, content.topic.len() as u64);
         let max_bytes = MAX_BYTES.min(limits.participant_bytes / 4) as usize;
         let max_len = limits.value_bytes.saturating_sub(Content::OVERHEAD as u64 + topic_len);
         Limit::KeyBytes.check(topic_len.max(MARKER.len() as u64), 0, limits.key_bytes)?;
         Limit::ValueBytes.check(content.value.len() as u64, 0, max_len)?;
 
-        let own = match data.state.senders.own {
+        let own = match data.state.copies.senders.own {
             Some(own) if self.has_messages() && self.last.generation == data.own().generation => {
                 own
             }
@@ -70,15 +73,15 @@ impl Poster {
         let mut value = Vec::with_capacity(Content::OVERHEAD + content.value.len());
         stamp.put(&mut value);
         content.put(&mut value);
-        let now_ms = data.state.elapsed_ms;
+        let now_ms = data.state.env.elapsed_ms;
         let (slot, dropped) =
             self.slots.choose(value.len(), max_bytes, now_ms.checked_sub(kept_ms));
         self.posted =
             data.writer().write_all(&[Op { key: &slot_key(slot), value: Some(&value) }])?;
         // Without a node, only the next tick shows how late it is.
-        let lag_ms = if data.state.is_node() { 0 } else { LEAP_MS };
+        let lag_ms = if data.state.env.is_node() { 0 } else { LEAP_MS };
         let clock = own.clock.with_lag(lag_ms);
-        data.state.view.senders.own = Some(Sender { stamped: self.posted, clock, ..own });
+        data.state.view.copies.senders.own = Some(Sender { stamped: self.posted, clock, ..own });
         self.slots.fill(slot, value.len(), now_ms);
         (self.last, self.stage) = (stamp, Stage::Running);
         self.delete_oldest(data, dropped.saturating_sub(1));
@@ -92,15 +95,16 @@ impl Poster {
         let (now, origin) = (data.state.moment(), self.origin);
         let clock =
             SenderClock::new(Reading { now_us: now.wall_us, lag_ms: 0, steady_ms: EVER_MS }, now);
-        let own = *data.state.view.senders.own.get_or_insert(Sender {
+        let own = *data.state.view.copies.senders.own.get_or_insert(Sender {
             origin,
             clock,
             ..Sender::default()
         });
         let header = Header { origin: own.origin, kept_ms }.text();
         let op = Op { key: &HEADER, value: Some(header.as_bytes()) };
-        let has_marker = data.own().has_marker(&data.state.hasher);
-        let written = data.own().log.get(&HEADER, &data.state.hasher).and_then(|it| it.value);
+        let has_marker = data.own().has_marker(&data.state.copies.hasher);
+        let written =
+            data.own().log.get(&HEADER, &data.state.copies.hasher).and_then(|it| it.value);
         // A receiver must get the header before any stamp, so it changes only without messages.
         if !has_marker || written != op.value && !self.has_messages() {
             data.writer().write_all(&[op])?;
@@ -117,14 +121,14 @@ impl Poster {
     /// Writes the marker, if the host has ever sent a message. No compaction follows, so a `Leave`
     /// can come next. The marker has at least this stage.
     pub(super) fn mark(&mut self, data: &mut Data, stage: Stage) -> Result<(), Error> {
-        let Some(own) = data.state.senders.own else { return Ok(()) };
+        let Some(own) = data.state.copies.senders.own else { return Ok(()) };
         data.writer().check_writable()?;
         let mut value = Vec::new();
         self.last.put(&mut value);
         self.stage = self.stage.max(stage);
         value.push(self.stage as u8);
         let stamped = data.writer().write_alone(&[Op { key: &MARKER, value: Some(&value) }])?;
-        data.state.view.senders.own = Some(Sender { stamped, ..own });
+        data.state.view.copies.senders.own = Some(Sender { stamped, ..own });
         Ok(())
     }
 
@@ -138,7 +142,7 @@ impl Poster {
     /// Notes a step of the clock that is about to happen. The stamps since the last one can be too
     /// early by that much.
     pub(super) fn before_step(&mut self, data: &mut Data, step_ms: u64) {
-        let Some(own) = data.state.view.senders.own.as_mut() else { return };
+        let Some(own) = data.state.view.copies.senders.own.as_mut() else { return };
         if own.clock.lag_ms() == LEAP_MS {
             self.lag_ms = self.lag_ms.max(step_ms).min(LEAP_MS);
             own.clock = own.clock.with_lag(self.lag_ms);
@@ -167,7 +171,7 @@ impl Poster {
 
     /// Continues with the messages in the map, whose ages follow from the sender's clock.
     pub(super) fn adopt(&mut self, data: &Data) {
-        let Some(own) = data.state.senders.own else { return };
+        let Some(own) = data.state.copies.senders.own else { return };
         let (log, clock) = (&data.own().log, own.clock.read(data.state.moment()));
         let stamps = log.after(0).filter_map(|entry| Some(Envelope::of(&entry)?.stamp));
         self.last = stamps.max().unwrap_or(self.last);
@@ -176,7 +180,7 @@ impl Poster {
         self.slots = Slots::of(log.after(0).filter_map(|entry| {
             let (key, value) = reserved::set_by(&entry)?;
             let age_ms = clock.age_us(reserved::stamp_of(&entry)?) / 1000;
-            Some((slot_of(key)?, value.len(), data.state.elapsed_ms.saturating_sub(age_ms)))
+            Some((slot_of(key)?, value.len(), data.state.env.elapsed_ms.saturating_sub(age_ms)))
         }));
     }
 
@@ -184,7 +188,9 @@ impl Poster {
     /// that keeps the id may come from a copy of the same file.
     pub(super) fn on_renamed(&mut self, data: &mut Data, kept_ms: u64) {
         let origin = self.origin;
-        if let Some(own) = data.state.view.senders.own.as_mut().filter(|it| it.origin != origin) {
+        if let Some(own) =
+            data.state.view.copies.senders.own.as_mut().filter(|it| it.origin != origin)
+        {
             own.origin = origin;
             self.delete_until(data, u64::MAX);
             // If this fails, the next message tries again.

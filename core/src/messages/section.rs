@@ -4,8 +4,8 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
+use crate::maps::senders::Gone;
 use crate::random;
-use crate::state::senders::Gone;
 use crate::state::view::View;
 use crate::wire::ages::Ages;
 use crate::wire::short::ShortId;
@@ -48,7 +48,7 @@ impl Facts {
     ) -> Option<Ages> {
         let Facts { uptime_ms, acquaintance_ms, .. } = *self;
         let mut ages = Ages { uptime_ms, acquaintance_ms, lines: Vec::new() };
-        if !view.senders.gone.is_empty() {
+        if !view.copies.senders.gone.is_empty() {
             let now = view.moment();
             let is_told = |it: &&Gone| {
                 let age_ms = it.clock.read(now).age_us(it.last.stamp) / 1000;
@@ -60,13 +60,13 @@ impl Facts {
                 };
                 can_lack && self.heard_us < it.until_us
             };
-            let mut gone = Vec::from_iter(view.senders.gone.iter().filter(is_told));
+            let mut gone = Vec::from_iter(view.copies.senders.gone.iter().filter(is_told));
             random::shuffle(&mut Rng::with_seed(seed), &mut gone);
             ages.lines.extend(gone.iter().take(MAX_GONE).map(|gone| gone.line(now)));
         }
         // The section also shows that the checksum of a sender's map does not count the slots.
-        let is_for_sender = view.senders.own.is_some()
-            || peer.is_some_and(|peer| view.message_sender(peer).is_some());
+        let is_for_sender = view.copies.senders.own.is_some()
+            || peer.is_some_and(|peer| view.copies.message_sender(peer).is_some());
         (has_lines || uptime_ms.is_some() || is_for_sender || !ages.lines.is_empty())
             .then_some(ages)
     }

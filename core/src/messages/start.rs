@@ -4,7 +4,7 @@
 //! clock. Without a node, both are only as exact as the program's ticks. So there, the wall clocks
 //! must confirm that a message is old.
 
-use crate::state::senders::{LEAP_MS, Moment};
+use crate::maps::senders::{LEAP_MS, Moment};
 use crate::state::view::View;
 use crate::wire::ages::{Reading, Stamp};
 
@@ -45,7 +45,7 @@ impl Start {
     pub(super) fn now(view: &View, created_us: u64) -> Self {
         let Moment { uptime_us, wall_us, .. } = view.moment();
         let wall_us = if wall_us == 0 { created_us } else { wall_us };
-        Start { uptime_us, wall_us: (!view.is_node()).then_some(wall_us), has_lost_time: false }
+        Start { uptime_us, wall_us: (!view.env.is_node()).then_some(wall_us), has_lost_time: false }
     }
 
     pub(super) fn judge(&self, stamp: Stamp, arrival: &Arrival) -> Verdict {

@@ -2,7 +2,6 @@
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::maps::copies::Copies;
 use crate::maps::copy::Replica;
 use crate::persist::ledger::read_ledger;
 use crate::persist::stored::{MALFORMED, Stored};
@@ -14,16 +13,15 @@ pub(super) fn adopt_own(state: &mut State, own: Replica) -> Result<(), Error> {
     if own.catch_up().is_some() {
         return Err(MALFORMED);
     }
-    state.change_own(|copy, _| *copy = Replica { changed_at: copy.changed_at, ..own });
+    state.copies_mut().change_own(|copy, _| *copy = Replica { changed_at: copy.changed_at, ..own });
     Ok(())
 }
 
 /// Takes in anything that was stored, except the host's own copy.
 pub(super) fn adopt(data: &mut Data, stored: Stored<'_>) -> Result<(), Error> {
-    let Data { state, copies, shared, .. } = data;
     match stored {
-        Stored::Map(copy) => adopt_other(state, copies, copy)?,
-        Stored::Key(key) => shared.adopt(state, &key),
+        Stored::Map(copy) => adopt_other(&mut data.state, copy)?,
+        Stored::Key(key) => data.state.shared_mut().adopt(&key),
         Stored::Ledger(record) => adopt_ledger(data, &record),
     }
     Ok(())
@@ -31,24 +29,24 @@ pub(super) fn adopt(data: &mut Data, stored: Stored<'_>) -> Result<(), Error> {
 
 /// Replaces the copy of another participant with one that was stored. Refuses a copy that has
 /// the short id of another participant.
-fn adopt_other(state: &mut State, copies: &mut Copies, stored: Replica) -> Result<(), Error> {
-    let short = state.short(&stored.id);
+fn adopt_other(state: &mut State, stored: Replica) -> Result<(), Error> {
+    let short = state.env.short(&stored.id);
     match state.held(short) {
         Some(other) if *other.head().id != *stored.id || short == state.own_short() => {
             return Err(MALFORMED);
         }
         Some(_) => {}
-        None => copies.insert(state, short, Replica::new(&stored.id, stored.generation)),
+        None => state.copies_mut().insert(short, Replica::new(&stored.id, stored.generation)),
     }
-    copies.change(state, short, |copy, _, _| {
+    state.copies_mut().change(short, |copy, _, _| {
         *copy = Replica { changed_at: copy.changed_at, ..stored };
     });
-    copies.forget_departed(state);
+    state.copies_mut().forget_departed();
     Ok(())
 }
 
 pub(super) fn adopt_ledger(data: &mut Data, record: &SharedKey<'_>) {
     if let Some((forgotten, spans)) = read_ledger(record) {
-        data.shared.inherit_ledger(&mut data.state, forgotten, spans);
+        data.state.shared_mut().inherit_ledger(forgotten, spans);
     }
 }

@@ -3,12 +3,12 @@
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
+use crate::ground::clock::Clock;
 use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::persist::ledger::LedgerMark;
 use crate::persist::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger};
 use crate::persist::saving::stored_view;
-use crate::state::clock::Clock;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::short::ShortId;
@@ -32,7 +32,7 @@ impl Checkpoint {
     pub fn new(host: &mut Host) -> Self {
         let view = stored_view(host);
         let mut nonces = host.identity.earlier_nonces().to_vec();
-        nonces.push(view.nonce);
+        nonces.push(view.env.nonce);
         let mut is_relaxed = false;
         if let Some(queue) = &mut host.data.sinks.queue {
             is_relaxed = queue.is_relaxed;
@@ -41,7 +41,7 @@ impl Checkpoint {
                 queue.stored = queue.made;
             }
         }
-        Checkpoint { view, nonces, untimed_above: host.data.state.untimed_above, is_relaxed }
+        Checkpoint { view, nonces, untimed_above: host.data.state.env.untimed_above, is_relaxed }
     }
 
     /// Returns the approximate size of a checkpoint of the host now, in bytes.
@@ -54,19 +54,19 @@ impl Checkpoint {
         let Checkpoint { view, nonces, untimed_above, is_relaxed } = self;
         let mut next = Vec::new();
         for nonce in nonces {
-            let (cluster, id) = (view.cluster, view.id());
+            let (cluster, id) = (view.env.cluster, view.id());
             let process = ProcessInfo { cluster, id, nonce: *nonce, is_relaxed: *is_relaxed };
             Record::Process(process).put(&mut next);
         }
         put_copy(&mut next, Held::Map(view.own()));
-        if let Some(clock) = view.clock {
+        if let Some(clock) = view.env.clock {
             Record::Clock(clock).put(&mut next);
         }
         if let Some(version) = untimed_above {
             Record::Untimed(*version).put(&mut next);
         }
-        if !view.expiry.is_empty() {
-            put_deadlines(&mut next, &view.expiry);
+        if !view.copies.expiry.is_empty() {
+            put_deadlines(&mut next, &view.copies.expiry);
         }
         let mut others = view.all_others();
         let mut ledger = Vec::new();
@@ -124,7 +124,7 @@ impl StoredCopies {
         for (short, copy) in checkpoint.view.all_others() {
             summaries.insert(short, CopySummary::of(copy));
         }
-        let (clock, ledger) = (checkpoint.view.clock, checkpoint.view.ledger_mark());
+        let (clock, ledger) = (checkpoint.view.env.clock, checkpoint.view.shared().ledger_mark());
         StoredCopies { summaries, clock, ledger }
     }
 
@@ -150,8 +150,8 @@ impl StoredCopies {
             }
         }
         put_ledger(&mut out, view, Some(self.ledger));
-        self.ledger = view.ledger_mark();
-        if let Some(clock) = view.clock.filter(|clock| Some(*clock) != self.clock) {
+        self.ledger = view.shared().ledger_mark();
+        if let Some(clock) = view.env.clock.filter(|clock| Some(*clock) != self.clock) {
             Record::Clock(clock).put(&mut out);
             self.clock = Some(clock);
         }

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use crate::persist::stored::{LEDGER, put_key};
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
-use crate::state::view::View;
+use crate::shared::view::SharedRef;
 use crate::wire::bounds::MAX_ID_BYTES;
 use crate::wire::ledger::Span;
 use crate::wire::reader::Reader;
@@ -27,9 +27,9 @@ pub(crate) struct LedgerMark {
     forgotten: u64,
 }
 
-impl View {
+impl SharedRef<'_> {
     pub(crate) fn ledger_mark(&self) -> LedgerMark {
-        let Ledger { spans, own, settled, .. } = self.shared.ledger();
+        let Ledger { spans, own, settled, .. } = self.view.ledger();
         let mark = LedgerMark { changes: spans.changes, own: *own, forgotten: *settled };
         if self.shares_ledger() { mark } else { LedgerMark::default() }
     }
@@ -40,28 +40,35 @@ impl View {
         if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
             return None;
         }
-        let spans = self.shared.ledger().spans.since(mark.map_or(0, |mark| mark.changes));
-        Some(self.stored_spans(spans.chain(self.shared.ledger().own)))
+        let spans = self.view.ledger().spans.since(mark.map_or(0, |mark| mark.changes));
+        Some(self.stored_spans(spans.chain(self.view.ledger().own)))
     }
 
-    /// Returns the part of the ledger to store with an own write that replaces `old`. The store may
-    /// not have the value of another writer yet, so a recovery would not see it replaced.
-    pub(crate) fn stored_succession(&self, key: ShortId, old: &SharedKey<'_>) -> Option<Vec<u8>> {
-        let write = old.write().filter(|it| it.is_permanent() && it.writer != self.id())?;
+    /// Returns the part of the ledger to store with the own write `new`. The store may not have the
+    /// value of another writer yet, so a recovery would not see it replaced.
+    pub(crate) fn stored_succession(&self, key: ShortId, new: &SharedKey<'_>) -> Option<Vec<u8>> {
+        let old = self.view.get(key)?;
+        let write = old.write()?;
+        if old.version >= new.version
+            || !write.is_permanent()
+            || write.writer == new.write()?.writer
+        {
+            return None;
+        }
         let span =
-            Span { key, writer: self.short(write.writer), from: old.version, to: old.version };
+            Span { key, writer: self.env.short(write.writer), from: old.version, to: old.version };
         let is_kept = old.withheld.is_none() && self.would_share_ledger();
         is_kept.then(|| self.stored_spans([span].into_iter()))
     }
 
     fn stored_spans(&self, spans: impl Iterator<Item = Span>) -> Vec<u8> {
         let mut value = Vec::new();
-        varint::put(&mut value, self.shared.ledger().forgotten);
+        varint::put(&mut value, self.view.ledger().forgotten);
         spans.for_each(|span| span.put(&mut value));
         self.ledger_record(1, Some(&value))
     }
 
-    /// Returns a delete to follow [`stored_ledger`](View::stored_ledger). An earlier release then
+    /// Returns a delete to follow [`stored_ledger`](Self::stored_ledger). An earlier release then
     /// keeps and gossips a few bytes instead of the spans.
     pub(crate) fn ledger_end(&self) -> Vec<u8> {
         self.ledger_record(2, None)
@@ -71,7 +78,7 @@ impl View {
         let (mut bytes, stamp) = (Vec::new(), Stamp { lowest: version, bits: 0 });
         // An earlier release can have gossiped such a record, and a snapshot has no key twice.
         let mut key = KEY.to_vec();
-        while key.len() < MAX_ID_BYTES && self.shared_key(&key).is_some() {
+        while key.len() < MAX_ID_BYTES && self.key(&key).is_some() {
             key.push(b'+');
         }
         SharedValue { writer: b"-", end_ms: 1, value }.put(&mut bytes, &key, stamp);

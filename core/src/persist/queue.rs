@@ -3,12 +3,13 @@
 use alloc::vec::Vec;
 use core::mem;
 
+use crate::ground::clock::Clock;
+use crate::ground::sink::Storage;
 use crate::maps::change::OwnChange;
 use crate::persist::record::{Record, put_copy, put_spans};
 use crate::shared::key::SharedKey;
+use crate::shared::view::SharedRef;
 use crate::state::held::Held;
-use crate::state::sink::Storage;
-use crate::state::view::View;
 use crate::wire::short::ShortId;
 
 /// The queue of changes that are not stored yet, and the status of the store.
@@ -61,22 +62,25 @@ impl Queue {
         self.push(|out| change.put(out));
     }
 
-    /// Queues a shared write, and the part of the ledger about the value in `view` that it
-    /// replaces.
-    pub(crate) fn push_shared(&mut self, view: &View, short: ShortId, new: &SharedKey<'_>) {
-        let old = view.shared.get(short).filter(|old| old.version < new.version);
+    /// Queues a shared write, and the part of the ledger about the value in `map` that it replaces.
+    pub(crate) fn push_shared(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>) {
         self.push(|out| {
             put_copy(out, Held::Key(*new));
-            put_spans(out, view, old.and_then(|old| view.stored_succession(short, &old)));
+            put_spans(out, map, map.stored_succession(short, new));
         });
     }
 
-    /// Queues the clock, and again the keys that are `ahead` of it. So a recovery withholds them.
-    pub(crate) fn push_clock(&mut self, view: &View, ahead: &[ShortId]) {
-        let Some(clock) = view.clock.filter(|_| self.storage() != Storage::Closed) else { return };
-        self.push(|out| Record::Clock(clock).put(out));
-        for key in ahead.iter().filter_map(|short| view.held(*short)) {
-            self.push(|out| put_copy(out, key));
+    /// Queues the clock after a jump.
+    pub(crate) fn push_clock(&mut self, clock: Clock) {
+        if self.storage() != Storage::Closed {
+            self.push(|out| Record::Clock(clock).put(out));
+        }
+    }
+
+    /// Queues a key again that is too far ahead of that clock. So a recovery withholds it too.
+    pub(crate) fn push_key_ahead(&mut self, key: SharedKey<'_>) {
+        if self.storage() != Storage::Closed {
+            self.push(|out| put_copy(out, Held::Key(key)));
         }
     }
 

@@ -25,11 +25,12 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::ground::clock::Clock;
+use crate::ground::membership::Status;
 use crate::maps::change::OwnChange;
 use crate::maps::expiry::Expiry;
-use crate::maps::status::Status;
 use crate::persist::ledger::LedgerMark;
-use crate::state::clock::Clock;
+use crate::shared::view::SharedRef;
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_GENERATION;
@@ -185,13 +186,13 @@ pub(crate) fn put_copy(out: &mut Vec<u8>, copy: Held<'_>) {
 
 /// Appends the records of the ledger, or of its changes since `mark`.
 pub(crate) fn put_ledger(out: &mut Vec<u8>, view: &View, mark: Option<LedgerMark>) {
-    put_spans(out, view, view.stored_ledger(mark));
+    put_spans(out, view.shared(), view.shared().stored_ledger(mark));
 }
 
 /// Appends the records for a part of the ledger, if there is one.
-pub(crate) fn put_spans(out: &mut Vec<u8>, view: &View, part: Option<Vec<u8>>) {
+pub(crate) fn put_spans(out: &mut Vec<u8>, map: SharedRef<'_>, part: Option<Vec<u8>>) {
     if let Some(ledger) = part {
-        for copy in [ledger, view.ledger_end()] {
+        for copy in [ledger, map.ledger_end()] {
             Record::Copy.put(out);
             out.extend(copy);
         }

@@ -9,9 +9,9 @@ use crate::config::{Config, Process};
 use crate::data::Data;
 use crate::error::Error;
 use crate::feed::Feed;
+use crate::ground::clock::Clock;
 use crate::host::Host;
 use crate::maps::change::OwnChange;
-use crate::maps::copies::Copies;
 use crate::maps::expiry::Expiry;
 use crate::maps::id::Id;
 use crate::persist::adopt::{adopt, adopt_own};
@@ -19,7 +19,6 @@ use crate::persist::queue::Queue;
 use crate::persist::record::{Growth, ProcessInfo, Record};
 use crate::persist::stored::Stored;
 use crate::state::State;
-use crate::state::clock::Clock;
 use crate::state::view::View;
 use crate::wire::entries::Entries;
 use crate::wire::entry::Body;
@@ -103,7 +102,7 @@ impl Recovery {
     fn of(mut host: Host, process: Process, durability: Durability) -> Self {
         // Lift the `departed` limit until `finish`: during replay, there can be more departed
         // participants than the host ever had at one time.
-        let limits = &mut Arc::make_mut(&mut host.data.state.view.config).limits;
+        let limits = &mut Arc::make_mut(&mut host.data.state.view.env.config).limits;
         let departed = core::mem::replace(&mut limits.departed, u64::MAX);
         Recovery {
             id: Some(host.id().into()),
@@ -168,7 +167,7 @@ impl Recovery {
 
     fn read_next(&mut self, reader: &mut Reader<'_>) -> Result<(), Error> {
         let record = Record::read(reader)?;
-        let Host { data: Data { state, copies, shared, .. }, identity, .. } = &mut self.host;
+        let Host { data: Data { state, .. }, identity, .. } = &mut self.host;
         // A store starts with a `Process` record and the host's own copy. Only another `Process`
         // record may follow an `End`.
         let can_follow = match record {
@@ -181,7 +180,7 @@ impl Recovery {
         }
         match record {
             Record::Process(process) => {
-                if process.cluster != state.cluster {
+                if process.cluster != state.env.cluster {
                     return Err(Error::Foreign);
                 }
                 if *process.id != *state.own().id {
@@ -189,7 +188,7 @@ impl Recovery {
                         return Err(MALFORMED);
                     }
                     let generation = state.own().generation;
-                    copies.apply_own(state, &OwnChange::Rename { id: process.id, generation });
+                    state.copies_mut().apply_own(&OwnChange::Rename { id: process.id, generation });
                 }
                 identity.add_earlier_nonce(process.nonce);
                 let is_relaxed = process.is_relaxed;
@@ -207,10 +206,10 @@ impl Recovery {
                         return Err(MALFORMED);
                     }
                     let clock = Clock { now_ms, ..Clock::first(wall_ms) };
-                    state.view.clock = Some(clock);
+                    state.view.env.clock = Some(clock);
                 }
                 let before = state.own().generation;
-                copies.apply_own(state, &change);
+                state.copies_mut().apply_own(&change);
                 if state.own().generation > before {
                     identity.note_earlier_renewal();
                 }
@@ -227,30 +226,28 @@ impl Recovery {
                     return adopt_own(state, copy);
                 }
                 stored => {
-                    if let Some((short, id)) = stored.name(state.cluster)
+                    if let Some((short, id)) = stored.name(state.env.cluster)
                         && state.held(short).is_some_and(|other| other.head().id != id)
                     {
                         // Two ids have the same short id. The host must have forgotten the earlier
                         // one before it stored this one.
-                        copies.remove(state, short);
-                        shared.remove(state, short);
+                        state.remove(short);
                     }
                     adopt(&mut self.host.data, stored)?;
                 }
             },
             Record::Deadlines => {
                 let max_version = state.own().max_version;
-                state.view.expiry = Expiry::read(reader, max_version)?.into();
+                state.view.copies.expiry = Expiry::read(reader, max_version)?.into();
             }
-            Record::Growth(growth) => grow(copies, state, growth)?,
+            Record::Growth(growth) => grow(state, growth)?,
             Record::Forgotten(short) => {
                 if short != state.own_short() {
-                    copies.remove(state, short);
-                    shared.remove(state, short);
+                    state.remove(short);
                 }
             }
             Record::Clock(clock) => {
-                state.view.clock = Some(clock);
+                state.view.env.clock = Some(clock);
                 self.untimed_above = None;
             }
             Record::Untimed(version) => self.untimed_above = Some(version),
@@ -283,8 +280,8 @@ impl Recovery {
         if has_lost {
             host.identity.renew_after_loss(&mut host.data.writer(), self.generation)?;
         }
-        Arc::make_mut(&mut host.data.state.view.config).limits.departed = departed;
-        host.data.copies.forget_departed(&mut host.data.state);
+        Arc::make_mut(&mut host.data.state.view.env.config).limits.departed = departed;
+        host.data.state.copies_mut().forget_departed();
         host.pass_on();
         host.take_over(self.untimed_above);
         if has_own && !has_lost {
@@ -294,12 +291,16 @@ impl Recovery {
 
         let is_relaxed = durability == Durability::Relaxed;
         if !is_relaxed {
-            host.data.own.hide_unsaved(&host.data.state);
+            host.data.state.own_map.hide_unsaved(&host.data.state.view.copies);
         }
         let mut queue = Queue::new(is_relaxed);
         let view = host.view();
-        let process =
-            ProcessInfo { cluster: view.cluster, id: view.id(), nonce: view.nonce, is_relaxed };
+        let process = ProcessInfo {
+            cluster: view.env.cluster,
+            id: view.id(),
+            nonce: view.env.nonce,
+            is_relaxed,
+        };
         let (generation, status) = (view.generation(), view.own().status);
         queue.push(|out| {
             Record::Process(process).put(out);
@@ -315,20 +316,20 @@ impl Recovery {
 /// Applies a `Growth` record, which appends entries to a stored copy. The record is ignored if it
 /// does not continue the copy. That happens if the host forgot the participant in between, and
 /// peers will then send the entries again.
-fn grow(copies: &mut Copies, state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
+fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
     let Growth { id, generation, from, to, horizon, entries } = growth;
     let entries = Entries::new(entries);
     let has_left = entries.check(from, to)?;
     if to <= from || horizon < to || has_left {
         return Err(MALFORMED);
     }
-    let short = state.short(id);
-    let copy = state.at(short).filter(|copy| *copy.id == *id && short != state.own_short());
+    let short = state.env.short(id);
+    let copy = state.copies.at(short).filter(|copy| *copy.id == *id && short != state.own_short());
     let follows = copy.is_some_and(|copy| {
         copy.generation == generation && copy.max_version == from && copy.is_plain()
     });
     if follows {
-        copies.change(state, short, |copy, settings, _| {
+        state.copies_mut().change(short, |copy, settings, _| {
             for entry in entries {
                 copy.log.append(&entry, settings.config.state.history, settings.hasher);
                 if let Body::Compact { up_to } = entry.body {

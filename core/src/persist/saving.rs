@@ -39,7 +39,7 @@ pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
 
 /// Reports that the records are stored, which makes their changes visible to readers and peers.
 pub fn saved(host: &mut Host, unsaved: Unsaved) {
-    let Data { state, copies, shared, sinks, .. } = &mut host.data;
+    let Data { state, sinks } = &mut host.data;
     let Some(queue) = &mut sinks.queue else {
         return;
     };
@@ -52,7 +52,7 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
     while let Ok(record) = Record::read(&mut reader) {
         match record {
             Record::Own(change) => {
-                copies.apply_own(state, &change);
+                state.copies_mut().apply_own(&change);
                 sinks
                     .queue
                     .iter_mut()
@@ -64,7 +64,7 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                     Ok(Stored::Ledger(_)) => continue,
                     _ => break,
                 };
-                shared.on_saved(state, sinks, &new);
+                state.shared_mut().writer(sinks).on_saved(&new);
             }
             _ => {}
         }
@@ -89,9 +89,9 @@ pub fn fail(host: &mut Host) {
     if let Some(queue) = &mut host.data.sinks.queue {
         // No change waits to become visible any more.
         (queue.has_failed, queue.is_relaxed) = (true, true);
-        host.data.own.drop_unsaved();
+        host.data.state.own_map.drop_unsaved();
         drop(queue.take_waiting());
-        host.data.own.fence();
+        host.data.state.own_map.fence();
     }
 }
 
@@ -101,7 +101,7 @@ pub fn end(host: &mut Host) {
     if let Some(queue) = &mut host.data.sinks.queue {
         queue.push(|out| Record::End.put(out));
         queue.has_ended = true;
-        host.data.own.fence();
+        host.data.state.own_map.fence();
     }
 }
 
@@ -112,11 +112,15 @@ pub fn end(host: &mut Host) {
 pub fn stored_view(host: &Host) -> View {
     let mut view = host.view().clone();
     let is_pack = |key: &[u8]| host.totals.is_pack(&host.data, key);
-    host.data.shared.add_unsaved_to(&host.data.state, &mut view, is_pack);
+    host.data.state.shared_map.writes.add_unsaved_to(
+        host.view().shared(),
+        &mut view.shared,
+        is_pack,
+    );
     if host.data.sinks.queue.as_ref().is_some_and(|queue| queue.is_starting) {
         // Until the `Start` record is saved, the visible deadlines are still durations. With a
         // clock, recovery would mistake them for absolute times.
-        view.clock = None;
+        view.env.clock = None;
     }
     view
 }

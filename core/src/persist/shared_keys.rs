@@ -31,13 +31,13 @@ pub struct SharedPosition(u64, LedgerMark);
 impl SharedPosition {
     /// The position after all changes so far.
     pub fn now(host: &mut Host) -> Self {
-        SharedPosition(host.data.state.journal.issue(), host.data.state.ledger_mark())
+        SharedPosition(host.data.state.journal.issue(), host.data.state.shared().ledger_mark())
     }
 }
 
 /// Returns the short id of the last shared key that this process has written, and the version.
 pub const fn last_shared_write(host: &Host) -> Option<(ShortId, u64)> {
-    host.data.shared.last_write()
+    host.data.state.shared_map.writes.last()
 }
 
 /// Whether the host has a write that [`last_shared_write`] has named, or a later one of its key.
@@ -48,7 +48,7 @@ pub fn has_shared_write(host: &Host, (key, version): (ShortId, u64)) -> bool {
 /// Returns the records of all shared keys, including deleted ones, in groups. The last group can
 /// be the host's record of the values that were replaced, which keeps them from returning.
 pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
-    let mut copies = view.shared_keys().filter(|(_, copy)| copy.version > 0);
+    let mut copies = view.shared().keys().filter(|(_, copy)| copy.version > 0);
     let mut ledger = Vec::new();
     put_ledger(&mut ledger, view, None);
     let keys = core::iter::from_fn(move || {
@@ -89,7 +89,7 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
         let changed = journal.between((from, position.0), 0, usize::MAX);
         changed.filter_map(|(short, _)| view.shared.get(short)).for_each(put);
     } else {
-        view.shared_keys().map(|(_, key)| key).filter(|key| key.changed_at > from).for_each(put);
+        view.shared().keys().map(|(_, key)| key).filter(|key| key.changed_at > from).for_each(put);
     }
     put_ledger(&mut out, view, Some(mark));
     Some(out)
@@ -160,15 +160,15 @@ impl Merge {
     pub fn objections(&self, view: &View) -> Vec<u8> {
         let is_dead = |(short, key): &(ShortId, SharedKey<'_>)| {
             let is_covered = |writer| {
-                let objection = self.ledger.judge(*short, view.short(writer), key.version);
-                objection.is_some_and(|it| view.too_far_ahead(it.span.1).is_none())
+                let objection = self.ledger.judge(*short, view.env.short(writer), key.version);
+                objection.is_some_and(|it| view.shared().too_far_ahead(it.span.1).is_none())
             };
             (1..self.ledger.forgotten).contains(&key.gossiped_version())
                 && key.write().is_some_and(|it| it.is_permanent() && is_covered(it.writer))
                 && self.last.get(&shared_short_id(0, key.key)) < Some(&key.version)
         };
         let mut out = Vec::new();
-        for (_, mut key) in view.shared_keys().filter(is_dead) {
+        for (_, mut key) in view.shared().keys().filter(is_dead) {
             key.withheld = Some(Withheld::Dead);
             put_copy(&mut out, Held::Key(key));
         }
@@ -184,9 +184,7 @@ fn adopt_some(
 ) -> Result<(), Error> {
     read(records, |stored| {
         match stored {
-            Stored::Key(key) if is_wanted(&key) => {
-                host.data.shared.adopt(&mut host.data.state, &key)
-            }
+            Stored::Key(key) if is_wanted(&key) => host.data.state.shared_mut().adopt(&key),
             Stored::Ledger(record) if is_whole => adopt_ledger(&mut host.data, &record),
             _ => {}
         }

@@ -9,12 +9,12 @@ use alloc::vec::Vec;
 use crate::config::{Config, Process};
 use crate::error::Error;
 use crate::feed::Feed;
+use crate::ground::clock::Clock;
 use crate::host::Host;
 use crate::maps::expiry::Expiry;
 use crate::persist::adopt::{adopt, adopt_own};
 use crate::persist::saving::stored_view;
 use crate::persist::stored::Stored;
-use crate::state::clock::Clock;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::checksum::crc32c;
@@ -30,17 +30,17 @@ pub fn is_snapshot(bytes: &[u8]) -> bool {
 
 /// Like [`Host::snapshot`], for a view that [`stored_view`] has returned.
 pub fn snapshot(view: &View) -> Vec<u8> {
-    let now_ms = view.now_ms();
+    let now_ms = view.env.now_ms();
     let mut out = MAGIC.to_vec();
-    out.extend_from_slice(&view.cluster.to_be_bytes());
+    out.extend_from_slice(&view.env.cluster.to_be_bytes());
     out.push(u8::from(now_ms.is_some()));
     varint::put(&mut out, now_ms.unwrap_or(0).min(MAX_GENERATION));
-    let ledger = view.stored_ledger(None);
+    let ledger = view.shared().stored_ledger(None);
     varint::put(&mut out, (1 + view.all_others().count() + ledger.iter().len()) as u64);
     view.own().put(&mut out);
     view.all_others().for_each(|(_, copy)| copy.put(&mut out));
     out.extend(ledger.unwrap_or_default());
-    view.expiry.put(&mut out);
+    view.copies.expiry.put(&mut out);
     let crc = crc32c(&out);
     out.extend_from_slice(&crc.to_le_bytes());
     out
@@ -119,18 +119,19 @@ impl Host {
         let Stored::Map(own) = Stored::read(&mut reader, host.data.state.settings())? else {
             return Err(MALFORMED);
         };
-        if cluster != host.data.state.cluster {
+        if cluster != host.data.state.env.cluster {
             return Err(Error::Foreign);
         }
         if has_clock > 1 || (has_clock == 0 && now_ms > 0) {
             return Err(MALFORMED);
         }
         let clock = Clock::first(now_ms);
-        host.data.state.view.clock = (has_clock == 1).then_some(clock);
+        host.data.state.view.env.clock = (has_clock == 1).then_some(clock);
         adopt_own(&mut host.data.state, own)?;
         host.renew()?;
         host.data
             .state
+            .copies_mut()
             .change_own(|own, _| own.generation = own.generation.max(process.generation));
         host.feed = Feed::new(host.view());
         for _ in 1..count {
@@ -143,7 +144,7 @@ impl Host {
             host.pass_on();
         }
         let max_version = host.data.state.own().max_version;
-        host.data.state.view.expiry = Arc::new(Expiry::read(&mut reader, max_version)?);
+        host.data.state.view.copies.expiry = Arc::new(Expiry::read(&mut reader, max_version)?);
         host.take_over(None);
         if reader.is_empty() { Ok(host) } else { Err(MALFORMED) }
     }
@@ -153,8 +154,8 @@ impl Host {
     /// above that version have not started yet. This also indexes the restored totals and messages.
     pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
         let max_version = self.data.state.own().max_version;
-        self.data.state.untimed_above =
-            self.data.state.clock.map(|_| untimed_above.unwrap_or(max_version));
+        self.data.state.view.env.untimed_above =
+            self.data.state.env.clock.map(|_| untimed_above.unwrap_or(max_version));
         self.totals.index_all(&self.data);
         self.messages.adopt(&mut self.data);
     }

@@ -8,9 +8,9 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::ground::membership::Status;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::extras::MissedCompaction;
-use crate::maps::status::Status;
 use crate::maps::suspects::Suspects;
 use crate::shared::key::{SharedKey, Withheld};
 use crate::state::held::Held;

@@ -400,7 +400,7 @@ impl<'a> Comparer<'a, '_> {
         let mut included: BTreeSet<ShortId> =
             self.found.missing.iter().map(|missing| missing.short).collect();
         for (copy, updates) in outdated {
-            let short = view.short(updates.id);
+            let short = view.env.short(updates.id);
             if included.insert(short) {
                 let reached = Some((updates.generation, updates.from));
                 let theirs =

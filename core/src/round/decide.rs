@@ -1,7 +1,7 @@
 //! Decides, for one participant, what to send to the peer and whether to request updates from it.
 
+use crate::ground::membership::Status;
 use crate::maps::copy::Replica;
-use crate::maps::status::Status;
 use crate::wire::bounds::EVICTED;
 use crate::wire::keep::CatchUp;
 

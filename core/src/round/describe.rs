@@ -6,8 +6,8 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::config::{Digests, millis};
+use crate::ground::membership::Status;
 use crate::maps::copy::Replica;
-use crate::maps::status::Status;
 use crate::random;
 use crate::round::compare::{Coverage, Wanted};
 use crate::sketch::round_up_size;
@@ -67,20 +67,21 @@ pub(crate) fn describe(
     is_stream: bool,
 ) {
     let space = out.remaining();
-    let heard_len = if view.clock.is_some() { MAX_HEARD_LEN + 2 } else { 0 };
+    let heard_len = if view.env.clock.is_some() { MAX_HEARD_LEN + 2 } else { 0 };
     let status_len = heard_len + peer.map_or(0, |_| ACKED_LEN);
     let request_space =
         if space < MIN_REQUEST_LEN + status_len { space } else { space - status_len };
     if let Some(lines) = request.sections(view, rng, request_space, is_stream) {
         out.request(lines.kind, &lines.body, &lines.catch_up, &lines.fragments);
     }
-    let copy = peer.and_then(|(peer, _)| Some((peer, view.at(peer)?)));
+    let copy = peer.and_then(|(peer, _)| Some((peer, view.copies.at(peer)?)));
     // If the local copy has a newer generation than the peer itself, another process uses the
     // peer's id. The peer needs to know whether that process is still alive.
     let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
     out.heard(|out, space| heard(view, twin, rng, out, space));
     put_acked(out, view, peer.map(|peer| peer.0));
-    if let Some(refusal) = view.shared.refusals().recent(view.id(), view.now_ms().unwrap_or(0)) {
+    if let Some(refusal) = view.shared.refusals().recent(view.id(), view.env.now_ms().unwrap_or(0))
+    {
         let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
         out.refused(Refused { writer, ahead_ms });
     }
@@ -88,7 +89,8 @@ pub(crate) fn describe(
 
 /// Appends the section `acked` for the copy of the receiver's map.
 pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
-    let (copy, sender) = peer.map_or((None, None), |it| (view.at(it), view.message_sender(it)));
+    let (copy, sender) =
+        peer.map_or((None, None), |it| (view.copies.at(it), view.copies.message_sender(it)));
     // Send `acked` even for an empty copy that is catching up. Without it, the owner could not
     // detect that the copy is waiting for a forged compaction.
     let should_ack = |copy: &&Replica| copy.max_version > 0 || copy.catch_up().is_some();
@@ -216,17 +218,17 @@ fn sketch(
     {
         return Some(digest);
     }
-    let (_, cells) = view.sketch(size).filter(|_| view.config.digests != Digests::Plain)?;
+    let (_, cells) = view.sketch(size).filter(|_| view.env.config.digests != Digests::Plain)?;
     let mut lines = RequestSections::new(RequestKind::Sketch, space);
     let cells = |out: &mut Vec<u8>| cells.iter().for_each(|cell| cell.put(out));
     let fits = lines.add(None, cells)
-        && view.unfinished.iter().all(|short| lines.add(Some((*short, view)), |_| {}));
+        && view.summary.unfinished.iter().all(|short| lines.add(Some((*short, view)), |_| {}));
     fits.then_some(lines)
 }
 
 /// Returns the maximum size in bytes at which a digest is preferred to a sketch with `size` cells.
 fn max_digest_len(view: &View, size: usize, digest_factor: usize) -> usize {
-    match view.config.digests {
+    match view.env.config.digests {
         Digests::Smallest => (digest_factor * size * CELL_LEN).max(SMALL_DIGEST_LEN),
         Digests::Plain => usize::MAX,
         Digests::Sketch => 0,
@@ -267,7 +269,7 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
     let mut before = digest::LineCodec::start(range);
     let mut end = None;
     for (short, copy) in view.in_range(range) {
-        let unfinished = || view.unfinished.contains(&short).then_some((0, 0));
+        let unfinished = || view.summary.unfinished.contains(&short).then_some((0, 0));
         let Some((generation, max_version)) = copy.line().or_else(unfinished) else { continue };
         let mut next = before;
         let line = DigestLine { short, generation, max_version };
@@ -332,8 +334,10 @@ impl RequestSections {
         let RequestSections { body, catch_up, fragments, space, .. } = self;
         let before = (body.len(), catch_up.len(), fragments.len());
         line(body);
-        if let Some((short, view)) = copy.filter(|(short, view)| view.unfinished.contains(short)) {
-            if let Some(progress) = view.at(short).and_then(Replica::catch_up) {
+        if let Some((short, view)) =
+            copy.filter(|(short, view)| view.summary.unfinished.contains(short))
+        {
+            if let Some(progress) = view.copies.at(short).and_then(Replica::catch_up) {
                 CatchUpLine { short, catch_up: progress }.put(catch_up);
             }
             if let Some(partial) = view.partial(short) {
@@ -361,7 +365,7 @@ fn heard(
     out: &mut Vec<u8>,
     space: usize,
 ) {
-    let Some(now) = view.now_ms() else {
+    let Some(now) = view.env.now_ms() else {
         return;
     };
     let line = |short, copy: &Replica, age_ms, version| HeardLine {
@@ -372,9 +376,9 @@ fn heard(
     };
     // The clock advances only on ticks, so an age can be too low by one tick interval. Add the
     // interval, so that a report does not look fresher each time it is forwarded.
-    let step = view.clock.map_or(0, |clock| clock.step_ms);
+    let step = view.env.clock.map_or(0, |clock| clock.step_ms);
     // Start at a random participant, not at a random short id. See `digest` for the reason.
-    let start = view.nth(random::below(rng, view.count())).unwrap_or(0);
+    let start = view.copies.nth(random::below(rng, view.count())).unwrap_or(0);
     let ring = Range { first: start, last: start.wrapping_sub(1) };
     let is_first = |short| first.is_some_and(|(first, _)| first == short);
     let others = view

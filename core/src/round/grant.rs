@@ -2,9 +2,9 @@
 
 use alloc::vec::Vec;
 
+use crate::ground::membership::Status;
 use crate::maps::catch_up::Sendable;
 use crate::maps::log::subject::Subject;
-use crate::maps::status::Status;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::state::held::Held;
@@ -98,7 +98,7 @@ fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> 
         }
         Scope::Key(key) => {
             let mut newest = [Subject::Card, Subject::Key(key)].map(|subject| {
-                let version = copy.log.find(subject, &view.hasher)?.1.version;
+                let version = copy.log.find(subject, &view.copies.hasher)?.1.version;
                 copy.sendable_after(version.max(first) - 1)
                     .next()
                     .filter(|it| it.version == version)
@@ -120,7 +120,8 @@ fn without_backlog(
     let highest = if missing.short == view.own_short() { backlog.own_version } else { u64::MAX };
     let age_us = backlog.age_us + 1000 * line.clock.lag_ms;
     // An earlier release would take a copy without its slots for corrupt.
-    let origin = view.message_sender(missing.short).filter(|it| it.origin != missing.short)?.origin;
+    let origin =
+        view.copies.message_sender(missing.short).filter(|it| it.origin != missing.short)?.origin;
     let slots = missing.updates.clone().filter_map(|it| Some((stamp_of(&it)?, it)));
     let old = slots.take_while(|it| it.1.version <= highest && line.clock.age_us(it.0) >= age_us);
     let mut len = 0;

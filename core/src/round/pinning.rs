@@ -52,7 +52,7 @@ pub(super) fn serve<'a>(
             kept.push(Pin::new(peer, missing.short, missing.copy));
         }
     }
-    kept.iter_mut().for_each(|pin| pin.used_ms = view.elapsed_ms);
+    kept.iter_mut().for_each(|pin| pin.used_ms = view.env.elapsed_ms);
     (kept, is_outdated)
 }
 

@@ -65,7 +65,7 @@ impl Sample {
 
     /// Returns up to `max_copies` of the copies that are catching up or have a partial update.
     pub(super) fn unfinished(&self, view: &View) -> impl Iterator<Item = ShortId> {
-        let all = &view.unfinished;
+        let all = &view.summary.unfinished;
         let first = if all.len() > self.max_copies { self.random(view) } else { 0 };
         all.range(first..).chain(all.range(..first)).copied().take(self.max_copies)
     }

@@ -90,7 +90,8 @@ impl Sweep {
             }
         };
         // A sketch that does not fit beside the lines of unfinished copies becomes a digest.
-        let may_be_partial = lap > 0 && (self.cells > largest || !view.unfinished.is_empty());
+        let may_be_partial =
+            lap > 0 && (self.cells > largest || !view.summary.unfinished.is_empty());
         (Request::Sketch { cells: self.cells, digest_factor: 1 }, may_be_partial)
     }
 
@@ -106,10 +107,10 @@ impl Sweep {
         let (largest, swept) = (largest_sketch(view, found.budget), Extensions::swept(message));
         self.phase = match (self.phase, swept, found.coverage) {
             (Phase::Sample, Some(_), _) => Phase::Idle,
-            (Phase::Idle, Some(_), _) if found.is_news || !view.unfinished.is_empty() => {
+            (Phase::Idle, Some(_), _) if found.is_news || !view.summary.unfinished.is_empty() => {
                 Phase::Digest(0)
             }
-            (Phase::Sketch, Some(_), _) if !view.unfinished.is_empty() => Phase::Digest(0),
+            (Phase::Sketch, Some(_), _) if !view.summary.unfinished.is_empty() => Phase::Digest(0),
             (Phase::Digest(count), Some(swept), _) if swept.first == self.next => {
                 let count = (count + 1) % SKETCH_EVERY;
                 if count == 0 && largest > 0 { Phase::Sketch } else { Phase::Digest(count) }
@@ -128,7 +129,8 @@ impl Sweep {
         if let Some(Swept { first, next }) = swept {
             // The sweep stays at a value in fragments, but only for a while.
             let stays = found.is_news && matches!(self.phase, Phase::Digest(1..)) && first < next;
-            let partial = stays.then(|| view.unfinished.range(first..next).next()).flatten();
+            let partial =
+                stays.then(|| view.summary.unfinished.range(first..next).next()).flatten();
             self.next = partial.copied().unwrap_or(next);
         }
         let is_futile = !found.is_news && self.wasted > lap(view, found.budget) + SPARE_ROUNDS;
@@ -175,7 +177,7 @@ pub(super) struct Found {
 /// The cells of the largest sketch that fits into a Syn. It is 0 if the host uses no sketches.
 fn largest_sketch(view: &View, budget: usize) -> usize {
     let fits = |row: &usize| ROWS * row * CELL_LEN <= space(view, budget);
-    match view.config.digests {
+    match view.env.config.digests {
         Digests::Plain => 0,
         _ => ROW_LENGTHS.into_iter().rfind(fits).map_or(1, |row| ROWS * row),
     }

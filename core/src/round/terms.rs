@@ -88,7 +88,7 @@ impl View {
         if budget > 0 {
             return self.syn_terms(budget);
         }
-        Ok(self.terms(0, self.config.limits.message_bytes, None))
+        Ok(self.terms(0, self.env.config.limits.message_bytes, None))
     }
 
     /// Returns the terms for sending a Syn in a datagram of at most `budget` bytes.
@@ -97,11 +97,11 @@ impl View {
     ///
     /// [`Error::BudgetTooSmall`] if `budget` is below 512 bytes (545 if the host has secrets).
     pub fn syn_terms(&self, budget: usize) -> Result<Terms, Error> {
-        let needed = MIN_BUDGET + self.config.seal_len();
+        let needed = MIN_BUDGET + self.env.config.seal_len();
         if budget < needed {
             return Err(Error::BudgetTooSmall { needed });
         }
-        let message_bytes = self.config.limits.message_bytes;
+        let message_bytes = self.env.config.limits.message_bytes;
         let budget = budget.min(usize::try_from(message_bytes).unwrap_or(usize::MAX));
         Ok(self.terms(budget, message_bytes, None))
     }
@@ -113,14 +113,15 @@ impl View {
     }
 
     fn terms(&self, budget: usize, message_bytes: u64, stream: Option<StreamTerms>) -> Terms {
-        let budget = budget.saturating_sub(self.config.seal_len());
+        let budget = budget.saturating_sub(self.env.config.seal_len());
         Terms {
-            config: Arc::clone(&self.config),
-            cluster: self.cluster,
+            config: Arc::clone(&self.env.config),
+            cluster: self.env.cluster,
             message_bytes,
             budget,
             full_budget: budget,
-            is_sealed: !self.config.secrets.is_empty() && !stream.is_some_and(|it| it.is_unsealed),
+            is_sealed: !self.env.config.secrets.is_empty()
+                && !stream.is_some_and(|it| it.is_unsealed),
             stream,
             call: None,
         }

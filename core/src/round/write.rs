@@ -67,7 +67,7 @@ pub(super) fn write(
     let Draft { kind, peer, mut missing, shared_first, until, progress, request, .. } = draft;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
-    let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
+    let mut out = Writer::new(kind, view.env.cluster, view.sender(), budget);
     if kind == Kind::Syn && terms.is_pull() {
         out.pull();
     }
@@ -101,7 +101,7 @@ pub(super) fn write(
     let bytes = (space - description.len()).min(limit.unwrap_or(usize::MAX));
     let delta_budget = DeltaBudget { bytes, max_delta };
     let order = Order {
-        ordering: view.config.ordering,
+        ordering: view.env.config.ordering,
         shared_first,
         start: extensions.swept.map(|it| it.first),
     };
@@ -124,7 +124,7 @@ pub(super) fn write(
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;
-    let room_needed = if is_too_large { needed + view.config.seal_len() } else { 0 };
+    let room_needed = if is_too_large { needed + view.env.config.seal_len() } else { 0 };
     let bytes = terms.pack(out.finish(), has_updates, seed);
     EncodedMessage { bytes, has_updates, more, truncated: omitted.truncated, room_needed }
 }

@@ -5,8 +5,7 @@
 
 use core::cmp::Ordering;
 
-use crate::maps::copy::{COPY_COST, COPY_LEN, Cost};
-use crate::maps::log::memory::Size;
+use crate::ground::memory::{COPY_COST, COPY_LEN, Cost, Size};
 use crate::shared::tie_cache::TieCache;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;

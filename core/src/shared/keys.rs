@@ -5,25 +5,30 @@
 //! But a host need not erase such a key. It *withholds* the key: for its peers the key is gone, and
 //! the host still stores it.
 
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::config::Config;
-use crate::feed::journal::{CopyState, ForgottenKind};
-use crate::maps::copy::Cost;
+use crate::error::{Error, Limit};
+use crate::ground::Ground;
+use crate::ground::env::Env;
+use crate::ground::events::Events;
+use crate::ground::fragments::PartialUpdate;
+use crate::ground::journal::{CopyState, ForgottenKind};
+use crate::ground::memory::Cost;
+use crate::ground::outcome::Outcome;
+use crate::ground::usage::OtherUsage;
 use crate::shared::key::{SharedKey, Withheld};
-use crate::shared::losses::Occurrences;
+use crate::shared::ledger::Ledger;
+use crate::shared::losses::Losses;
+use crate::shared::own_span::{OwnId, OwnSpan};
+use crate::shared::refusal::Refusal;
 use crate::shared::remembered::{Expiring, Remembered, Retention};
 use crate::shared::stubs::Stubs;
-use crate::state::State;
-use crate::state::fragments::PartialUpdate;
-use crate::state::usage::OtherUsage;
+use crate::shared::view::{SharedRef, SharedView};
+use crate::wire::delta::Fragment;
 use crate::wire::shared::{SharedValue, Stamp};
-use crate::wire::short::ShortId;
-
-/// The number of shared keys at which a host builds its sketch. Building it later, for the first
-/// peer, would block the host's readers for long.
-const MAX_UNSKETCHED: usize = 1 << 14;
+use crate::wire::short::{ShortId, shared_short_id};
 
 /// A tick frees a value this long after it has expired, so that clocks can differ a little.
 const MARGIN_MS: u64 = 2000;
@@ -49,286 +54,481 @@ impl Footprint {
     }
 }
 
-/// The indexes of the keys in a [`SharedView`](super::view::SharedView).
+/// The event of a write whose key a feature watches.
 #[derive(Debug)]
-pub(super) struct Keys {
-    remembered: Remembered,
-    stubs: Stubs,
-    feed_ms: u64,
+pub(crate) struct WatchedWrite {
+    /// `None` if the host keeps another write instead.
+    pub(crate) version: Option<u64>,
+    pub(crate) key: Box<[u8]>,
+    /// The value of a delete is empty.
+    pub(crate) value: Box<[u8]>,
 }
 
-impl Keys {
-    pub(super) fn new(config: &Config) -> Self {
-        Keys { remembered: Remembered::new(config.remembered), stubs: Stubs::default(), feed_ms: 0 }
+/// A participant or another key has the short id of a key. The probability is 2⁻⁶⁰ for each pair.
+pub(super) struct Collision;
+
+/// The numbers of sets and deletes in this process.
+#[derive(Debug, Default)]
+pub(crate) struct Counts {
+    /// Those that it has made.
+    pub(crate) writes: u64,
+    /// Those that it has made or received.
+    pub(crate) changes: u64,
+}
+
+/// What the host needs to change the keys of a [`SharedView`], and a snapshot does not.
+#[derive(Debug, Default)]
+pub(crate) struct Index {
+    remembered: Remembered,
+    stubs: Stubs,
+    own_span: OwnSpan,
+    /// The time up to which the journal contains the expiries.
+    feed_ms: u64,
+    /// The highest version of a live key with a TTL that arrived too late to be stored.
+    newest_missed: u64,
+    pub(super) losses: Losses,
+    pub(super) counts: Counts,
+    pub(super) events: Events<WatchedWrite>,
+}
+
+impl Index {
+    /// `max` is the number of deleted keys that hosts gossip, and of keys with a TTL.
+    pub(super) fn new(max: usize) -> Self {
+        Index { remembered: Remembered::new(max), ..Index::default() }
     }
 
     pub(super) const fn remembered(&self) -> &Remembered {
         &self.remembered
     }
 
-    pub(super) const fn stubs(&self) -> &Stubs {
-        &self.stubs
+    /// Whether a value has expired, even if the clock is ahead.
+    pub(super) fn has_surely_expired(&self, map: SharedRef<'_>, end_ms: u64, version: u64) -> bool {
+        map.env.clock.is_some() && self.stubs.sure_end_ms(end_ms, version) <= map.now_ms()
+    }
+}
+
+/// Changes the shared keys. It checks no rule about which write wins.
+pub(crate) struct Keys<'a> {
+    view: &'a mut SharedView,
+    pub(super) index: &'a mut Index,
+    pub(super) own: OwnId<'a>,
+    ground: Ground<'a>,
+}
+
+impl<'a> Keys<'a> {
+    pub(super) const fn new(
+        view: &'a mut SharedView,
+        index: &'a mut Index,
+        own: OwnId<'a>,
+        ground: Ground<'a>,
+    ) -> Self {
+        Keys { view, index, own, ground }
     }
 
-    /// The time up to which the journal contains the expiries.
-    pub(super) const fn feed_ms(&self) -> u64 {
-        self.feed_ms
+    pub(super) const fn env(&self) -> &'a Env {
+        self.ground.env
     }
 
-    /// Records a write that this process has not just made.
-    pub(super) fn note_admitted(&mut self, version: u64) {
-        self.stubs.note(version);
+    pub(super) const fn read(&self) -> SharedRef<'_> {
+        SharedRef { view: self.view, env: self.ground.env }
+    }
+
+    pub(super) fn get(&self, short: ShortId) -> Option<SharedKey<'_>> {
+        self.view.get(short)
+    }
+
+    pub(super) const fn remembered(&self) -> &Remembered {
+        &self.index.remembered
+    }
+
+    pub(super) const fn ledger_mut(&mut self) -> &mut Ledger {
+        &mut self.view.ledger
+    }
+
+    pub(super) const fn own_span(&mut self) -> &mut OwnSpan {
+        &mut self.index.own_span
+    }
+
+    pub(super) fn is_participant(&self, short: ShortId) -> bool {
+        self.ground.other_kind.contains(short)
+    }
+
+    /// Returns what a write of `key`, which has this short id, would replace.
+    #[inline]
+    pub(super) fn replaced_by(
+        &self,
+        short: ShortId,
+        key: &[u8],
+    ) -> Result<Option<SharedKey<'_>>, Collision> {
+        match self.get(short) {
+            Some(held) if held.key == key => Ok(Some(held)),
+            None if !self.is_participant(short) => Ok(None),
+            _ => Err(Collision),
+        }
+    }
+
+    /// The unused part of `state_bytes`.
+    pub(super) fn free_bytes(&self) -> u64 {
+        self.env().config.limits.state_bytes.saturating_sub(self.ground.usage.cost.memory as u64)
+    }
+
+    /// Checks that replacing `held` with `new` stays within `state_bytes`. A delete, or a value
+    /// that does not grow, always fits.
+    pub(super) fn check_room(
+        &self,
+        held: Option<&SharedKey<'_>>,
+        new: &SharedKey<'_>,
+        write: &SharedValue<'_>,
+    ) -> Result<(), Error> {
+        let held = held.map_or(0, |held| held.cost(held.write().as_ref()).memory);
+        let needed = new.cost(Some(write)).memory;
+        if needed <= held {
+            return Ok(());
+        }
+        let all = (self.ground.usage.cost.memory - held + needed) as u64;
+        Limit::StateBytes.check(all, 0, self.env().config.limits.state_bytes)
+    }
+
+    pub(super) fn note_refusal(&mut self, refusal: Refusal) {
+        self.view.refusals.add(refusal, self.ground.env.now_ms().unwrap_or(0));
     }
 
     /// Records that a write with a TTL has arrived from a peer. Resets all readers if the host may
     /// have missed other such writes for good.
-    pub(super) fn note_arrival(&mut self, state: &mut State, key: Expiring) {
-        let now_ms = state.shared_now();
-        if self.remembered.note_arrival(key, now_ms) {
-            state.journal.reset_readers();
+    pub(super) fn note_arrival(&mut self, key: Expiring) {
+        let now_ms = self.read().now_ms();
+        if self.index.remembered.note_arrival(key, now_ms) {
+            self.ground.journal.reset_readers();
         }
+    }
+
+    /// Resets all readers, because they miss a live value. A reset covers all older values too.
+    pub(super) fn note_missed(&mut self, version: u64) {
+        if version > self.index.newest_missed {
+            self.index.newest_missed = version;
+            self.ground.journal.reset_readers();
+        }
+    }
+
+    /// Adds the event of a write, if a feature watches its key.
+    #[inline]
+    pub(super) fn tell_watchers(&mut self, version: Option<u64>, key: &[u8], value: Option<&[u8]>) {
+        if (self.index.events.is_watched)(key) {
+            let value = value.unwrap_or_default().into();
+            self.index.events.add(WatchedWrite { version, key: key.into(), value });
+        }
+    }
+
+    /// Like [`put`](Self::put), for a write from a peer or a file.
+    pub(super) fn put_admitted(
+        &mut self,
+        short: ShortId,
+        new: &SharedKey<'_>,
+        write: &SharedValue<'_>,
+    ) {
+        let is_early = self.index.stubs.is_early(new.version, write);
+        self.put(short, &SharedKey { is_early, ..*new }, write);
+        self.index.stubs.note(new.version);
+    }
+
+    /// Stores a write in place of the held one, and enters that one into the ledger.
+    pub(super) fn put(&mut self, short: ShortId, new: &SharedKey<'_>, write: &SharedValue<'_>) {
+        let successor = self.index.own_span.successor(self.read(), self.own, new.version, write);
+        let mut found = successor.follows(None);
+        self.store(short, new, Some(write), |old| found = successor.follows(Some(old)));
+        self.index.own_span.note_succession(&mut self.view.ledger, short, new.version, found);
+        self.tell_watchers(Some(new.version), new.key, write.value);
+        // On a host without a clock, this write can advance the time, so other keys may expire.
+        if self.env().clock.is_none() {
+            self.note_expiries();
+        }
+        self.forget_surplus();
     }
 
     /// Stores a key, which has this `write`. `inspect` gets the one that it replaces.
     #[inline]
-    pub(super) fn store(
+    fn store(
         &mut self,
-        state: &mut State,
         short: ShortId,
         new: &SharedKey<'_>,
         write: Option<&SharedValue<'_>>,
         inspect: impl FnOnce(&SharedKey<'_>),
     ) {
-        let (State { view, journal, .. }, mut before) = (&mut *state, Footprint::default());
-        view.shared.keys.put(short, new, |old| {
-            let mut note = |changed_at| journal.note(short, changed_at, CopyState::UNKNOWN);
-            before = old.as_ref().map(Footprint::of).unwrap_or_default();
-            let changed_at = old.inspect(inspect).map_or_else(|| note(0), |old| old.changed_at);
+        let mut note = |changed_at| self.ground.journal.note(short, changed_at, CopyState::UNKNOWN);
+        let mut before = Footprint::default();
+        self.view.keys.put(short, new, |old| {
+            let changed_at = match &old {
+                Some(old) => {
+                    before = Footprint::of(old);
+                    inspect(old);
+                    old.changed_at
+                }
+                None => note(0),
+            };
             if new.version > 0 { note(changed_at) } else { changed_at }
         });
-        view.shared.newest = new.version.max(view.shared.newest);
-        if view.shared.partials.get(&short).is_some_and(|partial| partial.version() <= new.version)
-        {
-            self.change_partial(state, short, |partial, _, _| *partial = None);
+        self.view.newest = new.version.max(self.view.newest);
+        if self.view.partial(short).is_some_and(|partial| partial.version() <= new.version) {
+            self.change_partial(short, |partial, _| *partial = None);
         }
-        self.account(state, short, before, Footprint::with(new, write));
-        if state.shared.len() == MAX_UNSKETCHED {
-            state.view.track_full_sketch();
+        self.account(short, before, Footprint::with(new, write));
+    }
+
+    /// Hides the value of a key from this host's readers, or shows it again. Peers and files still
+    /// get the value.
+    pub(crate) fn set_hidden(&mut self, key: &[u8], is_hidden: bool) {
+        if let Some(held) = self.read().key(key)
+            && held.is_hidden != is_hidden
+        {
+            let (short, withheld) = (shared_short_id(self.env().cluster, key), held.withheld);
+            self.view.keys.mark(short, |key| key.is_hidden = is_hidden);
+            self.mark(short, withheld, true);
         }
     }
 
-    /// Sets whether a key is withheld, and finds out whether it is an early stub. With
-    /// `is_reported`, the change feed shows the key again.
-    pub(super) fn mark(
-        &mut self,
-        state: &mut State,
-        short: ShortId,
-        withheld: Option<Withheld>,
-        is_reported: bool,
-    ) {
-        let Some(old) = state.view.shared.get(short) else { return };
-        let is_early = old.write().is_some_and(|write| self.stubs.is_early(old.version, &write));
+    /// Sets whether a key is withheld, and finds out whether it is an early [stub](super::stubs).
+    /// With `is_reported`, the change feed shows the key again.
+    pub(super) fn mark(&mut self, short: ShortId, withheld: Option<Withheld>, is_reported: bool) {
+        let Some(old) = self.view.get(short) else { return };
+        let is_early =
+            old.write().is_some_and(|write| self.index.stubs.is_early(old.version, &write));
         let (before, after) =
             (Footprint::of(&old), Footprint::of(&SharedKey { withheld, is_early, ..old }));
         let changed_at = match is_reported {
-            true => state.journal.note(short, old.changed_at, CopyState::UNKNOWN),
+            true => self.ground.journal.note(short, old.changed_at, CopyState::UNKNOWN),
             false => old.changed_at,
         };
-        state.view.shared.keys.mark(short, |key| {
+        self.view.keys.mark(short, |key| {
             key.withheld = withheld;
             key.is_early = is_early;
             key.changed_at = changed_at;
         });
-        self.account(state, short, before, after);
+        self.account(short, before, after);
     }
 
     /// Replaces the entry of a key by another form of the same write, which no reader can tell.
-    fn rewrite(&mut self, state: &mut State, short: ShortId, new: &SharedKey<'_>) {
+    fn rewrite(&mut self, short: ShortId, new: &SharedKey<'_>) {
         let mut before = Footprint::default();
-        state.view.shared.keys.put(short, new, |old| {
+        self.view.keys.put(short, new, |old| {
             before = old.as_ref().map(Footprint::of).unwrap_or_default();
             old.map_or(0, |old| old.changed_at)
         });
-        self.account(state, short, before, Footprint::of(new));
+        self.account(short, before, Footprint::of(new));
     }
 
     /// Removes a key, without a record in the journal.
-    pub(super) fn remove(&mut self, state: &mut State, short: ShortId) {
-        let Some(before) = state.shared.get(short).as_ref().map(Footprint::of) else { return };
-        if state.shared.partials.contains_key(&short) {
-            self.change_partial(state, short, |partial, _, _| *partial = None);
+    pub(crate) fn remove(&mut self, short: ShortId) {
+        let Some(before) = self.get(short).as_ref().map(Footprint::of) else { return };
+        if self.view.partials.contains_key(&short) {
+            self.change_partial(short, |partial, _| *partial = None);
         }
-        state.view.shared.keys.remove(short);
-        self.account(state, short, before, Footprint::default());
+        self.view.keys.remove(short);
+        self.account(short, before, Footprint::default());
     }
 
     /// Removes a shared key if it has neither an entry nor a partial update.
-    pub(super) fn remove_if_empty(&mut self, state: &mut State, short: ShortId) {
-        let is_empty = state.shared.get(short).is_some_and(|held| held.version == 0);
-        if is_empty && !state.shared.partials.contains_key(&short) {
-            self.remove(state, short);
+    pub(super) fn remove_if_empty(&mut self, short: ShortId) {
+        let is_empty = self.get(short).is_some_and(|held| held.version == 0);
+        if is_empty && !self.view.partials.contains_key(&short) {
+            self.remove(short);
         }
     }
 
-    /// Calls `change` on the partly received write of a stored key.
-    pub(super) fn change_partial<R>(
+    /// Adds a fragment of a write. Returns the write once it is complete, or `Err` if the fragment
+    /// would exceed a limit. An unknown key is stored without a write until then.
+    pub(super) fn add_fragment(
         &mut self,
-        state: &mut State,
         short: ShortId,
-        change: impl FnOnce(&mut Option<Arc<PartialUpdate>>, &Config, &OtherUsage) -> R,
+        key: &[u8],
+        fragment: &Fragment<'_>,
+        peer: ShortId,
+    ) -> Result<Option<Arc<PartialUpdate>>, Outcome> {
+        if self.get(short).is_none() {
+            if !self.ground.usage.can_start_partial() {
+                return Err(Outcome::FragmentLimit);
+            }
+            self.store(short, &SharedKey::new(key, &[]), None, |_| {});
+        }
+        let config = &self.env().config;
+        self.change_partial(short, |partial, others| {
+            others.add_fragment(partial, fragment, peer, config)
+        })
+    }
+
+    /// Discards the partly received write of a key.
+    pub(crate) fn drop_partial(&mut self, short: ShortId) {
+        self.change_partial(short, |partial, _| *partial = None);
+        self.remove_if_empty(short);
+    }
+
+    /// Calls `change` on the partly received write of a stored key.
+    fn change_partial<R>(
+        &mut self,
+        short: ShortId,
+        change: impl FnOnce(&mut Option<Arc<PartialUpdate>>, &OtherUsage) -> R,
     ) -> R {
-        let mut partial = Arc::make_mut(&mut state.view.shared.partials).remove(&short);
-        let others = state.usage.subtract(Cost::default(), partial.as_deref());
-        let result = change(&mut partial, &state.config, &others);
-        state.add_partial(short, partial.as_deref().map(PartialUpdate::memory), partial.is_some());
-        Arc::make_mut(&mut state.view.shared.partials)
-            .extend(partial.map(|partial| (short, partial)));
+        let partials = Arc::make_mut(&mut self.view.partials);
+        let mut partial = partials.remove(&short);
+        let others = self.ground.usage.subtract(Cost::default(), partial.as_deref());
+        let result = change(&mut partial, &others);
+        self.ground.add_partial(short, partial.as_deref(), partial.is_some());
+        if let Some(partial) = partial {
+            partials.insert(short, partial);
+        }
         result
     }
 
     #[inline]
-    fn account(&mut self, state: &mut State, short: ShortId, before: Footprint, after: Footprint) {
-        state.usage.cost -= before.cost;
-        state.usage.cost += after.cost;
-        self.remembered.change(short, before.retention, after.retention);
-        state.view.shared.keys.tidy(state.view.cluster);
-        let [before, after] = [before, after].map(|key| (0, key.gossiped_version));
-        if let Some(sketch) = state.view.full_sketch.as_mut().filter(|_| before != after) {
-            Arc::make_mut(sketch).change(short, before, after);
-        }
+    fn account(&mut self, short: ShortId, before: Footprint, after: Footprint) {
+        self.ground.usage.cost -= before.cost;
+        self.ground.usage.cost += after.cost;
+        self.index.remembered.change(short, before.retention, after.retention);
+        self.view.keys.tidy(self.ground.env.cluster);
+        self.ground.update_sketch(short, (0, before.gossiped_version), (0, after.gossiped_version));
     }
 }
 
 // Expiry.
-impl Keys {
+impl Keys<'_> {
     /// Adds the shared keys that have expired since the last call to the change feed. If the clock
     /// was set back, adds those that are visible again.
-    pub(super) fn note_expiries(&mut self, state: &mut State) {
-        if !self.remembered.has_expiries() {
+    pub(super) fn note_expiries(&mut self) {
+        if !self.index.remembered.has_expiries() {
             return;
         }
-        let now = state.shared_now();
-        let before = core::mem::replace(&mut self.feed_ms, now);
+        let now = self.read().now_ms();
+        let before = core::mem::replace(&mut self.index.feed_ms, now);
         if before == now {
             return;
         }
-        for Expiring { short, .. } in Vec::from_iter(self.remembered.expiring_between(before, now))
+        for Expiring { short, .. } in
+            Vec::from_iter(self.index.remembered.expiring_between(before, now))
         {
-            self.mark(state, short, state.shared.get(short).and_then(|held| held.withheld), true);
+            self.mark(short, self.get(short).and_then(|held| held.withheld), true);
         }
+    }
+
+    /// Enters the expiries up to now into the journal. Returns the time at which readers of the
+    /// change feed must judge the keys.
+    pub(crate) fn report_expiries(&mut self) -> u64 {
+        self.note_expiries();
+        self.index.feed_ms
     }
 
     /// Frees the values that have expired, and marks the stubs that are early.
     /// `before_ms` is the time of the previous tick.
-    pub(super) fn review_expired(&mut self, state: &mut State, before_ms: Option<u64>) {
-        let now_ms = state.clock.map_or(0, |clock| clock.wall_ms);
-        self.stubs.note_tick(before_ms.unwrap_or(now_ms), now_ms);
-        self.free_expired(state, MARGIN_MS);
-    }
-
-    /// Whether a value has expired, even if the clock is ahead.
-    pub(super) fn has_surely_expired(&self, state: &State, end_ms: u64, version: u64) -> bool {
-        state.clock.is_some() && self.stubs.sure_end_ms(end_ms, version) <= state.shared_now()
+    pub(super) fn review_expired(&mut self, before_ms: Option<u64>) {
+        let now_ms = self.env().clock.map_or(0, |clock| clock.wall_ms);
+        self.index.stubs.note_tick(before_ms.unwrap_or(now_ms), now_ms);
+        self.free_expired(MARGIN_MS);
     }
 
     /// Marks the stubs anew whose expiry the clock has passed since the last call, in either
     /// direction.
-    fn judge_stubs(&mut self, state: &mut State) {
-        let now_ms = state.shared_now();
-        let before_ms = self.stubs.judge_at(now_ms);
-        for key in Vec::from_iter(self.remembered.valueless_between(before_ms, now_ms)) {
-            self.mark(state, key.short, None, false);
+    fn judge_stubs(&mut self) {
+        let now_ms = self.read().now_ms();
+        let before_ms = self.index.stubs.judge_at(now_ms);
+        for key in Vec::from_iter(self.index.remembered.valueless_between(before_ms, now_ms)) {
+            self.mark(key.short, None, false);
         }
     }
 
     /// Frees the values that have expired at least `margin_ms` ago. Returns whether there were any.
-    pub(super) fn free_expired(&mut self, state: &mut State, margin_ms: u64) -> bool {
-        if state.clock.is_none() {
+    pub(super) fn free_expired(&mut self, margin_ms: u64) -> bool {
+        if self.env().clock.is_none() {
             return false;
         }
-        self.judge_stubs(state);
+        self.judge_stubs();
         // Readers must hear of the expiry first, because freeing tells them nothing.
-        self.note_expiries(state);
-        let until_ms = self.feed_ms.saturating_sub(margin_ms);
-        let is_due = |key: &Expiring| self.stubs.sure_end_ms(key.end_ms, key.version) <= until_ms;
-        let due = Vec::from_iter(self.remembered.expiring_between(0, until_ms).filter(is_due));
-        let before = state.usage.cost.memory;
-        due.into_iter().for_each(|key| self.free(state, key.short));
-        state.usage.cost.memory < before
+        self.note_expiries();
+        let until_ms = self.index.feed_ms.saturating_sub(margin_ms);
+        let is_due =
+            |key: &Expiring| self.index.stubs.sure_end_ms(key.end_ms, key.version) <= until_ms;
+        let due =
+            Vec::from_iter(self.index.remembered.expiring_between(0, until_ms).filter(is_due));
+        let before = self.ground.usage.cost.memory;
+        for key in due {
+            self.free(key.short);
+        }
+        self.ground.usage.cost.memory < before
     }
 
-    fn free(&mut self, state: &mut State, short: ShortId) {
-        let Some(held) = state.shared.get(short) else { return };
-        if held.withheld == Some(Withheld::Displaced) {
-            return self.forget(state, short);
+    /// Replaces an expired value by its [stub](super::stubs).
+    fn free(&mut self, short: ShortId) {
+        let Some(held) = self.get(short) else { return };
+        match held.withheld {
+            Some(Withheld::Displaced) => return self.forget(short),
+            Some(Withheld::Ahead | Withheld::Dead) => return,
+            None => {}
         }
-        let Some(write) = held.write().filter(|_| held.withheld.is_none()) else { return };
-        let (key, mut bytes, stub) = (held.key.to_vec(), Vec::new(), write.stub(held.order().1));
-        stub.put(&mut bytes, &key, Stamp { lowest: held.version, bits: 0 });
-        self.rewrite(state, short, &SharedKey::new(&key, &bytes));
+        let Some(write) = held.write() else { return };
+        let key = held.key.to_vec();
+        let mut bytes = Vec::new();
+        write.stub(held.order().1).put(&mut bytes, &key, Stamp { lowest: held.version, bits: 0 });
+        self.rewrite(short, &SharedKey::new(&key, &bytes));
     }
 }
 
 // Withholding and forgetting.
-impl Keys {
+impl Keys<'_> {
     /// Stops gossiping the deleted and the expiring keys beyond `Config::remembered`. Those that
-    /// still have a value are withheld and count as `dropped`. The others are forgotten.
-    pub(super) fn forget_surplus(&mut self, state: &mut State, dropped: &mut Occurrences) {
-        while let Some((version, short)) = self.remembered.take_surplus() {
-            state.view.shared.ledger.note_forgotten(version);
-            let held = state.shared.get(short).map(|held| SharedKey { is_hidden: false, ..held });
-            let is_live = held.is_some_and(|held| state.shared_value(&held).is_some());
-            dropped.count += u64::from(is_live);
+    /// still have a value are withheld and count as dropped. The others are forgotten.
+    pub(super) fn forget_surplus(&mut self) {
+        while let Some((version, short)) = self.index.remembered.take_surplus() {
+            self.view.ledger.note_forgotten(version);
+            let held = self.get(short).map(|held| SharedKey { is_hidden: false, ..held });
+            let is_live = held.is_some_and(|held| self.read().value(&held).is_some());
+            self.index.losses.dropped.count += u64::from(is_live);
             // Without a clock, a withheld key might never expire.
-            if is_live && state.clock.is_some() {
-                self.mark(state, short, Some(Withheld::Displaced), false);
+            if is_live && self.env().clock.is_some() {
+                self.mark(short, Some(Withheld::Displaced), false);
             } else {
-                self.forget(state, short);
+                self.forget(short);
             }
         }
-        while let Some(short) = self.remembered.spare_displaced() {
-            self.forget(state, short);
+        while let Some(short) = self.index.remembered.spare_displaced() {
+            self.forget(short);
         }
     }
 
     /// Removes a shared key, and records its removal for the change feed.
-    fn forget(&mut self, state: &mut State, short: ShortId) {
-        let Some(copy) = state.shared.get(short) else {
+    fn forget(&mut self, short: ShortId) {
+        let Some(copy) = self.get(short) else {
             return;
         };
         let changed_at = copy.changed_at;
-        if state.shared_value_at(&copy, || self.feed_ms).is_some() {
+        if self.read().value_at(&copy, || self.index.feed_ms).is_some() {
             let writer = copy.write().map_or_else(Vec::new, |shared| shared.writer.to_vec());
             let key = copy.key.to_vec();
-            state.journal.note_forgotten(&writer, 0, ForgottenKind::Shared(key.into()));
+            self.ground.journal.note_forgotten(&writer, 0, ForgottenKind::Shared(key.into()));
         }
-        state.journal.note_forgotten_shared(changed_at);
-        self.remove(state, short);
+        self.ground.journal.note_forgotten_shared(changed_at);
+        self.remove(short);
     }
 
     /// Withholds the shared keys whose write time is too far ahead of the host's clock, and returns
     /// their short ids. The host cannot tell which is wrong: their time, or its clock.
-    pub(super) fn withhold_future_writes(&mut self, state: &mut State) -> Vec<ShortId> {
-        if state.too_far_ahead(state.shared.newest).is_none() {
+    pub(super) fn withhold_future_writes(&mut self) -> Vec<ShortId> {
+        if self.read().too_far_ahead(self.view.newest).is_none() {
             return Vec::new();
         }
-        let ahead = state.shared_keys().filter(|(_, copy)| {
+        let ahead = self.read().keys().filter(|(_, copy)| {
             matches!(copy.withheld, None | Some(Withheld::Displaced))
-                && state.too_far_ahead(copy.version).is_some()
+                && self.read().too_far_ahead(copy.version).is_some()
         });
         let ahead: Vec<ShortId> = ahead.map(|(short, _)| short).collect();
         for short in &ahead {
-            self.mark(state, *short, Some(Withheld::Ahead), true);
+            self.mark(*short, Some(Withheld::Ahead), true);
         }
         ahead
     }
 
     /// Gossips the withheld keys again that are no longer too far ahead of the host's clock.
-    pub(super) fn release_future_writes(&mut self, state: &mut State) {
-        while let Some((version, short)) = self.remembered.first_ahead()
-            && state.too_far_ahead(version).is_none()
+    pub(super) fn release_future_writes(&mut self) {
+        while let Some((version, short)) = self.index.remembered.first_ahead()
+            && self.read().too_far_ahead(version).is_none()
         {
-            self.mark(state, short, None, true);
+            self.mark(short, None, true);
         }
     }
 }

@@ -116,10 +116,6 @@ impl Ledger {
         self.objections.iter().filter(|(to, _)| *to == peer).map(|(_, one)| *one).collect()
     }
 
-    pub(crate) fn has_objections(&self) -> bool {
-        !self.objections.is_empty()
-    }
-
     pub(crate) fn take_objections(&mut self, peer: ShortId) -> Vec<Objection> {
         let taken = self.objections_for(peer);
         if !taken.is_empty() {

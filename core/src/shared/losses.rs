@@ -79,15 +79,18 @@ pub(crate) struct Losses {
     /// A copy of the count in `Refusals`.
     refused: Occurrences,
     /// The writes that were overruled, and the last of them.
-    pub(crate) overruled: (Occurrences, Overruled),
+    overruled: (Occurrences, Overruled),
     pub(crate) untimed: Untimed,
-    /// The highest version of a live key with a TTL that arrived too late to be stored.
-    pub(crate) newest_missed: u64,
     /// Whether some keys were set aside at the last check.
     pub(crate) has_set_aside: bool,
 }
 
 impl Losses {
+    pub(super) fn note_overruled(&mut self, overruled: Overruled) {
+        self.overruled.0.count += 1;
+        self.overruled.1 = overruled;
+    }
+
     /// Returns the warnings that are due. `max` is the limit on keys with a TTL, and `ahead` is the
     /// number of keys that are too far ahead of the host's clock.
     pub(crate) fn take_warnings(
@@ -97,25 +100,30 @@ impl Losses {
         ahead: u64,
         refusals: &Refusals,
     ) -> Vec<String> {
-        let dropped = self.dropped.take(elapsed_ms).map(|count| {
-            format!(
+        let mut warnings = Vec::new();
+        if let Some(count) = self.dropped.take(elapsed_ms) {
+            warnings.push(format!(
                 "{count} shared keys were dropped from the gossip before they expired, because it \
                  carries only {max} unexpired keys with a TTL, deleted or not. Nodes that lack \
                  these keys will not get them. Write fewer keys with a TTL, or use shorter TTLs"
-            )
-        });
-        let ahead = (ahead > core::mem::replace(&mut self.ahead, ahead)).then(|| {
-            format!(
+            ));
+        }
+        if ahead > self.ahead {
+            warnings.push(format!(
                 "{ahead} shared keys were written far ahead of this machine's clock, so this node \
                  keeps them but does not send them. If the clock is behind, correct it. If it was \
                  ahead and is right now, write the keys again"
-            )
-        });
+            ));
+        }
+        self.ahead = ahead;
         self.refused.count = refusals.count;
-        let refused = self.refused.take(elapsed_ms).and(refusals.last.as_ref());
-        let refused = refused.map(ToString::to_string);
-        let lost = self.take_lost_writes(elapsed_ms);
-        [dropped, ahead, refused, lost].into_iter().flatten().collect()
+        if self.refused.take(elapsed_ms).is_some()
+            && let Some(last) = &refusals.last
+        {
+            warnings.push(last.to_string());
+        }
+        warnings.extend(self.take_lost_writes(elapsed_ms));
+        warnings
     }
 
     /// Returns the warning about the writes of this host that a wrong time may have cost.

@@ -12,10 +12,10 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem;
 
+use crate::shared::key::SharedKey;
 use crate::shared::losses::Occurrences;
 use crate::shared::spans::may_have_overflowed;
-use crate::state::held::Held;
-use crate::state::view::View;
+use crate::shared::view::SharedView;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::LedgerSection;
 use crate::wire::message::{Kind, Message, Sender};
@@ -24,18 +24,15 @@ use crate::wire::short::ShortId;
 /// The version of a value, and the short id of its key.
 pub(crate) type Value = (u64, ShortId);
 
-/// Returns the suspects among the copies that a peer lacks. `bound` is that of
+/// Returns the suspects among the keys that a peer lacks. `bound` is that of
 /// [`Revivals::bound`].
 pub(crate) fn suspects<'a>(
-    lacked: impl Iterator<Item = (ShortId, Held<'a>)>,
+    lacked: impl Iterator<Item = (ShortId, SharedKey<'a>)>,
     bound: u64,
 ) -> Vec<Value> {
     let mut values = Vec::new();
-    for (short, held) in lacked {
-        if let Held::Key(key) = held
-            && key.version < bound
-            && key.write().is_some_and(|write| write.is_permanent())
-        {
+    for (short, key) in lacked {
+        if key.version < bound && key.write().is_some_and(|write| write.is_permanent()) {
             values.push((key.version, short));
         }
     }
@@ -88,7 +85,7 @@ impl Revivals {
 
     /// Records that the host has all values of a peer, and that the peer lacks no suspect. The peer
     /// has `forgotten` writes up to this version.
-    pub(super) fn on_agreement(&mut self, view: &View, peer: &Sender<'_>, forgotten: u64) {
+    pub(super) fn on_agreement(&mut self, view: &SharedView, peer: &Sender<'_>, forgotten: u64) {
         self.peers.remove(&peer.nonce);
         // A peer that has forgotten less can be a process with the same old store.
         if self.forgotten <= forgotten {
@@ -99,12 +96,12 @@ impl Revivals {
         }
     }
 
-    fn count_suspects(&mut self, view: &View) {
-        let (tally, last) = &mut self.revived;
+    fn count_suspects(&mut self, view: &SharedView) {
+        let (revived, last) = &mut self.revived;
         for (version, short) in mem::take(&mut self.suspects) {
-            if let Some(key) = view.shared.get(short).filter(|it| it.gossiped_version() == version)
-            {
-                (tally.count, *last) = (tally.count + 1, key.key.into());
+            if let Some(key) = view.get(short).filter(|it| it.gossiped_version() == version) {
+                revived.count += 1;
+                *last = key.key.into();
             }
         }
     }

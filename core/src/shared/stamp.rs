@@ -11,7 +11,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::shared::key::SharedKey;
-use crate::state::view::View;
+use crate::shared::view::SharedRef;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::shared::{HASH_BITS, Stamp, time_of};
 
@@ -39,7 +39,8 @@ pub(super) fn version_at(now: Duration) -> u64 {
 
 /// Stamps a write at the time `now` that replaces `held`, and must exceed the version `floor`.
 pub(super) fn stamp(
-    view: &View,
+    map: SharedRef<'_>,
+    own_id: &[u8],
     now: Duration,
     held: Option<&SharedKey<'_>>,
     floor: u64,
@@ -47,14 +48,14 @@ pub(super) fn stamp(
 ) -> Result<Stamp, Error> {
     // A write always wins over the one that its writer has seen, even if that is from a host
     // whose clock is ahead.
-    let held = held.filter(|held| view.too_far_ahead(held.version).is_none());
+    let held = held.filter(|held| map.too_far_ahead(held.version).is_none());
     let seen = held.map_or(0, |held| held.version);
-    let is_own = held.and_then(SharedKey::write).is_some_and(|held| held.writer == view.id());
+    let is_own = held.and_then(SharedKey::write).is_some_and(|held| held.writer == own_id);
     let is_burst = is_own && BURST_LEAD_MS.contains(&time_of(seen).saturating_sub(millis(now)));
     let exact = version_at(now);
-    let (lowest, bits) = if floor >= exact || view.time_source.is_none() && !is_burst {
+    let (lowest, bits) = if floor >= exact || !map.env.is_node() && !is_burst {
         let time_ms = millis(now).max(time_of(seen.max(floor)) + 1);
-        (version_at(Duration::from_millis(time_ms)), view.config.hash_bits)
+        (version_at(Duration::from_millis(time_ms)), map.env.config.hash_bits)
     } else if exact > seen {
         (exact.max(1 << HASH_BITS), MICROSECOND_BITS)
     } else {

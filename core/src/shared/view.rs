@@ -1,15 +1,26 @@
-//! The part of the shared map that a [`View`](crate::View) has. Only this folder can change it.
+//! The part of the shared map that snapshots have, and the ways to read it.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use core::ops::Deref;
+use core::time::Duration;
 
+use crate::ground::ShortIds;
+use crate::ground::env::Env;
+use crate::ground::fragments::PartialUpdate;
+use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::key_store::KeyStore;
 use crate::shared::ledger::Ledger;
 use crate::shared::refusal::Refusals;
-use crate::state::fragments::PartialUpdate;
-use crate::wire::short::ShortId;
+use crate::wire::bounds::MAX_VERSION;
+use crate::wire::shared::time_of;
+use crate::wire::short::{ShortId, shared_short_id};
 
+/// The latest write time that a host without a clock initially accepts. It is a year before the
+/// maximum time that a version can encode.
+const MAX_WRITE_MS: u64 = time_of(MAX_VERSION) - 365 * 24 * 3600 * 1000;
+
+/// The shared keys and the ledger. A clone is a cheap snapshot. Only this folder changes it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SharedView {
     pub(super) keys: KeyStore,
@@ -48,5 +59,96 @@ impl Deref for SharedView {
 
     fn deref(&self) -> &KeyStore {
         &self.keys
+    }
+}
+
+impl ShortIds for SharedView {
+    fn contains(&self, short: ShortId) -> bool {
+        self.keys.get(short).is_some()
+    }
+}
+
+/// Reads the shared map at the current time of its host.
+#[derive(Clone, Copy)]
+pub(crate) struct SharedRef<'a> {
+    pub(crate) view: &'a SharedView,
+    pub(crate) env: &'a Env,
+}
+
+impl<'a> SharedRef<'a> {
+    /// Returns a key, even if it is deleted or has expired.
+    #[inline]
+    pub(crate) fn key(self, key: &[u8]) -> Option<SharedKey<'a>> {
+        self.view.get(shared_short_id(self.env.cluster, key)).filter(|held| held.key == key)
+    }
+
+    /// All keys, sorted by short id.
+    pub(crate) fn keys(self) -> impl Iterator<Item = (ShortId, SharedKey<'a>)> {
+        self.view.range(0, ShortId::MAX)
+    }
+
+    /// The current wall-clock time. A host without a clock uses the time of the newest write that
+    /// it has seen.
+    pub(crate) fn now_ms(self) -> u64 {
+        self.env.current_clock().map_or(time_of(self.view.newest), |clock| clock.wall_ms)
+    }
+
+    /// Like [`now_ms`](Self::now_ms), but a node also has the parts of a millisecond.
+    pub(crate) fn now(self) -> Duration {
+        match &self.env.time_source {
+            Some(source) => source.wall(),
+            None => Duration::from_millis(self.now_ms()),
+        }
+    }
+
+    /// Returns the value that readers see. `None` if the key was deleted, or has expired.
+    pub(crate) fn value<'k>(self, key: &SharedKey<'k>) -> Option<&'k [u8]> {
+        self.value_at(key, || self.now_ms())
+    }
+
+    /// Like [`value`](Self::value), at the time that `now_ms` returns. Only a key with a TTL needs
+    /// the time.
+    pub(crate) fn value_at<'k>(
+        self,
+        key: &SharedKey<'k>,
+        now_ms: impl FnOnce() -> u64,
+    ) -> Option<&'k [u8]> {
+        if key.is_hidden || key.is_set_aside() {
+            return None;
+        }
+        // If the program sets the clock itself, that is taken to be right, and the write wrong. A
+        // node shows the value, because its machine may have started with a wrong clock.
+        if key.withheld == Some(Withheld::Ahead) && !self.env.is_node() {
+            return None;
+        }
+        let write = key.write()?;
+        let value = write.value?;
+        (write.end_ms == 0 || now_ms() < write.end_ms).then_some(value)
+    }
+
+    /// Whether `version` is in the range of the versions of shared writes so far.
+    pub(crate) const fn could_be_shared(self, version: u64) -> bool {
+        time_of(version) > 0 && version <= self.view.newest
+    }
+
+    /// If the write with `version` is too far in the future to be accepted, returns how many
+    /// milliseconds it is ahead of the host's clock.
+    pub(crate) fn too_far_ahead(self, version: u64) -> Option<u64> {
+        let time = time_of(version);
+        let is_ahead = |clock| time > self.env.max_accepted_ms(clock, MAX_WRITE_MS);
+        // The clock may have jumped ahead since the last tick.
+        let is_ahead = is_ahead(self.env.clock) && is_ahead(self.env.current_clock());
+        is_ahead.then(|| time.saturating_sub(self.now_ms()))
+    }
+
+    /// Whether the ledger belongs in messages and files. A node shares it from the start, because
+    /// all members can be replaced between a delete and the time when it is forgotten.
+    pub(crate) fn shares_ledger(self) -> bool {
+        !self.view.ledger.is_empty() && self.would_share_ledger()
+    }
+
+    /// Like [`shares_ledger`](Self::shares_ledger), once the ledger has a span.
+    pub(crate) fn would_share_ledger(self) -> bool {
+        self.view.ledger.forgotten > 0 || self.view.ledger.is_inherited || self.env.is_node()
     }
 }

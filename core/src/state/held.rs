@@ -38,12 +38,16 @@ impl<'a> Held<'a> {
         }
     }
 
+    pub(crate) const fn key(&self) -> Option<SharedKey<'a>> {
+        match *self {
+            Held::Map(_) => None,
+            Held::Key(key) => Some(key),
+        }
+    }
+
     /// The write of a shared key.
     pub(crate) fn write(&self) -> Option<SharedValue<'a>> {
-        match self {
-            Held::Map(_) => None,
-            Held::Key(key) => key.write(),
-        }
+        self.key()?.write()
     }
 
     /// The generation and the version. A greater pair is newer.
@@ -68,8 +72,9 @@ impl<'a> Held<'a> {
     pub(crate) fn line(&self) -> Option<(u64, u64)> {
         match self {
             Held::Map(copy) => Some(copy.reached()),
+            Held::Key(key) if key.withheld.is_some() => None,
             Held::Key(key) => {
-                let (version, tie) = key.withheld.is_none().then(|| key.gossiped_order())?;
+                let (version, tie) = key.gossiped_order();
                 Some((tie, version))
             }
         }

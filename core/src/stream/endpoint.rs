@@ -73,7 +73,11 @@ impl Endpoint {
         Endpoint {
             inbound: Inbound::default(),
             outbound: Outbound::default(),
-            hello: Some(if data.state.config.compression.is_some() { HELLO_COMPRESSED } else { 0 }),
+            hello: Some(if data.state.env.config.compression.is_some() {
+                HELLO_COMPRESSED
+            } else {
+                0
+            }),
             accepts_compressed: None,
             rounds,
             is_pull,

@@ -62,7 +62,9 @@ impl Fanout {
     pub fn choose_subject(&mut self, host: &Host) -> Option<u64> {
         self.pusher.own_from = self.pusher.is_sole_rewrite(&host.data).then_some(self.run_from);
         let run = self.pusher.own_from.map(|from| host.generation().rotate_left(32) ^ from);
-        run.or_else(|| self.pusher.sole_item(&host.data).filter(|it| host.view().at(*it).is_none()))
+        run.or_else(|| {
+            self.pusher.sole_item(&host.data).filter(|it| host.view().copies.at(*it).is_none())
+        })
     }
 
     /// Whether changes are left for another push.

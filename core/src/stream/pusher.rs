@@ -355,7 +355,7 @@ impl Pusher {
         let mut terms = view.stream_terms(stream);
         // A peer that does not seal may have no secret. Its answers are not sealed either.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
-        let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
+        let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
         let suspicions = self.outgoing.take(|it| matches!(it, Control::Suspicions(_)));
         if let Some(Control::Suspicions(lines)) = suspicions {
             let push = Push::default();
@@ -400,13 +400,15 @@ impl Pusher {
             push: Some(&push),
             question: question.as_ref().and_then(|question| Some((question, view.cell()?))),
             receipt: receipt.as_ref(),
-            ledger: question.as_ref().and_then(|_| data.shared.own_span(&data.state)),
+            ledger: question
+                .as_ref()
+                .and_then(|_| data.state.shared_map.own_span(data.state.view.shared())),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
             ages: Ages::of(lines).map(|ages| Ages {
                 acquaintance_ms: stream
                     .peer
-                    .map_or(0, |it| data.own.acks.acquaintance_ms(view, it)),
+                    .map_or(0, |it| data.state.own_map.acks.acquaintance_ms(&view.copies, it)),
                 ..ages
             }),
             ..Extensions::default()
@@ -414,7 +416,7 @@ impl Pusher {
         extensions.put(&mut out);
         if has_updates {
             let own = data.state.own();
-            data.own.sent.add(own.max_version, own.log.checksum());
+            data.state.own_map.sent.add(own.max_version, own.log.checksum());
         }
         Some(terms.pack(out.finish(), has_updates, data.state.rng.u64(..)))
     }
@@ -431,7 +433,7 @@ impl Pusher {
         let (view, outbox, own) = (&data.state.view, &data.sinks.outbox, data.state.own_short());
         let Pusher { left_to_round: left, needs_round, own_from, quota, aged_at, .. } = self;
         // The peer's reading of a node's clock runs on by itself, so one for each tick is enough.
-        let tick = (view.generation(), view.senders.ticked.uptime_us);
+        let tick = (view.generation(), view.copies.senders.ticked.uptime_us);
         let needs_age = *aged_at != Some(tick);
         if wants(Source::own(own))
             && sent.own != view.own().reached()
@@ -451,7 +453,9 @@ impl Pusher {
             }
             (sent.own, *needs_round) = (view.own().reached(), true);
         }
-        if !ages.is_empty() && view.is_node() && view.senders.own.is_some_and(|it| it.origin != own)
+        if !ages.is_empty()
+            && view.env.is_node()
+            && view.copies.senders.own.is_some_and(|it| it.origin != own)
         {
             *aged_at = Some(tick);
         }

@@ -43,7 +43,7 @@ impl Unheard {
     }
 
     pub(crate) fn read(&mut self, view: &View, message: &Message<'_>) {
-        if view.is_node()
+        if view.env.is_node()
             && let Some(shorts) = Extensions::unheard(message)
         {
             self.0 = shorts;
@@ -53,7 +53,7 @@ impl Unheard {
     /// Whether these updates bring a process of which neither this host nor their sender has heard.
     pub(crate) fn is_new(&self, view: &View, updates: &ParticipantDelta<'_>) -> bool {
         !self.0.is_empty()
-            && self.0.binary_search(&updates.short(view.cluster)).is_ok()
+            && self.0.binary_search(&updates.short(view.env.cluster)).is_ok()
             && view.copy(updates.id).is_none_or(|copy| copy.generation < updates.generation)
     }
 

@@ -65,23 +65,24 @@ impl OwnKeys {
     /// Finds the keys that have come from a file.
     pub(super) fn adopt(&mut self, data: &Data) {
         let keys = read_map(data.own().log.after(0));
-        self.0.extend(keys.map(|(key, ..)| (data.state.elapsed_ms + KEPT_MS, key.into())));
+        self.0.extend(keys.map(|(key, ..)| (data.state.env.elapsed_ms + KEPT_MS, key.into())));
     }
 
     /// Writes [`cleared`] shares, as far as there is plenty of room. Their writers would otherwise
     /// go on adding to them.
     pub(super) fn write(&mut self, data: &mut Data, shares: Vec<(Vec<u8>, Vec<u8>)>) {
         for (key, value) in shares {
-            if (data.own().log.keys() as u64) < data.state.config.limits.keys_per_participant / 2
+            if (data.own().log.keys() as u64)
+                < data.state.env.config.limits.keys_per_participant / 2
                 && data.writer().write(&[Op { key: &key, value: Some(&value) }]).is_ok()
             {
-                self.0.insert((data.state.elapsed_ms + KEPT_MS, key));
+                self.0.insert((data.state.env.elapsed_ms + KEPT_MS, key));
             }
         }
     }
 
     pub(super) fn delete_due(&mut self, data: &mut Data) {
-        while let Some((_, key)) = self.0.first().filter(|it| it.0 <= data.state.elapsed_ms)
+        while let Some((_, key)) = self.0.first().filter(|it| it.0 <= data.state.env.elapsed_ms)
             && data.writer().write(&[Op { key, value: None }]).is_ok()
         {
             self.0.pop_first();

@@ -30,12 +30,12 @@ pub(super) struct Pace {
 
 impl Pace {
     pub(super) const fn on_arrival(&mut self, view: &View) {
-        self.quiet_from_ms = view.elapsed_ms + QUIET_MS;
+        self.quiet_from_ms = view.env.elapsed_ms + QUIET_MS;
     }
 
     /// Whether more packs are probably under way.
     pub(super) const fn is_busy(&self, view: &View) -> bool {
-        !view.is_node() && view.elapsed_ms < self.quiet_from_ms
+        !view.env.is_node() && view.env.elapsed_ms < self.quiet_from_ms
     }
 
     pub(super) const fn patience_ms(&self, view: &View) -> u64 {
@@ -44,10 +44,10 @@ impl Pace {
 
     /// Whether an upkeep is due. If so, this plans the next one.
     pub(super) fn take_upkeep(&mut self, view: &View) -> bool {
-        let (now_ms, Range { start, end }) = (view.elapsed_ms, UPKEEP_MS);
+        let (now_ms, Range { start, end }) = (view.env.elapsed_ms, UPKEEP_MS);
         let is_due = self.next_upkeep_ms <= now_ms;
         if is_due {
-            let chance = keyed_hash(view.nonce, now_ms, view.id());
+            let chance = keyed_hash(view.env.nonce, now_ms, view.id());
             self.next_upkeep_ms = now_ms + start + chance % (end - start);
         }
         is_due
@@ -55,9 +55,9 @@ impl Pace {
 
     /// Whether this upkeep should also look for strays.
     pub(super) const fn take_repair(&mut self, view: &View) -> bool {
-        let is_due = self.last_repair_ms + self.patience_ms(view) <= view.elapsed_ms;
+        let is_due = self.last_repair_ms + self.patience_ms(view) <= view.env.elapsed_ms;
         if is_due {
-            self.last_repair_ms = view.elapsed_ms;
+            self.last_repair_ms = view.env.elapsed_ms;
         }
         is_due
     }

@@ -131,7 +131,7 @@ impl Packs {
         version: Option<u64>,
     ) -> Option<Vec<RecordId>> {
         let (prefix, number) = text::split_key(key)?;
-        let hash = view.hasher.hash_one(value);
+        let hash = view.copies.hasher.hash_one(value);
         let held = self.prefixes.get(prefix).and_then(|packs| packs.get(&number));
         // A host reads its own writes at once, and hears of them again when they are stored.
         if held.is_some_and(|held| Some(held.version) == version && held.hash == hash) {
@@ -143,7 +143,7 @@ impl Packs {
             hash,
             len: value.len(),
             expiries_ms: (u64::MAX, 0),
-            since_ms: view.elapsed_ms,
+            since_ms: view.env.elapsed_ms,
             is_legacy: value.starts_with(legacy::PACK),
             ..Pack::default()
         };
@@ -174,15 +174,16 @@ impl Packs {
     /// Forgets the packs that have expired with all their records, and those that other keys with
     /// a TTL have pushed out of the gossip.
     pub(super) fn drop_gone(&mut self, index: &mut Index, view: &View) {
-        let now_ms = view.shared_now();
+        let now_ms = view.shared().now_ms();
         self.prefixes.retain(|prefix, packs| {
             let is_gone = |number: &u64, pack: &mut Pack| match view
-                .shared_key(&text::key(prefix, *number))
+                .shared()
+                .key(&text::key(prefix, *number))
             {
                 _ if pack.expiries_ms.1 <= now_ms => pack.is_free(&index.records),
                 Some(held) => held.withheld == Some(Withheld::Displaced),
                 // A write shows only when a state file has it.
-                None => pack.since_ms + IDLE_MS <= view.elapsed_ms,
+                None => pack.since_ms + IDLE_MS <= view.env.elapsed_ms,
             };
             let gone = Vec::from_iter(
                 packs.iter_mut().filter_map(|(at, it)| is_gone(at, it).then_some(*at)),
@@ -197,7 +198,7 @@ impl Packs {
     /// Reads all packs again.
     pub(super) fn read_all(&mut self, index: &mut Index, view: &View) {
         let old = core::mem::take(&mut self.prefixes);
-        for (_, held) in view.shared_keys().filter(|(_, it)| text::has_suffix(it.key)) {
+        for (_, held) in view.shared().keys().filter(|(_, it)| text::has_suffix(it.key)) {
             if let Some(value) = held.write().and_then(|write| write.value) {
                 // Any write replaces a withheld one.
                 self.read(index, view, (held.key, value), Some(held.gossiped_version()));

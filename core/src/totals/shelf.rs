@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use crate::config::Limits;
 use crate::data::Data;
 use crate::error::Error;
-use crate::shared::Precedence;
+use crate::shared::writer::Precedence;
 use crate::totals::index::Index;
 use crate::totals::packs::{PLACE_BITS, Pack, Packs};
 use crate::totals::record::{Fact, Record, RecordId};
@@ -100,9 +100,9 @@ impl Shelf<'_> {
     ) -> Result<(), Error> {
         let key = text::key(self.prefix, number);
         let value = Some(&*draft.value).filter(|value| !value.is_empty());
-        let version = self.data.write_shared(|shared, state, sinks| {
-            shared.set_until(state, sinks, (&key, value), draft.expiry_ms, precedence)
-        })?;
+        let version = self
+            .data
+            .write_shared(|writer| writer.set_until((&key, value), draft.expiry_ms, precedence))?;
         self.packs.read(self.index, &self.data.state, (&key, &draft.value), Some(version));
         Ok(())
     }
@@ -112,7 +112,7 @@ impl Shelf<'_> {
     }
 
     fn half(&self) -> usize {
-        max_pack_len(&self.data.state.config.limits) / 2
+        max_pack_len(&self.data.state.env.config.limits) / 2
     }
 
     /// Returns the number for the next pack, and counts the small packs that are needed. Hosts

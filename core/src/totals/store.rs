@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::Error;
-use crate::shared::Precedence;
+use crate::shared::writer::Precedence;
 use crate::state::view::View;
 use crate::totals::index::Index;
 use crate::totals::pace::IDLE_MS;
@@ -45,7 +45,7 @@ pub(super) struct Store {
 impl Store {
     pub(super) fn new(view: &View) -> Self {
         Store {
-            index: Index::new(view.hasher.clone()),
+            index: Index::new(view.copies.hasher.clone()),
             packs: Packs::default(),
             prefixes: Vec::new(),
         }
@@ -69,7 +69,7 @@ impl Store {
     pub(super) fn pack_version(&self, view: &View, key: &[u8]) -> Option<u64> {
         let (prefix, number) = text::split_key(key)?;
         let pack = self.packs.peek(prefix, number)?;
-        (view.shared_now() < pack.expiries_ms.1).then_some(pack.version)
+        (view.shared().now_ms() < pack.expiries_ms.1).then_some(pack.version)
     }
 
     /// Returns those of these records that are still needed, and in no pack.
@@ -106,7 +106,7 @@ impl Store {
         records.retain(|it| it.whole.starts_with(prefix));
         records.extend(self.unpacked(left_out));
         if verdict == Verdict::Expired {
-            let now_ms = data.state.shared_now();
+            let now_ms = data.state.shared().now_ms();
             records.retain(|it| now_ms < it.fact.expiry_ms());
         }
         if records.is_empty() && verdict != Verdict::EndsEarly {
@@ -164,7 +164,8 @@ impl Store {
         slot: u64,
         records: Vec<Arc<Record>>,
     ) -> Result<(), Error> {
-        let (mut shelves, now_ms) = (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared_now());
+        let (mut shelves, now_ms) =
+            (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared().now_ms());
         let mut records =
             Vec::from_iter(records.into_iter().filter(|it| now_ms < it.fact.expiry_ms()));
         records.sort();
@@ -187,8 +188,8 @@ impl Store {
         slot: u64,
         patience_ms: u64,
     ) -> Result<(), Error> {
-        let (now_ms, elapsed_ms) = (data.state.shared_now(), data.state.elapsed_ms);
-        let half = max_pack_len(&data.state.config.limits) / 2;
+        let (now_ms, elapsed_ms) = (data.state.shared().now_ms(), data.state.env.elapsed_ms);
+        let half = max_pack_len(&data.state.env.config.limits) / 2;
         // An expired pack may be live by the clocks of the others.
         let mut idle = Vec::from_iter(self.packs.iter().filter(|(.., it)| {
             let idle_ms = if it.expiries_ms.0 <= now_ms { IDLE_MS } else { patience_ms };
@@ -265,7 +266,9 @@ enum Verdict {
 /// Judges the newest write of a key, which may still wait for the disk. `pack` has its records, if
 /// it has any.
 fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
-    let Some(held) = data.shared.newest_write(&data.state, key) else { return Verdict::Safe };
+    let Some(held) = data.state.shared_map.writes.newest(data.state.view.shared(), key) else {
+        return Verdict::Safe;
+    };
     let Some(write) = held.write() else { return Verdict::Safe };
     // Peers send another write for a withheld key.
     if held.withheld.is_some() {

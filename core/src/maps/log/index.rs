@@ -8,9 +8,9 @@ use core::hash::BuildHasher;
 
 use hashbrown::HashTable;
 
+use crate::ground::memory::reserve_tight;
 use crate::maps::log::batches::Batches;
 use crate::maps::log::index::position_set::PositionSet;
-use crate::maps::log::memory::reserve_tight;
 use crate::maps::log::scan::{Prefix, Quota, entry_at};
 use crate::maps::log::subject::{Relation, Subject};
 use crate::maps::log::tally::Tally;

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::*;
-use crate::config::Config;
+use crate::maps::copy::Replica;
 use crate::wire::delta::{Delta, Trailer, put_header};
 use crate::wire::entry;
 use crate::wire::varint;
@@ -22,9 +22,8 @@ fn first_update(id: &[u8]) -> Vec<u8> {
 fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
     let body = first_update(id);
     let updates = Delta::decode(&body).expect("a valid encoding").last().expect("one participant");
-    let (copies, shared) = (&mut Copies::default(), &mut SharedMap::new(&Config::default()));
     let mut tally = Tally::default();
-    let outcome = apply(Maps { state, copies, shared }, &updates, &mut tally);
+    let outcome = apply(state, &updates, &mut tally);
     (tally.is_news, outcome == Outcome::Complete)
 }
 
@@ -41,18 +40,18 @@ const SKIPPED: (bool, bool) = (false, false);
 #[test]
 fn the_second_of_two_ids_with_one_short_id_is_skipped() {
     let mut state = state(b"me");
-    let short = state.short(b"second");
-    Copies::default().insert(&mut state, short, Replica::new(b"first", 1));
+    let short = state.env.short(b"second");
+    state.copies_mut().insert(short, Replica::new(b"first", 1));
     assert_eq!(receive(&mut state, b"second"), SKIPPED);
     assert!(state.copy(b"second").is_none());
-    let first = state.at(short).expect("the first copy remains");
+    let first = state.copies.at(short).expect("the first copy remains");
     assert_eq!((&*first.id, first.max_version, first.log.keys()), (&b"first"[..], 0, 0));
 }
 
 #[test]
 fn another_id_with_the_short_id_of_the_host_is_skipped() {
     let mut state = state(b"second");
-    state.change_own(|own, _| own.id = b"me"[..].into());
+    state.copies_mut().change_own(|own, _| own.id = b"me"[..].into());
     assert_eq!(receive(&mut state, b"second"), SKIPPED);
     assert_eq!((state.count(), state.own().max_version), (1, 0));
 }

@@ -1,9 +1,11 @@
-//! Keeps the [ledger](super::ledger) as writes replace each other. One span covers many writes of
-//! this process.
+//! Enters each value without a TTL into the [ledger](super::ledger) when a write replaces it.
+//!
+//! The ledger consists of *spans*: ranges of versions. The replaced value of another process gets
+//! a span of its own. This process knows all its own writes, so one span covers many of them.
 
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
-use crate::state::view::View;
+use crate::shared::view::SharedRef;
 use crate::wire::ledger::Span;
 use crate::wire::shared::{HASH_BITS, SharedValue};
 use crate::wire::short::{ShortId, short_id};
@@ -15,9 +17,16 @@ const JUMP: u64 = 3_600_000 << HASH_BITS;
 /// would need a span of its own, and a large import would not fit into the ledger.
 const MAX_UNCOVERED: u32 = 64;
 
+/// The id under which this host writes.
+#[derive(Clone, Copy)]
+pub(crate) struct OwnId<'a> {
+    pub(crate) id: &'a [u8],
+    pub(crate) short: ShortId,
+}
+
 /// The shared writes that this process has made under its current id.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct OwnWrites {
+pub(super) struct OwnSpan {
     /// The bounds of their versions, and of the spans that this process has made.
     pub(super) versions: Option<(u64, u64)>,
     /// The clock has run steadily from the first of these versions to the second. The process
@@ -28,7 +37,7 @@ pub(super) struct OwnWrites {
     uncovered: u32,
 }
 
-impl OwnWrites {
+impl OwnSpan {
     /// Records the clock as a version, before a shared write. All earlier writes must be applied.
     pub(super) fn note_time(&mut self, writer: ShortId, now: u64) {
         self.follow_rename(writer);
@@ -49,8 +58,22 @@ impl OwnWrites {
 
     fn follow_rename(&mut self, writer: ShortId) {
         if self.writer != writer {
-            *self = OwnWrites { writer, ..OwnWrites::default() };
+            *self = OwnSpan { writer, ..OwnSpan::default() };
         }
+    }
+
+    /// Prepares for a write that is about to be stored.
+    #[inline]
+    pub(super) fn successor<'a>(
+        &self,
+        map: SharedRef<'_>,
+        own: OwnId<'_>,
+        version: u64,
+        write: &'a SharedValue<'a>,
+    ) -> Successor<'a> {
+        let own = (write.writer == own.id).then_some((own.short, self.steady.0));
+        let covered = map.view.ledger.own.map_or(0, |span| span.to);
+        Successor { version, write, own, covered, cluster: map.env.cluster }
     }
 
     /// Enters the value that a stored write has replaced into the ledger. Extends this process's
@@ -86,12 +109,13 @@ impl OwnWrites {
 
     /// Extends the span of this process to a version in its steady time.
     fn cover_own(&mut self, ledger: &mut Ledger, to: u64) {
-        let OwnWrites { writer, steady: (from, _), .. } = *self;
+        let OwnSpan { writer, steady: (from, _), .. } = *self;
         match &mut ledger.own {
             Some(held) if (held.writer, held.from) == (writer, from) => held.to = held.to.max(to),
             held => {
-                let earlier = held.replace(Span { key: 0, writer, from, to });
-                earlier.into_iter().for_each(|earlier| ledger.add(earlier));
+                if let Some(earlier) = held.replace(Span { key: 0, writer, from, to }) {
+                    ledger.add(earlier);
+                }
             }
         }
     }
@@ -118,39 +142,36 @@ pub(super) struct Successor<'a> {
     cluster: u64,
 }
 
-impl<'a> Successor<'a> {
-    #[inline]
-    pub(super) fn new(
-        view: &View,
-        writes: &OwnWrites,
-        version: u64,
-        write: &'a SharedValue<'a>,
-    ) -> Self {
-        let is_own = write.writer == view.id();
-        let own = is_own.then(|| (view.own_short(), writes.steady.0));
-        let covered = view.shared.ledger.own.map_or(0, |span| span.to);
-        Successor { version, write, own, covered, cluster: view.cluster }
-    }
-
+impl Successor<'_> {
     /// Compares the write with `held`, which it replaces.
     ///
     /// The ledger need not record that a process overwrites its own value. The span that will cover
     /// the new value covers the old one too.
     #[inline]
     pub(super) fn follows(&self, held: Option<&SharedKey<'_>>) -> Succession {
-        let (version, is_permanent) =
-            (held.map_or(0, |held| held.version), self.write.is_permanent());
-        let old = held.filter(|held| held.withheld.is_none()).and_then(SharedKey::write);
-        let old = old.filter(SharedValue::is_permanent);
-        let is_same_writer = old.as_ref().is_some_and(|old| old.writer == self.write.writer);
-        let is_renewal =
-            is_same_writer && is_permanent && self.own.is_none_or(|(_, since)| since <= version);
-        let replaced = old.filter(|_| !is_renewal && self.version > version).map(|old| {
-            let own = self.own.filter(|_| is_same_writer);
-            (own.map_or_else(|| short_id(self.cluster, old.writer), |own| own.0), version)
-        });
-        let is_new = self.own.is_some_and(|(_, since)| (1..=self.version).contains(&since));
-        let was_uncovered = is_renewal && version > self.covered;
-        Succession { replaced, adds_uncovered: is_new && is_permanent && !was_uncovered }
+        let is_permanent = self.write.is_permanent();
+        let is_steady = self.own.is_some_and(|(_, since)| (1..=self.version).contains(&since));
+        let mut found = Succession { replaced: None, adds_uncovered: is_steady && is_permanent };
+        if let Some(held) = held
+            && held.withheld.is_none()
+            && let Some(old) = held.write()
+            && old.is_permanent()
+        {
+            let is_same_writer = old.writer == self.write.writer;
+            if is_same_writer
+                && is_permanent
+                && self.own.is_none_or(|(_, since)| since <= held.version)
+            {
+                // If the old value was uncovered too, their number stays the same.
+                found.adds_uncovered &= held.version <= self.covered;
+            } else if self.version > held.version {
+                let writer = match self.own {
+                    Some((own, _)) if is_same_writer => own,
+                    _ => short_id(self.cluster, old.writer),
+                };
+                found.replaced = Some((writer, held.version));
+            }
+        }
+        found
     }
 }

@@ -5,6 +5,7 @@ use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::ground::env::Env;
 use crate::wire::ages::{AgeLine, MAX_US, Omitted, Reading};
 use crate::wire::short::ShortId;
 
@@ -100,7 +101,7 @@ pub(crate) struct Sender {
     pub(crate) omitted: Option<Omitted>,
     /// Whether its own rounds have the section `ages`. An earlier release lacks that.
     pub(crate) tells_ages: bool,
-    /// Whether the copy may have slots.
+    /// Whether the copy may have entries that carry messages.
     pub(crate) has_messages: bool,
     /// Whether all members have confirmed its last message.
     pub(crate) is_delivered: bool,
@@ -138,6 +139,14 @@ pub(crate) struct Senders {
 }
 
 impl Senders {
+    /// The moment now. Without a time source, that of the last tick.
+    pub(crate) fn moment(&self, env: &Env) -> Moment {
+        match &env.time_source {
+            Some(source) => self.ticked.at(source.wall().as_micros().min(MAX_US.into()) as u64),
+            None => self.ticked,
+        }
+    }
+
     pub(crate) fn entry(&mut self, short: ShortId) -> &mut Sender {
         Arc::make_mut(&mut self.others).entry(short).or_default()
     }

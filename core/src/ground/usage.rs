@@ -6,10 +6,9 @@ use core::cmp::Reverse;
 
 use crate::config::Config;
 use crate::error::Limit;
-use crate::maps::copy::{Cost, Replica};
-use crate::state::fragments::{self, PARTIAL_UPDATE_COST, PartialUpdate};
-use crate::state::outcome::Outcome;
-use crate::state::view::View;
+use crate::ground::fragments::{self, PARTIAL_UPDATE_COST, PartialUpdate};
+use crate::ground::memory::Cost;
+use crate::ground::outcome::Outcome;
 use crate::wire::delta::Fragment;
 use crate::wire::short::ShortId;
 
@@ -66,9 +65,13 @@ impl Usage {
     /// `short`, or else, at `MAX_PARTIALS`, the smallest shared key. Examining only
     /// `MAX_CANDIDATES` updates still guarantees progress, because the largest partial update can
     /// displace any other.
-    pub(crate) fn pick_victim(&mut self, view: &View, short: ShortId) -> Option<ShortId> {
+    pub(crate) fn pick_victim<'a>(
+        &mut self,
+        short: ShortId,
+        partial: impl Fn(ShortId) -> Option<&'a PartialUpdate>,
+        is_shared_key: impl Fn(ShortId) -> bool,
+    ) -> Option<ShortId> {
         self.refusals += 1;
-        let partial = |short| view.partial(short);
         let rank = |short| (partial(short).map_or(0, PartialUpdate::len), Reverse(short));
         let threshold = MAX_REFUSALS * self.with_partial.len() as u64;
         let is_idle = |short: &ShortId| {
@@ -77,12 +80,17 @@ impl Usage {
         let (before, after) = (self.with_partial.range(..short), self.with_partial.range(short..));
         let others = after.chain(before).copied().filter(|other| *other != short);
         let others = others.take(MAX_CANDIDATES);
-        let smallest = others.clone().min_by_key(|other| rank(*other));
-        let smaller = smallest.filter(|smallest| rank(*smallest) < rank(short));
-        let is_crowded = !self.can_start_partial();
-        let shared = others.clone().filter(|other| is_crowded && view.shared.get(*other).is_some());
-        let shared = shared.min_by_key(|other| rank(*other));
-        others.clone().find(is_idle).or(smaller).or(shared)
+        if let Some(idle) = others.clone().find(is_idle) {
+            return Some(idle);
+        }
+        let smallest = others.clone().min_by_key(|other| rank(*other))?;
+        if rank(smallest) < rank(short) {
+            return Some(smallest);
+        }
+        if self.can_start_partial() {
+            return None;
+        }
+        others.filter(|other| is_shared_key(*other)).min_by_key(|other| rank(*other))
     }
 }
 
@@ -95,9 +103,9 @@ pub(crate) struct OtherUsage {
 }
 
 impl OtherUsage {
-    /// Returns the unused part of `state_bytes`. `copy` is the copy that is being changed.
-    pub(crate) fn free_bytes(&self, copy: &Replica, config: &Config) -> u64 {
-        config.limits.state_bytes.saturating_sub((self.cost.memory + copy.cost().memory) as u64)
+    /// Returns the unused part of `state_bytes`. `changing` is the size of the copy that changes.
+    pub(crate) fn free_bytes(&self, changing: Cost, config: &Config) -> u64 {
+        config.limits.state_bytes.saturating_sub((self.cost.memory + changing.memory) as u64)
     }
 
     /// Adds a fragment of a new update. Returns the reassembled update once it is complete, or

@@ -9,9 +9,7 @@ use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use crate::maps::copy::Replica;
-use crate::maps::member_state::MemberState;
-use crate::maps::status::Status;
+use crate::ground::membership::{MemberState, Status};
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::short::ShortId;
 
@@ -33,12 +31,6 @@ impl CopyState {
         version: 0,
         member_state: Some(MemberState::Alive),
     };
-
-    pub(crate) fn of(copy: &Replica) -> Self {
-        let Replica { generation, status, max_version, .. } = *copy;
-        let member_state = Some(copy.extras.member_state);
-        CopyState { generation, status: Some(status), version: max_version, member_state }
-    }
 
     /// Adjusts the state that a reader has last seen, given a `later` state of the same copy.
     fn add_later(&mut self, later: CopyState) {

@@ -1,45 +1,49 @@
-//! Decides what a message says about the shared map, above all about its [ledger](super::ledger).
+//! Builds the section of a message by which hosts share their [ledgers](super::ledger).
 //!
-//! A host may take spans only if it lacks none of the sender's permanent values. The responder's
-//! comparison shows that for both directions, and so does a question that finds equal states.
+//! The section has an *outline*, which is the checksum and the length of the ledger, and perhaps a
+//! *page* of its spans. A host may take a page only if it has all of the sender's values without a
+//! TTL. Otherwise it would take those that it lacks for deleted ones.
 
 use alloc::vec::Vec;
 
+use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
 use crate::shared::spans::may_have_overflowed;
-use crate::state::held::Held;
-use crate::state::view::View;
+use crate::shared::view::SharedRef;
 use crate::wire::extensions::Extensions;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, MIN_SPAN_LEN, Outline, Page, Span};
 use crate::wire::message::{Kind, Message};
 
 /// The size of the section `ledger`, unless the initiator has far fewer spans than the responder.
-pub(super) const PAGE_LEN: usize = 4096;
+const PAGE_LEN: usize = 4096;
 
 /// The section `ledger`, and its maximum size in bytes.
-type Section = (LedgerSection<Vec<Span>>, usize);
+pub(super) type Section = (LedgerSection<Vec<Span>>, usize);
 
 /// Returns the section `ledger` for a Syn. It has spans only if the host `sends_keys`.
-pub(crate) fn for_syn(view: &View, sends_keys: bool, seed: u64) -> Option<Section> {
-    let ledger = &view.shared.ledger;
-    if !view.shares_ledger() && ledger.heard.is_none() {
+pub(crate) fn for_syn(map: SharedRef<'_>, sends_keys: bool, seed: u64) -> Option<Section> {
+    let ledger = &map.view.ledger;
+    if !map.shares_ledger() && ledger.heard.is_none() {
         return None;
     }
-    let has_page = view.shares_ledger() && !ledger.is_doubtful && sends_keys;
+    let has_page = map.shares_ledger() && !ledger.is_doubtful && sends_keys;
     Some(section(ledger, has_page.then_some(0), ledger.heard, PAGE_LEN, seed))
 }
 
-/// Returns the section `ledger` for the answer to a Syn. `lacked` is all that the peer lacks, if
-/// that is known.
+/// Returns the section `ledger` for the answer to a Syn. `lacked` are all keys that the peer
+/// lacks, if they are known.
 pub(crate) fn for_answer<'a>(
-    view: &View,
+    map: SharedRef<'_>,
     syn: &Message<'_>,
-    lacked: Option<impl Iterator<Item = Held<'a>>>,
+    lacked: Option<impl Iterator<Item = SharedKey<'a>>>,
     budget: usize,
     seed: u64,
 ) -> Option<Section> {
-    let ledger = view.shares_ledger().then_some(&view.shared.ledger)?;
-    let is_permanent = |held: Held<'_>| held.write().is_some_and(|write| write.is_permanent());
+    if !map.shares_ledger() {
+        return None;
+    }
+    let ledger = &map.view.ledger;
+    let is_permanent = |held: SharedKey<'_>| held.write().is_some_and(|write| write.is_permanent());
     let has_page = !ledger.is_doubtful && lacked.is_some_and(|mut all| !all.any(is_permanent));
     let theirs = Extensions::ledger(syn).map(|section| section.outline);
     let lacking = theirs.map_or(0, |theirs| ledger.spans.outline().len.saturating_sub(theirs.len));
@@ -52,6 +56,13 @@ pub(crate) fn for_answer<'a>(
         out.page = Some(Page { forgotten: ledger.forgotten, nonce, spans: Vec::new() });
     }
     Some((out, max_len))
+}
+
+/// Returns the section with only the newest span of this process.
+pub(super) fn of_own_span(map: SharedRef<'_>) -> Option<Section> {
+    let ledger = &map.view.ledger;
+    let page = Page { forgotten: ledger.forgotten, nonce: 0, spans: [ledger.own?].into() };
+    Some((LedgerSection { outline: ledger.spans.outline(), page: Some(page) }, PAGE_LEN))
 }
 
 /// Builds a section, which has a page if there is a `nonce` for it. `seed` picks the first span.
@@ -75,15 +86,15 @@ fn section(
 
 /// Whether `message` is the first SynAck with a ledger, and that differs from this host's. A
 /// further round then brings the spans and the objections, before the peer can be replaced.
-pub(crate) fn is_first_ledger(view: &View, message: &Message<'_>) -> bool {
+pub(crate) fn is_first_ledger(map: SharedRef<'_>, message: &Message<'_>) -> bool {
     message.kind == Kind::SynAck
-        && view.shared.ledger.heard.is_none()
+        && map.view.ledger.heard.is_none()
         && Extensions::ledger(message)
-            .is_some_and(|theirs| theirs.outline != view.shared.ledger.spans.outline())
+            .is_some_and(|theirs| theirs.outline != map.view.ledger.spans.outline())
 }
 
 /// Whether messages say that this host keeps the keys with a TTL that expire last. A host without a
 /// node saves these bytes until the section can matter.
-pub(crate) fn keeps_lasting(view: &View) -> bool {
-    view.is_node() || view.shared.len() >= view.config.remembered
+pub(crate) fn keeps_lasting(map: SharedRef<'_>) -> bool {
+    map.env.is_node() || map.view.len() >= map.env.config.remembered
 }

@@ -1,4 +1,4 @@
-//! The liveness of a participant.
+//! Whether a participant belongs to the cluster, and whether it is alive.
 
 /// The liveness of a participant, as set by the program's failure detector through
 /// [`Host::mark`](crate::Host::mark).
@@ -23,6 +23,29 @@ impl MemberState {
             MemberState::Suspect => "suspect",
             MemberState::Failed => "failed",
             MemberState::Stopped => "stopped",
+        }
+    }
+}
+
+/// Whether a participant is present, as far as this host knows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Status {
+    /// The participant has neither left nor been evicted.
+    #[default]
+    Present,
+    /// The participant left ([`Host::leave`](crate::Host::leave)).
+    Left,
+    /// Another host evicted the participant ([`Host::evict`](crate::Host::evict)).
+    Evicted,
+}
+
+impl Status {
+    /// The name of the status: `present`, `left` or `evicted`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Status::Present => "present",
+            Status::Left => "left",
+            Status::Evicted => "evicted",
         }
     }
 }

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::maps::log::memory::reserve_tight;
+use crate::ground::memory::reserve_tight;
 use crate::wire::delta::Fragment;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
@@ -32,6 +32,14 @@ pub(crate) struct PartialUpdate {
     touched: u64,
 }
 
+/// How far a [`PartialUpdate`] has come. A greater value is further.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct PartialProgress {
+    version: u64,
+    len: usize,
+    unrelated: u8,
+}
+
 /// The result of adding a fragment.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Reassembly {
@@ -57,8 +65,9 @@ impl PartialUpdate {
     }
 
     /// Rises with each step towards this update or a newer one, so another round is worth it.
-    pub(crate) fn progress(&self) -> (u64, usize, u8) {
-        (self.version, self.len(), self.unrelated.min(MAX_UNRELATED_FRAGMENTS))
+    pub(crate) fn progress(&self) -> PartialProgress {
+        let unrelated = self.unrelated.min(MAX_UNRELATED_FRAGMENTS);
+        PartialProgress { version: self.version, len: self.len(), unrelated }
     }
 
     /// The number of bytes that count towards `fragment_bytes`.

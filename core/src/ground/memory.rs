@@ -1,26 +1,26 @@
-//! The formula by which a host's limits count the memory of a log.
+//! The formula by which a host's limits count the memory of a log of updates, or of a shared key.
 //!
 //! The result depends only on the current entries, not on how they arrived or on spare capacity. So
 //! hosts with the same limits agree on what fits.
 
 use alloc::vec::Vec;
-use core::ops::{Add, Sub};
+use core::ops::{Add, AddAssign, Sub, SubAssign};
 
 use crate::wire::entry::{Body, Entry};
 
 /// A log with more entries than this gets an index. Scanning this many entries takes about as long
 /// as one hash table lookup, and most participants have fewer.
-pub(super) const MAX_SMALL_ENTRIES: usize = 16;
+pub(crate) const MAX_SMALL_ENTRIES: usize = 16;
 
 /// A log with more bytes than this gets an index, because cloning copies a small log but shares an
 /// indexed one.
-pub(super) const MAX_SMALL_LEN: usize = 4096;
+pub(crate) const MAX_SMALL_LEN: usize = 4096;
 
 /// The approximate size of an empty index.
 const INDEX_BYTES: usize = 128;
 
 /// The approximate index overhead per entry.
-const SLOT_BYTES: usize = 9;
+const ENTRY_BYTES: usize = 9;
 
 /// The approximate index overhead per key.
 const ROW_BYTES: usize = 19;
@@ -29,6 +29,37 @@ const ROW_BYTES: usize = 19;
 /// charged one node per [`BATCHES_PER_BLOCK`] batches, and at least one.
 const BLOCK_BYTES: usize = 400;
 const BATCHES_PER_BLOCK: usize = 6;
+
+/// The approximate memory of a copy without its entries, in bytes: the struct, and its records in
+/// the table, the journal and the list of peers. It counts towards `state_bytes`, so a peer cannot
+/// bypass that limit with many empty participants.
+pub(crate) const COPY_COST: usize = 220;
+
+/// The approximate size of a stored copy in bytes, without its id and its entries.
+pub(crate) const COPY_LEN: usize = 24;
+
+/// The size of one or more copies, in memory and on disk.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Cost {
+    /// The bytes that count towards `state_bytes`.
+    pub(crate) memory: usize,
+    /// The approximate number of bytes in a checkpoint.
+    pub(crate) stored: usize,
+}
+
+impl AddAssign for Cost {
+    fn add_assign(&mut self, more: Cost) {
+        self.memory += more.memory;
+        self.stored += more.stored;
+    }
+}
+
+impl SubAssign for Cost {
+    fn sub_assign(&mut self, less: Cost) {
+        self.memory -= less.memory;
+        self.stored -= less.stored;
+    }
+}
 
 /// The counts that determine the memory use of a log, or of some entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -57,7 +88,7 @@ impl Size {
         let has_index =
             entries > MAX_SMALL_ENTRIES || keys > MAX_SMALL_ENTRIES || len > MAX_SMALL_LEN;
         let index =
-            if has_index { INDEX_BYTES + SLOT_BYTES * entries + ROW_BYTES * keys } else { 0 };
+            if has_index { INDEX_BYTES + ENTRY_BYTES * entries + ROW_BYTES * keys } else { 0 };
         let blocks = (batches / BATCHES_PER_BLOCK).max(batches.min(1));
         len + index + BLOCK_BYTES * blocks
     }
@@ -67,7 +98,7 @@ impl Size {
     pub(crate) const fn max_growth(self) -> usize {
         let Size { len, entries, keys, batches } = self;
         len + INDEX_BYTES
-            + SLOT_BYTES * (MAX_SMALL_ENTRIES + entries)
+            + ENTRY_BYTES * (MAX_SMALL_ENTRIES + entries)
             + ROW_BYTES * (MAX_SMALL_ENTRIES + keys)
             + BLOCK_BYTES * batches
     }

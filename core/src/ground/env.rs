@@ -1,0 +1,105 @@
+//! The environment of the maps: the options of their host, and its time.
+
+use alloc::sync::Arc;
+
+use crate::config::{Config, millis};
+use crate::ground::clock::{Clock, Step, TimeSource};
+use crate::wire::short::{ShortId, cluster_hash, short_id};
+
+/// The latest generation time that a host without a clock initially accepts: the year 4199. This is
+/// half of the range, so an accepted generation can always be overtaken.
+const MAX_GENERATION_MS: u64 = 1 << 46;
+
+#[derive(Clone)]
+pub(crate) struct Env {
+    pub(crate) config: Arc<Config>,
+    /// The random number that tells this process from others with the same id.
+    pub(crate) nonce: u64,
+    /// The hash of the cluster's name.
+    pub(crate) cluster: u64,
+    /// `None` until the program sets the clock.
+    pub(crate) clock: Option<Clock>,
+    /// Gives the time between two ticks. Only the host of a node has one.
+    pub(crate) time_source: Option<TimeSource>,
+    /// The running time of this host, for backoffs. It follows the clock. Without a clock, each
+    /// received message counts as half a second.
+    pub(crate) elapsed_ms: u64,
+    /// Set between a restore and the first tick after it. The TTLs of own values above this version
+    /// start at that tick.
+    pub(crate) untimed_above: Option<u64>,
+}
+
+impl Env {
+    pub(crate) fn new(config: Arc<Config>, nonce: u64) -> Self {
+        let cluster = cluster_hash(&config.cluster);
+        Env {
+            config,
+            nonce,
+            cluster,
+            clock: None,
+            time_source: None,
+            elapsed_ms: 0,
+            untimed_above: None,
+        }
+    }
+
+    /// The short id of a participant.
+    pub(crate) fn short(&self, id: &[u8]) -> ShortId {
+        short_id(self.cluster, id)
+    }
+
+    /// Whether this is the host of a node.
+    pub(crate) const fn is_node(&self) -> bool {
+        self.time_source.is_some()
+    }
+
+    /// Whether this process has not ticked yet. A restored host has an outdated clock until then.
+    pub(crate) const fn is_untimed(&self) -> bool {
+        self.clock.is_none() || self.untimed_above.is_some()
+    }
+
+    /// Sets the clock to the time of a tick.
+    pub(crate) fn set_clock(&mut self, wall_ms: u64) -> (Clock, Step) {
+        let clock = Clock::advance(self.clock, wall_ms);
+        let step = if self.is_untimed() {
+            Step::First
+        } else if self.clock.is_some_and(|before| clock.wall_ms < before.wall_ms) {
+            Step::Back
+        } else {
+            Step::Forward
+        };
+        self.clock = Some(clock);
+        (clock, step)
+    }
+
+    /// The monotonic time of the last tick.
+    pub(crate) fn now_ms(&self) -> Option<u64> {
+        self.clock.map(|clock| clock.now_ms)
+    }
+
+    /// The clock as a tick would set it now. Without a time source, that of the last tick.
+    pub(crate) fn current_clock(&self) -> Option<Clock> {
+        match &self.time_source {
+            Some(source) => Some(Clock::advance(self.clock, source.wall_ms())),
+            None => self.clock,
+        }
+    }
+
+    /// Returns whether a generation is further ahead of the host's clock than `generation_ahead`
+    /// allows.
+    pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {
+        generation >> 16 > self.max_accepted_ms(self.clock, MAX_GENERATION_MS)
+    }
+
+    /// Returns the latest time that the host accepts in a generation or in a write of a shared key.
+    /// Without a clock or `generation_ahead`, this is `default_ms` plus the running time.
+    ///
+    /// The bound must keep rising. Otherwise a forged generation or write exactly at the bound
+    /// could never be replaced.
+    pub(crate) fn max_accepted_ms(&self, clock: Option<Clock>, default_ms: u64) -> u64 {
+        match clock.zip(self.config.generation_ahead) {
+            Some((clock, ahead)) => clock.wall_ms.saturating_add(millis(ahead)),
+            None => default_ms + self.elapsed_ms,
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Decides what becomes of a shared write that arrives from a peer or from a file. The decision
+//! is two tables, and changes nothing. [`incoming`](super::incoming) carries it out.
+//!
+//! A peer keeps what this host refuses, but a file may have the last copy. So the host keeps a
+//! doubtful write from a file, and *withholds* it: it does not gossip it.
+
+use core::cmp::Ordering;
+
+use crate::error::Limit;
+use crate::shared::key::Withheld;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Source {
+    Peer,
+    /// A state file, a snapshot, or a file of a data directory.
+    File,
+}
+
+/// Whether there is a reason to distrust the new write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Trust {
+    Sound,
+    /// Its time is too far ahead of this host's clock.
+    Ahead,
+    /// It was deleted or replaced, by a write that hosts have since forgotten.
+    Dead,
+}
+
+impl Trust {
+    /// The mark that the write gets if it is stored.
+    pub(super) const fn mark(self) -> Option<Withheld> {
+        match self {
+            Trust::Sound => None,
+            Trust::Ahead => Some(Withheld::Ahead),
+            Trust::Dead => Some(Withheld::Dead),
+        }
+    }
+}
+
+/// The facts about a new write and the write that the host holds for the same key.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Contest {
+    /// The new write compared with the held one, by version and then by tie-breaker.
+    pub(super) order: Ordering,
+    /// Why the host withholds the held write, if it does.
+    pub(super) held_mark: Option<Withheld>,
+    /// Whether the held write is too far ahead of the clock now. The clock may have been set back
+    /// since it was stored.
+    pub(super) is_held_ahead: bool,
+    /// Whether the new write is a *stub*: one whose value has expired, and was freed.
+    pub(super) is_stub: bool,
+    /// Whether the held write is a stub, and the new one has a value that may still be live.
+    pub(super) restores_value: bool,
+}
+
+/// How the new write fares against the held one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rank {
+    /// It is newer.
+    Wins,
+    /// It is not newer, but there is no held write, or none that counts against it.
+    Unopposed,
+    Loses,
+}
+
+/// The first table. The first row that matches applies.
+pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
+    use Source::{File, Peer};
+    use Trust::{Ahead, Dead, Sound};
+
+    let Contest { order, held_mark, is_held_ahead, is_stub, restores_value } = contest;
+    match (order, source, trust, held_mark) {
+        (Ordering::Greater, ..) => Rank::Wins,
+        // To peers, a withheld key is absent. They would send their write for ever if it lost.
+        (_, Peer, _, Some(Withheld::Ahead | Withheld::Dead)) => Rank::Unopposed,
+        (_, Peer, _, Some(Withheld::Displaced)) if !is_stub => Rank::Unopposed,
+        // The key was written again after the clock was corrected.
+        (_, File, Sound, Some(Withheld::Ahead)) => Rank::Unopposed,
+        (_, File, Sound, None | Some(Withheld::Displaced)) if is_held_ahead => Rank::Unopposed,
+        // A file repeats a write to record its new mark.
+        (Ordering::Equal, File, Ahead | Dead, mark) if mark != trust.mark() => Rank::Unopposed,
+        (Ordering::Equal, File, Ahead | Dead, _) => Rank::Loses,
+        (Ordering::Equal, ..) if restores_value => Rank::Unopposed,
+        _ => Rank::Loses,
+    }
+}
+
+/// Whether hosts still gossip the new write. Of the deletes and of the keys with a TTL, they gossip
+/// only a fixed number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Age {
+    /// They do. That always holds for a value without a TTL.
+    Gossiped,
+    /// They do not, and the write is a delete or has expired.
+    Over,
+    /// They do not, although the value is live. The host has room to keep it for its own readers.
+    Displaced,
+    /// Likewise, without that room.
+    Crowded,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Verdict {
+    /// Store the write, with the [mark](Trust::mark) of its trust.
+    Store,
+    /// Keep the held write.
+    Ignore,
+    /// Drop the write, and note in the ledger that a write of that time is forgotten.
+    Forget,
+    /// Likewise. The readers of the change feed miss a live value, so they must start over.
+    ForgetLive,
+    /// Drop the write, and tell the peer that it is dead.
+    Object,
+    /// Drop the write, because of this limit. The peer offers it again.
+    RefuseLimit(Limit),
+    /// Likewise, and tell the writer that its clock is ahead.
+    RefuseAhead,
+}
+
+/// The second table. The first row that matches applies. `exceeds` is a limit of this host that
+/// storing the write would exceed.
+pub(super) fn verdict(
+    source: Source,
+    trust: Trust,
+    rank: Rank,
+    age: Age,
+    exceeds: Option<Limit>,
+) -> Verdict {
+    use Age::{Crowded, Displaced, Over};
+    use Rank::{Loses, Unopposed};
+    use Source::{File, Peer};
+    use Trust::{Ahead, Dead, Sound};
+
+    match (rank, source, trust, age, exceeds) {
+        (Loses, ..) => Verdict::Ignore,
+        // A write that wins is stored at any age, because it must remove the older value.
+        (Unopposed, _, Sound, Over, _) => Verdict::Forget,
+        (Unopposed, Peer, Sound, Displaced | Crowded, _) => Verdict::ForgetLive,
+        (Unopposed, File, Sound, Crowded, _) => Verdict::Forget,
+        (_, File, ..) => Verdict::Store,
+        (_, Peer, Dead, ..) => Verdict::Object,
+        (_, Peer, _, _, Some(limit)) => Verdict::RefuseLimit(limit),
+        (_, Peer, Ahead, _, None) => Verdict::RefuseAhead,
+        (_, Peer, Sound, _, None) => Verdict::Store,
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,330 @@
+//! The shared writes that this host makes.
+
+use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use crate::config::millis;
+use crate::error::{Error, Limit};
+use crate::ground::sink::{Sink, Storage};
+use crate::shared::incoming;
+use crate::shared::key::{SharedKey, Withheld};
+use crate::shared::keys::Keys;
+use crate::shared::stamp::{stamp, version_at};
+use crate::shared::view::{SharedRef, SharedView};
+use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
+use crate::wire::entry::Op;
+use crate::wire::ledger::Objection;
+use crate::wire::shared::{SharedValue, time_of};
+use crate::wire::short::{ShortId, shared_short_id};
+
+/// Hears of each shared write of this host.
+pub(crate) trait SharedSink: Sink {
+    /// The host makes a write. `map` still has the write that it replaces.
+    fn on_shared_write(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>);
+
+    /// A write has become visible. `writer` is the short id of this host.
+    fn on_shared_shown(&mut self, writer: ShortId, short: ShortId, version: u64);
+
+    /// After a jump of the clock, a key is too far ahead of it.
+    fn on_key_ahead(&mut self, key: SharedKey<'_>);
+}
+
+/// Which writes a new one wins over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Precedence {
+    /// All earlier ones.
+    Now,
+    /// Only the one that the host holds.
+    Yielding,
+}
+
+/// A write of this host that has no version yet.
+#[derive(Clone, Copy)]
+struct Unversioned<'a> {
+    key: &'a [u8],
+    value: Option<&'a [u8]>,
+    end_ms: u64,
+    now: Duration,
+}
+
+/// What this process remembers of its shared writes.
+#[derive(Debug, Default)]
+pub(crate) struct Writes {
+    /// The entries of the writes that become visible when they are stored.
+    unsaved: BTreeMap<Box<[u8]>, Vec<u8>>,
+    last: Option<(ShortId, u64)>,
+    /// The writes that outlast all later ones: the count of writes up to each, and its expiry time.
+    lasting: Vec<(u64, u64)>,
+    /// The wall-clock time at which the host's node started. `None` if it has no node.
+    pub(super) node_started: Option<Duration>,
+}
+
+impl Writes {
+    /// The key and the version of the last write.
+    pub(crate) const fn last(&self) -> Option<(ShortId, u64)> {
+        self.last
+    }
+
+    /// The count of writes up to the last one that has not expired.
+    pub(crate) fn unexpired_count(&self, now_ms: u64) -> u64 {
+        self.lasting.iter().rfind(|(_, end_ms)| now_ms < *end_ms).map_or(0, |(count, _)| *count)
+    }
+
+    /// Returns the newest write of a key, even if that is not stored and visible yet.
+    pub(crate) fn newest<'a>(&'a self, map: SharedRef<'a>, key: &'a [u8]) -> Option<SharedKey<'a>> {
+        self.newer(map, key, map.key(key))
+    }
+
+    /// Returns the newer of the visible write of a key, `shown`, and the unsaved one.
+    fn newer<'a>(
+        &'a self,
+        map: SharedRef<'_>,
+        key: &'a [u8],
+        shown: Option<SharedKey<'a>>,
+    ) -> Option<SharedKey<'a>> {
+        let Some(entry) = self.unsaved.get(key) else { return shown };
+        let unsaved = SharedKey::new(key, entry);
+        // A write that is too far ahead does not count, because the clock has been set back since.
+        match shown {
+            _ if map.too_far_ahead(unsaved.version).is_some() => shown,
+            Some(held) if held.withheld == Some(Withheld::Ahead) => Some(unsaved),
+            Some(held) if held.version >= unsaved.version => shown,
+            _ => Some(unsaved),
+        }
+    }
+
+    /// Adds the unsaved writes of some keys to `copy`, which is a snapshot of `map`. The sketch and
+    /// the usage stay as they are, so the result only serves for storing.
+    pub(crate) fn add_unsaved_to(
+        &self,
+        map: SharedRef<'_>,
+        copy: &mut SharedView,
+        is_wanted: impl Fn(&[u8]) -> bool,
+    ) {
+        for key in self.unsaved.keys() {
+            if is_wanted(key)
+                && let Some(newest) = self.newest(map, key)
+            {
+                copy.keys.put(shared_short_id(map.env.cluster, key), &newest, |_| 0);
+            }
+        }
+    }
+}
+
+/// The shared map, with all that a write of this host changes.
+pub(crate) struct SharedWriter<'a, S> {
+    pub(super) keys: Keys<'a>,
+    pub(super) writes: &'a mut Writes,
+    pub(super) sink: &'a mut S,
+}
+
+impl<S: SharedSink> SharedWriter<'_, S> {
+    #[inline]
+    pub(crate) fn set(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        ttl: Option<Duration>,
+    ) -> Result<u64, Error> {
+        self.keys.env().config.limits.check_op(Op { key, value: Some(value) })?;
+        let now = self.write_time();
+        let end_ms = |ttl| millis(now).saturating_add(millis(ttl)).clamp(1, MAX_VERSION);
+        let end_ms = ttl.map_or(0, end_ms);
+        self.write(0, Unversioned { key, value: Some(value), end_ms, now })
+    }
+
+    /// Writes a value or a delete that expires at `end_ms`.
+    pub(crate) fn set_until(
+        &mut self,
+        (key, value): (&[u8], Option<&[u8]>),
+        end_ms: u64,
+        precedence: Precedence,
+    ) -> Result<u64, Error> {
+        self.keys.env().config.limits.check_op(Op { key, value })?;
+        let now = if precedence == Precedence::Now { self.write_time() } else { Duration::ZERO };
+        self.write(0, Unversioned { key, value, end_ms: end_ms.clamp(1, MAX_VERSION), now })
+    }
+
+    /// Deletes the value that a shared key has here, and on a node also those that are under way.
+    pub(crate) fn delete(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        self.delete_until(key, Duration::MAX)
+    }
+
+    /// Like [`delete`](Self::delete), but spares the values that are under way and newer than
+    /// the node.
+    pub(crate) fn take(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        self.delete_until(key, self.writes.node_started.unwrap_or(Duration::MAX))
+    }
+
+    /// Deletes the value that a shared key has here. A node also deletes the values that have not
+    /// arrived yet, if they were written before the time `until`.
+    fn delete_until(&mut self, key: &[u8], until: Duration) -> Result<Option<u64>, Error> {
+        let now = self.write_time();
+        let held = self.writes.newest(self.keys.read(), key);
+        let held = held.as_ref();
+        let end_ms = held.and_then(SharedKey::write).map_or(0, |held| held.expiry_ms());
+        // On the wire, a higher end marks an expired value instead of a delete.
+        let (end_ms, remembered) = (end_ms.min(MAX_VERSION), self.keys.remembered());
+        if held.is_some_and(|held| self.keys.read().value_at(held, || millis(now)).is_some()) {
+            // Hosts forget the oldest delete first, so an old time must not make this one the next.
+            let newest_ms = time_of(remembered.newest_if_crowded(end_ms));
+            let time = now.min(until.max(Duration::from_millis(newest_ms)));
+            return self.write(0, Unversioned { key, value: None, end_ms, now: time }).map(Some);
+        }
+        let floor = remembered.floor(end_ms);
+        let is_possible = self.writes.node_started.is_some()
+            && (1..=MAX_ID_BYTES).contains(&key.len())
+            && held.map_or(0, SharedKey::gossiped_version).max(floor) < version_at(until);
+        if is_possible || held.is_some_and(SharedKey::is_set_aside) {
+            // The end 1 is reserved for `set_until`, so that peers can tell its deletes from these.
+            let end_ms = if end_ms == 1 { 2 } else { end_ms };
+            self.write(0, Unversioned { key, value: None, end_ms, now: now.min(until) })?;
+        }
+        Ok(None)
+    }
+
+    /// Reads the clock for a shared write.
+    fn write_time(&mut self) -> Duration {
+        let now = self.keys.read().now();
+        if self.writes.unsaved.is_empty() && !self.keys.env().is_untimed() {
+            let writer = self.keys.own.short;
+            self.keys.own_span().note_time(writer, version_at(now));
+        }
+        now
+    }
+
+    /// Writes a shared key. A permanent value gets a version above `floor`.
+    fn write(&mut self, floor: u64, draft: Unversioned<'_>) -> Result<u64, Error> {
+        let Unversioned { key, value, end_ms, now } = draft;
+        Limit::KeyBytes.check(key.len() as u64, 1, MAX_ID_BYTES as u64)?;
+        let storage = self.sink.storage();
+        if storage == Storage::Closed {
+            return Err(Error::Store);
+        }
+        let short = shared_short_id(self.keys.env().cluster, key);
+        let Ok(shown) = self.keys.replaced_by(short, key) else {
+            let max = self.keys.env().config.limits.shared_keys;
+            return Err(Error::Limit { limit: Limit::SharedKeys, value: u64::MAX, max });
+        };
+        let (held, config) =
+            (self.writes.newer(self.keys.read(), key, shown), &self.keys.env().config);
+        let is_permanent = value.is_some() && end_ms == 0;
+        let counted = held.filter(|held| held.withheld.is_none()).and_then(|held| held.write());
+        if is_permanent && !counted.is_some_and(|write| write.is_permanent()) {
+            let count = self.keys.remembered().permanent + 1;
+            Limit::SharedKeys.check(count, 0, config.limits.shared_keys)?;
+        }
+        // Hosts remember only the newest deleted and expiring keys, and a peer can fill these lists
+        // with future times. This write must be newer than the oldest one in its list, or hosts
+        // would forget it immediately.
+        let floor = if is_permanent { floor } else { self.keys.remembered().floor(end_ms) };
+        let stamp =
+            stamp(self.keys.read(), self.keys.own.id, now, held.as_ref(), floor, value.is_none())?;
+
+        let mut bytes = Vec::new();
+        let written = SharedValue { writer: self.keys.own.id, end_ms, value };
+        let version = written.put(&mut bytes, key, stamp);
+        // Peers would take a new value for a dead one if the ledger covered it. That can happen
+        // only after the clock was set back, or if a peer has sent a span from the future.
+        if is_permanent
+            && self.keys.read().shares_ledger()
+            && let Some(floor) = self.covered_until(short, version)
+        {
+            return self.write(floor, draft);
+        }
+        Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
+        let new = SharedKey::new(key, &bytes);
+        if let Err(error) = self.keys.check_room(shown.as_ref(), &new, &written) {
+            return match self.keys.free_expired(0) {
+                true => self.write(floor, draft),
+                false => Err(error),
+            };
+        }
+        // A yielding write takes its time from the one that it replaces, so it needs no clock.
+        let is_yielding = now.is_zero() && held.is_some();
+        if self.keys.env().is_untimed() && !is_yielding {
+            // With a file, the write outlives this process, which could not warn of it later.
+            self.keys
+                .index
+                .losses
+                .untimed
+                .add(value.is_some() && end_ms > 0 || storage != Storage::None);
+        }
+        self.count_write(self.keys.own.short, version, end_ms);
+        self.writes.last = Some((short, version));
+        self.sink.on_write(key.len() + bytes.len());
+        self.sink.on_shared_write(self.keys.read(), short, &new);
+        if storage == Storage::Full {
+            self.writes.unsaved.insert(key.into(), bytes);
+        } else if let Some(write) = new.write() {
+            self.keys.index.counts.changes += 1;
+            self.keys.put(short, &new, &write);
+            self.sink.on_shared_shown(self.keys.own.short, short, version);
+        }
+        Ok(version)
+    }
+
+    /// If the ledger covers a new value of this host, returns the version that it must exceed.
+    #[inline]
+    fn covered_until(&self, key: ShortId, version: u64) -> Option<u64> {
+        let map = self.keys.read();
+        let ledger = map.view.ledger();
+        if let Some(end) = ledger.covered_until(self.keys.own.short, version) {
+            return Some(end);
+        }
+        if version >= ledger.forgotten {
+            return None;
+        }
+        let end = ledger.spans.of_key(key)?.to;
+        (version <= end && map.too_far_ahead(end).is_none()).then_some(end)
+    }
+
+    fn count_write(&mut self, writer: ShortId, version: u64, end_ms: u64) {
+        // The ledger concerns only keys without a TTL.
+        if end_ms == 0 {
+            self.keys.own_span().note_write(writer, version);
+        }
+        self.keys.index.counts.writes += 1;
+        let until_ms = if end_ms == 0 { u64::MAX } else { end_ms };
+        while self.writes.lasting.pop_if(|(_, earlier)| *earlier <= until_ms).is_some() {}
+        self.writes.lasting.push((self.keys.index.counts.writes, until_ms));
+    }
+
+    /// Makes a write of this host visible, now that it is stored.
+    pub(crate) fn on_saved(&mut self, new: &SharedKey<'_>) {
+        let is_last = |last: &Vec<u8>| SharedKey::new(new.key, last).version == new.version;
+        if self.writes.unsaved.get(new.key).is_some_and(is_last) {
+            self.writes.unsaved.remove(new.key);
+        }
+        let short = shared_short_id(self.keys.env().cluster, new.key);
+        incoming::admit(&mut self.keys, short, new, None);
+        self.sink.on_shared_shown(self.keys.own.short, short, new.version);
+    }
+
+    /// Sets a value aside, because a peer has objected that it was deleted or replaced long ago.
+    pub(super) fn accept_objection(&mut self, Objection { key, version, span }: Objection) {
+        let (lowest, highest) = self.keys.own_span().versions.unwrap_or_default();
+        let Some(copy) = self.keys.get(key) else { return };
+        let Some(write) = copy.write() else { return };
+        if copy.gossiped_version() != version || !write.is_permanent() {
+            return;
+        }
+        // The peer's proof is a span of this writer's versions. If that reaches beyond the writes
+        // of this process, it is about an earlier one, and the clock was set back. The value is
+        // then not dead, so it is written again, above that span.
+        let is_own = write.writer == self.keys.own.id && (lowest..=highest).contains(&version);
+        if is_own && (span.0 < lowest || highest < span.1) {
+            let (name, value) = (copy.key.to_vec(), write.value.map(<[u8]>::to_vec));
+            let now = self.keys.read().now();
+            let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
+            if self.write(span.1, draft).is_ok() {
+                // The new version is in the time of the earlier process.
+                self.keys.own_span().versions = Some((lowest, highest));
+                return;
+            }
+        }
+        self.keys.mark(key, Some(Withheld::Dead), true);
+    }
+}
