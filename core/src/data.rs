@@ -9,7 +9,7 @@ use crate::ground::sink::{Sink, Storage};
 use crate::maps::change::OwnChange;
 use crate::maps::copy::Replica;
 use crate::maps::own::{OwnSink, OwnWriter};
-use crate::persist::queue::Queue;
+use crate::records::queue::Queue;
 use crate::round::flow::Flow;
 use crate::shared::key::SharedKey;
 use crate::shared::view::SharedRef;

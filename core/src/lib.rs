@@ -62,6 +62,7 @@ mod messages;
 pub mod persist;
 mod random;
 mod read_count;
+mod records;
 mod round;
 mod seal;
 mod shared;

@@ -43,14 +43,10 @@
 
 mod adopt;
 mod checkpoint;
-pub(crate) mod ledger;
-pub(crate) mod queue;
-pub(crate) mod record;
 mod recovery;
 mod saving;
 mod shared_keys;
 mod snapshot;
-pub(crate) mod stored;
 
 pub use crate::deprecated::lag::{catch_up, set_lagging, shared_due};
 pub use checkpoint::{Checkpoint, StoredCopies};

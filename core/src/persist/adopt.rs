@@ -3,8 +3,8 @@
 use crate::data::Data;
 use crate::error::Error;
 use crate::maps::copy::Replica;
-use crate::persist::ledger::read_ledger;
-use crate::persist::stored::{MALFORMED, Stored};
+use crate::records::ledger::read_ledger;
+use crate::records::stored::{MALFORMED, Stored};
 use crate::shared::key::SharedKey;
 use crate::state::State;
 

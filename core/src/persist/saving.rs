@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use crate::data::Data;
 use crate::host::Host;
 use crate::maps::change::OwnChange;
-use crate::persist::record::Record;
-use crate::persist::stored::Stored;
+use crate::records::record::Record;
+use crate::records::stored::Stored;
 use crate::state::view::View;
 use crate::wire::reader::Reader;
 

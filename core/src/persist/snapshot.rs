@@ -14,7 +14,7 @@ use crate::host::Host;
 use crate::maps::expiry::Expiry;
 use crate::persist::adopt::{adopt, adopt_own};
 use crate::persist::saving::stored_view;
-use crate::persist::stored::Stored;
+use crate::records::stored::Stored;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::checksum::crc32c;

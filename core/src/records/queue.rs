@@ -6,7 +6,7 @@ use core::mem;
 use crate::ground::clock::Clock;
 use crate::ground::sink::Storage;
 use crate::maps::change::OwnChange;
-use crate::persist::record::{Record, put_copy, put_spans};
+use crate::records::record::{Record, put_copy, put_spans};
 use crate::shared::key::SharedKey;
 use crate::shared::view::SharedRef;
 use crate::state::held::Held;
@@ -16,24 +16,24 @@ use crate::wire::short::ShortId;
 #[derive(Debug)]
 pub(crate) struct Queue {
     /// Whether the changes in the queue are visible already.
-    pub(super) is_relaxed: bool,
+    pub(crate) is_relaxed: bool,
     /// Whether the `Start` record of the first tick is queued, and not visible yet.
-    pub(super) is_starting: bool,
+    pub(crate) is_starting: bool,
     /// The encoded records that the next `persist::unsaved` call returns.
     waiting: Vec<u8>,
     /// The number of changes queued so far. The first `stored` of them are stored.
-    pub(super) made: u64,
-    pub(super) stored: u64,
+    pub(crate) made: u64,
+    pub(crate) stored: u64,
     /// Whether the program has taken records and not yet reported them as saved.
-    pub(super) is_storing: bool,
+    pub(crate) is_storing: bool,
     /// The file has failed. The host never writes again.
-    pub(super) has_failed: bool,
+    pub(crate) has_failed: bool,
     /// The host was closed.
-    pub(super) has_ended: bool,
+    pub(crate) has_ended: bool,
 }
 
 impl Queue {
-    pub(super) const fn new(is_relaxed: bool) -> Self {
+    pub(crate) const fn new(is_relaxed: bool) -> Self {
         Queue {
             is_relaxed,
             is_starting: false,
@@ -85,24 +85,24 @@ impl Queue {
     }
 
     /// Queues the record that `put` encodes.
-    pub(super) fn push(&mut self, put: impl FnOnce(&mut Vec<u8>)) {
+    pub(crate) fn push(&mut self, put: impl FnOnce(&mut Vec<u8>)) {
         put(&mut self.waiting);
         self.made += 1;
     }
 
     /// Removes and returns the queued records.
-    pub(super) fn take_waiting(&mut self) -> Vec<u8> {
+    pub(crate) fn take_waiting(&mut self) -> Vec<u8> {
         mem::take(&mut self.waiting)
     }
 
     /// Returns records from [`take_waiting`](Queue::take_waiting) to the front of the queue.
-    pub(super) fn put_back(&mut self, mut records: Vec<u8>) {
+    pub(crate) fn put_back(&mut self, mut records: Vec<u8>) {
         records.append(&mut self.waiting);
         self.waiting = records;
     }
 
     /// The size of the queued records, in bytes.
-    pub(super) fn waiting_len(&self) -> usize {
+    pub(crate) fn waiting_len(&self) -> usize {
         self.waiting.len()
     }
 }

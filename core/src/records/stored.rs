@@ -30,7 +30,7 @@ const SET_ASIDE: u64 = 1;
 /// The stored generation of a record of [the ledger](super::ledger).
 pub(crate) const LEDGER: u64 = 2;
 
-pub(super) const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
+pub(crate) const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
 
 /// The contents of a stored copy: a participant's map, a shared key, or a ledger.
 pub(crate) enum Stored<'a> {

@@ -29,7 +29,7 @@ use crate::ground::clock::Clock;
 use crate::ground::membership::Status;
 use crate::maps::change::OwnChange;
 use crate::maps::expiry::Expiry;
-use crate::persist::ledger::LedgerMark;
+use crate::records::ledger::LedgerMark;
 use crate::shared::view::SharedRef;
 use crate::state::held::Held;
 use crate::state::view::View;

@@ -6,7 +6,7 @@
 
 use alloc::vec::Vec;
 
-use crate::persist::stored::{LEDGER, put_key};
+use crate::records::stored::{LEDGER, put_key};
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
 use crate::shared::view::SharedRef;
