@@ -7,9 +7,7 @@
 
 pub(crate) mod changes;
 mod errors;
-pub(crate) mod lag;
 pub(crate) mod persist;
 mod read;
 pub(crate) mod slip;
 pub(crate) mod turns;
-pub(crate) mod wire;

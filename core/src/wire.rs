@@ -26,6 +26,7 @@ pub(crate) mod bounds;
 pub(crate) mod call;
 pub(crate) mod checksum;
 pub(crate) mod delta;
+mod deprecated;
 pub(crate) mod digest;
 pub(crate) mod doubts;
 pub(crate) mod entries;
@@ -65,4 +66,4 @@ pub use sketch::{Cell, Sketch};
 pub use want::{Want, WantLine};
 
 #[allow(deprecated)]
-pub use crate::deprecated::wire::{Clean, CleanLine, Piece, StagedLine};
+pub use deprecated::{Clean, CleanLine, Piece, StagedLine};
