@@ -67,10 +67,7 @@ impl DataDir {
         let place = Arc::new(Place::create(fs, path, cluster)?);
         let slots = FoundSlots::find(&place);
         let mut merge = Merge::all(&place, host)?;
-        slots.end_incomplete(&place, host);
-        if merge.may_lack_writes {
-            slot_file::end_all(&place);
-        }
+        slots.end_incomplete(&place, host, merge.may_lack_writes);
         let turn = Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease };
         let dir = DataDir {
             place,
@@ -149,6 +146,7 @@ impl DataDir {
         let slot = self.saving().slot.as_ref().map(|it| (it.note, it.is_gone(&self.place)));
         match slot {
             None => self.take_slot(None, host)?,
+            // The file of this process's slot is gone, so create it again.
             Some((note, true)) => self.take_slot(Some(note), host)?,
             Some((_, false)) => {}
         }
@@ -167,7 +165,7 @@ impl DataDir {
         let mut saving = std::mem::take(&mut *self.saving());
         if let (Some(slot), Ok(())) = (&mut saving.slot, &result) {
             slot.note.is_closed = true;
-            saving.note(&self.place);
+            saving.write_note(&self.place);
         }
         drop(saving);
         rename_unused(&self.place);
@@ -187,7 +185,7 @@ impl DataDir {
             if let Some(former) = saving.slot.replace(slot) {
                 former.erase();
             }
-            saving.note(&self.place);
+            saving.write_note(&self.place);
             host.write(|host| host.set_slot(number))?;
         }
         Ok(())

@@ -1,7 +1,11 @@
-//! The [note](crate::store::slot) in the lock file of a state file.
+//! How the hosts of one state file pass on their [slot](crate::store::slot) of totals.
 //!
-//! The host writes it before each sync. It names the last write by a *sample* of the state file,
-//! which an older file lacks.
+//! A *lineage* is a series of hosts, each of which has found the state file as the one before has
+//! left it. They have one random number, from which the core derives their slot. A relaxed host
+//! that has crashed may have lost adds, so the core then derives another slot from that number.
+//!
+//! A host writes its [`Note`] into the lock file before each sync of the state file, and when it
+//! closes. The note names the last write by a [`Sample`], which an older state file lacks.
 
 use std::io;
 
@@ -9,13 +13,15 @@ use crate::store::slot::{NOTE_LEN, Note, fingerprint};
 use crate::sys::crc32c;
 use crate::sys::file_system::{File, FileSystem};
 
-/// The length of each part of a sample. It covers a file's number, or a frame's checksum.
+/// The length of each part of a sample. That reaches the sequence number in the state file's
+/// header, and the checksum in the header of a frame.
 const SAMPLE_LEN: usize = 32;
 
-/// The fingerprint of a file, its first bytes, and those of its last write.
+/// A few bytes that tell a state file from its copies, and from its own earlier contents.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
     fingerprint: u64,
+    /// The first bytes of the file, and those of its last write, which began at the offset `at`.
     parts: [[u8; SAMPLE_LEN]; 2],
     at: u64,
 }
@@ -25,7 +31,7 @@ impl Sample {
         Ok(Sample { fingerprint: fingerprint(&**file)?, ..Sample::default() })
     }
 
-    /// Padding does not count, because an older file has it too.
+    /// Records a write. Padding with zeros does not count, because an older file has it too.
     pub(super) fn on_write(&mut self, at: u64, bytes: &[u8]) {
         if let Some(&start) = bytes.first_chunk()
             && start != [0; SAMPLE_LEN]
@@ -46,13 +52,13 @@ impl Sample {
     }
 }
 
-/// The [lineage](crate::Disk::lineage) of one state file.
+/// The lineage to which this host belongs.
 #[derive(Debug)]
 pub(super) struct Lineage(Note);
 
 impl Lineage {
     /// Continues the lineage of a state file with these `bytes`, and completes its `sample`. Or
-    /// starts a new lineage. Returns `None` if the lock file takes no notes.
+    /// starts a new lineage. Returns `None` if the lock file is unwritable or has other contents.
     pub(super) fn find(
         fs: &dyn FileSystem,
         lock: &File,
@@ -66,7 +72,8 @@ impl Lineage {
         if let Some(note) = Note::read(&**lock) {
             let found = find_sample(&note, *sample, bytes);
             if note.may_continue(fs, &**lock, found.is_some()) {
-                (predecessor, *sample) = (Some(note), found?);
+                predecessor = Some(note);
+                *sample = found?;
             }
         }
         let lineage = Lineage(Note::begin(fs, &**lock, predecessor).ok()?);

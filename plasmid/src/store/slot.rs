@@ -1,25 +1,33 @@
 //! Decides whether a process may continue the slot of totals that an earlier process has had.
 //!
-//! It may do so only if its files have all adds of that slot. Otherwise its shares would replace
-//! newer ones that only peers have. A new slot is always safe, but costs a share in each total.
+//! A total is the sum of one *share* for each *slot*. One process at a time writes the shares of a
+//! slot, so a restarted process can continue them. It may do so only if its files have all adds of
+//! that slot. Otherwise its shares would replace newer ones that only peers have. A new slot is
+//! always safe, but costs one more share in each total that it adds to.
 //!
-//! The process of a slot keeps a *note* in a small file: the lock file of its state file, or a file
-//! `*.slot` of its data directory. The next process takes a new slot at any of these signs:
+//! A process keeps a [`Note`] with its slot and its last write in a small *note file*: the lock
+//! file of a state file (`lineage.rs`), or a data directory's `*.slot` (`data_dir/slot_file.rs`).
+//! Both ask [`Note::may_continue`]. The next process takes a new slot at any of these signs:
 //!
 //! | Sign | What may have happened |
 //! |---|---|
-//! | There is no note. | The process has failed to save, or was of an earlier release. |
-//! | The note names another file, boot or machine. | A copy, a clone, or a power cut |
-//! | The file was modified at another time than its note says. | A plain `cp` |
+//! | There is no note. | A failed save, a damaged data directory, or an earlier release |
+//! | The note names another note file, boot or machine. | A copy, a clone, or any reboot of Linux |
+//! | The note file's mtime is not the time in the note. | A plain `cp` |
 //! | The data lacks the last write that the note names. | Only the data was restored. |
-//! | The file is neither *untouched* nor *final*. | `cp -a`, `tar`, `rsync -a` or `restic` |
+//! | The note file is neither *untouched* nor *final*. | `cp -a`, `tar`, `rsync -a` or `restic` |
 //!
-//! A file is untouched if the note was its last change, in this boot. Only Linux can tell that.
+//! *Untouched* means that writing the note was the file's last change (its ctime equals its mtime),
+//! in this boot. Only Linux tells its boot, so only there does a slot outlive a killed process.
 //!
-//! A file is final if its process has closed, and the file system tells it from all files before
-//! and after it. Each process creates a new slot file or state file, and its note names that file.
-//! So no backup of a final note fits the files of a later process. A change of the owner or the
-//! mode is no sign then. After a kill, nothing tells such a change from a restore in place.
+//! *Final* means that the process has closed its host, and that the file system can tell a file
+//! from an earlier one with its inode. Each process creates a new `*.slot` or state file, and its
+//! note names that file. So no backup of a final note fits the files of a later process, and a
+//! `chown` or `chmod` is no sign. After a kill, nothing tells these from a restore in place.
+//!
+//! A rollback of a whole volume can leave no sign. If a process has both kinds of storage, it uses
+//! the slot of its state file, unless that is relaxed. A node with neither has no note, and takes
+//! its slot from its port.
 
 use std::io::{self, Read as _};
 use std::ops::RangeInclusive;
@@ -28,14 +36,16 @@ use plasmid_core::wire::short_id;
 
 use crate::sys::file_system::{FileSystem, OpenFile};
 
-/// How much later than the time in its note a file can have been modified, in milliseconds. Some
+/// The allowed values of a note file's mtime minus the time in its note, in milliseconds. Some file
+/// systems round their times down to seconds. Some
 /// file systems round their times down to seconds.
 const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
 
 /// A note has six numbers. Earlier releases leave a lock file of any other length alone.
 pub(super) const NOTE_LEN: usize = 48;
 
-/// Names the last write of a process. Each kind of storage has its own way to do so.
+/// Names the last write of a process. A data directory stores the short id of a shared key, its
+/// version and 0. A state file stores two offsets, and the checksums of the bytes there.
 pub(super) type LastWrite = [u64; 3];
 
 #[derive(Clone, Copy, Debug)]
@@ -50,23 +60,6 @@ pub(super) struct Note {
     origin: u64,
 }
 
-/// What a process can find out about the note of its predecessor.
-#[derive(Clone, Copy, Debug)]
-struct Signs {
-    has_other_origin: bool,
-    has_other_time: bool,
-    lacks_last_write: bool,
-    is_untouched: bool,
-    is_final: bool,
-}
-
-impl Signs {
-    const fn allow_to_continue(self) -> bool {
-        let is_restored = self.has_other_origin || self.has_other_time || self.lacks_last_write;
-        !is_restored && (self.is_untouched || self.is_final)
-    }
-}
-
 impl Note {
     pub(super) fn read(file: &(dyn OpenFile + 'static)) -> Option<Note> {
         let mut words = [[0; 8]; NOTE_LEN / 8];
@@ -76,6 +69,7 @@ impl Note {
     }
 
     /// Whether this process may continue the slot of this note, which it has read from `file`.
+    /// `has_last_write` tells whether the stored data has the write that the note names.
     pub(super) fn may_continue(
         &self,
         fs: &dyn FileSystem,
@@ -83,15 +77,16 @@ impl Note {
         has_last_write: bool,
     ) -> bool {
         let Ok(found) = file.stat() else { return false };
+        if origin(fs, file).ok() != Some(self.origin) {
+            return false;
+        }
         let delay_ms = (found.modified.as_millis() as u64).wrapping_sub(self.written_ms) as i64;
-        let signs = Signs {
-            has_other_origin: origin(fs, file).ok() != Some(self.origin),
-            has_other_time: !DELAY_MS.contains(&delay_ms),
-            lacks_last_write: !has_last_write,
-            is_untouched: found.changed == Some(found.modified) && fs.boot_id().is_some(),
-            is_final: self.is_closed && file.birth().is_some(),
-        };
-        signs.allow_to_continue()
+        if !DELAY_MS.contains(&delay_ms) || !has_last_write {
+            return false;
+        }
+        let is_untouched = found.changed == Some(found.modified) && fs.boot_id().is_some();
+        let is_final = self.is_closed && file.birth().is_some();
+        is_untouched || is_final
     }
 
     /// Returns the first note of this process for `file`. It continues the slot of a `predecessor`,
@@ -108,13 +103,13 @@ impl Note {
         Ok(Note { slot, last_write, is_closed: false, written_ms: 0, origin: origin(fs, file)? })
     }
 
-    /// Writes the note with the present time. It needs no sync: after a power cut, an older note
-    /// has one of the signs too.
+    /// Writes the note with the present time. It needs no sync: a note that a power cut brings
+    /// back fails [`may_continue`](Note::may_continue).
     pub(super) fn write(&self, fs: &dyn FileSystem, file: &dyn OpenFile) -> io::Result<()> {
         let (now_ms, [a, b, c]) = (fs.now().as_millis() as u64, self.last_write);
         let words = [self.slot, now_ms, self.origin << 1 | u64::from(self.is_closed), a, b, c];
         let written = file.write_at(0, words.map(u64::to_le_bytes).as_flattened());
-        // The former note names an earlier write, which a backup can have too.
+        // The former note must not stay: it names an earlier write, which a backup can have too.
         written.inspect_err(|_| Note::erase(file))
     }
 

@@ -62,7 +62,7 @@ impl Merge {
                     // Its keys have moved, perhaps into a new version of a file that is open here.
                     Ok(None) if has_keys(&path) => continue 'listing,
                     Ok(other) => others.extend(other),
-                    Err(error) => merge.note(error)?,
+                    Err(error) => merge.add_problem(error)?,
                 }
             }
             return merge.read(others, host);
@@ -75,7 +75,7 @@ impl Merge {
         for path in place.list()?.iter().filter(|path| Some(path.as_path()) != own) {
             match merge.open(&*place.fs, path) {
                 Ok(other) => others.extend(other.filter(|other| other.is_orphan)),
-                Err(error) => merge.note(error)?,
+                Err(error) => merge.add_problem(error)?,
             }
         }
         merge.read(others, host)
@@ -131,7 +131,7 @@ impl Merge {
             match merged.transpose() {
                 Ok(_) if !other.is_orphan => {}
                 Ok(damage) => self.orphans.push(Other { damaged_at: damage.flatten(), ..other }),
-                Err(error) => self.note(error)?,
+                Err(error) => self.add_problem(error)?,
             }
         }
         self.orphans.sort_by(|one, other| one.path.cmp(&other.path));
@@ -139,7 +139,7 @@ impl Merge {
     }
 
     /// Turns the error of one file into a problem. Returns any other error.
-    fn note(&mut self, error: Error) -> Result<(), Error> {
+    fn add_problem(&mut self, error: Error) -> Result<(), Error> {
         if !matches!(error, Error::File { .. }) || error.is_shortage() {
             return Err(error);
         }

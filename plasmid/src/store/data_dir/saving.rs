@@ -58,10 +58,11 @@ impl Saving {
     /// Records that the file has all changes of the host.
     pub(super) fn on_saved(&mut self, place: &Place) {
         self.failure = None;
-        self.note(place);
+        self.write_note(place);
     }
 
-    /// Peers can now get adds that the directory lacks, so no other process may continue the slot.
+    /// Records a failed save, and erases the note of the slot: peers can now get adds that the
+    /// directory lacks, so no other process may continue the slot.
     pub(super) fn on_failure(&mut self, error: &Error) {
         let writes = self.failure.as_ref().map_or(0, |failure| failure.writes);
         self.failure = Some(Failure { error: error.clone(), writes });
@@ -71,9 +72,9 @@ impl Saving {
     }
 
     /// Lets the next process continue the slot, unless a save has failed.
-    pub(super) fn note(&mut self, place: &Place) {
+    pub(super) fn write_note(&mut self, place: &Place) {
         if let (Some(slot), Some(file), None) = (&mut self.slot, &self.file, &self.failure) {
-            slot.note(place, file.last_write());
+            slot.write_note(place, file.last_write());
         }
     }
 

@@ -1,7 +1,13 @@
 //! The files `*.slot`, by which processes pass on their [slots](crate::store::slot) of totals.
 //!
-//! A process claims such a file before it reads the directory, so it gets all adds of that slot. It
-//! then replaces the file by one of its own. A slot whose file is deleted has no further process.
+//! A running process *claims* (locks) the file of its slot, and rewrites the [`Note`] in it after
+//! each saved write. Deleting a file *ends* its slot: nobody can continue it. A starting process
+//!
+//! 1. claims the newest file whose process has ended, and tries no other ([`FoundSlots::find`]),
+//! 2. reads the keys of the directory, which by then has all adds that this slot has saved,
+//! 3. ends the slots whose adds the directory may lack ([`FoundSlots::end_incomplete`]),
+//! 4. checks the note in the claimed file, and deletes that file ([`FoundSlots::take`]),
+//! 5. creates a file of its own, for that slot or for a new one ([`SlotFile::create`]).
 
 use std::path::PathBuf;
 
@@ -17,6 +23,7 @@ use crate::sys::file_system::{Access, File};
 pub(super) struct FoundSlots {
     /// A file whose process has ended. This process has claimed it.
     free: Option<(File, PathBuf)>,
+    /// The notes in all files, also those of running processes.
     notes: Vec<(Note, PathBuf)>,
 }
 
@@ -43,12 +50,16 @@ impl FoundSlots {
     }
 
     /// Ends the slots whose last write is not in the directory, which `host` has just read. Later,
-    /// a peer could bring that write without the earlier ones.
-    pub(super) fn end_incomplete(&self, place: &Place, host: &Lock) {
+    /// a peer could bring that write without the earlier ones. If a file of keys is damaged or
+    /// unreadable, any write may be missing, so this ends all slots.
+    pub(super) fn end_incomplete(&self, place: &Place, host: &Lock, is_damaged: bool) {
         for (note, path) in &self.notes {
             if !has_last_write(host, note) {
                 let _ = place.fs.remove(path);
             }
+        }
+        if is_damaged {
+            end_all(place);
         }
     }
 
@@ -101,7 +112,7 @@ impl SlotFile {
     }
 
     /// Notes that the directory has all writes of this process up to `last_write`, if it has any.
-    pub(super) fn note(&mut self, place: &Place, last_write: Option<(ShortId, u64)>) {
+    pub(super) fn write_note(&mut self, place: &Place, last_write: Option<(ShortId, u64)>) {
         if let Some((key, version)) = last_write {
             self.note.last_write = [key, version, 0];
         }
