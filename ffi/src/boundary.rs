@@ -64,23 +64,23 @@ impl<T> Out<T> {
     }
 
     /// Checks that the pointer is not NULL.
-    pub(crate) fn required(self) -> Outcome<Slot<T>> {
-        NonNull::new(self.place).map(Slot).ok_or_else(|| null(self.name))
+    pub(crate) fn required(self) -> Outcome<RequiredOut<T>> {
+        NonNull::new(self.place).map(RequiredOut).ok_or_else(|| null(self.name))
     }
 
     /// Writes `value`, unless the pointer is NULL.
     pub(crate) fn put_if_wanted(self, value: T) {
         if let Some(place) = NonNull::new(self.place) {
-            Slot(place).put(value);
+            RequiredOut(place).put(value);
         }
     }
 }
 
 /// An [`Out`] that is known not to be NULL. Functions validate all outputs before they change any
 /// state, so a call with an invalid output has no effect.
-pub(crate) struct Slot<T>(NonNull<T>);
+pub(crate) struct RequiredOut<T>(NonNull<T>);
 
-impl<T> Slot<T> {
+impl<T> RequiredOut<T> {
     pub(crate) fn put(self, value: T) {
         // SAFETY: the caller of `Out::new` guarantees that a `T` can be written here. Some
         // languages pass pointers that are not aligned.
@@ -124,7 +124,7 @@ impl Buffer {
 pub(crate) struct CheckedBuffer {
     start: *mut u8,
     pub(crate) capacity: usize,
-    len: Slot<usize>,
+    len: RequiredOut<usize>,
 }
 
 impl CheckedBuffer {

@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 
-use crate::boundary::{Buffer, Out, Slot};
+use crate::boundary::{Buffer, Out, RequiredOut};
 use crate::status::{
     Failure, Outcome, PLASMID_BUSY, PLASMID_INTERNAL, PLASMID_INVALID_ARGUMENT, PLASMID_OK,
     plasmid_status,
@@ -296,7 +296,7 @@ type Contents<M> = (<M as Handle>::Object, Option<OwnedNode>);
 /// `place`. Writes NULL if allocation fails.
 #[inline(never)]
 fn put_new_handle<M: Handle>(
-    place: Slot<*mut M>,
+    place: RequiredOut<*mut M>,
     contents: Outcome<Contents<M>>,
 ) -> plasmid_status {
     let (status, errors) = (status_of(&contents), ErrorTexts::default());

@@ -8,9 +8,9 @@ use napi_derive::napi;
 use plasmid::{Follower, Publisher, Subscription};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::slot::Slot;
 use crate::value::{Bytes, Count, Data, Name, Number, Raw};
 
 /// The limits of a connection. Times are in milliseconds.
@@ -34,30 +34,32 @@ pub fn follow_limits() -> FollowLimits {
 }
 
 #[napi(catch_unwind)]
-pub fn publish(host: Handle<Host>, prefix: Bytes) -> Result<Handle<Slot<Publisher>>> {
+pub fn publish(host: Handle<Host>, prefix: Bytes) -> Result<Handle<Freeable<Publisher>>> {
     let publisher = Publisher::new(&host.host, &*prefix).map_err(js_error)?;
-    Ok(Handle::new(Slot::new(publisher)))
+    Ok(Handle::new(Freeable::new(publisher)))
 }
 
 /// Returns whether a published key has changed, and a warning if there is one.
 #[napi(catch_unwind)]
-pub fn publisher_update(publisher: Handle<Slot<Publisher>>) -> Result<(bool, Option<String>)> {
+pub fn publisher_update(publisher: Handle<Freeable<Publisher>>) -> Result<(bool, Option<String>)> {
     publisher.with(|publisher| Ok((publisher.update()?, publisher.take_warning())))
 }
 
 #[napi(catch_unwind)]
-pub fn publisher_accept(publisher: Handle<Slot<Publisher>>) -> Result<Handle<Slot<Subscription>>> {
-    publisher.with(|publisher| Ok(Handle::new(Slot::new(publisher.accept()?))))
+pub fn publisher_accept(
+    publisher: Handle<Freeable<Publisher>>,
+) -> Result<Handle<Freeable<Subscription>>> {
+    publisher.with(|publisher| Ok(Handle::new(Freeable::new(publisher.accept()?))))
 }
 
 #[napi(catch_unwind)]
-pub fn publisher_free(publisher: Handle<Slot<Publisher>>) {
+pub fn publisher_free(publisher: Handle<Freeable<Publisher>>) {
     publisher.free();
 }
 
 #[napi(catch_unwind)]
 pub fn subscription_receive(
-    subscription: Handle<Slot<Subscription>>,
+    subscription: Handle<Freeable<Subscription>>,
     message: BufferSlice<'_>,
 ) -> Result<()> {
     subscription.with(|subscription| subscription.receive(&message))
@@ -67,7 +69,7 @@ pub fn subscription_receive(
 /// `now` is in milliseconds.
 #[napi(catch_unwind)]
 pub fn subscription_transmit(
-    subscription: Handle<Slot<Subscription>>,
+    subscription: Handle<Freeable<Subscription>>,
     now: Number,
     enough: u32,
 ) -> Result<Vec<Raw>> {
@@ -86,18 +88,18 @@ pub fn subscription_transmit(
 }
 
 #[napi(catch_unwind)]
-pub fn subscription_is_throttled(subscription: Handle<Slot<Subscription>>) -> Result<bool> {
+pub fn subscription_is_throttled(subscription: Handle<Freeable<Subscription>>) -> Result<bool> {
     subscription.with(|subscription| Ok(subscription.is_throttled()))
 }
 
 #[napi(catch_unwind)]
-pub fn subscription_free(subscription: Handle<Slot<Subscription>>) {
+pub fn subscription_free(subscription: Handle<Freeable<Subscription>>) {
     subscription.free();
 }
 
 /// A follower, with the form in which JavaScript reads it.
 pub struct Following {
-    follower: Slot<Follower>,
+    follower: Freeable<Follower>,
     /// Whether keys and values go to JavaScript as strings.
     is_text: bool,
 }
@@ -117,7 +119,7 @@ impl Following {
 
 #[napi(catch_unwind)]
 pub fn follow(is_text: bool) -> Handle<Following> {
-    Handle::new(Following { follower: Slot::new(Follower::new()), is_text })
+    Handle::new(Following { follower: Freeable::new(Follower::new()), is_text })
 }
 
 /// Handles one message. Returns the answer, whether the follower is synced, and the changed keys.

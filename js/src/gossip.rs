@@ -8,10 +8,10 @@ use napi_derive::napi;
 use plasmid::{Quorum, WaitSeen};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::promise::catch_panic;
-use crate::slot::Slot;
 use crate::value::{Count, Number, Raw};
 
 #[napi(catch_unwind)]
@@ -45,7 +45,7 @@ pub fn begin_wait_seen(
     peers: Option<Number>,
     all: bool,
     machines: Number,
-) -> Result<Handle<Slot<WaitSeen>>> {
+) -> Result<Handle<Freeable<WaitSeen>>> {
     let quorum = Quorum::default().machines(machines.0);
     let quorum = match peers {
         Some(count) => quorum.peers(count.0),
@@ -54,13 +54,13 @@ pub fn begin_wait_seen(
     };
     let version = version.map(|number| number.0);
     let wait = host.flush().begin_wait_seen_by(version, quorum).map_err(js_error)?;
-    Ok(Handle::new(Slot::new(wait)))
+    Ok(Handle::new(Freeable::new(wait)))
 }
 
 /// Returns whether enough peers have the state. If `is_last`, returns a timeout error instead of
 /// `false`.
 #[napi(catch_unwind)]
-pub fn is_seen(wait: Handle<Slot<WaitSeen>>, is_last: bool) -> Result<bool> {
+pub fn is_seen(wait: Handle<Freeable<WaitSeen>>, is_last: bool) -> Result<bool> {
     wait.with(|wait| match wait.wait_or_signal(Some(Duration::ZERO))? {
         false if is_last => Err(wait.timed_out()?),
         is_seen => Ok(is_seen),
@@ -68,7 +68,7 @@ pub fn is_seen(wait: Handle<Slot<WaitSeen>>, is_last: bool) -> Result<bool> {
 }
 
 #[napi(catch_unwind)]
-pub fn free_wait_seen(wait: Handle<Slot<WaitSeen>>) {
+pub fn free_wait_seen(wait: Handle<Freeable<WaitSeen>>) {
     wait.free();
 }
 

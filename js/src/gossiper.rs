@@ -6,10 +6,10 @@ use napi_derive::napi;
 use plasmid::{Gossiper, GossiperConfig, MemberState};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options::position;
-use crate::slot::Slot;
 use crate::value::{Bytes, Count, Name, Number, Raw};
 use crate::write::millis;
 
@@ -24,7 +24,7 @@ pub fn create_gossiper(
     bytes_per_second: Option<Number>,
     failure_timeout: Option<Number>,
     evict_after: Option<Number>,
-) -> Result<Handle<Slot<Gossiper>>> {
+) -> Result<Handle<Freeable<Gossiper>>> {
     let mut config = GossiperConfig::new(&*address);
     config.seeds = seeds.iter().map(|seed| seed.to_vec()).collect();
     config.budget = budget.map_or(config.budget, |budget| budget.size());
@@ -32,17 +32,17 @@ pub fn create_gossiper(
     config.bytes_per_second = bytes_per_second.map_or(0, |rate| rate.0);
     config.failure_timeout = failure_timeout.map(millis);
     config.evict_after = evict_after.map(millis);
-    Ok(Handle::new(Slot::new(Gossiper::new(host.flush(), config).map_err(js_error)?)))
+    Ok(Handle::new(Freeable::new(Gossiper::new(host.flush(), config).map_err(js_error)?)))
 }
 
 #[napi(catch_unwind)]
-pub fn gossiper_add_seed(gossiper: Handle<Slot<Gossiper>>, address: Bytes) -> Result<()> {
+pub fn gossiper_add_seed(gossiper: Handle<Freeable<Gossiper>>, address: Bytes) -> Result<()> {
     gossiper.with(|gossiper| gossiper.add_seed(&*address))
 }
 
 #[napi(catch_unwind)]
 pub fn gossiper_receive(
-    gossiper: Handle<Slot<Gossiper>>,
+    gossiper: Handle<Freeable<Gossiper>>,
     datagram: BufferSlice<'_>,
     sender: Bytes,
     now: Option<Number>,
@@ -62,7 +62,7 @@ pub struct Datagram {
 
 #[napi(catch_unwind)]
 pub fn gossiper_transmit(
-    gossiper: Handle<Slot<Gossiper>>,
+    gossiper: Handle<Freeable<Gossiper>>,
     host: Handle<Host>,
     now: Option<Number>,
 ) -> Result<Vec<Datagram>> {
@@ -75,12 +75,12 @@ pub fn gossiper_transmit(
 }
 
 #[napi(catch_unwind)]
-pub fn gossiper_timeout(gossiper: Handle<Slot<Gossiper>>) -> Result<Count> {
+pub fn gossiper_timeout(gossiper: Handle<Freeable<Gossiper>>) -> Result<Count> {
     gossiper.with(|gossiper| Ok(Count(gossiper.timeout().as_millis() as u64)))
 }
 
 #[napi(catch_unwind)]
-pub fn gossiper_has_left(gossiper: Handle<Slot<Gossiper>>) -> Result<bool> {
+pub fn gossiper_has_left(gossiper: Handle<Freeable<Gossiper>>) -> Result<bool> {
     gossiper.with(|gossiper| gossiper.has_left())
 }
 

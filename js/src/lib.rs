@@ -14,6 +14,7 @@
 mod changes;
 mod error;
 mod follow;
+mod freeable;
 mod gossip;
 mod gossiper;
 mod handle;
@@ -27,7 +28,6 @@ mod promise;
 mod queue;
 mod read;
 mod shared;
-mod slot;
 mod stream;
 mod sys;
 mod totals;

@@ -5,9 +5,9 @@ use napi_derive::napi;
 use plasmid::{Diffs, Error, Live, LiveEntry};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::slot::Slot;
 use crate::value::{Bytes, Data, Name, Number};
 
 #[napi(object, object_from_js = false)]
@@ -71,13 +71,13 @@ pub fn live_owners(
 }
 
 #[napi(catch_unwind)]
-pub fn live_diffs(live: Handle<Live>) -> Result<Handle<Slot<Diffs>>> {
-    Ok(Handle::new(Slot::new(live.diffs().map_err(js_error)?)))
+pub fn live_diffs(live: Handle<Live>) -> Result<Handle<Freeable<Diffs>>> {
+    Ok(Handle::new(Freeable::new(live.diffs().map_err(js_error)?)))
 }
 
 /// Returns one difference or none. The caller finds out by itself whether the host is closed.
 #[napi(catch_unwind)]
-pub fn take_diffs(host: Handle<Host>, diffs: Handle<Slot<Diffs>>) -> Result<Vec<Diff>> {
+pub fn take_diffs(host: Handle<Host>, diffs: Handle<Freeable<Diffs>>) -> Result<Vec<Diff>> {
     let next = diffs.with(|diffs| match diffs.try_next() {
         Err(Error::Closed) => Ok(None),
         next => next,

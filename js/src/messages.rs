@@ -5,9 +5,9 @@ use napi_derive::napi;
 use plasmid::{Error, MessageKind, Messages};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::slot::Slot;
 use crate::value::{Bytes, Data, Name};
 
 #[napi(object, object_from_js = false)]
@@ -29,13 +29,16 @@ pub fn send(host: Handle<Host>, member: Bytes, topic: Bytes, value: Bytes) -> Re
 }
 
 #[napi(catch_unwind)]
-pub fn messages(host: Handle<Host>, prefix: Bytes) -> Result<Handle<Slot<Messages>>> {
-    Ok(Handle::new(Slot::new(host.host.messages(&*prefix).map_err(js_error)?)))
+pub fn messages(host: Handle<Host>, prefix: Bytes) -> Result<Handle<Freeable<Messages>>> {
+    Ok(Handle::new(Freeable::new(host.host.messages(&*prefix).map_err(js_error)?)))
 }
 
 /// Returns the next messages, or none. The caller finds out by itself whether the host is closed.
 #[napi(catch_unwind)]
-pub fn take_messages(host: Handle<Host>, messages: Handle<Slot<Messages>>) -> Result<Vec<Message>> {
+pub fn take_messages(
+    host: Handle<Host>,
+    messages: Handle<Freeable<Messages>>,
+) -> Result<Vec<Message>> {
     let page = messages.with(|messages| match messages.next_page() {
         Err(Error::Closed) => Ok(Vec::new()),
         page => page,
@@ -53,6 +56,6 @@ pub fn take_messages(host: Handle<Host>, messages: Handle<Slot<Messages>>) -> Re
 }
 
 #[napi(catch_unwind)]
-pub fn free_messages(messages: Handle<Slot<Messages>>) {
+pub fn free_messages(messages: Handle<Freeable<Messages>>) {
     messages.free();
 }

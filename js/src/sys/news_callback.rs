@@ -11,9 +11,9 @@ use napi_derive::napi;
 use plasmid::News;
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::slot::Slot;
 
 /// A JavaScript function that any thread can schedule. It does not keep the process running.
 struct Callback(ThreadsafeFunction<(), (), (), Status, false, true>);
@@ -35,17 +35,17 @@ pub struct Signal {
 pub fn news_callback(
     host: Handle<Host>,
     callback: Function<'_, (), ()>,
-) -> Result<Handle<Slot<Signal>>> {
+) -> Result<Handle<Freeable<Signal>>> {
     let news = host.host.news().map_err(js_error)?;
     let callback = Callback(callback.build_threadsafe_function().weak::<true>().build()?);
     let callback = Waker::from(Arc::new(callback));
     news.wake_when_signalled(&callback);
-    Ok(Handle::new(Slot::new(Signal { news, callback })))
+    Ok(Handle::new(Freeable::new(Signal { news, callback })))
 }
 
 /// Resets the signal, and asks for a call of the callback at the next one.
 #[napi(catch_unwind)]
-pub fn rearm_news(signal: Handle<Slot<Signal>>) -> Result<()> {
+pub fn rearm_news(signal: Handle<Freeable<Signal>>) -> Result<()> {
     signal.with(|Signal { news, callback }| {
         // The readers get any error from the host itself.
         let _ = news.wait(Some(Duration::ZERO));
@@ -55,6 +55,6 @@ pub fn rearm_news(signal: Handle<Slot<Signal>>) -> Result<()> {
 }
 
 #[napi(catch_unwind)]
-pub fn free_callback(signal: Handle<Slot<Signal>>) {
+pub fn free_callback(signal: Handle<Freeable<Signal>>) {
     signal.free();
 }

@@ -7,27 +7,27 @@ use napi_derive::napi;
 use plasmid::{Error, News};
 
 use crate::error::js_error;
+use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::slot::Slot;
 
 /// A pipe that wakes the event loop when the host has new changes.
 #[napi(object, object_from_js = false)]
 pub struct NewsPipe {
     /// A duplicate of the pipe's read end. JavaScript owns it and must close it.
     pub descriptor: i32,
-    pub news: Handle<Slot<News>>,
+    pub news: Handle<Freeable<News>>,
 }
 
 #[napi(catch_unwind)]
 pub fn news(host: Handle<Host>) -> Result<NewsPipe> {
     let news = host.host.news().map_err(js_error)?;
     let copy = news.as_fd().try_clone_to_owned().map_err(|_| js_error(Error::Descriptors))?;
-    Ok(NewsPipe { descriptor: copy.into_raw_fd(), news: Handle::new(Slot::new(news)) })
+    Ok(NewsPipe { descriptor: copy.into_raw_fd(), news: Handle::new(Freeable::new(news)) })
 }
 
 /// Closes the addon's own descriptors of the pipe.
 #[napi(catch_unwind)]
-pub fn free_news(news: Handle<Slot<News>>) {
+pub fn free_news(news: Handle<Freeable<News>>) {
     news.free();
 }

@@ -14,14 +14,14 @@ use crate::store::open_store::Store;
 /// Gives one thread at a time access to a host's [`Store`].
 #[derive(Debug)]
 pub(crate) struct Committer {
-    slot: Mutex<StoreSlot>,
+    state: Mutex<CommitState>,
     is_free: Condvar,
-    /// Whether the slot has a failure. Each write reads this, without locking the slot.
+    /// Whether `state` has a failure. Each write reads this, without locking `state`.
     has_failure: AtomicBool,
 }
 
 #[derive(Debug)]
-struct StoreSlot {
+struct CommitState {
     /// `None` while a thread has acquired the store.
     store: Option<Store>,
     /// The number of stored changes.
@@ -36,7 +36,7 @@ struct StoreSlot {
 
 impl Committer {
     pub(crate) const fn new(store: Store) -> Self {
-        let slot = StoreSlot {
+        let state = CommitState {
             store: Some(store),
             stored: 0,
             is_poisoned: false,
@@ -44,7 +44,7 @@ impl Committer {
             postponed_by: None,
         };
         Committer {
-            slot: Mutex::new(slot),
+            state: Mutex::new(state),
             is_free: Condvar::new(),
             has_failure: AtomicBool::new(false),
         }
@@ -58,9 +58,9 @@ impl Committer {
     /// Describes the current problem of the file, if any. Does not wait for the disk.
     #[cfg(feature = "node")]
     pub(crate) fn problem(&self) -> Option<String> {
-        let slot = self.slot();
+        let state = self.state();
         let postponed = |error| format!("the state file grows until it can be rewritten: {error}");
-        slot.failure.as_ref().map(Error::to_string).or(slot.postponed_by.as_ref().map(postponed))
+        state.failure.as_ref().map(Error::to_string).or(state.postponed_by.as_ref().map(postponed))
     }
 
     /// Stores the host's first `count` changes, or waits until another thread has stored them.
@@ -73,7 +73,7 @@ impl Committer {
 
     /// Like [`commit`](Committer::commit), but does nothing if another thread is using the store.
     pub(crate) fn try_commit(&self, host: &Lock, count: u64) -> Result<(), Error> {
-        let guard = self.try_acquire(&mut self.slot(), Some(count))?;
+        let guard = self.try_acquire(&mut self.state(), Some(count))?;
         guard.map_or(Ok(()), |mut guard| guard.with(host, Store::commit))
     }
 
@@ -89,15 +89,15 @@ impl Committer {
     /// Waits for exclusive access to the store. Returns `None` if `count` is given and that many
     /// changes have been stored in the meantime.
     fn acquire(&self, count: Option<u64>) -> Result<Option<StoreGuard<'_>>, Error> {
-        let mut slot = self.slot();
+        let mut state = self.state();
         loop {
-            if let Some(guard) = self.try_acquire(&mut slot, count)? {
+            if let Some(guard) = self.try_acquire(&mut state, count)? {
                 return Ok(Some(guard));
             }
-            if slot.has_stored(count) {
+            if state.has_stored(count) {
                 return Ok(None);
             }
-            slot = self.is_free.wait(slot).unwrap_or_else(PoisonError::into_inner);
+            state = self.is_free.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
     }
 
@@ -105,24 +105,24 @@ impl Committer {
     /// are already stored.
     fn try_acquire(
         &self,
-        slot: &mut StoreSlot,
+        state: &mut CommitState,
         count: Option<u64>,
     ) -> Result<Option<StoreGuard<'_>>, Error> {
-        if slot.is_poisoned {
+        if state.is_poisoned {
             return Err(Error::Panicked);
         }
-        let store = if slot.has_stored(count) { None } else { slot.store.take() };
-        let stored = slot.stored;
+        let store = if state.has_stored(count) { None } else { state.store.take() };
+        let stored = state.stored;
         Ok(store.map(|store| StoreGuard { committer: self, store: Some(store), stored }))
     }
 
-    /// Locks the slot. Poisoning is ignored because no code panics while holding this mutex.
-    fn slot(&self) -> MutexGuard<'_, StoreSlot> {
-        self.slot.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Locks the state. Poisoning is ignored because no code panics while holding this mutex.
+    fn state(&self) -> MutexGuard<'_, CommitState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl StoreSlot {
+impl CommitState {
     fn has_stored(&self, count: Option<u64>) -> bool {
         count.is_some_and(|count| self.stored >= count)
     }
@@ -154,16 +154,16 @@ impl StoreGuard<'_> {
 
 impl Drop for StoreGuard<'_> {
     fn drop(&mut self) {
-        let mut slot = self.committer.slot();
-        slot.is_poisoned |= self.store.is_none();
-        slot.stored = slot.stored.max(self.stored);
+        let mut state = self.committer.state();
+        state.is_poisoned |= self.store.is_none();
+        state.stored = state.stored.max(self.stored);
         if let Some(store) = &self.store {
-            slot.failure = store.failure().cloned();
-            slot.postponed_by = store.postponed_by().cloned();
-            self.committer.has_failure.store(slot.failure.is_some(), Ordering::Release);
+            state.failure = store.failure().cloned();
+            state.postponed_by = store.postponed_by().cloned();
+            self.committer.has_failure.store(state.failure.is_some(), Ordering::Release);
         }
-        slot.store = self.store.take();
-        drop(slot);
+        state.store = self.store.take();
+        drop(state);
         self.committer.is_free.notify_all();
     }
 }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering};
 /// The capacity of `DESCRIPTORS`. Any further descriptors stay open in a forked child.
 const MAX_DESCRIPTORS: usize = 1 << 14;
 
-/// Marks an empty slot. A used slot contains the descriptor plus one, so that the table starts as
+/// Marks an empty cell. A used cell contains the descriptor plus one, so that the table starts as
 /// all zeros and uses no space in the executable.
 const FREE: i32 = 0;
 
@@ -16,7 +16,7 @@ const FREE: i32 = 0;
 static DESCRIPTORS: [AtomicI32; MAX_DESCRIPTORS] =
     [const { AtomicI32::new(FREE) }; MAX_DESCRIPTORS];
 
-/// The index at which the next search for a free slot starts.
+/// The index at which the next search for a free cell starts.
 static NEXT: AtomicUsize = AtomicUsize::new(0);
 
 /// The number of calls of [`close_all`].
@@ -26,7 +26,7 @@ static CLOSINGS: AtomicUsize = AtomicUsize::new(0);
 /// number can then be reused for another file.
 #[derive(Debug)]
 pub(crate) struct Registration {
-    slot: Option<usize>,
+    index: Option<usize>,
     closings: usize,
 }
 
@@ -34,12 +34,12 @@ impl Registration {
     pub(crate) fn new(owner: &impl Descriptor) -> Self {
         let descriptor = owner.as_raw_fd();
         let start = NEXT.fetch_add(1, Ordering::Relaxed);
-        let mut slots = (0..MAX_DESCRIPTORS).map(|at| (start + at) % MAX_DESCRIPTORS);
+        let mut indices = (0..MAX_DESCRIPTORS).map(|at| (start + at) % MAX_DESCRIPTORS);
         let take = |at: &usize| {
-            let slot = &DESCRIPTORS[*at];
-            slot.compare_exchange(FREE, descriptor + 1, Ordering::AcqRel, Ordering::Relaxed).is_ok()
+            let cell = &DESCRIPTORS[*at];
+            cell.compare_exchange(FREE, descriptor + 1, Ordering::AcqRel, Ordering::Relaxed).is_ok()
         };
-        Registration { slot: slots.find(take), closings: CLOSINGS.load(Ordering::Relaxed) }
+        Registration { index: indices.find(take), closings: CLOSINGS.load(Ordering::Relaxed) }
     }
 
     /// Removes the descriptor's owner without dropping it, if [`close_all`] has closed the
@@ -52,14 +52,16 @@ impl Registration {
 
     /// Whether [`close_all`] has closed the descriptor.
     pub(crate) fn is_closed(&self) -> bool {
-        self.slot.is_some() && self.closings != CLOSINGS.load(Ordering::Relaxed)
+        self.index.is_some() && self.closings != CLOSINGS.load(Ordering::Relaxed)
     }
 }
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        if let Some(slot) = self.slot.filter(|_| !self.is_closed()) {
-            DESCRIPTORS[slot].store(FREE, Ordering::Release);
+        if let Some(index) = self.index
+            && !self.is_closed()
+        {
+            DESCRIPTORS[index].store(FREE, Ordering::Release);
         }
     }
 }
@@ -68,8 +70,8 @@ impl Drop for Registration {
 /// use them do not exist.
 pub(crate) fn close_all() {
     CLOSINGS.fetch_add(1, Ordering::Relaxed);
-    for slot in &DESCRIPTORS {
-        let number = slot.swap(FREE, Ordering::AcqRel);
+    for cell in &DESCRIPTORS {
+        let number = cell.swap(FREE, Ordering::AcqRel);
         if number != FREE {
             let descriptor: RawFd = number - 1;
             // A child can do nothing about an error.

@@ -9,12 +9,12 @@ use plasmid::Error;
 
 use crate::error::js_error;
 
-/// Holds a value until [`Slot::free`] drops it.
-pub struct Slot<T>(Mutex<Option<T>>);
+/// Holds a value until [`Freeable::free`] drops it.
+pub struct Freeable<T>(Mutex<Option<T>>);
 
-impl<T> Slot<T> {
+impl<T> Freeable<T> {
     pub(crate) const fn new(value: T) -> Self {
-        Slot(Mutex::new(Some(value)))
+        Freeable(Mutex::new(Some(value)))
     }
 
     /// Calls `work` with the value. Fails if the value was freed.
@@ -26,7 +26,7 @@ impl<T> Slot<T> {
         self.lock().take();
     }
 
-    /// Locks the slot. This never blocks, because only one JavaScript thread uses a slot.
+    /// This never blocks, because only one JavaScript thread uses the value.
     fn lock(&self) -> MutexGuard<'_, Option<T>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
