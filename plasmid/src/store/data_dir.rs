@@ -1,12 +1,12 @@
 //! The data directory, in which any number of processes keep the shared keys.
 //!
-//! Each process appends to a file of its own, which it claims. So no append waits for another one.
+//! Each process appends to a file of its own, which it *claims* (locks). So no append waits.
 //! A new process reads all files. An *orphan* is a file without a claim, whose process has ended.
 //! The process that finds an orphan merges it into its own file, and then deletes it.
 //!
-//! Each file has all shared keys of its process at some moment, with their ledger. So any one of
-//! them is a backup. While the directory is in use, the file with the lowest name is replaced, but
-//! never deleted. So a program that lists the directory, and copies the files later, gets that one.
+//! Each file has all shared keys of its process at some moment, and its record of deleted and
+//! replaced values. So any one file is a backup. While the directory is in use, the file with the
+//! lowest name is replaced, but never deleted. So a backup that copies from an old listing gets it.
 //!
 //! A write only appends, unless the file has run out of [`space`]. Whatever waits for the disk runs
 //! beside the writes, in [`maintain`](DataDir::maintain).
@@ -27,7 +27,7 @@ use plasmid_core::wire::cluster_hash;
 use crate::error::Error;
 use crate::lock::Lock;
 pub(crate) use crate::store::data_dir::merge::Findings;
-use crate::store::data_dir::merge::{Company, Merge, rename_unused};
+use crate::store::data_dir::merge::{Merge, OtherProcesses, rename_unused};
 use crate::store::data_dir::own_file::{Limits, OwnFile};
 use crate::store::data_dir::place::Place;
 use crate::store::data_dir::saving::Saving;
@@ -43,14 +43,16 @@ pub(crate) struct DataDir {
     /// No thread syncs while it holds this lock.
     saving: Mutex<Saving>,
     /// The one thread that may wait for the disk holds this lock, before it takes `saving`.
-    turn: Mutex<Turn>,
+    syncer: Mutex<Syncer>,
+    /// See [`lock_adds`](DataDir::lock_adds).
     adding: Mutex<()>,
     /// The thread that waits for `adding` holds this, so that a loop of adds cannot starve it.
     next_to_add: Mutex<()>,
 }
 
+/// A function that takes this runs in the one thread that may sync and replace files.
 #[derive(Debug)]
-struct Turn {
+struct Syncer {
     is_closed: bool,
     /// Whether a new file takes the name of one that it replaces.
     keeps_names: bool,
@@ -68,16 +70,16 @@ impl DataDir {
         let slots = FoundSlots::find(&place);
         let mut merge = Merge::all(&place, host)?;
         slots.end_incomplete(&place, host, merge.may_lack_writes);
-        let turn = Turn { is_closed: false, keeps_names: merge.company == Company::ThisRelease };
+        let keeps_names = merge.other_processes == OtherProcesses::ThisRelease;
         let dir = DataDir {
             place,
             saving: Mutex::default(),
-            turn: Mutex::new(turn),
+            syncer: Mutex::new(Syncer { is_closed: false, keeps_names }),
             adding: Mutex::default(),
             next_to_add: Mutex::default(),
         };
-        let created = dir.take_over(&*dir.turn()?, &mut merge, host);
-        dir.turn()?.keeps_names = merge.company != Company::EarlierRelease;
+        let created = dir.take_over(&*dir.syncer()?, &mut merge, host);
+        dir.syncer()?.keeps_names = merge.other_processes != OtherProcesses::EarlierRelease;
         let predecessor = slots.take(&dir.place, host);
         match created {
             Ok(()) => dir.take_slot(predecessor, host)?,
@@ -112,7 +114,7 @@ impl DataDir {
             return Ok(());
         }
         drop(saving);
-        self.save_in_turn(&*self.turn()?, 0, host)
+        self.save_or_replace(&*self.syncer()?, 0, host)
     }
 
     /// Lets one thread at a time add to a total and save that. Peers can get an add before it is
@@ -131,18 +133,18 @@ impl DataDir {
     /// Makes the keys survive a power cut, and keeps the file small. Also takes over the files of
     /// processes that have ended. They can have writes that were never sent.
     pub(crate) fn maintain(&self, host: &Lock) -> Result<Findings, Error> {
-        let mut turn = self.turn()?;
+        let mut syncer = self.syncer()?;
         let mut merge = match Merge::orphans(&self.place, self.own_path().as_deref(), host) {
             Ok(merge) => merge,
             // The sync creates a deleted directory again.
             Err(_) if !self.place.exists() => Merge::default(),
-            Err(error) => return self.sync(&turn, 0, host).and(Err(error)),
+            Err(error) => return self.sync(&syncer, 0, host).and(Err(error)),
         };
         if merge.has_damaged_orphan() {
             slot_file::end_all(&self.place);
         }
-        turn.keeps_names = merge.company != Company::EarlierRelease;
-        self.take_over(&turn, &mut merge, host)?;
+        syncer.keeps_names = merge.other_processes != OtherProcesses::EarlierRelease;
+        self.take_over(&syncer, &mut merge, host)?;
         let slot = self.saving().slot.as_ref().map(|it| (it.note, it.is_gone(&self.place)));
         match slot {
             None => self.take_slot(None, host)?,
@@ -155,13 +157,13 @@ impl DataDir {
 
     /// Stores everything, and leaves the files to the other processes.
     pub(crate) fn close(&self, host: &Lock) -> Result<(), Error> {
-        let Ok(mut turn) = self.turn() else { return Ok(()) };
+        let Ok(mut syncer) = self.syncer() else { return Ok(()) };
         let has_written = host.read(|host| host.shared_write_count() > 0).unwrap_or(true);
         let mut result = Ok(());
         if has_written || self.space().is_some() {
-            result = self.sync(&turn, 0, host).map(drop);
+            result = self.sync(&syncer, 0, host).map(drop);
         }
-        turn.is_closed = true;
+        syncer.is_closed = true;
         let mut saving = std::mem::take(&mut *self.saving());
         if let (Some(slot), Ok(())) = (&mut saving.slot, &result) {
             slot.note.is_closed = true;
@@ -192,31 +194,31 @@ impl DataDir {
     }
 
     /// Syncs the keys of `host`, and then removes the orphans that it has merged.
-    fn take_over(&self, turn: &Turn, merge: &mut Merge, host: &Lock) -> Result<(), Error> {
-        if let Some(error) = self.sync(turn, merge.orphans_len(), host)? {
+    fn take_over(&self, syncer: &Syncer, merge: &mut Merge, host: &Lock) -> Result<(), Error> {
+        if let Some(error) = self.sync(syncer, merge.orphans_len(), host)? {
             let problem = format!("{error}. Until then, a file keeps its replaced values");
             merge.findings.problems.push(problem);
         }
         if let Some(path) = self.own_path()
             && let Ok(own) = self.place.fs.stat(&path)
         {
-            merge.remove_orphans(&*self.place.fs, own.owner, |path| self.take_name(turn, path));
+            merge.remove_orphans(&*self.place.fs, own.owner, |path| self.take_name(syncer, path));
         }
         Ok(())
     }
 
     /// Saves, and waits for the disk. Files with `orphans` bytes are removed afterwards. Returns
     /// the reason if the file stays oversized.
-    fn sync(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<Option<Error>, Error> {
+    fn sync(&self, syncer: &Syncer, orphans: u64, host: &Lock) -> Result<Option<Error>, Error> {
         if let Some(own) = &mut self.saving().file
             && !own.is_untouched()
         {
             own.give_up();
         }
-        self.save_in_turn(turn, orphans, host)?;
+        self.save_or_replace(syncer, orphans, host)?;
         let mut stays_oversized = None;
         if self.space().is_some_and(|space| space.is_oversized()) {
-            stays_oversized = self.replace_or_append(turn, orphans, host)?;
+            stays_oversized = self.replace_or_append(syncer, orphans, host)?;
         }
         let unsynced = self.saving().file.as_mut().and_then(OwnFile::take_unsynced);
         if let Some(file) = unsynced {
@@ -225,10 +227,10 @@ impl DataDir {
         Ok(stays_oversized)
     }
 
-    fn save_in_turn(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+    fn save_or_replace(&self, syncer: &Syncer, orphans: u64, host: &Lock) -> Result<(), Error> {
         let appended = self.saving().append(Limits::All, &self.place, host);
         let result = match appended {
-            Ok(false) => self.replace_or_append(turn, orphans, host).map(drop),
+            Ok(false) => self.replace_or_append(syncer, orphans, host).map(drop),
             result => result.map(drop),
         };
         result.inspect_err(|error| self.saving().on_failure(error))
@@ -238,12 +240,12 @@ impl DataDir {
     /// result has the reason.
     fn replace_or_append(
         &self,
-        turn: &Turn,
+        syncer: &Syncer,
         orphans: u64,
         host: &Lock,
     ) -> Result<Option<Error>, Error> {
         let _queue = self.place.queue(self.space().map_or(0, |space| space.claimed()));
-        let Err(error) = self.replace(turn, orphans, host) else { return Ok(None) };
+        let Err(error) = self.replace(syncer, orphans, host) else { return Ok(None) };
         let mut saving = self.saving();
         if let Some(own) = &mut saving.file {
             own.space().postpone();
@@ -253,14 +255,14 @@ impl DataDir {
     }
 
     /// Replaces this process's file by a new one with all keys of `host`.
-    fn replace(&self, turn: &Turn, orphans: u64, host: &Lock) -> Result<(), Error> {
+    fn replace(&self, syncer: &Syncer, orphans: u64, host: &Lock) -> Result<(), Error> {
         // The estimate of a first file can be a little above the orphan whose keys it has.
         let replaced = orphans + self.space().map_or(orphans / 8, |space| space.claimed());
         let mut new = OwnFile::create(&self.place, host, replaced)?;
         // Writes have gone to the old file meanwhile. No further one may come before the swap.
         let mut saving = self.saving();
         if !new.append(Limits::None, host)? {
-            // The host has already forgotten some of them. So writes wait for the second attempt.
+            // The host can no longer list those writes. Start again, and make new writes wait.
             saving.give_up();
             drop((saving, new));
             new = OwnFile::create(&self.place, host, replaced)?;
@@ -270,7 +272,10 @@ impl DataDir {
         let old = saving.file.replace(new);
         saving.on_saved(&self.place);
         drop(saving);
-        let leftover = old.as_ref().and_then(OwnFile::path).filter(|it| !self.take_name(turn, it));
+        let leftover = match old.as_ref().and_then(OwnFile::path) {
+            Some(path) if self.take_name(syncer, path) => None,
+            path => path,
+        };
         // After an error, the old file stays as an orphan.
         self.check_sync(file.sync_name(&self.place.path))?;
         if let Some(path) = leftover {
@@ -281,12 +286,12 @@ impl DataDir {
 
     /// Puts this process's file in the place of the one at `path`, if that has a lower name.
     /// Returns whether it has done so. Not every file system can replace an open file.
-    fn take_name(&self, turn: &Turn, path: &Path) -> bool {
+    fn take_name(&self, syncer: &Syncer, path: &Path) -> bool {
         let (Some(own), Some(number)) = (self.own_path(), self.place.number(path)) else {
             return false;
         };
         let is_lower = Some(number) < self.place.number(&own);
-        let is_taken = turn.keeps_names && is_lower && self.place.fs.rename(&own, path).is_ok();
+        let is_taken = syncer.keeps_names && is_lower && self.place.fs.rename(&own, path).is_ok();
         if is_taken && let Some(own) = &mut self.saving().file {
             own.set_path(path);
         }
@@ -315,9 +320,9 @@ impl DataDir {
         self.saving.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn turn(&self) -> Result<MutexGuard<'_, Turn>, Error> {
-        let turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
-        if turn.is_closed { Err(Error::Closed) } else { Ok(turn) }
+    fn syncer(&self) -> Result<MutexGuard<'_, Syncer>, Error> {
+        let syncer = self.syncer.lock().unwrap_or_else(PoisonError::into_inner);
+        if syncer.is_closed { Err(Error::Closed) } else { Ok(syncer) }
     }
 }
 

@@ -212,12 +212,12 @@ impl Disk for FileDisk {
             Err(error) => return Err(error),
         }
         self.sample = found.unwrap_or_default();
-        // Through a link, a note could overwrite somebody else's file.
+        // The lineage is written into the lock file. A link could lead to somebody else's file.
         let lock_path = with_suffix(&self.path, LOCK_SUFFIX);
         if !self.fs.is_link(&lock_path) && self.lock.is_at(&*self.fs, &lock_path) {
             self.lineage = Lineage::find(&*self.fs, &self.lock, &bytes, &mut self.sample);
         }
-        Ok(found.and(Some(bytes)))
+        Ok(if found.is_some() { Some(bytes) } else { None })
     }
 
     fn create(&mut self) -> io::Result<()> {

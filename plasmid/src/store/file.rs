@@ -256,7 +256,9 @@ impl<'a> Contents<'a> {
         if checksum != read_le(header, HEADER_LEN - 4) as u32 || !format::is_readable(format) {
             return Err(FileError::Damaged { at: 0 });
         }
-        let (mut at, mut previous, mut has_checkpoint) = (HEADER_LEN, checksum, false);
+        let mut at = HEADER_LEN;
+        let mut previous = checksum;
+        let mut has_checkpoint = false;
         let mut payloads = Vec::new();
         while let Some(frame) = Frame::at(bytes, at, checksum).filter(|f| f.previous == previous) {
             at += FRAME_HEADER_LEN + frame.payload.len();

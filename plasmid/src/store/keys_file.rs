@@ -84,8 +84,8 @@ impl<R: Read> Frames<R> {
             let (len, at) = ([head[0], head[1], head[2], head[3]], self.at);
             let is_head = checksum(&len) == head[4..8];
             let len = (u32::from_le_bytes(len) as usize).saturating_add(HEAD_LEN);
-            let (is_whole, frame) =
-                (self.damaged_at.is_none(), if is_head { self.peek(len)? } else { None });
+            let is_whole = self.damaged_at.is_none();
+            let frame = if is_head { self.peek(len)? } else { None };
             match frame.map(|frame| &frame[HEAD_LEN..]) {
                 Some(records) if checksum(records) == head[8..] => {
                     empty_frames += usize::from(records.is_empty());

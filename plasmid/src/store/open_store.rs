@@ -84,7 +84,9 @@ impl Store {
             RecoveryError::Host(error) => error.into(),
         })?;
         drop(bytes);
-        disk.lineage().into_iter().for_each(|lineage| host.set_lineage(lineage));
+        if let Some(lineage) = disk.lineage() {
+            host.set_lineage(lineage);
+        }
         // Rewrite the file before the state becomes visible. If an earlier process failed to sync,
         // the bytes just read may exist only in the page cache.
         let checkpoint = Checkpoint::new(&mut host);
@@ -120,7 +122,7 @@ impl Store {
 
     /// Disables writes to the store and the host for good, and unlocks the file.
     pub(crate) fn disable(&mut self, host: &Lock, error: Error) {
-        (self.file, self.shortage, self.postponed) = (Err(error), None, None);
+        self.drop_file(error);
         // This fails only if the lock is poisoned, which also prevents writes.
         let _ = host.write(persist::fail);
     }
@@ -176,18 +178,23 @@ impl Store {
             self.save(host)?;
             self.sync()
         };
-        match end() {
-            Ok(()) => (self.file, self.shortage, self.postponed) = (Err(Error::Closed), None, None),
-            Err(error @ (Error::Forked | Error::Closed)) => return Err(error),
-            Err(error) => {
-                self.disable(host, error.clone());
-                return Err(error);
-            }
+        let result = end();
+        match &result {
+            Ok(()) => self.drop_file(Error::Closed),
+            Err(Error::Forked | Error::Closed) => {}
+            Err(error) => self.disable(host, error.clone()),
         }
-        Ok(())
+        result
     }
 
-    /// The file, even if it is not trusted.
+    /// Closes the file. Later calls fail with `error`.
+    fn drop_file(&mut self, error: Error) {
+        self.file = Err(error);
+        self.shortage = None;
+        self.postponed = None;
+    }
+
+    /// The file, even if an error has made it unfit for appends.
     fn any_file(&mut self) -> Result<&mut File, Error> {
         if self.process_id != std::process::id() {
             return Err(Error::Forked);
@@ -261,11 +268,14 @@ impl Store {
     fn replace(&mut self, host: &Lock) -> Result<(), Error> {
         let (nonce, is_relaxed) = (self.nonce, self.durability == Durability::Relaxed);
         let file = self.any_file()?;
-        let (covered, checkpoint, expected) = host.write(|host| {
+        let mut covered = None;
+        let (checkpoint, expected) = host.write(|host| {
             // The checkpoint of a relaxed host covers its pending changes. Keep their records, for
             // the case that the old file stays in use.
-            let covered = if is_relaxed { persist::unsaved(host) } else { None };
-            (covered, Checkpoint::new(host), Checkpoint::expected_len(host) as u64)
+            if is_relaxed {
+                covered = persist::unsaved(host);
+            }
+            (Checkpoint::new(host), Checkpoint::expected_len(host) as u64)
         })?;
         let replaced = file.replace(nonce, checkpoint.records());
         if let Some(covered) = covered {

@@ -23,7 +23,7 @@ pub(crate) struct Findings {
 
 /// The other processes that use a directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Company {
+pub(super) enum OtherProcesses {
     #[default]
     Nobody,
     ThisRelease,
@@ -36,7 +36,7 @@ pub(super) enum Company {
 pub(super) struct Merge {
     /// The files of ended processes. Their claims keep other processes from merging them too.
     orphans: Vec<Other>,
-    pub(super) company: Company,
+    pub(super) other_processes: OtherProcesses,
     pub(super) findings: Findings,
     /// Whether a file is damaged or unreadable.
     pub(super) may_lack_writes: bool,
@@ -61,7 +61,8 @@ impl Merge {
                 match merge.open(&*place.fs, &path) {
                     // Its keys have moved, perhaps into a new version of a file that is open here.
                     Ok(None) if has_keys(&path) => continue 'listing,
-                    Ok(other) => others.extend(other),
+                    Ok(None) => {}
+                    Ok(Some(other)) => others.push(other),
                     Err(error) => merge.add_problem(error)?,
                 }
             }
@@ -74,7 +75,8 @@ impl Merge {
         let (mut merge, mut others) = (Merge::default(), Vec::new());
         for path in place.list()?.iter().filter(|path| Some(path.as_path()) != own) {
             match merge.open(&*place.fs, path) {
-                Ok(other) => others.extend(other.filter(|other| other.is_orphan)),
+                Ok(Some(other)) if other.is_orphan => others.push(other),
+                Ok(_) => {}
                 Err(error) => merge.add_problem(error)?,
             }
         }
@@ -93,8 +95,12 @@ impl Merge {
         let is_orphan = is_claimed && file.is_at(fs, path);
         if !is_orphan && has_keys(path) {
             let is_current = has_empty_frame(file.reader());
-            let owner = if is_current { Company::ThisRelease } else { Company::EarlierRelease };
-            self.company = self.company.max(owner);
+            let owner = if is_current {
+                OtherProcesses::ThisRelease
+            } else {
+                OtherProcesses::EarlierRelease
+            };
+            self.other_processes = self.other_processes.max(owner);
         }
         // An unfinished file can hold the room that this process needs.
         if is_orphan && !has_keys(path) && fs.remove(path).is_ok() {
@@ -123,14 +129,18 @@ impl Merge {
     }
 
     fn read(mut self, mut others: Vec<Other>, host: &Lock) -> Result<Merge, Error> {
-        // In this order, most old values meet their deletes, and need not be set aside.
+        // Oldest first, so that most old values are simply replaced by the deletes in newer files.
         others.sort_by_cached_key(|it| it.file.stat().ok().map(|file| file.modified));
         for other in others {
-            let merged = has_keys(&other.path).then(|| merge(&other.file, &other.path, host));
-            self.may_lack_writes |= matches!(merged, Some(Ok(Some(_damaged_at))));
-            match merged.transpose() {
+            let merged = if has_keys(&other.path) {
+                merge(&other.file, &other.path, host)
+            } else {
+                Ok(None)
+            };
+            self.may_lack_writes |= matches!(merged, Ok(Some(_damaged_at)));
+            match merged {
                 Ok(_) if !other.is_orphan => {}
-                Ok(damage) => self.orphans.push(Other { damaged_at: damage.flatten(), ..other }),
+                Ok(damaged_at) => self.orphans.push(Other { damaged_at, ..other }),
                 Err(error) => self.add_problem(error)?,
             }
         }
@@ -181,7 +191,8 @@ impl Merge {
     ) {
         for orphan in std::mem::take(&mut self.orphans) {
             match orphan.remove(fs, owner, &take_name) {
-                Ok(warning) => self.findings.warnings.extend(warning),
+                Ok(Some(warning)) => self.findings.warnings.push(warning),
+                Ok(None) => {}
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 Err(error) => self.findings.problems.push(format!(
                     "{}. Its keys are merged, and it can bring back deleted ones: delete it",
@@ -263,11 +274,12 @@ fn merge_start(
     let (is_whole, mut result) = (frames.damaged_at.is_none(), Ok(()));
     // The file of a running process can grow meanwhile.
     let read = open(len as u64)?.read(|records| {
-        // The survey has found any invalid record.
+        // The first pass has already counted any invalid record as damage.
         result = host.write(|host| _ = merge.apply(host, records, is_whole));
         true
     });
-    read.map_err(failed).and(result)?;
+    read.map_err(failed)?;
+    result?;
     if is_whole {
         let objections = merge.objections(&host.read(|host| host.view().clone())?);
         host.write(|host| persist::adopt_shared(host, &objections))??;

@@ -20,7 +20,7 @@ use crate::sys::files;
 /// The limits that an append keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Limits {
-    /// The size of the file, and the reserve of the volume.
+    /// The size of the file, and the *reserve*: the room on the volume for one new file.
     All,
     /// Only the reserve, because the file cannot be replaced. Files with this many bytes are about
     /// to go.
@@ -143,7 +143,9 @@ impl OwnFile {
                 return Err(error);
             }
         }
-        (self.position, self.last_write, self.space) = (Some(position), last_write, after);
+        self.position = Some(position);
+        self.last_write = last_write;
+        self.space = after;
         Ok(true)
     }
 
@@ -162,7 +164,7 @@ impl OwnFile {
         };
         fits(place.free_bytes().checked_sub(frame.len() as u64).ok_or_else(files::disk_full)?)?;
         // Other processes can have seen the same room. So the frame takes its room before a second
-        // look, and becomes valid after that.
+        // check of the free space. Only then does its last byte make it valid.
         let (most, last) = frame.split_at(frame.len() - 1);
         self.file.append(most)?;
         fits(place.free_bytes())?;
@@ -171,7 +173,8 @@ impl OwnFile {
 
     /// Returns the file if it needs a sync, which the caller then owes.
     pub(super) fn take_unsynced(&mut self) -> Option<Arc<dyn OpenFile>> {
-        (!std::mem::replace(&mut self.is_synced, true)).then(|| self.file.clone())
+        let was_synced = std::mem::replace(&mut self.is_synced, true);
+        if was_synced { None } else { Some(self.file.clone()) }
     }
 
     /// Ends all appends to this file.

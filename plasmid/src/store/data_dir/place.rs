@@ -60,7 +60,7 @@ impl Place {
     }
 
     /// If not all processes have room to replace their files of `len` bytes at once, waits a while
-    /// for this one's turn. The turn lasts until the result is dropped.
+    /// for a lock on the directory. The lock lasts until the result is dropped.
     pub(super) fn queue(&self, len: u64) -> Option<File> {
         if self.free_bytes() / 2 >= len.saturating_mul(self.list().ok()?.len() as u64) {
             return None;

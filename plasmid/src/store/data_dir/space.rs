@@ -1,7 +1,8 @@
 //! Decides how large a file of a data directory may be. All sizes are in bytes.
 //!
 //! A file becomes smaller only when a new one replaces it. So no process takes the *reserve* of the
-//! volume, which is the room for one new file.
+//! volume, which is the room for one new file. A process reads the volume's free space only now and
+//! then, which is called a *look*.
 
 /// A sync replaces a file that exceeds twice the size of its keys by this much.
 const SLACK: u64 = 64 << 10;

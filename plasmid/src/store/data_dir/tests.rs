@@ -326,7 +326,7 @@ fn writes_use_the_room_that_another_program_has_left() {
 fn a_write_does_not_wait_for_a_thread_that_waits_for_the_disk() {
     let disk = FakeDisk::default();
     let worker = Worker::start(&disk, 1);
-    let _turn = worker.dir().turn().expect("an open directory");
+    let _syncer = worker.dir().syncer().expect("an open directory");
     // The second batch has more changes than the host remembers.
     for (count, value) in [(1, b"old"), (70_000_u32, b"new")] {
         let write = |host: &mut plasmid_core::Host| {
@@ -349,8 +349,8 @@ fn no_write_is_lost_while_the_file_is_replaced() {
             }
         });
         while !writer.is_finished() {
-            let turn = worker.dir().turn().expect("an open directory");
-            worker.dir().replace(&turn, 0, worker.host.lock()).expect("a working disk");
+            let syncer = worker.dir().syncer().expect("an open directory");
+            worker.dir().replace(&syncer, 0, worker.host.lock()).expect("a working disk");
         }
     });
 }
