@@ -34,7 +34,7 @@ use crate::wait::waiters::Waiters;
 #[derive(Clone)]
 pub struct Host {
     inner: Arc<Inner>,
-    /// Whether a read first takes in the writes of the node's siblings.
+    /// Whether a read first applies the writes that other nodes have put into shared memory.
     pulls: bool,
 }
 
@@ -44,7 +44,7 @@ struct Inner {
     committer: Option<Committer>,
     is_relaxed: bool,
     is_closed: AtomicBool,
-    /// Set while a node hands over its state, before it closes the host.
+    /// Set while a closing node waits for its peers to get its last writes.
     refuses_writes: AtomicBool,
     /// Whether a node or the program takes the host's warnings.
     keeps_warnings: AtomicBool,
@@ -138,7 +138,8 @@ impl Host {
         Host { inner: Arc::new(inner), pulls: true }
     }
 
-    /// Returns a handle for the node's engine, which a flood of writes must not slow at each read.
+    /// Returns a handle whose reads leave the writes in shared memory alone. The node's thread
+    /// reads often, and a flood of such writes must not slow it each time.
     #[cfg(feature = "node")]
     pub(crate) fn without_pulls(self) -> Self {
         Host { pulls: false, ..self }
@@ -371,7 +372,7 @@ impl Inner {
     /// The constant lets the linker drop the code for files on a platform that has none.
     #[inline]
     fn committer(&self) -> Option<&Committer> {
-        self.committer.as_ref().filter(|_| sys::HAS_FILES)
+        if sys::HAS_FILES { self.committer.as_ref() } else { None }
     }
 }
 

@@ -22,7 +22,8 @@ use crate::error::Error;
 use crate::sys::{Bell, Flag, Sleep};
 use crate::wait::listeners::Listeners;
 
-/// The other nodes of a machine, behind the memory that they share with a node's host.
+/// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
+/// shared memory. A writer wakes the others with a signal, the *bell*.
 pub(crate) trait Siblings: Debug + Send + Sync + RefUnwindSafe {
     /// Whether they have written something that the host lacks.
     fn has_news(&self) -> bool;
@@ -125,7 +126,9 @@ impl Lock {
         let mut guarded = self.host.write().unwrap_or_else(PoisonError::into_inner);
         let earlier = std::mem::replace(&mut guarded.siblings, siblings);
         drop(guarded);
-        earlier.iter().for_each(|_| self.changes.wake());
+        if earlier.is_some() {
+            self.changes.wake();
+        }
     }
 
     /// Like [`begin_read`](Lock::begin_read), but the host has all writes that its siblings have
@@ -199,7 +202,7 @@ impl Lock {
         }))
     }
 
-    /// Releases the write lock. If the host has changed, tells its siblings and armed listeners.
+    /// Releases the write lock. If the host has changed, tells its siblings and waiting readers.
     #[inline(always)]
     pub(crate) fn end_write(&self, writing: Writing<'_>) {
         let Writing { host, changes, writes, members } = writing;

@@ -131,7 +131,8 @@ impl Messages {
         }
         lock.end_write(writing);
         if is_idle {
-            open.and_then(|()| self.host.expect_siblings())?;
+            open?;
+            self.host.expect_siblings()?;
         }
         Ok(self.page.next())
     }
@@ -151,7 +152,10 @@ impl Messages {
     ///
     /// Same as [`try_next`](Messages::try_next) and [`Host::news`].
     pub fn next_timeout(&mut self, timeout: Duration) -> Result<Option<Message>, Error> {
-        let end = (self.buffered() == 0).then(|| Instant::now().checked_add(timeout)).flatten();
+        if let Some(message) = self.page.next() {
+            return Ok(Some(message));
+        }
+        let end = Instant::now().checked_add(timeout);
         loop {
             let next = self.try_next()?;
             if next.is_some() || !self.pause.until_news(&self.host, end)? {
@@ -165,7 +169,10 @@ impl Iterator for Messages {
     type Item = Result<Message, Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let next = (!self.has_failed).then(|| self.next_timeout(Duration::MAX))?;
+        if self.has_failed {
+            return None;
+        }
+        let next = self.next_timeout(Duration::MAX);
         self.has_failed = next.is_err();
         next.transpose().filter(|next| !matches!(next, Err(Error::Closed)))
     }

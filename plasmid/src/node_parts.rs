@@ -34,6 +34,6 @@ impl NodeParts {
     }
 
     pub(crate) fn data_dir(&self) -> Option<&DataDir> {
-        self.data_dir.get().filter(|_| sys::HAS_FILES)
+        if sys::HAS_FILES { self.data_dir.get() } else { None }
     }
 }

@@ -42,7 +42,7 @@ impl Host {
     /// [`Error::Forked`] and [`Error::Panicked`].
     pub fn set_secrets(&self, secrets: Vec<Secret>) -> Result<(), Error> {
         self.check_open()?;
-        // The unread writes of the siblings may need a secret that is about to go.
+        // A read applies the writes that wait in shared memory. They may need an old secret.
         self.read(|_| ())?;
         Ok(self.lock().write(|host| host.set_secrets(secrets))??)
     }

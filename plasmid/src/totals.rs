@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::store::data_dir::DataDir;
 
 impl Host {
     /// Returns the totals whose keys start with `prefix`.
@@ -42,8 +41,11 @@ impl Host {
     ) -> Result<i64, Error> {
         // In a forked child, the lock may never be released.
         self.check_open()?;
-        let dir = self.node_parts().data_dir().filter(|_| !self.syncs_writes());
-        let _adding = dir.map(DataDir::lock_adds);
+        // A host that syncs its state file stores each add before any peer can get it.
+        let _adding = match self.node_parts().data_dir() {
+            Some(dir) if !self.syncs_writes() => Some(dir.lock_adds()),
+            _ => None,
+        };
         let add = || self.change(|host| host.add_to_total(prefix, name, amount, ttl));
         match add()? {
             Err(plasmid_core::Error::Untimed) => self.tick().and_then(|()| Ok(add()??)),

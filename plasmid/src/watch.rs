@@ -32,9 +32,16 @@ impl Host {
     /// # }
     /// ```
     pub fn watch(&self) -> Watch {
-        let (host, prefix) = (self.clone(), Vec::new());
-        let (participant, cursor, page, pause) = (None, None, None, Pause::default());
-        Watch { host, prefix, participant, cursor, page, position: 0, pause, has_failed: false }
+        Watch {
+            host: self.clone(),
+            prefix: Vec::new(),
+            participant: None,
+            cursor: None,
+            page: None,
+            position: 0,
+            pause: Pause::default(),
+            has_failed: false,
+        }
     }
 }
 

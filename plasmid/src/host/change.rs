@@ -72,8 +72,10 @@ impl Host {
                 let _ = committer.try_commit(lock, made);
             }
         }
-        let dir = self.node_parts().data_dir().filter(|_| is_shared);
-        dir.map_or(Ok(()), |dir| dir.save(lock).inspect_err(count))
+        if is_shared && let Some(dir) = self.node_parts().data_dir() {
+            dir.save(lock).inspect_err(count)?;
+        }
+        Ok(())
     }
 
     /// Like [`change`](Host::change), but returns `Ok(Err(work))` instead of blocking on the lock

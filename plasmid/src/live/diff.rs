@@ -31,9 +31,10 @@ impl Diff {
     /// Adds the difference between two states of one key, if there is any.
     pub(super) fn add(&mut self, old: Option<LiveEntry>, new: Option<LiveEntry>) {
         match (old, new) {
-            (None, new) => self.added.extend(new),
-            (old, None) => self.removed.extend(old),
-            (old, new) => self.changed.extend(old.zip(new).filter(|(old, new)| old != new)),
+            (None, Some(new)) => self.added.push(new),
+            (Some(old), None) => self.removed.push(old),
+            (Some(old), Some(new)) if old != new => self.changed.push((old, new)),
+            _ => {}
         }
     }
 }

@@ -65,7 +65,10 @@ impl Iterator for Diffs {
     type Item = Result<Diff, Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let next = (!self.has_failed).then(|| self.next_timeout(Duration::MAX))?;
+        if self.has_failed {
+            return None;
+        }
+        let next = self.next_timeout(Duration::MAX);
         self.has_failed = next.is_err();
         next.transpose().filter(|next| !matches!(next, Err(Error::Closed)))
     }

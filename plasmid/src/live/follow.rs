@@ -107,7 +107,9 @@ impl Followed {
         let (id, mut map) =
             self.maps.remove_entry(id).unwrap_or_else(|| (id.into(), Map::default()));
         map.apply(&id, change, before);
-        map.is_hidden &= !matches!((self.scope, change), (Scope::Running, Change::Suspect(_)));
+        if self.scope == Scope::Running && matches!(change, Change::Suspect(_)) {
+            map.is_hidden = false;
+        }
         if map.is_hidden || !map.values.is_empty() {
             self.maps.insert(id, map);
         }
@@ -135,7 +137,7 @@ impl Map {
     /// Records the values that the view shows for keys that are about to change.
     fn note<'a>(&self, id: &Bytes, keys: impl IntoIterator<Item = &'a Bytes>, before: &mut Before) {
         for key in keys {
-            let shown = || self.values.get(key).filter(|_| !self.is_hidden).cloned();
+            let shown = || if self.is_hidden { None } else { self.values.get(key).cloned() };
             before.entry((id.clone(), key.clone())).or_insert_with(shown);
         }
     }

@@ -128,7 +128,9 @@ impl Settings {
             None => plasmid_core::Host::new(id.as_ref(), process, values.config())?.into(),
         };
         host.set_writes_per_minute(values.writes_per_minute)?;
-        kept.map_or(Ok(()), |time| host.keep_messages_for(time))?;
+        if let Some(time) = kept {
+            host.keep_messages_for(time)?;
+        }
         Ok(host)
     }
 
@@ -147,7 +149,9 @@ impl Settings {
         let mut host =
             plasmid_core::Host::restore(snapshot, values.host.process()?, values.config())?;
         host.set_writes_per_minute(values.writes_per_minute);
-        values.keep_messages()?.into_iter().for_each(|time| host.keep_messages_for(time));
+        if let Some(time) = values.keep_messages()? {
+            host.keep_messages_for(time);
+        }
         Ok(host.into())
     }
 }

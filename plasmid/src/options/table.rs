@@ -203,7 +203,7 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         name: "compression",
         scope: Both,
         defaults: ("off", "off"),
-        setter: Flag(|v, on| v.host.config.compression = COMPRESSION.filter(|_| on)),
+        setter: Flag(|v, on| v.host.config.compression = if on { COMPRESSION } else { None }),
         text: "Compress large messages on streams, if the peer does so too.",
     },
     OptionInfo {

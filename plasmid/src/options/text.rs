@@ -59,10 +59,16 @@ fn number(name: &str, text: &str) -> Option<u64> {
     }
     if name.ends_with("_ms") {
         // `10M` would be ten months.
-        let time = humantime::parse_duration(text).ok().filter(|_| !text.contains('M'))?;
+        if text.contains('M') {
+            return None;
+        }
+        let time = humantime::parse_duration(text).ok()?;
         // Round up, because 0 turns a feature off.
         return time.as_nanos().div_ceil(1_000_000).try_into().ok();
     }
-    let text = Some(text.to_lowercase()).filter(|_| name.ends_with("_bytes"))?;
+    if !name.ends_with("_bytes") {
+        return None;
+    }
+    let text = text.to_lowercase();
     UNITS.iter().find_map(|(unit, bits)| digits(text.strip_suffix(unit)?)?.checked_mul(1 << bits))
 }

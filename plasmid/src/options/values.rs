@@ -96,7 +96,10 @@ impl Values {
 
     /// The state file, if there is a path. A platform without files has refused the option.
     pub(crate) fn state(&self) -> Option<DurableState> {
-        let state = DurableState::new(self.path.as_ref().filter(|_| sys::HAS_FILES)?);
+        if !sys::HAS_FILES {
+            return None;
+        }
+        let state = DurableState::new(self.path.as_ref()?);
         Some(if self.host.is_relaxed { state.relaxed() } else { state })
     }
 }

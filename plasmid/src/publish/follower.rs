@@ -19,13 +19,14 @@ use crate::publish::mirror;
 #[derive(Default)]
 pub struct Follower {
     map: BTreeMap<Box<[u8]>, Box<[u8]>>,
-    /// The copy of the last publisher's mirror.
+    /// The copy of the last publisher's *mirror*: the host that has only the published keys.
     copy: Option<MirrorCopy>,
     /// `None` before the greeting of the current connection.
     stream: Option<Stream>,
 }
 
 struct MirrorCopy {
+    /// The random number that tells this mirror from others.
     epoch: u64,
     host: Host,
     /// The position up to which the map has the changes of `host`.
@@ -130,7 +131,9 @@ impl MirrorCopy {
                     changed.push(key.to_vec());
                 }
                 Change::Delete { key, .. } => {
-                    changed.extend(map.remove_entry(key).map(|(key, _)| key.into()));
+                    if let Some((key, _)) = map.remove_entry(key) {
+                        changed.push(key.into());
+                    }
                 }
                 Change::Replace(_) | Change::Reset => self.has_leftovers = true,
                 _ => {}
@@ -143,7 +146,9 @@ impl MirrorCopy {
             self.has_leftovers = false;
             map.retain(|key, _| {
                 let is_kept = copy.is_some_and(|copy| copy.get(key).is_some());
-                changed.extend((!is_kept).then(|| key.to_vec()));
+                if !is_kept {
+                    changed.push(key.to_vec());
+                }
                 is_kept
             });
         }

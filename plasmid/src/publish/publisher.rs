@@ -1,4 +1,4 @@
-//! Keeps the mirror equal to the published keys of a host.
+//! Copies the published keys of a host into the *mirror*: a second host, which followers read.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -160,7 +160,8 @@ impl Usage {
         mirror: &mut plasmid_core::Host,
         group: &[Entry],
     ) -> Result<(), plasmid_core::Error> {
-        let (mut batch, mut live, mut garbage) = (Batch::new(), self.live, self.garbage);
+        let mut batch = Batch::new();
+        let Usage { mut live, mut garbage } = *self;
         for (key, value) in group {
             let (old, new) = (mirror.get(key), value.as_deref());
             if old == new {

@@ -47,7 +47,9 @@ impl Selection {
         let mut written = Vec::new();
         let Diff { added, changed, removed } = view.update_with(host, |change| {
             let Origin { participant, version, .. } = change.origin();
-            written.extend(change.key().map(|key| ((participant.to_vec(), version), key.into())));
+            if let Some(key) = change.key() {
+                written.push(((participant.to_vec(), version), key.into()));
+            }
         })?;
         let mut with_value = |key: &Arc<[u8]>| {
             let mut values = view.values(key);
@@ -57,7 +59,8 @@ impl Selection {
             }
             (key.clone(), first.cloned())
         };
-        // The batches come first, so that they stay atomic. The rest has changed with a member.
+        // The keys of one batch form one group, and come first, so that they stay atomic. Keys also
+        // change without a write, for example when their member fails.
         let batches = written.chunk_by(|a, b| a.0 == b.0);
         let batches = batches.map(|batch| batch.iter().map(|it| with_value(&it.1)).collect());
         let mut groups: Vec<Vec<Entry>> = batches.collect();

@@ -32,7 +32,8 @@ pub struct Subscription {
     /// The first message, until it is transmitted.
     greeting: Option<Vec<u8>>,
     waiting: VecDeque<Vec<u8>>,
-    /// The time at which the handled messages are paid for, at one for each `MESSAGE_INTERVAL`.
+    /// Limits the rate. Each handled message advances this time by `MESSAGE_INTERVAL`, and it may
+    /// be at most `BURST` intervals ahead of the clock.
     paid_at: Duration,
 }
 
@@ -107,6 +108,8 @@ impl Subscription {
         if paid_at - now > Self::MESSAGE_INTERVAL * BURST {
             return None;
         }
-        self.waiting.pop_front().inspect(|_| self.paid_at = paid_at)
+        let message = self.waiting.pop_front()?;
+        self.paid_at = paid_at;
+        Some(message)
     }
 }

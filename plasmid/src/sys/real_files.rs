@@ -63,7 +63,9 @@ impl FileSystem for RealFiles {
 
     fn resolve(&self, path: &Path) -> io::Result<PathBuf> {
         // `fs::canonicalize` crashes in PHP with jemalloc: it frees memory of another allocator.
-        let (mut real, mut rest, mut links) = (PathBuf::new(), std::path::absolute(path)?, 0);
+        let mut real = PathBuf::new();
+        let mut rest = std::path::absolute(path)?;
+        let mut links = 0;
         loop {
             let mut parts = rest.components();
             match parts.next() {

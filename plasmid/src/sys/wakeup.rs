@@ -7,7 +7,7 @@
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bell {
-    /// Wakes the waiting readers. It answers their requests up to this number.
+    /// Wakes the waiting readers. Their requests for a wakeup are numbered, and this is the last.
     Waiters(u64),
     /// Wakes the threads of all nodes.
     Alarm,
@@ -18,7 +18,7 @@ pub(crate) enum Bell {
 pub(crate) enum Sleep {
     /// The reader's flag is set, or the time has passed.
     Over,
-    /// A sibling has written.
+    /// Another node of this machine has written to the shared memory.
     Rung,
     /// A signal handler has run in this thread.
     Interrupted,

@@ -58,7 +58,9 @@ pub(crate) fn fill_random(bytes: &mut [u8]) -> Option<()> {
 }
 
 pub(crate) fn show_warning(text: &str) {
-    platform().inspect(|platform| (platform.warn)(text));
+    if let Some(platform) = platform() {
+        (platform.warn)(text);
+    }
 }
 
 pub(crate) fn variables(_: impl Iterator<Item = String>) -> Option<Vec<(OsString, OsString)>> {

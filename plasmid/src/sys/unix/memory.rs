@@ -32,7 +32,8 @@ pub(crate) const IS_AVAILABLE: bool = true;
 /// The space for the four descriptors of a [`Segment`] in a datagram.
 const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(4));
 
-/// The shared memory, and its two [bells](Bell).
+/// The shared memory, and two eventfds: the *bell* wakes waiting readers, and the *alarm* wakes the
+/// threads of all nodes.
 #[derive(Debug)]
 pub(crate) struct Segment {
     _closed_on_fork: [Registration; 4],
@@ -224,12 +225,14 @@ impl Door {
             }
             _ => None,
         });
-        let loss = flags.contains(ReturnFlags::CTRUNC).then(|| {
+        let numbers = bytes.map(u64::from_be_bytes);
+        if flags.contains(ReturnFlags::CTRUNC) {
             let text = "recvmsg has dropped descriptors: too many files are open, or a sandbox \
                         forbids them";
-            Err(io::Error::new(io::ErrorKind::QuotaExceeded, text))
-        });
-        Ok(Some((bytes.map(u64::from_be_bytes), loss.or(segment.map(Ok)))))
+            let error = io::Error::new(io::ErrorKind::QuotaExceeded, text);
+            return Ok(Some((numbers, Some(Err(error)))));
+        }
+        Ok(Some((numbers, segment.map(Ok))))
     }
 }
 
