@@ -2,10 +2,11 @@
 //!
 //! A complete round has offered the peer all that this host had at its start. If the peer lacked
 //! nothing, it holds that. Otherwise the next round decides: the peer has refused what it lacks
-//! again, and holds the rest.
+//! again, and holds the rest. The result goes into the peer's *receipt*, which waits consult.
+//!
+//! A *subject* is what a peer can lack: the map of one participant, or one shared key.
 
 use std::collections::BTreeMap;
-use std::mem;
 
 use plasmid_core::Answer;
 use plasmid_core::internal::Lack;
@@ -51,12 +52,18 @@ struct Round {
 }
 
 impl Round {
-    /// Adds the lacks of one message. In a flood, nearly all are later writes, and they never end.
+    /// Adds what the peer lacks according to one message. Of the shared writes made during the
+    /// round, this keeps only the first, so that a busy writer cannot grow the list without end.
     fn add(&mut self, lacks: Vec<Lack>, newest: u64) {
         let newest = *self.newest.get_or_insert(newest);
-        self.lacks.extend(lacks.into_iter().filter(|lack| {
-            !lack.is_shared || lack.to <= newest || !mem::replace(&mut self.has_later_write, true)
-        }));
+        for lack in lacks {
+            let is_later_write = lack.is_shared && lack.to > newest;
+            if is_later_write && self.has_later_write {
+                continue;
+            }
+            self.has_later_write |= is_later_write;
+            self.lacks.push(lack);
+        }
     }
 }
 
@@ -122,17 +129,25 @@ impl Delivery {
         self.sends &= !answer.is_for_read_only_peer();
         self.has_same_id |= answer.is_for_twin();
         self.shown_generation = answer.shown_generation();
-        if let Some(round) = self.current.as_mut().filter(|_| self.sends) {
+        if self.sends
+            && let Some(round) = &mut self.current
+        {
             round.add(answer.take_lacks(), host.read(|core| core.view().newest_shared())?);
         }
-        let Some(round) = self.current.take_if(|_| !answer.asks()) else { return Ok(()) };
+        if answer.asks() {
+            // The round goes on.
+            return Ok(());
+        }
+        let Some(round) = self.current.take() else { return Ok(()) };
         if round.lacks.is_empty() {
             self.undecided = None;
             return self.decide(host, round.start, &[]);
         }
-        let decided = self.undecided.take().map(|last| (last.start, refused(&last, &round)));
-        decided.map_or(Ok(()), |(start, refused)| self.decide(host, start, &refused))?;
-        if let Some(peer) = self.peer().filter(|_| !round.lacks.iter().any(|it| it.is_shared)) {
+        if let Some(last) = self.undecided.take() {
+            self.decide(host, last.start, &refused(&last, &round))?;
+        }
+        let lacks_shared_key = round.lacks.iter().any(|lack| lack.is_shared);
+        if !lacks_shared_key && let Some(peer) = self.peer() {
             let peer = (peer, self.peer_generation);
             host.read(|core| host.receipts().note_shared(core, peer, round.start))?;
         }
@@ -148,7 +163,10 @@ impl Delivery {
         refused: &[ShortId],
     ) -> Result<(), Error> {
         self.decided = self.decided.max(position);
-        let Some(peer) = self.peer().filter(|_| self.sends) else { return Ok(()) };
+        if !self.sends {
+            return Ok(());
+        }
+        let Some(peer) = self.peer() else { return Ok(()) };
         let peer = (peer, self.peer_generation);
         host.read(|core| {
             host.receipts().note_holds(core, peer, position, by_writer(core, refused))
@@ -173,7 +191,7 @@ fn refused(last: &Round, next: &Round) -> Vec<ShortId> {
     refused.map(|((short, _), _)| short).collect()
 }
 
-/// Keeps one shared key of each writer, and its own map.
+/// Reduces the refused `subjects` to at most two for each writer: one shared key, and its own map.
 fn by_writer(host: &plasmid_core::Host, subjects: &[ShortId]) -> Vec<Refused> {
     let view = host.view();
     let all = subjects.iter().filter_map(|&subject| {

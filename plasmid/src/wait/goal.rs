@@ -22,7 +22,7 @@ pub(crate) struct Goal {
     pub(crate) quorum: Quorum,
     /// Whether a peer with a disk must have stored the state.
     pub(crate) wants_store: bool,
-    /// The host whose refused updates count, unless it is this one. Those of others do not.
+    /// Only a refusal of this writer's updates is an objection. `None` stands for this host.
     pub(crate) writer: Option<ShortId>,
 }
 
@@ -76,8 +76,10 @@ impl Goal {
     /// Whether the two goals differ at most in how new a state they need.
     #[cfg(feature = "node")]
     pub(crate) fn is_like(&self, other: &Goal) -> bool {
-        let kind = |goal: &Goal| (goal.version.is_some(), goal.wants_store, goal.writer);
-        kind(self) == kind(other) && self.quorum == other.quorum
+        self.version.is_some() == other.version.is_some()
+            && self.wants_store == other.wants_store
+            && self.writer == other.writer
+            && self.quorum == other.quorum
     }
 
     pub(crate) fn verdict(&self, host: &Host, receipts: &Receipts, peer: &[u8]) -> Verdict {
@@ -89,16 +91,21 @@ impl Goal {
         let is_current = receipt.holds.ticket >= self.ticket;
         if let Some(version) = self.version {
             let (generation, held) = receipt.holds.own;
-            return match receipt.refuses.iter().any(|one| one.subject == writer) {
-                true => is_current.then_some(Err(Objection::Refuses(writer))),
-                false => (generation == host.generation() && held >= version).then_some(Ok(())),
+            let is_refused = receipt.refuses.iter().any(|one| one.subject == writer);
+            return match is_refused {
+                true if is_current => Some(Err(Objection::Refuses(writer))),
+                false if generation == host.generation() && held >= version => Some(Ok(())),
+                _ => None,
             };
         }
+        if !is_current {
+            return None;
+        }
         match receipt.refused(writer) {
-            _ if !is_current => None,
             Some(subject) => Some(Err(Objection::Refuses(subject))),
             None if !self.wants_store || receipt.stored >= self.ticket => Some(Ok(())),
-            None => (receipt.unstored >= self.ticket).then_some(Err(Objection::CannotStore)),
+            None if receipt.unstored >= self.ticket => Some(Err(Objection::CannotStore)),
+            None => None,
         }
     }
 
@@ -136,7 +143,8 @@ impl Goal {
         };
         tally.is_searching = self.quorum.peers == Peers::All && host.is_searching();
         if self.wants_store && self.quorum.peers == Peers::Some {
-            // One sibling puts the write into the ring, so the next read on this machine has it.
+            // Wait for one member on this machine. It puts the write into shared memory, so the
+            // next read of any node here has it.
             let members = Self::live_members(host).into_iter().map(|member| member.id());
             let siblings = members.filter(|peer| receipts.is_sibling(host, peer));
             let verdicts = Vec::from_iter(siblings.map(|peer| self.verdict(host, receipts, peer)));
@@ -146,7 +154,8 @@ impl Goal {
         // A full disk does not keep the others from storing, so their answers still matter.
         tally.has_failed = match tally.is_refused() {
             _ if tally.objections.is_empty() || tally.is_met() => false,
-            // The command fails at any refusal, and a member that refuses cannot be its witness.
+            // This is the default wait of the command line, which fails at any refusal. A member
+            // that refuses the write cannot collect the confirmations of others for it either.
             true if self.wants_store && self.quorum.peers == Peers::Some => true,
             true => unanswered() < tally.missing() || open_machines < tally.missing_machines,
             false => unanswered() == 0,
@@ -157,9 +166,11 @@ impl Goal {
     /// Enters the machines into `tally`. Returns the number of further ones that can still confirm.
     fn tally_machines(&self, host: &Host, receipts: &Receipts, tally: &mut Tally) -> usize {
         let Quorum { machines, is_modest, .. } = self.quorum;
-        let (members, mut open) =
-            ((machines > 0).then(|| Self::live_members(host)), BTreeSet::new());
-        for peer in members.iter().flatten().map(Participant::id) {
+        if machines == 0 {
+            return 0;
+        }
+        let mut open = BTreeSet::new();
+        for peer in Self::live_members(host).iter().map(Participant::id) {
             match (receipts.other_machine(host, peer), self.verdict(host, receipts, peer)) {
                 (Some(machine), Some(Ok(()))) => drop(tally.machines.insert(machine.to_vec())),
                 (Some(machine), None) => drop(open.insert(machine)),

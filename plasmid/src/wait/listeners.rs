@@ -1,4 +1,7 @@
 //! Wakes waiting readers at the first change after a reader has caught up with the change feed.
+//!
+//! Other nodes of the machine (*siblings*) write through shared memory, and then ring a *bell*. A
+//! blocked thread can wait for that bell itself. An event loop depends on the node's thread.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, Weak};

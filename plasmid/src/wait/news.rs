@@ -67,7 +67,8 @@ impl Host {
         Ok(News { host: self.clone(), waker, end: OnceLock::new(), is_polled: false.into() })
     }
 
-    /// Makes the node's thread pull the next change of a sibling, if a listener relies on that.
+    /// Makes the node's thread apply the next write that another node puts into shared memory, if
+    /// some listener cannot wait for such writes itself.
     pub(crate) fn expect_siblings(&self) -> Result<(), Error> {
         let lock = self.lock();
         if lock.changes.needs_node()
@@ -157,7 +158,8 @@ impl News {
         self.waker.wake_when_set(task);
     }
 
-    /// An event loop does not tell when it sleeps, and hears only the flag.
+    /// Makes the node's thread watch the shared memory for this handle from now on. An event loop
+    /// waits only for the handle's flag, and does not tell when it does so.
     fn on_polled(&self) {
         if !self.is_polled.swap(true, Ordering::SeqCst) {
             let lock = self.host.lock();
@@ -174,8 +176,8 @@ impl News {
         let lock = self.host.lock();
         // A forked child must not consume its parent's wakeups.
         self.host.check_process()?;
-        while let Some(siblings) =
-            self.host.check_open().and_then(|()| lock.siblings()).ok().flatten()
+        while self.host.check_open().is_ok()
+            && let Ok(Some(siblings)) = lock.siblings()
         {
             let pull = || self.waker.catch(|| drop(siblings.pull(lock)));
             if siblings.has_news() && pull() || self.take()? {
@@ -210,9 +212,11 @@ impl News {
         self.host.check_process()?;
         // In this order, so that the last changes are signalled before the end.
         let (open, is_news) = (self.host.check_open(), self.waker.take());
-        self.end.get().cloned().map_or(Ok(()), Err)?;
-        if !is_news {
-            open.map_err(|error| self.end.get_or_init(|| error).clone())?;
+        if let Some(error) = self.end.get() {
+            return Err(error.clone());
+        }
+        if !is_news && let Err(error) = open {
+            return Err(self.end.get_or_init(|| error).clone());
         }
         Ok(is_news)
     }

@@ -1,4 +1,4 @@
-//! Says why a peer does not confirm a write. The peer's card shows its limits.
+//! Says why a peer does not confirm a write. A node gossips its limits in a text, its *card*.
 
 use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
@@ -7,6 +7,13 @@ use plasmid_core::{Host, Limits};
 /// The limits whose use this host cannot measure for the peer.
 const UNMEASURED: [&str; 4] =
     ["state_bytes", "participant_bytes", "participants", "fragment_bytes"];
+
+/// A limit of a peer, and the size of a refused write by the measure of that limit.
+pub(super) struct LimitUse {
+    pub(super) name: &'static str,
+    pub(super) size: u64,
+    pub(super) max: u64,
+}
 
 pub(super) fn explain(host: &Host, peer: &[u8], objection: Objection) -> String {
     let name = peer.escape_ascii();
@@ -22,9 +29,11 @@ pub(super) fn explain(host: &Host, peer: &[u8], objection: Objection) -> String 
 }
 
 fn cause(host: &Host, peer: &[u8], objection: Objection) -> String {
-    let exceeded = exceeded(host, peer, objection).map(|(name, _, max)| (name, max));
-    let refusal = host.last_shared_refusal().filter(|refusal| refusal.refused_by == peer);
-    if let Some(refusal) = refusal.filter(|_| exceeded.is_none()) {
+    let exceeded = exceeded(host, peer, objection).map(|limit| (limit.name, limit.max));
+    if exceeded.is_none()
+        && let Some(refusal) = host.last_shared_refusal()
+        && refusal.refused_by == peer
+    {
         let days = refusal.ahead.as_secs() / (24 * 3600);
         return format!(", which is {days} days ahead of its clock: correct both clocks");
     }
@@ -37,17 +46,10 @@ fn cause(host: &Host, peer: &[u8], objection: Objection) -> String {
     }
 }
 
-/// Returns the name of a limit that the refused write exceeds, its size, and the peer's maximum.
-pub(super) fn exceeded(
-    host: &Host,
-    peer: &[u8],
-    objection: Objection,
-) -> Option<(&'static str, u64, u64)> {
+/// Returns the first limit of the peer that the refused write exceeds.
+pub(super) fn exceeded(host: &Host, peer: &[u8], objection: Objection) -> Option<LimitUse> {
     let Objection::Refuses(subject) = objection else { return None };
-    sizes(host, subject).into_iter().find_map(|(name, default, size)| {
-        let max = published(host, peer, name).unwrap_or(default);
-        (size as u64 > max).then_some((name, size as u64, max))
-    })
+    measure(host, peer, subject).into_iter().find(|limit| limit.size > limit.max)
 }
 
 /// Returns a limit from the peer's card, which lists those that differ from the defaults.
@@ -57,9 +59,8 @@ fn published(host: &Host, peer: &[u8], name: &str) -> Option<u64> {
     limits.find_map(|rest| rest.strip_prefix(name)?.strip_prefix(' ')?.parse().ok())
 }
 
-/// The name and the default of each limit that this host can check, and the size that it applies
-/// to.
-fn sizes(host: &Host, subject: ShortId) -> [(&'static str, u64, usize); 4] {
+/// Measures a shared key or a member's map by each limit of the peer that this host can check.
+fn measure(host: &Host, peer: &[u8], subject: ShortId) -> [LimitUse; 4] {
     let view = host.view();
     let pairs: Vec<(&[u8], &[u8])> = match view.subject(subject) {
         Some((key, Some(_))) => vec![(key, view.get_shared(key).unwrap_or_default())],
@@ -72,10 +73,14 @@ fn sizes(host: &Host, subject: ShortId) -> [(&'static str, u64, usize); 4] {
     let key = pairs.iter().map(|(key, _)| key.len()).max().unwrap_or(0);
     let value = pairs.iter().map(|(_, value)| value.len()).max().unwrap_or(0);
     let defaults = Limits::default();
+    let limit = |name, default, size: usize| {
+        let max = published(host, peer, name).unwrap_or(default);
+        LimitUse { name, size: size as u64, max }
+    };
     [
-        ("key_bytes", defaults.key_bytes, key),
-        ("value_bytes", defaults.value_bytes, value),
-        ("message_bytes", defaults.message_bytes, key + value),
-        ("keys_per_participant", defaults.keys_per_participant, pairs.len()),
+        limit("key_bytes", defaults.key_bytes, key),
+        limit("value_bytes", defaults.value_bytes, value),
+        limit("message_bytes", defaults.message_bytes, key + value),
+        limit("keys_per_participant", defaults.keys_per_participant, pairs.len()),
     ]
 }

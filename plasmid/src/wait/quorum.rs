@@ -28,7 +28,7 @@ pub(crate) enum Peers {
     Count(usize),
     /// All live members, which can be none.
     All,
-    /// These members, for which a node is the witness.
+    /// These members. A node asks them on behalf of a writer that has no connection to them.
     Members(Vec<ShortId>),
 }
 

@@ -13,7 +13,7 @@ const MAX_PEERS: usize = 1024;
 /// A moment in the life of a host. A peer that holds it has all that the host had then.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Position {
-    /// The number of waits that had begun.
+    /// The number of waits that had begun. A wait's own number is its *ticket*.
     pub(crate) ticket: u64,
     /// The number of shared sets and deletes that the host had made.
     pub(crate) writes: u64,
@@ -69,7 +69,7 @@ pub(crate) struct Receipts {
     peers: BTreeMap<Vec<u8>, Receipt>,
     /// The highest `brought` among the dropped peers.
     orphaned: u64,
-    /// The machine of this host's node, as on its card.
+    /// The machine of this host's node, as in its *card*: what a node gossips about itself.
     pub(crate) machine: Option<String>,
 }
 
@@ -82,7 +82,9 @@ impl Receipts {
         holds: Position,
         refuses: Vec<Refused>,
     ) {
-        if let Some(receipt) = self.of_process(host, peer).filter(|it| holds >= it.holds) {
+        if let Some(receipt) = self.of_process(host, peer)
+            && holds >= receipt.holds
+        {
             (receipt.holds, receipt.refuses) = (holds, refuses);
         }
     }
@@ -200,12 +202,8 @@ fn machine_of<'a>(host: &'a Host, peer: &[u8]) -> Option<&'a [u8]> {
 /// Whether the peer still runs in this generation, as far as the host knows. One that has left or
 /// stopped may not have passed the state on. A peer that has never written is no participant.
 pub(crate) fn stays(host: &Host, peer: &[u8], generation: u64) -> bool {
-    host.participant(peer).map_or_else(
-        || !host.is_visitor(peer),
-        |member| {
-            member.status() == Status::Present
-                && member.member_state() != MemberState::Stopped
-                && member.generation() <= generation
-        },
-    )
+    let Some(member) = host.participant(peer) else { return !host.is_visitor(peer) };
+    member.status() == Status::Present
+        && member.member_state() != MemberState::Stopped
+        && member.generation() <= generation
 }

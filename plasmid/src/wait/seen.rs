@@ -220,6 +220,7 @@ impl WaitSeen {
             let mut objections = tally.objections.iter();
             let limit =
                 self.host.read(|host| objections.find_map(|(id, it)| exceeded(host, id, *it)))?;
+            let limit = limit.map(|limit| (limit.name, limit.size, limit.max));
             return Err(Error::Refused { text: self.answers()?.objections.join("; "), limit });
         }
         Ok(tally.is_met())
