@@ -4,8 +4,8 @@ mod change;
 mod warnings;
 
 use std::fmt;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use plasmid_core::persist;
@@ -13,9 +13,9 @@ use plasmid_core::{Batch, Config, View};
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::node_parts::NodeParts;
 use crate::process::{forks, new_process};
 use crate::store::committer::Committer;
+use crate::store::data_dir::DataDir;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
 use crate::sys;
@@ -261,6 +261,19 @@ impl Host {
         self.with_store(Store::maintain)
     }
 
+    /// Makes the host read the time from `clock` whenever it stamps a write or checks a TTL.
+    /// The clock returns the time since the Unix epoch.
+    #[cfg(feature = "node")]
+    pub(crate) fn follow_clock(
+        &self,
+        clock: Arc<dyn Fn() -> Duration + Send + Sync>,
+    ) -> Result<(), Error> {
+        // The node turns the warnings into events.
+        self.keep_warnings();
+        self.tick_at(clock())?;
+        self.lock().write(|host| host.follow_clock(clock))
+    }
+
     /// Runs `terms` on the current view, to compute the parameters of a message. Fails if the host
     /// is closed or was inherited through a fork.
     pub(crate) fn terms<T>(&self, terms: impl FnOnce(&View) -> T) -> Result<T, Error> {
@@ -406,5 +419,36 @@ impl fmt::Debug for Host {
             Ok(result) => result,
             Err(error) => write!(f, "Host({error})"),
         }
+    }
+}
+
+/// The parts of a node that the calls of its host need.
+#[derive(Debug, Default)]
+pub(crate) struct NodeParts {
+    /// The directory that stores each shared write. A node sets it when it starts.
+    pub(crate) data_dir: OnceLock<DataDir>,
+    /// The number of failed attempts to write to the state file or the data directory.
+    storage_errors: AtomicU64,
+}
+
+impl NodeParts {
+    /// Counts `error` if it is about a file.
+    pub(crate) fn count_error(&self, error: &Error) {
+        let is_storage = matches!(error, Error::File { .. });
+        self.storage_errors.fetch_add(is_storage.into(), Ordering::Relaxed);
+    }
+
+    #[cfg(feature = "node")]
+    pub(crate) fn storage_errors(&self) -> u64 {
+        self.storage_errors.load(Ordering::Relaxed)
+    }
+
+    #[inline]
+    pub(crate) fn has_data_dir(&self) -> bool {
+        sys::HAS_FILES && self.data_dir.get().is_some()
+    }
+
+    pub(crate) fn data_dir(&self) -> Option<&DataDir> {
+        if sys::HAS_FILES { self.data_dir.get() } else { None }
     }
 }

@@ -60,11 +60,8 @@ mod watch;
 #[cfg(feature = "node")]
 mod node;
 
-#[cfg(feature = "node")]
-mod clock;
 mod error;
 mod lock;
-mod node_parts;
 mod options;
 mod process;
 mod secrets;

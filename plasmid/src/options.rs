@@ -4,7 +4,6 @@
 mod environment;
 pub(crate) mod info;
 mod numeric;
-mod secrets_file;
 pub(crate) mod settings;
 mod table;
 #[cfg(test)]

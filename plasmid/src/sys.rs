@@ -62,7 +62,7 @@ pub(crate) const MUST_READ_UNTIL_BLOCKED: bool = !cfg!(target_os = "linux");
 /// The public items that only some platforms have.
 pub(crate) mod exports {
     #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
-    pub use crate::sys::native::compression::ZSTD;
+    pub use crate::sys::native::ZSTD;
     #[cfg(all(target_family = "wasm", target_os = "unknown"))]
     pub use crate::sys::wasm::set_platform;
 }

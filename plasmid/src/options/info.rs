@@ -1,14 +1,16 @@
 //! The definition of one option.
 
-use std::path::PathBuf;
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
 
 use plasmid_core::Secret;
 
 use crate::error::InvalidOption;
-use crate::options::secrets_file;
 use crate::options::value::{OptionType, OptionValue};
 use crate::options::values::Values;
 use crate::sys;
+use crate::text_file::decode;
 
 /// An option of a host or a node. [`Settings::options`](crate::Settings::options) lists all.
 #[derive(Debug)]
@@ -150,7 +152,7 @@ impl OptionInfo {
             (Setter::Path(_) | Setter::SecretsFile(_), Text(text)) => {
                 self.check(Path(text.into()))?
             }
-            (Setter::SecretsFile(_), Path(path)) => Secrets(secrets_file::read(&path)?),
+            (Setter::SecretsFile(_), Path(path)) => Secrets(read_secrets(&path)?),
             (Setter::Flag(_), value @ Flag(_))
             | (Setter::Number(_), value @ Number(_))
             | (Setter::Text(_), value @ Text(_))
@@ -212,4 +214,41 @@ impl OptionInfo {
             _ => unreachable!("`check` has converted the value of {}", self.name),
         }
     }
+}
+
+/// The maximum size of a `secrets_file`.
+const MAX_FILE_BYTES: u64 = 64 << 10;
+
+/// Returns the secrets in a file. Blank lines and lines that start with `#` are skipped.
+fn read_secrets(path: &Path) -> Result<Vec<Secret>, InvalidOption> {
+    let refuse = |cause: String| InvalidOption(format!("the secrets file {path:?} {cause}"));
+    let bytes = read_bytes(path).map_err(|error| refuse(format!("cannot be read: {error}")))?;
+    // Random bytes can contain line ends. Lines of text are longer than this.
+    if bytes.len() == 32
+        && let Ok(secret) = Secret::parse(&bytes)
+        && !bytes.is_ascii()
+    {
+        return Ok(vec![secret]);
+    }
+    let text = decode(&bytes).map_err(|error| refuse(format!("cannot be read: {error}")))?;
+    let lines = text.trim_start_matches('\u{feff}').split("\r\n");
+    let mut secrets = Vec::new();
+    for (line, number) in lines.flat_map(|part| part.split(['\n', '\r'])).zip(1_u32..) {
+        let line = line.trim();
+        if !line.is_empty() && !line.starts_with('#') {
+            let invalid = |error| refuse(format!("is invalid in line {number}: {error}"));
+            secrets.push(Secret::parse(line).map_err(invalid)?);
+        }
+    }
+    // A node would otherwise run without the protection that its operator has asked for.
+    if secrets.is_empty() { Err(refuse("has no secret".to_owned())) } else { Ok(secrets) }
+}
+
+fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > MAX_FILE_BYTES {
+        return Err(io::Error::other("it is larger than 64 KiB"));
+    }
+    Ok(bytes)
 }

@@ -27,8 +27,21 @@
 //! A failed write is like a torn one, so the next frame simply takes its place. After a failed
 //! sync, the kernel may have dropped bytes that it still shows to readers, and a second sync would
 //! report success. Such a file is never appended to again. It can only be replaced.
-
-mod format;
+//!
+//! | Format | Release | Records |
+//! |---|---|---|
+//! | 1 | The first | Own keys, deadlines, the clock, and copies of other participants |
+//! | 2 | The second | Also shared keys, cards, and changes of the host's id |
+//!
+//! Both formats have the same header and frames, and every record of format 1 means the same in
+//! format 2. So one reader serves both.
+//!
+//! A host replaces its file with a checkpoint whenever it opens it, and that checkpoint has the
+//! current [`FORMAT`]. The old file stays in place until the new one is durable. So a crash or a
+//! full disk during a migration leaves one of the two files, and each is complete.
+//!
+//! A change that a released version cannot read needs a new format, and a golden file in
+//! `tests/vectors/states`.
 
 use std::io;
 use std::path::PathBuf;
@@ -38,6 +51,9 @@ use crate::store::disk::Disk;
 use crate::sys::crc32c;
 
 const MAGIC: [u8; 16] = *b"plasmid state\n\0\0";
+
+/// The format of new files. All formats from 1 to this one can be read.
+const FORMAT: u32 = 2;
 
 const HEADER_LEN: usize = 40;
 
@@ -249,11 +265,11 @@ impl<'a> Contents<'a> {
         }
         let header = bytes.first_chunk::<HEADER_LEN>().ok_or(FileError::Damaged { at: 0 })?;
         let format = read_le(&header[..20], 16) as u32;
-        if format > format::CURRENT {
+        if format > FORMAT {
             return Err(FileError::Newer { format });
         }
         let checksum = checksum(&[&header[..HEADER_LEN - 4]]);
-        if checksum != read_le(header, HEADER_LEN - 4) as u32 || !format::is_readable(format) {
+        if checksum != read_le(header, HEADER_LEN - 4) as u32 || format == 0 {
             return Err(FileError::Damaged { at: 0 });
         }
         let mut at = HEADER_LEN;
@@ -345,7 +361,7 @@ impl<'a> Frame<'a> {
 fn header(number: u64, nonce: u64) -> [u8; HEADER_LEN - 4] {
     let mut header = [0; HEADER_LEN - 4];
     header[..16].copy_from_slice(&MAGIC);
-    header[16..20].copy_from_slice(&format::CURRENT.to_le_bytes());
+    header[16..20].copy_from_slice(&FORMAT.to_le_bytes());
     header[20..28].copy_from_slice(&number.to_le_bytes());
     header[28..].copy_from_slice(&nonce.to_le_bytes());
     header
