@@ -63,11 +63,14 @@ fn conclude(answers: Answers, quorum: Quorum) -> Result<usize> {
     if confirmed > 0 && missing_machines == 0 && !is_refused && (has_all || !quorum.all) {
         return Ok(confirmed);
     }
-    // The wait does not ask every member of this machine, so their silence is no fault.
-    let silent = unanswered
-        .iter()
-        .filter(|_| confirmed == 0 || quorum.all || missing_machines == 0)
-        .map(|id| format!("{} has not confirmed: check it with `plasmid doctor`", quoted(id)));
+    let mut details = objections;
+    // A wait that only lacks other machines has not asked every member, so silence is no fault.
+    if confirmed == 0 || quorum.all || missing_machines == 0 {
+        for id in &unanswered {
+            let id = quoted(id);
+            details.push(format!("{id} has not confirmed: check it with `plasmid doctor`"));
+        }
+    }
     let message = match confirmed {
         0 => "no member has confirmed the change, so it may be lost".to_owned(),
         _ if missing_machines > 0 => format!(
@@ -77,8 +80,7 @@ fn conclude(answers: Answers, quorum: Quorum) -> Result<usize> {
         ),
         some => format!("only {} confirmed the change", count(some, "member")),
     };
-    Err(Failure::new(Code::NotConfirmed, message)
-        .with_details(objections.into_iter().chain(silent)))
+    Err(Failure::new(Code::NotConfirmed, message).with_details(details))
 }
 
 /// Fails if a write has lost to one from a clock that is ahead. Losing to a write of the same

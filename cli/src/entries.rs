@@ -18,7 +18,10 @@ pub(crate) struct Entry {
 /// Returns the entry of a write, unless it is a delete or has expired.
 fn entry_of(write: SharedWrite<'_>, now_ms: u64) -> Option<Entry> {
     let ttl_ms = write.end_ms.map(|end_ms| end_ms.saturating_sub(now_ms));
-    let value = write.value.filter(|_| ttl_ms != Some(0))?;
+    if ttl_ms == Some(0) {
+        return None;
+    }
+    let value = write.value?;
     Some(Entry { key: write.key.to_vec(), value: value.to_vec(), ttl_ms })
 }
 

@@ -36,9 +36,11 @@ pub(super) fn parse_origin(text: &str) -> Result<String, String> {
     }
     let text = text.strip_suffix('/').unwrap_or(text).to_ascii_lowercase();
     let (scheme, site) = text.split_once("://").ok_or(ADVICE)?;
-    let (host, port) = match site.rsplit_once(':').filter(|_| !site.ends_with(']')) {
-        Some((host, port)) => (host, Some(port.parse::<u16>().map_err(|_| ADVICE)?)),
-        None => (site, None),
+    let (host, port) = match site.rsplit_once(':') {
+        Some((host, port)) if !site.ends_with(']') => {
+            (host, Some(port.parse::<u16>().map_err(|_| ADVICE)?))
+        }
+        _ => (site, None),
     };
     let ip = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
     let is_host = parse_name(host).is_ok() || ip.is_some_and(|ip| ip.parse::<Ipv6Addr>().is_ok());

@@ -150,7 +150,10 @@ impl Batch {
                 page.iter().map(|change| json::times(&change, host.view())).collect()
             })?;
             for (change, times) in page.iter().zip(times) {
-                let times = times.filter(|_| form.has_times).unwrap_or_default();
+                let times = match times {
+                    Some(times) if form.has_times => times,
+                    _ => Default::default(),
+                };
                 let text = json::change(&change, &times, form.preview);
                 event_bytes += text.len();
                 if let Change::Set { value, .. } = change {

@@ -39,6 +39,13 @@ pub(super) struct Followers {
     places: Arc<Semaphore>,
 }
 
+/// The result of one update of the publisher.
+struct Update {
+    is_ready: bool,
+    has_changed: bool,
+    warning: Option<String>,
+}
+
 impl Followers {
     pub(super) fn new(host: &Host, publication: Publication) -> Result<Self, plasmid::Error> {
         Ok(Followers {
@@ -72,9 +79,10 @@ impl Followers {
             // Check first. Otherwise the cluster's state could arrive after the update.
             let is_ready = was_serving || node.wait_ready(Duration::ZERO).is_ok();
             let mut publisher = publisher.blocking_lock();
-            Ok((is_ready, publisher.update()?, publisher.take_warning()))
+            let has_changed = publisher.update()?;
+            Ok(Update { is_ready, has_changed, warning: publisher.take_warning() })
         });
-        let (is_ready, has_changed, warning) = update.await?;
+        let Update { is_ready, has_changed, warning } = update.await?;
         if has_changed || is_ready != was_serving {
             self.is_serving.send_replace(is_ready);
         }

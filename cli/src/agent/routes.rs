@@ -19,23 +19,26 @@ use crate::agent::{feed, keys};
 const PROMETHEUS: &str = "text/plain; version=0.0.4; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-/// The path, content type and text of each file of the page.
-const FILES: &[(&str, &str, &str)] = &[
-    ("/", "text/html; charset=utf-8", include_str!("../../page/index.html")),
-    ("/page/icon.svg", "image/svg+xml", include_str!("../../page/icon.svg")),
-    ("/page/style.css", "text/css; charset=utf-8", include_str!("../../page/style.css")),
-    ("/page/agent.js", SCRIPT, include_str!("../../page/agent.js")),
-    ("/page/cluster.js", SCRIPT, include_str!("../../page/cluster.js")),
-    ("/page/dom.js", SCRIPT, include_str!("../../page/dom.js")),
-    ("/page/editor.js", SCRIPT, include_str!("../../page/editor.js")),
-    ("/page/formats.js", SCRIPT, include_str!("../../page/formats.js")),
-    ("/page/json.js", SCRIPT, include_str!("../../page/json.js")),
-    ("/page/list.js", SCRIPT, include_str!("../../page/list.js")),
-    ("/page/main.js", SCRIPT, include_str!("../../page/main.js")),
-    ("/page/start.js", SCRIPT, include_str!("../../page/start.js")),
-    ("/page/table.js", SCRIPT, include_str!("../../page/table.js")),
-    ("/page/text.js", SCRIPT, include_str!("../../page/text.js")),
-];
+/// Returns the content type and the text of a file of the page.
+fn page_file(path: &str) -> Option<(&'static str, &'static str)> {
+    Some(match path {
+        "/" => ("text/html; charset=utf-8", include_str!("../../page/index.html")),
+        "/page/icon.svg" => ("image/svg+xml", include_str!("../../page/icon.svg")),
+        "/page/style.css" => ("text/css; charset=utf-8", include_str!("../../page/style.css")),
+        "/page/agent.js" => (SCRIPT, include_str!("../../page/agent.js")),
+        "/page/cluster.js" => (SCRIPT, include_str!("../../page/cluster.js")),
+        "/page/dom.js" => (SCRIPT, include_str!("../../page/dom.js")),
+        "/page/editor.js" => (SCRIPT, include_str!("../../page/editor.js")),
+        "/page/formats.js" => (SCRIPT, include_str!("../../page/formats.js")),
+        "/page/json.js" => (SCRIPT, include_str!("../../page/json.js")),
+        "/page/list.js" => (SCRIPT, include_str!("../../page/list.js")),
+        "/page/main.js" => (SCRIPT, include_str!("../../page/main.js")),
+        "/page/start.js" => (SCRIPT, include_str!("../../page/start.js")),
+        "/page/table.js" => (SCRIPT, include_str!("../../page/table.js")),
+        "/page/text.js" => (SCRIPT, include_str!("../../page/text.js")),
+        _ => return None,
+    })
+}
 
 /// Everything that the server offers.
 pub(super) struct Site {
@@ -54,7 +57,9 @@ pub(super) struct Purpose {
 }
 
 pub(super) async fn answer(request: Request<Incoming>, site: &Site, purpose: &Purpose) -> Reply {
-    if let Some(followers) = site.followers.as_ref().filter(|_| request.uri().path() == "/follow") {
+    if request.uri().path() == "/follow"
+        && let Some(followers) = &site.followers
+    {
         let (reply, session) = followers.answer(request.map(drop)).await;
         *purpose.follower.lock().await = session;
         return reply;
@@ -81,8 +86,8 @@ async fn route(request: Request<Incoming>, site: &Site) -> Result<Reply, Refusal
         ("GET" | "HEAD", "/shared") => keys::get_shared(&head, state).await,
         ("PUT", "/shared") => keys::put(&head, body, state).await,
         ("DELETE", "/shared") => keys::delete(&head, state).await,
-        ("GET" | "HEAD", path) => match FILES.iter().find(|file| file.0 == path) {
-            Some((_, content_type, text)) => Ok(reply::whole(content_type, *text)),
+        ("GET" | "HEAD", path) => match page_file(path) {
+            Some((content_type, text)) => Ok(reply::whole(content_type, text)),
             None => Err(Refusal::new(StatusCode::NOT_FOUND, "There is no such page.")),
         },
         (method, path) => {

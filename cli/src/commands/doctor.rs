@@ -71,7 +71,9 @@ pub(crate) fn run(
     check_limits(&visit, &live, &mut findings)?;
     findings.check_clocks(&nodes);
     findings.check_disks(&nodes);
-    if let Some(key) = key.filter(|_| !nodes.is_empty()) {
+    if let Some(key) = key
+        && !nodes.is_empty()
+    {
         findings.check_key(key, &nodes);
     }
     let problems = findings.problems();

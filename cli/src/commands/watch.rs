@@ -137,12 +137,15 @@ impl Reporter<'_> {
 
     /// Returns `false` if the command has failed.
     fn report_burst(&mut self, changes: &[Change<'_>]) -> Result<bool> {
-        let Some(runner) = self.runner.as_mut().filter(|_| !changes.is_empty()) else {
-            changes.iter().try_for_each(|change| print(self.out, change))?;
-            return self.out.flush().map(|()| true);
-        };
-        let lines = String::from_iter(changes.iter().map(|it| text::json(&json(it)) + "\n"));
-        runner.run(runner.command(), lines.into(), &text::count(changes.len(), "change"))
+        if !changes.is_empty()
+            && let Some(runner) = &mut self.runner
+        {
+            let lines = String::from_iter(changes.iter().map(|it| text::json(&json(it)) + "\n"));
+            let subject = text::count(changes.len(), "change");
+            return runner.run(runner.command(), lines.into(), &subject);
+        }
+        changes.iter().try_for_each(|change| print(self.out, change))?;
+        self.out.flush().map(|()| true)
     }
 }
 

@@ -39,7 +39,8 @@ pub(super) fn parse<'a>(mut rest: &'a str, sink: &mut Sink<'a>) -> Result<(), Fa
             None => return Ok(()),
             Some('#') => split_line(start).1,
             Some(_) => {
-                let (key, value, after) = assignment(start).map_err(|it| (start, it.to_owned()))?;
+                let Assignment { key, value, after } =
+                    assignment(start).map_err(|it| (start, it.to_owned()))?;
                 if value.has_disputed_escape {
                     sink.warn(start, ESCAPE_WARNING);
                 }
@@ -69,8 +70,14 @@ fn split_line(text: &str) -> (&str, &str) {
     text.split_at(text.find('\n').unwrap_or(text.len()))
 }
 
-/// Returns the name, the value, and the text after them.
-fn assignment(text: &str) -> Result<(&str, Value, &str), &'static str> {
+struct Assignment<'a> {
+    key: &'a str,
+    value: Value,
+    /// The rest of the file.
+    after: &'a str,
+}
+
+fn assignment(text: &str) -> Result<Assignment<'_>, &'static str> {
     let text = text.strip_prefix("export ").or(text.strip_prefix("export\t")).unwrap_or(text);
     let (name, rest) = text.split_once('=').ok_or(FORMATS)?;
     let [name, opened] = [name.trim_matches(BLANKS), rest.trim_start_matches(BLANKS)];
@@ -83,7 +90,7 @@ fn assignment(text: &str) -> Result<(&str, Value, &str), &'static str> {
         _ => bare(rest)?,
     };
     match split_line(rest).0.trim_start().chars().next() {
-        None | Some('#') => Ok((name, value, rest)),
+        None | Some('#') => Ok(Assignment { key: name, value, after: rest }),
         Some(_) => Err("text follows the closing quote: put the whole value in quotes"),
     }
 }

@@ -112,7 +112,7 @@ pub(super) fn parse_object<'a>(
         let entry = if is_object(value) {
             let details = Details::of(value).map_err(here)?;
             let has_value = details.has("value") || details.has("value_base64");
-            if let Some(unknown) = details.unknown(&[]).next().filter(|_| !has_value) {
+            if !has_value && let Some(unknown) = details.unknown(&[]).next() {
                 return Err(here(format!("unknown field `{unknown}`: {ADVICE}")));
             }
             details.warn_of_unknown(&[], ": add --nested for nested settings", name.get(), sink);
@@ -189,10 +189,14 @@ type Field<'a> = (&'a RawValue, &'a RawValue);
 pub(super) fn fields(text: &str) -> Result<Vec<Field<'_>>, Fault<'_>> {
     serde_json::from_str(text).map(|Fields(all)| all).map_err(|error| {
         let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or(text);
-        let found = line.get(error.column().saturating_sub(1)..).filter(|_| error.is_syntax());
-        let found = found.map(|rest| quoted(format!("{:.20}", rest.trim_end()).as_bytes()));
-        let hint = found.map(|it| format!(": JSON cannot continue with {it}"));
-        (line, cause(&error) + &hint.unwrap_or_default())
+        let mut message = cause(&error);
+        if error.is_syntax()
+            && let Some(rest) = line.get(error.column().saturating_sub(1)..)
+        {
+            let found = quoted(format!("{:.20}", rest.trim_end()).as_bytes());
+            message = format!("{message}: JSON cannot continue with {found}");
+        }
+        (line, message)
     })
 }
 

@@ -28,7 +28,7 @@ enum Origin {
 pub(super) fn parse<'a>(text: &'a str, sink: &mut Sink<'a>) -> Result<(), Fault<'a>> {
     let mut origins = Vec::new();
     for (place, _) in fields(text)? {
-        let (details, entry, origin) = item(place).map_err(|cause| (place.get(), cause))?;
+        let Item { details, entry, origin } = item(place).map_err(|cause| (place.get(), cause))?;
         details.warn_of_unknown(&FIELDS, "", place.get(), sink);
         sink.add(place.get(), entry)?;
         origins.push((place.get(), origin));
@@ -63,7 +63,13 @@ pub(super) fn parse<'a>(text: &'a str, sink: &mut Sink<'a>) -> Result<(), Fault<
     Ok(())
 }
 
-fn item(text: &RawValue) -> Result<(Details<'_>, Entry, Origin), String> {
+struct Item<'a> {
+    details: Details<'a>,
+    entry: Entry,
+    origin: Origin,
+}
+
+fn item(text: &RawValue) -> Result<Item<'_>, String> {
     if !is_object(text) {
         return Err(r#"an item must be an object such as {"key": "sale", "value": "on"}"#.into());
     }
@@ -87,7 +93,7 @@ fn item(text: &RawValue) -> Result<(Details<'_>, Entry, Origin), String> {
     } else {
         Origin::Either
     };
-    Ok((details, entry, origin))
+    Ok(Item { details, entry, origin })
 }
 
 /// Decodes base64 as Consul does, which skips line ends and unused bits.

@@ -43,7 +43,8 @@ impl Examiner {
         let round = Connection::open(&host, address, Mode::Pull, self.timeout)?.round()?;
         let held = host.read(|host| {
             let write = host.view().shared_write(self.key.as_ref()?)?;
-            let value = write.value.filter(|_| write.end_ms.is_none_or(|end| now_ms() < end));
+            let has_expired = write.end_ms.is_some_and(|end| now_ms() >= end);
+            let value = if has_expired { None } else { write.value };
             let (version, writer) = (write.version, write.writer.to_vec());
             Some(Held { version, writer, len: value.map(<[u8]>::len) })
         })?;

@@ -31,17 +31,24 @@ impl State {
     }
 }
 
-/// The state of each check, with the name of the check and a sentence.
+/// The state of a check, with its name and a sentence.
+#[derive(Debug)]
+struct Finding {
+    state: State,
+    check: &'static str,
+    text: String,
+}
+
 #[derive(Debug, Default)]
-pub(super) struct Findings(Vec<(State, &'static str, String)>);
+pub(super) struct Findings(Vec<Finding>);
 
 impl Findings {
     pub(super) fn add(&mut self, state: State, check: &'static str, text: String) {
-        self.0.push((state, check, text));
+        self.0.push(Finding { state, check, text });
     }
 
     pub(super) fn problems(&self) -> usize {
-        self.0.iter().filter(|(state, ..)| *state == State::Problem).count()
+        self.0.iter().filter(|finding| finding.state == State::Problem).count()
     }
 
     pub(super) fn check_clocks(&mut self, nodes: &BTreeMap<Vec<u8>, Examined>) {
@@ -103,13 +110,13 @@ impl Findings {
     pub(super) fn print(self, out: &mut Output) -> Result {
         let all = self.0.into_iter();
         if out.is_json {
-            let to_json = |(state, check, text): (State, _, _)| {
+            let to_json = |Finding { state, check, text }| {
                 let state = state.name();
                 json!({ "state": state, "check": check, "text": text })
             };
             return out.json(&all.map(to_json).collect());
         }
-        let rows = all.map(|(state, check, text)| [state.name().into(), check.into(), text.into()]);
+        let rows = all.map(|it| [it.state.name().into(), it.check.into(), it.text.into()]);
         out.table(["STATE", "CHECK", "FINDING"], rows)
     }
 }

@@ -25,7 +25,9 @@ pub(super) fn run(runner: &mut Runner<'_>, change: &Change<'_>) -> Result {
         // This process may itself run under a watch.
         command.env_remove(variable).env_remove(&encoded);
         let Some(bytes) = bytes else { continue };
-        if let Some(value) = sys::variable(bytes).filter(|_| bytes.len() <= MAX_VARIABLE_BYTES) {
+        if bytes.len() <= MAX_VARIABLE_BYTES
+            && let Some(value) = sys::variable(bytes)
+        {
             command.env(variable, value);
         } else if variable == "PLASMID_VALUE" {
             tell(&format!("{subject}: {variable} cannot hold the value, so read standard input"));
