@@ -202,8 +202,10 @@ pub(crate) fn items<'py>(
 ) -> PyResult<Bound<'py, PyIterator>> {
     crate::sys::guard_this_thread();
     let is_one = object.is_instance_of::<PyString>() || object.is_instance_of::<PyBytes>();
-    let items = object.try_iter().ok().filter(|_| !is_one);
-    items.ok_or_else(|| type_error(object, expected))
+    match object.try_iter() {
+        Ok(items) if !is_one => Ok(items),
+        _ => Err(type_error(object, expected)),
+    }
 }
 
 /// An optional argument for which passing Python's `None` differs from omitting it.

@@ -66,7 +66,7 @@ fn append(
 /// Returns the sentence about the option's defaults, or nothing if it has no fixed ones.
 fn defaults(option: &OptionInfo) -> String {
     let show = |text| literal(option, text);
-    let host = option.host_default().filter(|_| takes("Host", option));
+    let host = if takes("Host", option) { option.host_default() } else { None };
     match (host.map(show), option.node_default().map(show)) {
         (Some(host), Some(node)) if host != node => {
             format!(" Default: {host}. For a node: {node}.")

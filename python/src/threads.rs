@@ -117,11 +117,13 @@ impl HostOwner {
     fn new_warnings(&self, host: &core::Host) -> [Option<String>; 2] {
         let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
         let (conflicts, refusals) = (host.conflicts(), host.shared_refusals());
-        let conflict = (conflicts > warned.conflicts).then(|| {
+        let mut conflict = None;
+        if conflicts > warned.conflicts {
             warned.conflicts = conflicts;
-            "another process uses the id of this host: give each its own id".into()
-        });
-        let refusal = host.last_shared_refusal().filter(|_| refusals > warned.refusals);
+            conflict =
+                Some("another process uses the id of this host: give each its own id".into());
+        }
+        let refusal = if refusals > warned.refusals { host.last_shared_refusal() } else { None };
         warned.refusals = refusals;
         [conflict, refusal.map(ToString::to_string)]
     }
