@@ -1,4 +1,10 @@
 //! The wait for a host to change.
+//!
+//! The methods that wake an event loop differ between platforms. Only `../python/plasmid/_sys.py`
+//! calls them.
+
+#[cfg(windows)]
+mod tickets;
 
 use pyo3::prelude::*;
 
@@ -28,6 +34,11 @@ impl News {
     #[new]
     fn new(host: &Bound<'_, Host>) -> Result<Self, CallError> {
         News::of(host.get().host.clone())
+    }
+
+    #[cfg(unix)]
+    fn fileno(&self) -> i32 {
+        std::os::fd::AsRawFd::as_raw_fd(&self.news)
     }
 
     /// End the current or the next wait.

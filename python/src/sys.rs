@@ -1,12 +1,8 @@
-//! Everything that differs between platforms: forks, the ends of processes and threads, and the
-//! methods of `_News` that wake an event loop. Only `../python/plasmid/_sys.py` calls those.
+//! Everything that differs between platforms: forks, descriptors, and the ends of processes and
+//! threads. This module imports nothing from the rest of the crate.
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod glibc;
-#[cfg(unix)]
-mod news_descriptor;
-#[cfg(windows)]
-mod news_tickets;
 #[cfg(unix)]
 mod unix;
 #[cfg(windows)]
