@@ -19,8 +19,14 @@ mod gossip;
 mod gossiper;
 mod handle;
 mod host;
+#[cfg(target_family = "wasm")]
+mod hot;
 mod live;
 mod messages;
+#[cfg(not(target_family = "wasm"))]
+mod news_callback;
+#[cfg(unix)]
+mod news_pipe;
 #[cfg(not(target_family = "wasm"))]
 mod node;
 mod options;

@@ -1,9 +1,6 @@
-//! Everything that differs between platforms, except that WebAssembly has no module `node`.
+//! Everything that differs between platforms, except that `lib.rs` leaves out the entry points
+//! that a platform lacks. This module imports nothing from the rest of the crate.
 
-#[cfg(not(target_family = "wasm"))]
-mod news_callback;
-#[cfg(unix)]
-mod news_pipe;
 #[cfg(target_family = "wasm")]
 mod wasm;
 
@@ -16,6 +13,12 @@ pub(crate) const IS_WASM: bool = cfg!(target_family = "wasm");
 #[cfg(not(target_family = "wasm"))]
 pub(crate) fn now() -> std::time::Duration {
     std::time::UNIX_EPOCH.elapsed().unwrap_or_default()
+}
+
+/// Duplicates a descriptor. The caller must close the result.
+#[cfg(unix)]
+pub(crate) fn duplicate(source: &impl std::os::fd::AsFd) -> std::io::Result<i32> {
+    source.as_fd().try_clone_to_owned().map(std::os::fd::IntoRawFd::into_raw_fd)
 }
 
 /// Keeps the addon in memory until the process exits. `../build.rs` explains why.

@@ -2,8 +2,6 @@
 
 #![allow(unsafe_code, reason = "JavaScript calls these functions, and provides the imports")]
 
-mod hot;
-
 use std::cell::RefCell;
 use std::ptr;
 use std::time::Duration;

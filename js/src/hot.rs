@@ -2,7 +2,9 @@
 //!
 //! Through Node-API, a call crosses between JavaScript and WebAssembly about six times. These
 //! functions need one crossing. They report no errors: after a failure, which changes nothing,
-//! `../../lib/wasm/hot.js` repeats the call through Node-API.
+//! `../lib/wasm/hot.js` repeats the call through Node-API.
+
+#![allow(unsafe_code, reason = "JavaScript calls these functions with addresses")]
 
 use std::ffi::c_void;
 

@@ -1,7 +1,5 @@
 //! The pipe through which a node's thread signals new changes.
 
-use std::os::fd::{AsFd, IntoRawFd};
-
 use napi::Result;
 use napi_derive::napi;
 use plasmid::{Error, News};
@@ -10,6 +8,7 @@ use crate::error::js_error;
 use crate::freeable::Freeable;
 use crate::handle::Handle;
 use crate::host::Host;
+use crate::sys;
 
 /// A pipe that wakes the event loop when the host has new changes.
 #[napi(object, object_from_js = false)]
@@ -22,8 +21,8 @@ pub struct NewsPipe {
 #[napi(catch_unwind)]
 pub fn news(host: Handle<Host>) -> Result<NewsPipe> {
     let news = host.host.news().map_err(js_error)?;
-    let copy = news.as_fd().try_clone_to_owned().map_err(|_| js_error(Error::Descriptors))?;
-    Ok(NewsPipe { descriptor: copy.into_raw_fd(), news: Handle::new(Freeable::new(news)) })
+    let descriptor = sys::duplicate(&news).map_err(|_| js_error(Error::Descriptors))?;
+    Ok(NewsPipe { descriptor, news: Handle::new(Freeable::new(news)) })
 }
 
 /// Closes the addon's own descriptors of the pipe.
