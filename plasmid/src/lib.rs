@@ -69,6 +69,7 @@ mod store;
 mod sys;
 mod text_file;
 mod throttle;
+mod waker;
 
 #[doc(hidden)]
 pub mod deprecated;

@@ -6,6 +6,8 @@
 //! The generic methods are compiled again for each of several hundred closures. So they call the
 //! closure in only one place, and their slow paths are not generic.
 
+pub(crate) mod listeners;
+
 use std::fmt::Debug;
 use std::ops::{Deref, DerefMut};
 use std::panic::RefUnwindSafe;
@@ -19,8 +21,8 @@ use std::time::Duration;
 use plasmid_core::Host;
 
 use crate::error::Error;
+use crate::lock::listeners::Listeners;
 use crate::sys::{Bell, Flag, Sleep};
-use crate::wait::listeners::Listeners;
 
 /// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
 /// shared memory. A writer wakes the others with a signal, the *bell*.

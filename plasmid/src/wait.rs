@@ -1,7 +1,7 @@
 //! Waiting for a host: for its changes, and for the receipts of its peers.
 //!
-//! Every wait rests on a [`Waker`](waker::Waker), which is a descriptor that an event loop can
-//! poll. A [`News`](news::News) is signalled by everything that can end a wait, also by the
+//! Every wait rests on a [`Waker`](crate::waker::Waker), which is a descriptor that an event loop
+//! can poll. A [`News`](news::News) is signalled by everything that can end a wait, also by the
 //! readiness and the events of a node. So a binding needs one descriptor, and no timer.
 //!
 //! Each stream follows its [`delivery`], and enters the result into the host's table of
@@ -9,7 +9,6 @@
 
 pub(crate) mod delivery;
 pub(crate) mod goal;
-pub(crate) mod listeners;
 pub(crate) mod news;
 mod objection;
 pub(crate) mod pause;
@@ -17,4 +16,3 @@ pub(crate) mod quorum;
 pub(crate) mod receipts;
 pub(crate) mod seen;
 pub(crate) mod waiters;
-pub(crate) mod waker;

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::lock::listeners::Listeners;
 use crate::sys::{Instant, Sleep};
-use crate::wait::listeners::Listeners;
-use crate::wait::waker::Waker;
+use crate::waker::Waker;
 
 impl Host {
     /// Returns a handle for waiting until the host changes, without polling. Use it together with

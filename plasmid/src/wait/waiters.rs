@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::error::Error;
 use crate::wait::goal::Goal;
-use crate::wait::waker::Waker;
+use crate::waker::Waker;
 
 /// The pending waits of one host.
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, Weak};
 
-use crate::wait::waker::Waker;
+use crate::waker::Waker;
 
 /// The wakers to notify when a host changes.
 #[derive(Debug)]
