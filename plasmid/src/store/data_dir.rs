@@ -1,6 +1,6 @@
 //! The data directory, in which any number of processes keep the shared keys.
 //!
-//! Each process appends to a file of its own, which it *claims* (locks). So no append waits.
+//! Each process appends to a file of its own, which it *claims* (locks), so appends never contend.
 //! A new process reads all files. An *orphan* is a file without a claim, whose process has ended.
 //! The process that finds an orphan merges it into its own file, and then deletes it.
 //!

@@ -37,8 +37,7 @@ use plasmid_core::wire::short_id;
 use crate::sys::file_system::{FileSystem, OpenFile};
 
 /// The allowed values of a note file's mtime minus the time in its note, in milliseconds. Some file
-/// systems round their times down to seconds. Some
-/// file systems round their times down to seconds.
+/// systems round their times down to seconds.
 const DELAY_MS: RangeInclusive<i64> = -2_000..=100;
 
 /// A note has six numbers. Earlier releases leave a lock file of any other length alone.

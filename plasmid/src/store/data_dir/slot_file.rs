@@ -1,13 +1,15 @@
 //! The files `*.slot`, by which processes pass on their [slots](crate::store::slot) of totals.
 //!
 //! A running process *claims* (locks) the file of its slot, and rewrites the [`Note`] in it after
-//! each saved write. Deleting a file *ends* its slot: nobody can continue it. A starting process
+//! each saved write. Deleting a file *ends* its slot: nobody can continue it, unless its process
+//! still runs and creates the file again. A starting process
 //!
 //! 1. claims the newest file whose process has ended, and tries no other ([`FoundSlots::find`]),
 //! 2. reads the keys of the directory, which by then has all adds that this slot has saved,
 //! 3. ends the slots whose adds the directory may lack ([`FoundSlots::end_incomplete`]),
 //! 4. checks the note in the claimed file, and deletes that file ([`FoundSlots::take`]),
-//! 5. creates a file of its own, for that slot or for a new one ([`SlotFile::create`]).
+//! 5. creates a file of its own, for that slot or for a new one ([`SlotFile::create`]). It
+//!    takes a new slot only once its host holds totals.
 
 use std::path::PathBuf;
 
