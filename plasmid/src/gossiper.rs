@@ -7,8 +7,8 @@ use plasmid_core::{GossiperConfig, persist};
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
+use crate::receipts::{Position, Refused};
 use crate::sys;
-use crate::wait::receipts::{Position, Refused};
 
 /// The time between two saves of a host with a file.
 const SAVE_EVERY: Duration = Duration::from_secs(1);

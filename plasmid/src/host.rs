@@ -14,13 +14,13 @@ use plasmid_core::{Batch, Config, View};
 use crate::error::Error;
 use crate::lock::Lock;
 use crate::process::{forks, new_process};
+use crate::receipts::Receipts;
+use crate::receipts::waiters::Waiters;
 use crate::store::committer::Committer;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
 use crate::sys;
-use crate::wait::receipts::Receipts;
-use crate::wait::waiters::Waiters;
 
 /// One participant's map, and copies of the maps of all other participants.
 ///

@@ -4,8 +4,8 @@ use plasmid_core::{Answer, Mode, Rounds, StreamTerms, Terms};
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::receipts::Position;
 use crate::wait::delivery::Delivery;
-use crate::wait::receipts::Position;
 
 impl Host {
     /// Creates the initiator's end of a byte stream, such as a TCP connection.

@@ -5,14 +5,10 @@
 //! readiness and the events of a node. So a binding needs one descriptor, and no timer.
 //!
 //! Each stream follows its [`delivery`], and enters the result into the host's table of
-//! [`receipts`]. A wait is a [`goal`], which is a query on that table.
+//! [receipts](crate::receipts). [`seen`] blocks until that table meets the goal of a wait.
 
 pub(crate) mod delivery;
-pub(crate) mod goal;
 pub(crate) mod news;
 mod objection;
 pub(crate) mod pause;
-pub(crate) mod quorum;
-pub(crate) mod receipts;
 pub(crate) mod seen;
-pub(crate) mod waiters;

@@ -14,7 +14,7 @@ use plasmid_core::wire::{Acked, Message, ShortId};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::wait::receipts::{Position, Refused};
+use crate::receipts::{Position, Refused};
 
 /// What one end of a stream knows about its peer.
 #[derive(Debug, Default)]

@@ -7,11 +7,11 @@ use plasmid_core::Status;
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
-use crate::wait::goal::{Goal, Tally};
+use crate::receipts::Receipts;
+use crate::receipts::goal::{Goal, Tally};
+use crate::receipts::quorum::Quorum;
+use crate::receipts::waiters::Waiter;
 use crate::wait::objection::{exceeded, explain};
-use crate::wait::quorum::Quorum;
-use crate::wait::receipts::Receipts;
-use crate::wait::waiters::Waiter;
 
 impl Host {
     /// Waits until other hosts have received this host's data, so that the data outlives this

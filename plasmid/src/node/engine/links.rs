@@ -27,7 +27,7 @@ use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
 use crate::node::engine::times::{CALL, Deadline};
 use crate::node::refusals;
 use crate::node::stats::Stats;
-use crate::wait::receipts::Position;
+use crate::receipts::Position;
 
 /// The maximum number of inbound connections that have brought no valid message, and so may come
 /// from strangers. As many can exceed the capacity for a moment.

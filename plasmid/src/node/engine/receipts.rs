@@ -20,9 +20,9 @@ use crate::node::engine::links::link::{Hold, Link};
 use crate::node::engine::receipts::asking::{Asked, Asking, Wish};
 use crate::node::engine::receipts::seeking::Plan;
 use crate::node::engine::times::{MOMENT, PROPAGATION};
-use crate::wait::goal::Goal;
-use crate::wait::quorum::{Peers, Quorum};
-use crate::wait::receipts::{Position, Refused};
+use crate::receipts::goal::Goal;
+use crate::receipts::quorum::{Peers, Quorum};
+use crate::receipts::{Position, Refused};
 use crate::wait::seen::WaitSeen;
 
 /// A peer's question whose answer waits for the disk, or for other members.
@@ -241,7 +241,7 @@ impl Receipts {
 /// Enters the answers that a witness has got. They concern the state that the witness held.
 fn note_witnessed(
     host: &plasmid_core::Host,
-    receipts: &mut crate::wait::receipts::Receipts,
+    receipts: &mut crate::receipts::Receipts,
     asked: &Asked,
     receipt: &Receipt,
 ) {

@@ -9,8 +9,8 @@ use crate::node::engine::Purpose;
 use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::cluster::Task;
 use crate::node::simulation::tcp::Cluster;
+use crate::receipts::quorum::Quorum;
 use crate::sys::fake_disk::FakeDisk;
-use crate::wait::quorum::Quorum;
 
 const ROUND_TRIP: Duration = Duration::from_micros(450);
 

@@ -10,7 +10,7 @@ use plasmid_core::wire::ShortId;
 use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Action, LinkId, Note, RingStep};
 use crate::node::engine::links::link::{CloseReason, Hold};
-use crate::wait::receipts::Position;
+use crate::receipts::Position;
 
 #[derive(Debug)]
 pub(crate) enum Command {

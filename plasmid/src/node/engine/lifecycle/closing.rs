@@ -31,8 +31,8 @@ use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::io::Ending;
 use crate::node::engine::lifecycle::closing::outlook::{Outlook, Peers, Stake, View};
 use crate::node::engine::times::{GRACE, HAND_OVER};
-use crate::wait::goal::Goal;
-use crate::wait::quorum::Quorum;
+use crate::receipts::goal::Goal;
+use crate::receipts::quorum::Quorum;
 use crate::wait::seen::WaitSeen;
 
 const MAX_EXTENSIONS: u32 = 4;

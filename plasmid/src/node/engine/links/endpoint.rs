@@ -5,9 +5,9 @@ use plasmid_core::{Mode, Rounds};
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::receipts::Position;
 use crate::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
-use crate::wait::receipts::Position;
 
 #[derive(Debug)]
 pub(super) enum Endpoint {

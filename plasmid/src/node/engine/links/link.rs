@@ -12,8 +12,8 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
 use crate::node::engine::times::{GIVE_UP, IDLE, MOMENT, PROMPT, TICK};
+use crate::receipts::Position;
 use crate::wait::delivery::{Arrivals, Delivery};
-use crate::wait::receipts::Position;
 
 /// The speed of the slowest link that a node waits for, in bytes per second. The sender of a long
 /// message cannot see how much of it has arrived.

@@ -6,7 +6,7 @@
 use plasmid_core::internal::Question;
 use plasmid_core::wire::ShortId;
 
-use crate::wait::receipts::Position;
+use crate::receipts::Position;
 
 /// The needs of the pending waits, for one peer.
 #[derive(Clone, Debug, Default)]

@@ -20,9 +20,9 @@ use crate::node::engine::links::link::Link;
 use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::receipts::asking::{Asking, Wish};
 use crate::node::engine::times::{MOMENT, PROPAGATION};
-use crate::wait::goal::Goal;
-use crate::wait::quorum::Peers;
-use crate::wait::receipts::{Receipts, stays};
+use crate::receipts::goal::Goal;
+use crate::receipts::quorum::Peers;
+use crate::receipts::{Receipts, stays};
 
 /// The current needs of the waits.
 #[derive(Default)]

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::error::Error;
-use crate::wait::goal::Goal;
+use crate::receipts::goal::Goal;
 use crate::waker::Waker;
 
 /// The pending waits of one host.

@@ -1,6 +1,11 @@
 //! The one record of who has this host's state: a receipt for each peer.
 //!
-//! Only what a peer has shown or said is entered here, never what was merely sent to it.
+//! Only what a peer has shown or said is entered here, never what was merely sent to it. Each
+//! of the pending [`waiters`] has a [`goal`], which is a query on this table.
+
+pub(crate) mod goal;
+pub(crate) mod quorum;
+pub(crate) mod waiters;
 
 use std::collections::BTreeMap;
 

@@ -6,8 +6,8 @@ use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Participant, Status};
 
-use crate::wait::quorum::{Peers, Quorum};
-use crate::wait::receipts::Receipts;
+use crate::receipts::Receipts;
+use crate::receipts::quorum::{Peers, Quorum};
 
 /// The number of peers that a wait needs by default.
 const DEFAULT_PEERS: usize = 3;
