@@ -180,7 +180,7 @@ impl Gossiper {
         let (mut count, mut members) = (0, BTreeSet::new());
         self.host.query(|host, receipts| {
             for goal in waiters.iter().map(|waiter| &waiter.goal) {
-                count = count.max(goal.tally(host, receipts).missing());
+                count = count.max(goal.confirmations(host, receipts).missing());
                 members.extend(
                     goal.unanswered(host, receipts).iter().map(|id| host.view().short_id(id)),
                 );

@@ -31,7 +31,7 @@ pub(crate) type Verdict = Option<Result<(), Objection>>;
 
 /// The answers to a goal so far.
 #[derive(Debug, Default)]
-pub(crate) struct Tally {
+pub(crate) struct Confirmations {
     /// The number of peers that have confirmed.
     pub(crate) holders: usize,
     /// The number that must do so.
@@ -49,7 +49,7 @@ pub(crate) struct Tally {
     pub(crate) has_failed: bool,
 }
 
-impl Tally {
+impl Confirmations {
     /// The number of further confirmations that the wait needs.
     pub(crate) const fn missing(&self) -> usize {
         self.needed.saturating_sub(self.holders)
@@ -122,49 +122,49 @@ impl Goal {
         }
     }
 
-    pub(crate) fn tally(&self, host: &Host, receipts: &Receipts) -> Tally {
+    pub(crate) fn confirmations(&self, host: &Host, receipts: &Receipts) -> Confirmations {
         let holders = self.version.map_or(0, |version| host.acked_by(version) as usize);
-        let mut tally = Tally { holders, ..Tally::default() };
+        let mut count = Confirmations { holders, ..Confirmations::default() };
         let peers = receipts.iter().map(|(peer, _)| peer);
         for peer in peers.filter(|peer| self.concerns(host, peer) && !self.is_acked(host, peer)) {
             match self.verdict(host, receipts, peer) {
-                Some(Ok(())) => tally.holders += 1,
-                Some(Err(objection)) => tally.objections.push((peer.to_vec(), objection)),
+                Some(Ok(())) => count.holders += 1,
+                Some(Err(objection)) => count.objections.push((peer.to_vec(), objection)),
                 None => {}
             }
         }
         let unanswered = || self.unanswered(host, receipts).len();
-        let everybody = || tally.holders + tally.objections.len() + unanswered();
-        tally.needed = match self.quorum.peers {
-            Peers::Count(count) => count.max(1),
+        let everybody = || count.holders + count.objections.len() + unanswered();
+        count.needed = match self.quorum.peers {
+            Peers::Count(peers) => peers.max(1),
             Peers::Some => host.others_alive().clamp(1, DEFAULT_PEERS),
             Peers::All => everybody(),
             Peers::Members(_) => everybody().max(1),
         };
-        tally.is_searching = self.quorum.peers == Peers::All && host.is_searching();
+        count.is_searching = self.quorum.peers == Peers::All && host.is_searching();
         if self.wants_store && self.quorum.peers == Peers::Some {
             // Wait for one member on this machine. It puts the write into shared memory, so the
             // next read of any node here has it.
             let members = Self::live_members(host).into_iter().map(|member| member.id());
             let siblings = members.filter(|peer| receipts.is_sibling(host, peer));
             let verdicts = Vec::from_iter(siblings.map(|peer| self.verdict(host, receipts, peer)));
-            tally.lacks_sibling = !verdicts.is_empty() && verdicts.iter().all(Option::is_none);
+            count.lacks_sibling = !verdicts.is_empty() && verdicts.iter().all(Option::is_none);
         }
-        let open_machines = self.tally_machines(host, receipts, &mut tally);
+        let open_machines = self.count_machines(host, receipts, &mut count);
         // A full disk does not keep the others from storing, so their answers still matter.
-        tally.has_failed = match tally.is_refused() {
-            _ if tally.objections.is_empty() || tally.is_met() => false,
+        count.has_failed = match count.is_refused() {
+            _ if count.objections.is_empty() || count.is_met() => false,
             // This is the default wait of the command line, which fails at any refusal. A member
             // that refuses the write cannot collect the confirmations of others for it either.
             true if self.wants_store && self.quorum.peers == Peers::Some => true,
-            true => unanswered() < tally.missing() || open_machines < tally.missing_machines,
+            true => unanswered() < count.missing() || open_machines < count.missing_machines,
             false => unanswered() == 0,
         };
-        tally
+        count
     }
 
-    /// Enters the machines into `tally`. Returns the number of further ones that can still confirm.
-    fn tally_machines(&self, host: &Host, receipts: &Receipts, tally: &mut Tally) -> usize {
+    /// Enters the machines into `count`. Returns the number of further ones that can still confirm.
+    fn count_machines(&self, host: &Host, receipts: &Receipts, count: &mut Confirmations) -> usize {
         let Quorum { machines, is_modest, .. } = self.quorum;
         if machines == 0 {
             return 0;
@@ -172,14 +172,14 @@ impl Goal {
         let mut open = BTreeSet::new();
         for peer in Self::live_members(host).iter().map(Participant::id) {
             match (receipts.other_machine(host, peer), self.verdict(host, receipts, peer)) {
-                (Some(machine), Some(Ok(()))) => drop(tally.machines.insert(machine.to_vec())),
+                (Some(machine), Some(Ok(()))) => drop(count.machines.insert(machine.to_vec())),
                 (Some(machine), None) => drop(open.insert(machine)),
                 _ => {}
             }
         }
-        let open = open.iter().filter(|machine| !tally.machines.contains(**machine)).count();
-        let missing = machines.saturating_sub(tally.machines.len());
-        tally.missing_machines = if is_modest { missing.min(open) } else { missing };
+        let open = open.iter().filter(|machine| !count.machines.contains(**machine)).count();
+        let missing = machines.saturating_sub(count.machines.len());
+        count.missing_machines = if is_modest { missing.min(open) } else { missing };
         open
     }
 

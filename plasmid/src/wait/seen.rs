@@ -8,7 +8,7 @@ use plasmid_core::Status;
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
 use crate::receipts::Receipts;
-use crate::receipts::goal::{Goal, Tally};
+use crate::receipts::goal::{Confirmations, Goal};
 use crate::receipts::quorum::Quorum;
 use crate::receipts::waiters::Waiter;
 use crate::wait::objection::{exceeded, explain};
@@ -210,20 +210,20 @@ impl WaitSeen {
         &self.waiter.goal
     }
 
-    pub(crate) fn tally(&self) -> Result<Tally, Error> {
-        self.host.query(|host, receipts| self.goal().tally(host, receipts))
+    pub(crate) fn confirmations(&self) -> Result<Confirmations, Error> {
+        self.host.query(|host, receipts| self.goal().confirmations(host, receipts))
     }
 
     fn is_seen(&self) -> Result<bool, Error> {
-        let tally = self.tally()?;
-        if tally.has_failed {
-            let mut objections = tally.objections.iter();
+        let count = self.confirmations()?;
+        if count.has_failed {
+            let mut objections = count.objections.iter();
             let limit =
                 self.host.read(|host| objections.find_map(|(id, it)| exceeded(host, id, *it)))?;
             let limit = limit.map(|limit| (limit.name, limit.size, limit.max));
             return Err(Error::Refused { text: self.answers()?.objections.join("; "), limit });
         }
-        Ok(tally.is_met())
+        Ok(count.is_met())
     }
 
     /// Returns the answers so far.
@@ -233,14 +233,14 @@ impl WaitSeen {
     /// [`Error::Panicked`].
     pub fn answers(&self) -> Result<Answers, Error> {
         self.host.query(|host, receipts| {
-            let tally = self.goal().tally(host, receipts);
-            let objections = tally.objections.iter().map(|(id, it)| explain(host, id, *it));
+            let count = self.goal().confirmations(host, receipts);
+            let objections = count.objections.iter().map(|(id, it)| explain(host, id, *it));
             let unanswered = self.goal().unanswered(host, receipts).into_iter().map(Vec::from);
             Answers {
-                confirmed: tally.holders,
-                missing_machines: tally.missing_machines,
+                confirmed: count.holders,
+                missing_machines: count.missing_machines,
                 objections: objections.collect(),
-                is_refused: tally.is_refused(),
+                is_refused: count.is_refused(),
                 unanswered: unanswered.collect(),
             }
         })
@@ -252,7 +252,7 @@ impl WaitSeen {
     ///
     /// [`Error::Panicked`].
     pub fn timed_out(&self) -> Result<Error, Error> {
-        let (goal, tally @ Tally { needed, .. }) = (self.goal(), &self.tally()?);
+        let (goal, count @ Confirmations { needed, .. }) = (self.goal(), &self.confirmations()?);
         let thing = match goal.version {
             Some(version) => format!("version {version}"),
             None => "everything that this host held".to_owned(),
@@ -265,13 +265,13 @@ impl WaitSeen {
             (ids.len(), missing.map(|id| id.to_vec()).collect::<Vec<_>>())
         })?;
         let text = match &missing[..] {
-            _ if tally.is_searching => {
+            _ if count.is_searching => {
                 "the node is not ready, so it may not know all members".into()
             }
-            _ if tally.missing_machines > 0 => format!(
+            _ if count.missing_machines > 0 => format!(
                 "nodes on {} other machines are known to have {thing}, but {} must: check that \
                  such nodes run, and can be reached",
-                tally.machines.len(),
+                count.machines.len(),
                 goal.quorum.machines
             ),
             [] => format!(

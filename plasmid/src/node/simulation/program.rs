@@ -91,7 +91,7 @@ impl Cluster {
         let Some(Wait { key, seen, result: None }) = wait else { return };
         let result = match seen.wait(Some(Duration::ZERO), false) {
             Ok(false) => return,
-            Ok(true) => Ok(seen.tally().expect("a host").holders),
+            Ok(true) => Ok(seen.confirmations().expect("a host").holders),
             Err(error) => Err(error),
         };
         let write = |at: usize| {

@@ -121,7 +121,7 @@ impl Closing {
             State::Delivering(ref mut wait) => match wait.poll(Some(GRACE), view, cx)? {
                 Continue(at) => self.next_at = Some(at),
                 Break(_) => {
-                    if wait.seen.tally()?.is_met() {
+                    if wait.seen.confirmations()?.is_met() {
                         cx.host.lock().write(plasmid_core::Host::note_messages_delivered)?;
                     }
                     let departing = depart(wait.extensions, cx);

@@ -68,11 +68,11 @@ impl Plan {
             (asked.0 < goal.ticket, asked.1, !has_push)
         };
         cx.host.query(|host, receipts| {
-            let tally = goal.tally(host, receipts);
+            let confirmations = goal.confirmations(host, receipts);
             let needs = [
-                (tally.missing(), Origin::Anywhere),
-                (tally.lacks_sibling.into(), Origin::Here),
-                (tally.missing_machines, Origin::Beyond(&tally.machines)),
+                (confirmations.missing(), Origin::Anywhere),
+                (confirmations.lacks_sibling.into(), Origin::Here),
+                (confirmations.missing_machines, Origin::Beyond(&confirmations.machines)),
             ];
             for (count, from) in needs.into_iter().filter(|(count, _)| *count > 0) {
                 let (need, mut links) =
@@ -80,7 +80,7 @@ impl Plan {
                 links.sort_by_cached_key(order);
                 self.add_need((host, receipts), cx.roster, &links, &need);
             }
-            !tally.is_met()
+            !confirmations.is_met()
         })
     }
 

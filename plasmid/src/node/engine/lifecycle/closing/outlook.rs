@@ -62,7 +62,7 @@ impl Outlook {
     pub(super) fn new(seen: &WaitSeen, view: View<'_>, cx: &Context) -> Result<Self, Error> {
         let Answers { confirmed, missing_machines, objections, unanswered, .. } = seen.answers()?;
         // A wait for all members needs none if the node is the last one.
-        let is_confirmed = confirmed >= seen.tally()?.needed.max(1);
+        let is_confirmed = confirmed >= seen.confirmations()?.needed.max(1);
         let is_last_holder = cx.host.query(|host, receipts| receipts.is_last_holder(host))?;
         let survivor = survivor(view.discovery, cx)?;
         let unreceived = cx.host.query(|host, receipts| {
