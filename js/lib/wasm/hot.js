@@ -1,6 +1,6 @@
 'use strict'
 // Faster versions of the addon's functions for `set` and `get`, which skip Node-API.
-// `../../src/sys/wasm/hot.rs` is the other side. Whatever is unusual goes through Node-API after
+// `../../src/hot.rs` is the other side. Whatever is unusual goes through Node-API after
 // all: long arguments, errors, and calls after a crash.
 
 const { hasCrashed, noteCrash } = require('./calls.js')

@@ -63,7 +63,8 @@ fn only_the_listed_files_contain_unsafe_code() {
             "tests/src/memory.rs",
             "js/src/handle.rs",
             "js/src/value.rs",
-            "js/src/sys/wasm",
+            "js/src/hot.rs",
+            "js/src/sys/wasm.rs",
         ];
         let is_allowed = allowed.iter().any(|directory| file.name.starts_with(directory));
         file.name.ends_with(".rs") && !is_allowed && marks.iter().any(|mark| line.contains(mark))
