@@ -20,7 +20,6 @@ pub(crate) mod keys;
 pub(crate) mod ledger;
 pub(crate) mod losses;
 pub(crate) mod own_span;
-mod ranking;
 pub(crate) mod refusal;
 mod remembered;
 pub(crate) mod revivals;

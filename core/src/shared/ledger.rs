@@ -1,7 +1,10 @@
 //! The ledger, which tells a new value of a shared key from one whose delete is forgotten.
 //!
+//! The ledger is a set of *spans*: ranges of versions, each of one key or of one writer. It
+//! *covers* the values with these versions. A value is *permanent* if it has no TTL.
+//!
 //! It keeps one promise: **the host holds each permanent value that its ledger covers, or that
-//! value was replaced.** So a covered value that the host lacks is dead. The promise has three
+//! value was replaced.** So a covered value that the host lacks is *dead*. The promise has three
 //! sources. The host has seen the value replaced. Or this process has written it. Or the host has
 //! taken the span from a peer, at a time when it lacked none of that peer's permanent values.
 //!
@@ -35,7 +38,8 @@ pub(crate) struct Ledger {
     /// Set while the host withholds writes that are too far ahead. They may never take effect, so
     /// no peer may learn that they have replaced anything.
     pub(crate) is_doubtful: bool,
-    /// The outline in the last SynAck. `None` until one has had a ledger.
+    /// The checksum and the length of the peer's ledger in the last SynAck. `None` until one has
+    /// had a ledger.
     pub(crate) heard: Option<Outline>,
     /// The objections to send, each with its peer.
     objections: Arc<Vec<(ShortId, Objection)>>,

@@ -6,11 +6,10 @@
 //! with a TTL, it keeps as many that were written last, and as many that expire last. No rule reads
 //! a clock. So hosts that are in sync forget the same keys, and do not send them to each other.
 
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use crate::shared::key::Withheld;
-use crate::shared::ranking::Ranking;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
@@ -39,7 +38,7 @@ impl Retention {
         self.has_value && self.end_ms == 0 && self.withheld.is_none()
     }
 
-    /// The key as it is ranked, if it has a TTL and is gossiped.
+    /// The key as the two rankings of [`Remembered`] have it, if it has a TTL and is gossiped.
     fn ranked(&self, short: ShortId) -> Option<Expiring> {
         (self.end_ms > 0 && self.withheld.is_none()).then_some(self.expiring(short))
     }
@@ -68,8 +67,56 @@ impl Expiring {
         Expiring { end_ms: time_ms.saturating_add(1), version: 0, short: 0 }
     }
 
-    const fn by_version(self) -> (u64, ShortId, u64) {
-        (self.version, self.short, self.end_ms)
+    const fn by_version(self) -> ByVersion {
+        ByVersion { version: self.version, short: self.short, end_ms: self.end_ms }
+    }
+}
+
+/// The same key. These sort by their versions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct ByVersion {
+    version: u64,
+    short: ShortId,
+    end_ms: u64,
+}
+
+/// A sorted map whose greatest keys are *on top*, up to a fixed number.
+#[derive(Debug)]
+struct Ranking<K, V> {
+    top: BTreeMap<K, V>,
+    /// The other keys. It is empty unless `top` is full.
+    rest: BTreeMap<K, V>,
+}
+
+impl<K, V> Default for Ranking<K, V> {
+    fn default() -> Self {
+        Ranking { top: BTreeMap::new(), rest: BTreeMap::new() }
+    }
+}
+
+impl<K: Copy + Ord, V> Ranking<K, V> {
+    /// Adds a new key. Returns the one for which that leaves no room on top. `max` is that fixed
+    /// number.
+    fn insert(&mut self, key: K, value: V, max: usize) -> Option<K> {
+        self.top.insert(key, value);
+        if self.top.len() <= max {
+            return None;
+        }
+        let (key, value) = self.top.pop_first()?;
+        self.rest.insert(key, value);
+        Some(key)
+    }
+
+    fn remove(&mut self, key: &K) {
+        match self.top.remove(key) {
+            Some(_) => self.top.extend(self.rest.pop_last()),
+            None => drop(self.rest.remove(key)),
+        }
+    }
+
+    /// The lowest key on top, if there are at least `len`.
+    fn lowest(&self, len: usize) -> Option<K> {
+        if self.top.len() >= len { self.top.keys().next().copied() } else { None }
     }
 }
 
@@ -87,7 +134,7 @@ pub(crate) struct Remembered {
     deleted: Sorted,
     /// The keys with a TTL, each with the time at which it has arrived from a peer, or 0. They stay
     /// here when deleted, so that short-lived keys do not displace the tombstones in `deleted`.
-    by_version: Ranking<(u64, ShortId, u64), u64>,
+    by_version: Ranking<ByVersion, u64>,
     /// The same keys. An expired one ranks below all that are live.
     by_end: Ranking<Expiring, ()>,
     /// The keys that have lost their place on top of one ranking, and may have none in the other.
@@ -122,8 +169,12 @@ impl Remembered {
         if before == after {
             return;
         }
-        before.into_iter().for_each(|before| self.set_listed(short, before, false));
-        after.into_iter().for_each(|after| self.set_listed(short, after, true));
+        if let Some(before) = before {
+            self.set_listed(short, before, false);
+        }
+        if let Some(after) = after {
+            self.set_listed(short, after, true);
+        }
         let [before, after] = [before, after].map(|it| it?.ranked(short));
         if before != after {
             self.rank(before, after);
@@ -133,8 +184,12 @@ impl Remembered {
     fn rank(&mut self, before: Option<Expiring>, after: Option<Expiring>) {
         if let Some(key) = after {
             let old = self.by_version.insert(key.by_version(), 0, self.max);
-            let old = old.map(|(version, short, end_ms)| Expiring { end_ms, version, short });
-            self.demoted.extend(old.into_iter().chain(self.by_end.insert(key, (), self.max)));
+            if let Some(ByVersion { version, short, end_ms }) = old {
+                self.demoted.push(Expiring { end_ms, version, short });
+            }
+            if let Some(old) = self.by_end.insert(key, (), self.max) {
+                self.demoted.push(old);
+            }
         }
         if let Some(key) = before {
             self.by_version.remove(&key.by_version());
@@ -172,9 +227,11 @@ impl Remembered {
     /// keys with a TTL, or the deleted ones if `end_ms` is 0.
     fn oldest(&self, end_ms: u64, len: usize) -> Option<(u64, ShortId)> {
         if end_ms > 0 {
-            self.by_version.lowest(len).map(|(version, short, _)| (version, short))
+            self.by_version.lowest(len).map(|key| (key.version, key.short))
+        } else if self.deleted.len() >= len {
+            self.deleted.first().copied()
         } else {
-            (self.deleted.len() >= len).then(|| self.deleted.first().copied())?
+            None
         }
     }
 
@@ -210,13 +267,16 @@ impl Remembered {
     /// Returns the highest version in the list for this expiry time, if that list is at least half
     /// full. Otherwise returns 0.
     pub(crate) fn newest_if_crowded(&self, end_ms: u64) -> u64 {
+        if self.oldest(end_ms, self.max / 2).is_none() {
+            return 0;
+        }
         let newest = if end_ms > 0 { self.newest() } else { self.deleted.last().map(|it| it.0) };
-        self.oldest(end_ms, self.max / 2).and(newest).unwrap_or(0)
+        newest.unwrap_or(0)
     }
 
     /// The highest version of a key with a TTL.
     fn newest(&self) -> Option<u64> {
-        self.by_version.top.keys().next_back().map(|newest| newest.0)
+        self.by_version.top.keys().next_back().map(|newest| newest.version)
     }
 
     /// Returns the next key to forget, which the caller must remove or withhold.
@@ -233,7 +293,10 @@ impl Remembered {
 
     /// Returns the displaced key that expires first, if there are too many.
     pub(crate) fn spare_displaced(&self) -> Option<ShortId> {
-        self.displaced.first().filter(|_| self.displaced.len() > self.max).map(|first| first.1)
+        if self.displaced.len() <= self.max {
+            return None;
+        }
+        self.displaced.first().map(|(_, short)| *short)
     }
 
     /// The number of keys that are [`Withheld::Ahead`].
@@ -263,14 +326,15 @@ impl Remembered {
             *arrival_ms = now_ms.max(newest_ms).max(self.gap_ms + 1);
             self.last_arrival_ms = self.last_arrival_ms.max(*arrival_ms);
         }
-        let oldest = recent.first_key_value().filter(|_| recent.len() >= self.max);
-        let is_gap = oldest.is_some_and(|((version, ..), arrival_ms)| {
-            *arrival_ms > self.gap_ms && *arrival_ms >= time_of(*version).midpoint(newest_ms)
-        });
-        if is_gap {
+        if recent.len() >= self.max
+            && let Some((oldest, &arrival_ms)) = recent.first_key_value()
+            && arrival_ms > self.gap_ms
+            && arrival_ms >= time_of(oldest.version).midpoint(newest_ms)
+        {
             self.gap_ms = self.last_arrival_ms;
+            return true;
         }
-        is_gap
+        false
     }
 
     /// The approximate memory of the keys without a value, in bytes.

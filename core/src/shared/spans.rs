@@ -1,4 +1,5 @@
-//! The table of a ledger: a bounded set of [`Span`]s.
+//! The table of a ledger: a bounded set of [`Span`]s. A span is a range of versions, either of one
+//! key or, with the key 0, of all keys that one host has written.
 //!
 //! Its contents depend only on the spans that were added, and not on their order. So hosts that
 //! exchange their tables end up with equal ones.
@@ -18,11 +19,18 @@ pub(super) const fn may_have_overflowed(outline: Outline) -> bool {
     outline.len >= MAX_SPANS as u64 / 2
 }
 
-/// The place of a span in the table: (key, 0, 0), or (0, writer, from).
-type Place = (ShortId, ShortId, u64);
+/// The place of a span in the table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    Writer { writer: ShortId, from: u64 },
+    Key(ShortId),
+}
 
 const fn place(span: &Span) -> Place {
-    if span.key == 0 { (0, span.writer, span.from) } else { (span.key, 0, 0) }
+    match span.key {
+        0 => Place::Writer { writer: span.writer, from: span.from },
+        key => Place::Key(key),
+    }
 }
 
 fn hash(span: &Span) -> u64 {
@@ -55,7 +63,8 @@ impl Spans {
 
     /// The last span of `writer` that starts at or before `version`.
     pub(crate) fn last_of(&self, writer: ShortId, version: u64) -> Option<Span> {
-        self.all.range((0, writer, 0)..=(0, writer, version)).next_back().map(|(_, held)| held.0)
+        let places = Place::Writer { writer, from: 0 }..=Place::Writer { writer, from: version };
+        self.all.range(places).next_back().map(|(_, held)| held.0)
     }
 
     /// The span of `writer` that covers `version`.
@@ -64,7 +73,7 @@ impl Spans {
     }
 
     pub(crate) fn of_key(&self, key: ShortId) -> Option<Span> {
-        self.all.get(&(key, 0, 0)).map(|held| held.0)
+        self.all.get(&Place::Key(key)).map(|held| held.0)
     }
 
     fn is_within_writer(&self, span: &Span) -> bool {
@@ -73,7 +82,7 @@ impl Spans {
 
     /// Whether adding `span` would change the table.
     pub(crate) fn lacks(&self, span: &Span) -> bool {
-        let held = self.of_key(span.key).filter(|_| span.key != 0);
+        let held = self.of_key(span.key);
         !self.is_within_writer(span) && held.is_none_or(|held| joined(held, *span) != held)
     }
 

@@ -14,10 +14,11 @@ use crate::wire::shared::{SharedValue, time_of};
 /// A longer time that the host has not seen pass may be an error of its clock.
 const MAX_UNSEEN_MS: u64 = 60_000;
 
-/// No clock that hosts accept has made a stub that is this early. It counts as a delete.
+/// A stub whose value would live this much longer cannot come from a slightly wrong clock. It
+/// counts as a delete.
 const MAX_LEAD_MS: u64 = 365 * 24 * 3600 * 1000;
 
-/// A time that may not have passed.
+/// A stretch of time that the clock shows as passed, but that the host has not seen pass.
 #[derive(Clone, Copy, Debug, Default)]
 struct Unseen {
     until_ms: u64,
@@ -54,7 +55,7 @@ impl Stubs {
     /// Whether this is a stub whose value would be live by the host's clock.
     pub(super) fn is_early(&self, version: u64, write: &SharedValue<'_>) -> bool {
         let is_live = |now_ms| (1..MAX_LEAD_MS).contains(&write.expiry_ms().saturating_sub(now_ms));
-        // No version comes before the first.
+        // An early stub is listed one version lower, and 0 would mean that the key is absent.
         write.is_stub() && version > 1 && self.judged_ms.is_some_and(is_live)
     }
 
