@@ -45,7 +45,7 @@ impl Feed {
         Feed { instance_id, read_ahead: ReadAhead::default() }
     }
 
-    /// Returns the page after `cursor`. `shared_ms` is the time at which shared keys are judged.
+    /// Returns the page after `cursor`. Shared keys count as expired by the time `shared_ms`.
     pub(crate) fn read<'a>(
         &'a mut self,
         state: &'a mut State,
@@ -57,18 +57,16 @@ impl Feed {
         let instance_id = self.instance_id;
         let journal = &state.journal;
         let end = journal.end();
-        let known = cursor.and_then(Cursor::decode).filter(|cursor| {
-            let is_ours = cursor.instance_id == instance_id && !cursor.is_beyond(end);
-            is_ours
-                && match cursor.from {
-                    Start::Position(position) | Start::Stale(position) => {
-                        journal.forgotten_since(position).is_some()
-                    }
-                    Start::Nothing => true,
-                }
-        });
-        let is_refused = cursor.is_some() && known.is_none();
-        let list = is_refused.then_some(Change::Reset).into_iter().collect();
+        let is_valid = |cursor: &Cursor| match cursor.from {
+            _ if cursor.instance_id != instance_id || cursor.is_beyond(end) => false,
+            Start::Position(from) | Start::Stale(from) => journal.forgotten_since(from).is_some(),
+            Start::Nothing => true,
+        };
+        let known = cursor.and_then(Cursor::decode).filter(is_valid);
+        let mut list = Vec::new();
+        if cursor.is_some() && known.is_none() {
+            list.push(Change::Reset);
+        }
         let pass = match known {
             None => Cursor::new(instance_id, Start::Nothing, end),
             Some(Cursor { from: Start::Position(position), .. }) if !journal.reaches(position) => {

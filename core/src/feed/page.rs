@@ -23,7 +23,7 @@ const MAX_EXAMINED: usize = 1 << 14;
 /// The builder for one page of changes.
 pub(super) struct Page<'a, 'f> {
     pub(super) state: &'a State,
-    /// The time at which the shared keys are judged.
+    /// The time by which shared keys count as expired or not.
     pub(super) shared_ms: u64,
     pub(super) lists: &'a mut ReadAhead,
     /// The maps that the previous pass has read beyond the start of this one.
@@ -65,23 +65,35 @@ impl<'a> Page<'a, '_> {
         }
         match self.pass.from {
             Start::Position(position) => {
-                let mut changed =
-                    state.journal.between((position, self.pass.to), self.first(), self.limit);
-                changed.find_map(|(short, before)| {
-                    self.add(short, state.held(short)?, |copy| Report::since(copy, before))
-                })
-            }
-            Start::Stale(position) => self.rest().enumerate().find_map(|(count, (short, held))| {
-                if count > MAX_EXAMINED.max(self.limit) {
-                    return Some(Progress::before(short));
+                let range = (position, self.pass.to);
+                for (short, before) in state.journal.between(range, self.first(), self.limit) {
+                    if let Some(held) = state.held(short)
+                        && let Some(resume) =
+                            self.add(short, held, |copy| Report::since(copy, before))
+                    {
+                        return Some(resume);
+                    }
                 }
+            }
+            Start::Stale(position) => {
                 let plan = |copy: &Replica| Report::all(copy, ParticipantEvent::Replace);
-                (held.changed_at() > position).then(|| self.add(short, held, plan))?
-            }),
-            Start::Nothing => self.rest().find_map(|(short, held)| {
-                self.add(short, held, |copy| Report::all(copy, ParticipantEvent::Join))
-            }),
+                for (count, (short, held)) in self.rest().enumerate() {
+                    if count > MAX_EXAMINED.max(self.limit) {
+                        return Some(Progress::before(short));
+                    }
+                    if held.changed_at() > position
+                        && let Some(resume) = self.add(short, held, plan)
+                    {
+                        return Some(resume);
+                    }
+                }
+            }
+            Start::Nothing => {
+                let plan = |copy: &Replica| Report::all(copy, ParticipantEvent::Join);
+                return self.rest().find_map(|(short, held)| self.add(short, held, plan));
+            }
         }
+        None
     }
 
     /// The short id at which the previous page stopped, or 0 on the first page.
@@ -242,18 +254,22 @@ impl<'a> Page<'a, '_> {
 
     fn event(&mut self, copy: &'a Replica, report: Report) {
         let origin = origin(copy);
-        self.list.extend(report.event.map(|event| match event {
-            ParticipantEvent::Join => Change::Join(origin),
-            ParticipantEvent::Leave => Change::Leave(origin),
-            ParticipantEvent::Evict => Change::Evict(origin),
-            ParticipantEvent::Replace => Change::Replace(origin),
-        }));
-        self.list.extend(report.has_state.then(|| match copy.extras.member_state {
-            MemberState::Alive => Change::Recover(origin),
-            MemberState::Suspect => Change::Suspect(origin),
-            MemberState::Failed => Change::Fail(origin),
-            MemberState::Stopped => Change::Stop(origin),
-        }));
+        if let Some(event) = report.event {
+            self.list.push(match event {
+                ParticipantEvent::Join => Change::Join(origin),
+                ParticipantEvent::Leave => Change::Leave(origin),
+                ParticipantEvent::Evict => Change::Evict(origin),
+                ParticipantEvent::Replace => Change::Replace(origin),
+            });
+        }
+        if report.has_state {
+            self.list.push(match copy.extras.member_state {
+                MemberState::Alive => Change::Recover(origin),
+                MemberState::Suspect => Change::Suspect(origin),
+                MemberState::Failed => Change::Fail(origin),
+                MemberState::Stopped => Change::Stop(origin),
+            });
+        }
     }
 
     /// Adds those changes of `entry` that no newer entry has replaced. With `is_whole`, deletes are

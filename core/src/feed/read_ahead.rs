@@ -18,11 +18,18 @@ pub(crate) type ListId = u64;
 /// The generation and version up to which a reader has read a participant's map.
 pub(crate) type Position = (u64, u64);
 
+#[derive(Debug)]
+struct Node {
+    short: ShortId,
+    position: Position,
+    rest: ListId,
+}
+
 /// Immutable linked lists, so that a reader can use an old cursor again.
 #[derive(Debug, Default)]
 pub(crate) struct ReadAhead {
-    /// The newest nodes, each with the rest of its list.
-    nodes: VecDeque<(ShortId, Position, ListId)>,
+    /// The newest nodes of all lists.
+    nodes: VecDeque<Node>,
     /// The number of nodes that were dropped.
     dropped: u64,
 }
@@ -34,7 +41,7 @@ impl ReadAhead {
             self.nodes.pop_front();
             self.dropped += 1;
         }
-        self.nodes.push_back((short, position, rest));
+        self.nodes.push_back(Node { short, position, rest });
         self.dropped + self.nodes.len() as u64
     }
 
@@ -42,7 +49,7 @@ impl ReadAhead {
     pub(crate) fn positions(&self, list: ListId) -> BTreeMap<ShortId, Position> {
         let node =
             |id: ListId| self.nodes.get(usize::try_from(id.checked_sub(self.dropped + 1)?).ok()?);
-        let nodes = core::iter::successors(node(list), |(_, _, rest)| node(*rest));
-        nodes.map(|(short, position, _)| (*short, *position)).collect()
+        let nodes = core::iter::successors(node(list), |last| node(last.rest));
+        nodes.map(|node| (node.short, node.position)).collect()
     }
 }
