@@ -1,4 +1,7 @@
 //! Former states of maps and keys, which a host keeps for the peers that are still fetching them.
+//!
+//! In datagrams, a large value takes many rounds. If its key changed more often than that, no
+//! transfer would ever end. So the sender *pins* the state that the transfer began with.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -9,10 +12,10 @@ use crate::shared::key::SharedKey;
 use crate::state::held::Held;
 use crate::wire::short::ShortId;
 
-/// Further peers get a value from those that have finished.
+/// Peers beyond this number get no pin. They get the value from the peers that have finished.
 const MAX_PINS: usize = 16;
 
-/// A pin that no round has used for this long is dropped. A round a minute must keep it.
+/// A pin that no round has used for this long is dropped. That allows for one round a minute.
 const KEPT_MS: u64 = 180_000;
 
 #[derive(Debug)]

@@ -61,7 +61,8 @@ pub struct View {
     pub(crate) shared: SharedView,
     pub(crate) summary: Summary,
     pub(crate) pins: Pins,
-    /// The keys that this host, a visitor, asks for. Its copies then lack entries.
+    /// The keys that this host asks for, if it is a *visitor*: a short-lived host without a map of
+    /// its own, such as that of a command. Its copies then lack entries.
     pub(crate) own_scope: Option<Scope>,
     /// In a [narrowed](View::narrowed) view, the keys that the peer has asked for.
     pub(crate) peer_scope: Option<Scope>,
@@ -205,8 +206,8 @@ impl View {
         self.own_scope.is_none()
     }
 
-    /// Whether a node knows this participant only from a file, its own or that of a peer. For a
-    /// gossiper, a failed member counts too.
+    /// Whether a peer that gets this map must be told that its owner is not known to be alive. For
+    /// a node, that is a participant known only from a file. For a gossiper, a failed member too.
     pub(crate) fn is_unheard(&self, held: &Held<'_>) -> bool {
         let Held::Map(copy) = held else { return false };
         match copy.extras.member_state {
@@ -242,8 +243,8 @@ impl View {
         }
     }
 
-    /// Returns a shared key as the peer may see it. A visitor passes nothing on, so one with a
-    /// scope also gets the keys that others have displaced from the gossip.
+    /// Returns a shared key as the peer may see it. A visitor passes nothing on, so one that asks
+    /// for certain keys gets them even if the limit on keys with a TTL keeps them from the gossip.
     #[inline]
     fn for_peer<'a>(&self, key: SharedKey<'a>) -> Option<SharedKey<'a>> {
         let Some(scope) = &self.peer_scope else { return Some(key) };
@@ -334,7 +335,8 @@ impl View {
         self.sketch(1)?.1.first().copied()
     }
 
-    /// Whether a host whose clock shows `now` would refuse all peers that are as new as itself.
+    /// Whether `now` is so long before this host's start that, with such a clock, it would refuse
+    /// the generations of its peers as too far ahead.
     pub(crate) fn is_too_early(&self, now: Duration) -> bool {
         let started = Duration::from_millis(self.generation() >> 16);
         self.env.config.generation_ahead.is_some_and(|ahead| started > now.saturating_add(ahead))
