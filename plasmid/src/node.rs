@@ -12,7 +12,6 @@ mod metrics;
 pub(crate) mod net;
 mod network;
 mod options;
-mod refusals;
 mod report;
 pub(crate) mod ring;
 mod ring_end;

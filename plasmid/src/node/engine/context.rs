@@ -1,13 +1,11 @@
 //! What a part gets with each event: the time, what nearly all parts read, and the way out.
 
-pub(super) mod command;
-
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::host::Host;
 use crate::node::card::{Card, Phase};
-pub(super) use crate::node::engine::context::command::{Command, Urgency};
+pub(super) use crate::node::engine::command::{Command, Urgency};
 use crate::node::engine::health::Health;
 use crate::node::engine::links::Links;
 use crate::node::engine::membership::roster::{Member, Roster};

@@ -17,7 +17,7 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::card::tag::Tag;
-use crate::node::engine::context::command::{Command, Urgency};
+use crate::node::engine::command::{Command, Urgency};
 use crate::node::engine::health::local::LocalHealth;
 use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::links::Links;

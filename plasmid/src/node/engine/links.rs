@@ -24,8 +24,8 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::io::{Action, Ends, LinkId};
 use crate::node::engine::links::endpoint::Endpoint;
 use crate::node::engine::links::link::{CloseReason, Hold, Link, Sign};
+use crate::node::engine::refusals;
 use crate::node::engine::times::{CALL, Deadline};
-use crate::node::refusals;
 use crate::node::stats::Stats;
 use crate::receipts::Position;
 

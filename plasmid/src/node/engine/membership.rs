@@ -1,7 +1,6 @@
 //! Owns the cards: it reads those of the members into the [`roster`], and publishes this
 //! node's own.
 
-pub(super) mod identity;
 pub(super) mod position;
 pub(super) mod roster;
 mod slot;

@@ -11,7 +11,7 @@ use crate::node::engine::io::{Action, Note, Stored};
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::roster::Roster;
-use crate::node::refusals;
+use crate::node::engine::refusals;
 use crate::node::status::{Progress, Status};
 
 #[derive(Debug)]

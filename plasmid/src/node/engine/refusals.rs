@@ -12,13 +12,13 @@ use crate::node::seeds::ports;
 
 /// Whether a connection from `remote` to `local` may belong to a scan of the local ports. The
 /// nodes of all clusters on this machine scan them, so refusals there are normal.
-pub(crate) fn is_scan(remote: IpAddr, local: SocketAddr) -> bool {
+pub(super) fn is_scan(remote: IpAddr, local: SocketAddr) -> bool {
     let is_from_this_machine = local.ip().is_loopback() || remote == local.ip();
     is_from_this_machine && ports().contains(&local.port())
 }
 
 /// Whether `bytes` are the unsealed start of a connection from a node of `cluster`.
-pub(crate) fn is_from_cluster(bytes: &[u8], cluster: &[u8]) -> bool {
+pub(super) fn is_from_cluster(bytes: &[u8], cluster: &[u8]) -> bool {
     let config = Config { cluster: cluster.to_vec(), ..Config::default() };
     let process = Process { generation: 1, nonce: 0, seed: 0 };
     Host::new(b"\0", process, config).is_ok_and(|mut host| {
@@ -29,7 +29,7 @@ pub(crate) fn is_from_cluster(bytes: &[u8], cluster: &[u8]) -> bool {
 
 /// Returns the message of a node that is alone, although programs on the local `ports` have closed
 /// its connections.
-pub(crate) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
+pub(super) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
     let who = match ports {
         [port] => format!("a node on port {port} of this machine has"),
         _ => format!("{} nodes on this machine have", ports.len()),
@@ -44,7 +44,7 @@ pub(crate) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
 
 /// Describes why a connection from `remote` was refused, and how to fix it. Returns `None` if the
 /// client is not a node.
-pub(crate) fn explain(reason: Error, remote: IpAddr) -> Option<Note> {
+pub(super) fn explain(reason: Error, remote: IpAddr) -> Option<Note> {
     let location = location(remote);
     let text = match reason {
         Error::Foreign => format!(
@@ -66,7 +66,7 @@ pub(crate) fn explain(reason: Error, remote: IpAddr) -> Option<Note> {
 
 /// Returns the message for another process that uses this node's id. `other` is its address, if
 /// known.
-pub(crate) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> Note {
+pub(super) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> Note {
     let location = other.map(|other| format!(" {}", location(other))).unwrap_or_default();
     let id = id.escape_ascii();
     let text =
@@ -75,7 +75,7 @@ pub(crate) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> Note {
 }
 
 /// Returns the message of a node that has had to send a peer away.
-pub(crate) fn explain_full(max_inbound: usize) -> Note {
+pub(super) fn explain_full(max_inbound: usize) -> Note {
     let text = format!(
         "too many connections: this node accepts {max_inbound}, so raise its limit of open files, \
          or add a node that listens"
@@ -84,7 +84,7 @@ pub(crate) fn explain_full(max_inbound: usize) -> Note {
 }
 
 /// Returns the message of a node whose last peer has sent it away.
-pub(crate) fn explain_dismissed(address: SocketAddr) -> Note {
+pub(super) fn explain_dismissed(address: SocketAddr) -> Note {
     let text = format!(
         "{address} has too many connections: raise its limit of open files, or add a node that \
          listens"
@@ -93,7 +93,7 @@ pub(crate) fn explain_dismissed(address: SocketAddr) -> Note {
 }
 
 /// Explains a disagreement about the zone of this machine. Each zone comes with one of its nodes.
-pub(crate) fn explain_zones(zones: &[(&str, &[u8])]) -> Option<String> {
+pub(super) fn explain_zones(zones: &[(&str, &[u8])]) -> Option<String> {
     let names =
         zones.iter().take(3).map(|(zone, id)| format!("'{}' has {zone}", id.escape_ascii()));
     let names = Vec::from_iter(names).join(", ");
@@ -107,7 +107,7 @@ fn location(ip: IpAddr) -> String {
 }
 
 /// Explains why members have failed although connections with them open.
-pub(crate) fn explain_stalled(ids: &[&[u8]]) -> String {
+pub(super) fn explain_stalled(ids: &[&[u8]]) -> String {
     let names = ids.iter().take(3).map(|id| format!("'{}'", id.escape_ascii()));
     let more = (ids.len() > 3).then(|| format!("{} more", ids.len() - 3));
     format!(
@@ -116,6 +116,7 @@ pub(crate) fn explain_stalled(ids: &[&[u8]]) -> String {
         Vec::from_iter(names.chain(more)).join(", ")
     )
 }
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -12,8 +12,8 @@ use crate::node::card::Phase;
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::io::ignore_nonfatal;
 use crate::node::engine::links::link::{CloseReason, Hold, Link};
+use crate::node::engine::refusals;
 use crate::node::engine::times::{SILENCE, STUCK_CONFLICT, TICK};
-use crate::node::refusals;
 
 #[derive(Debug)]
 pub(crate) struct Identity {
