@@ -2,9 +2,7 @@
 
 pub(crate) mod builder;
 mod card;
-mod default_id;
 mod engine;
-mod events;
 mod limits;
 mod mailbox;
 mod memory;
@@ -37,7 +35,7 @@ use crate::node::mailbox::Mailbox;
 use crate::node::network::parse_seeds;
 
 pub use crate::node::card::place::Place;
-pub use crate::node::events::Event;
+pub use crate::node::mailbox::Event;
 pub use crate::node::options::NodeOptions;
 pub use crate::node::stats::Stats;
 

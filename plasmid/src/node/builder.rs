@@ -10,18 +10,18 @@ use plasmid_core::internal::Scope;
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
+use crate::node::Node;
 use crate::node::engine::io::{Note, Now};
 use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose, Setup};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::look_up::seeds_file;
 use crate::node::net::workers::Workers;
-use crate::node::net::{Driver, address_file};
+use crate::node::net::{self, Driver, address_file};
 use crate::node::network::Network;
 use crate::node::options::{
     LaterOptions, NodeOptions, check_failure_timeout, make_eviction_work, own_place,
 };
-use crate::node::{Node, default_id};
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
 use crate::options::value::OptionValue;
@@ -29,6 +29,7 @@ use crate::options::values::{Options, Values};
 use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
+use crate::sys::net::host_name;
 use crate::sys::real_files::RealFiles;
 use crate::sys::{memory, spawn, wall_clock};
 
@@ -232,7 +233,7 @@ impl NodeBuilder {
             // Such a reader also gets the keys that the members no longer gossip.
             config.remembered = usize::MAX;
         }
-        let (id, listen) = (Some(default_id::visitor_id()?), Some(String::new()));
+        let (id, listen) = (Some(visitor_id()?), Some(String::new()));
         let options = NodeOptions { id, seeds, listen, advertise: None, state: None, config };
         Ok((options, LaterOptions { place, ..LaterOptions::default() }))
     }
@@ -264,7 +265,7 @@ impl NodeBuilder {
             seeds.iter().try_for_each(seeds_file::check_size)?;
         }
 
-        let default_id = default_id::default_id(port);
+        let default_id = default_id(port);
         let path = state.as_ref().and_then(|state| match &state.location {
             Location::Path(path) => Some(address_file::path_beside(path)),
             Location::Disk(_) => None,
@@ -318,8 +319,23 @@ impl NodeBuilder {
         let driver = Driver::new(engine, &host, mailbox.clone(), news, listener, workers);
         let (driver, parts) =
             (driver.map_err(|_| Error::Descriptors)?, (host.clone(), mailbox.clone()));
-        let thread = spawn("plasmid", move || super::net::thread::run(driver, &parts.0, &parts.1));
+        let thread = spawn("plasmid", move || net::run(driver, &parts.0, &parts.1));
         let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));
         Ok(Node { host, mailbox, thread, allows_remote, first_addresses })
     }
+}
+
+/// Returns the default id of a node, `hostname:port`.
+fn default_id(port: Option<u16>) -> Vec<u8> {
+    let name = host_name();
+    let name = if name.is_empty() { "node".to_owned() } else { name };
+    // A node that does not listen has no port, so use the process id.
+    let number = port.map_or_else(std::process::id, u32::from);
+    format!("{}:{number}", name.chars().take(64).collect::<String>()).into_bytes()
+}
+
+/// Returns a new id for a visitor. Containers can have equal hostnames and process ids.
+fn visitor_id() -> Result<Vec<u8>, Error> {
+    let suffix = format!("-{:04x}", new_process()?.nonce as u16);
+    Ok([plasmid_core::Host::VISITOR_PREFIX, &default_id(None), suffix.as_bytes()].concat())
 }

@@ -2,17 +2,17 @@
 //!
 //! Only the driver stands on the other side. The engine never touches the mailbox.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::io::{Join, Note, Request};
-use crate::node::events::{Event, Events};
 use crate::node::seeds::Seed;
 use crate::node::stats::Counts;
 use crate::node::status::Status;
+use crate::throttle::Throttle;
 
 #[derive(Debug)]
 pub(crate) struct Mailbox {
@@ -200,5 +200,47 @@ impl Mailbox {
     /// Whether the program has ever asked for events.
     pub(crate) fn has_listener(&self) -> bool {
         self.state().has_listener
+    }
+}
+
+/// The maximum number of events that are kept.
+const MAX_EVENTS: usize = 256;
+
+/// A log message of a node. It usually describes a problem and how to fix it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Event {
+    /// The sequence number, starting at 1.
+    pub number: u64,
+    /// The time of the event, since the Unix epoch.
+    pub at: Duration,
+    /// The human-readable message.
+    pub text: String,
+}
+
+/// The most recent events, oldest first.
+#[derive(Debug, Default)]
+struct Events {
+    events: VecDeque<Event>,
+    last: u64,
+    throttle: Throttle,
+}
+
+impl Events {
+    /// Records an event, unless one about the same `subject` is recent. Returns whether it did.
+    fn add(&mut self, subject: &str, text: &str, at: Duration) -> bool {
+        if !self.throttle.allows(subject, at) {
+            return false;
+        }
+        self.last += 1;
+        self.events.push_back(Event { number: self.last, at, text: text.to_owned() });
+        if self.events.len() > MAX_EVENTS {
+            self.events.pop_front();
+        }
+        true
+    }
+
+    /// Returns the events with a sequence number greater than `number`.
+    fn after(&self, number: u64) -> Vec<Event> {
+        self.events.iter().filter(|event| event.number > number).cloned().collect()
     }
 }

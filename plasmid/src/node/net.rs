@@ -10,11 +10,11 @@ mod port;
 mod shared_memory;
 mod socket;
 pub(crate) mod storage;
-pub(crate) mod thread;
 pub(crate) mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -26,14 +26,14 @@ use plasmid_core::wire::cluster_hash;
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Ending, Event, LinkId, Now};
+use crate::node::engine::io::{Action, Ending, Event, LinkId, Note, Now};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::listeners::{LISTENER, Listeners};
 use crate::node::net::shared_memory::{ALARM, BELL, DOOR, SharedMemory};
 use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
 use crate::sys::net::REFUSES_SLOWLY;
-use crate::sys::{MUST_READ_UNTIL_BLOCKED, wall_clock};
+use crate::sys::{MUST_READ_UNTIL_BLOCKED, show_warning, wall_clock};
 use crate::wait::news::News;
 
 /// The token of [`Driver::news`].
@@ -369,4 +369,32 @@ impl Driver {
         }
         Ok(())
     }
+}
+
+/// The node's thread: runs the driver, closes the host, and tells the mailbox how that has ended.
+pub(crate) fn run(driver: Driver, host: &Host, mailbox: &Mailbox) {
+    let run = || driver.run().map(|ending| finish(ending, host, mailbox));
+    match catch_unwind(AssertUnwindSafe(run)).unwrap_or(Err(Error::Panicked)) {
+        Ok(errors) => mailbox.end(Error::Closed, errors),
+        Err(error) => {
+            host.lock().set_siblings(None);
+            let note = Note::from(format!("the node has stopped: {error}"));
+            let lines = mailbox.publish(None, vec![note], wall_clock());
+            mailbox.end(error.clone(), (None, Some(error)));
+            lines.iter().for_each(|line| log::warn!(target: "plasmid", "{line}"));
+        }
+    }
+}
+
+/// Logs the last warnings, and closes the host. Returns the errors of that, and of leaving.
+fn finish(ending: Ending, host: &Host, mailbox: &Mailbox) -> (Option<Error>, Option<Error>) {
+    let notes = ending.warnings.into_iter().map(Note::from).collect();
+    for line in mailbox.publish(None, notes, wall_clock()) {
+        if !mailbox.has_listener() && !log::log_enabled!(target: "plasmid", log::Level::Warn) {
+            // Nobody reads the events of this node, and this is the last chance to be heard.
+            show_warning(&line);
+        }
+        log::warn!(target: "plasmid", "{line}");
+    }
+    (host.close().err(), ending.unconfirmed)
 }

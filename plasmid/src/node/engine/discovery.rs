@@ -10,7 +10,6 @@ mod history;
 mod lookups;
 mod lost;
 mod scan;
-mod seed_ports;
 mod seeds;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -15,7 +15,6 @@
 //! A round follows each change of these routes, and brings what the old ones have not.
 
 mod plan;
-mod ring_steps;
 pub(super) mod routes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,12 +28,13 @@ use crate::node::engine::context::{Command, Context, Urgency};
 use crate::node::engine::health::Interest;
 use crate::node::engine::io::{LinkId, RingStep};
 use crate::node::engine::layout::plan::Plan;
-use crate::node::engine::layout::ring_steps::{Need, RingSteps};
 use crate::node::engine::layout::routes::Routes;
 use crate::node::engine::links::link::{Link, Sign};
 use crate::node::engine::links::{Arrival, Links};
 use crate::node::engine::membership::position::MACHINE;
-use crate::node::engine::times::{BURST, GUARD, PROPAGATION, QUIET};
+use crate::node::engine::times::{
+    BURST, ELDEST_FIRST, GUARD, PROMPT, PROPAGATION, QUIET, ring_retry,
+};
 
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
@@ -481,5 +481,46 @@ impl Layout {
                 && (plan.relays.len() > 1 || peers.values().any(|peer| peer.is_late)),
             unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),
         }
+    }
+}
+
+/// What a node must do to be in the right ring.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Need {
+    Step(RingStep),
+    /// Create the ring, unless the eldest sibling does.
+    StepIn,
+}
+
+/// Times the steps towards the right ring. A step is repeated until it has a result, because a
+/// sibling's full socket drops a request, and a shortage of descriptors can pass.
+#[derive(Debug, Default)]
+struct RingSteps {
+    need: Option<Need>,
+    since: Duration,
+    due_at: Duration,
+}
+
+impl RingSteps {
+    fn next_at(&self) -> Option<Duration> {
+        self.need.map(|_| self.due_at)
+    }
+
+    /// Returns the step that is due.
+    fn poll(&mut self, need: Option<Need>, now: Duration) -> Option<RingStep> {
+        if need != self.need {
+            let due_at = if need == Some(Need::StepIn) { now + ELDEST_FIRST } else { now };
+            *self = RingSteps { need, since: now, due_at };
+        }
+        let (need, waited) = (need.filter(|_| self.due_at <= now)?, now.saturating_sub(self.since));
+        self.due_at = now + ring_retry(waited);
+        Some(match need {
+            // A ring that nobody offers belongs to a stranger or to a frozen node.
+            Need::Step(RingStep::Create { is_forced }) => {
+                RingStep::Create { is_forced: is_forced || waited >= PROMPT }
+            }
+            Need::Step(step) => step,
+            Need::StepIn => RingStep::Create { is_forced: true },
+        })
     }
 }

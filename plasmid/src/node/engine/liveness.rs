@@ -20,7 +20,7 @@
 //!    | Its address has refused a node that it used to answer | 0.6 s |
 //!    | It has refused both this node and another one | 0.05 s, or six round trips |
 //!
-//! 4. It is alive again after [flap damping](damping): a run of timely answers to pings. They come
+//! 4. It is alive again after [flap damping](verdicts): a run of timely answers to pings. They come
 //!    from the member itself, or from a peer while a chain covers the member and no card reports
 //!    it.
 //! 5. A new node takes over the suspicions and verdicts of its first peers. One that returns treats
@@ -30,7 +30,6 @@
 //! Only a member that receives can answer a ping or a report. One that only sends is not alive.
 
 mod cards;
-mod damping;
 mod facts;
 mod losses;
 mod suspicion;

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use crate::node::engine::context::{Command, Context};
 use crate::node::engine::discovery::history::{History, Outcome};
-use crate::node::engine::discovery::seed_ports;
 use crate::node::engine::links::link::CloseReason;
 use crate::node::engine::membership::roster::{Member, Roster};
 use crate::node::engine::times::{EAGER_RETRY, SLOW_RETRY};
-use crate::node::seeds::{ANY_PORT, first_address};
+use crate::node::seeds::{ANY_PORT, FIRST_PORT, first_address, ports};
 
 #[derive(Debug, Default)]
 pub(super) struct Seeds {
@@ -21,7 +21,7 @@ pub(super) struct Seeds {
     known: BTreeSet<SocketAddr>,
     /// For each seed, the address that leads to the cluster, or else its first one.
     best: Vec<SocketAddr>,
-    /// The further [ports to call](seed_ports) on the machines that lead nowhere so far.
+    /// The further [ports to call](guess_ports) on the machines that lead nowhere so far.
     guesses: Vec<SocketAddr>,
     /// The message about each failing seed, by its name, its file or its first address.
     problems: BTreeMap<String, String>,
@@ -50,7 +50,7 @@ impl Seeds {
             let lead = if seed.port() == ANY_PORT { self.lead(seed, history) } else { Some(seed) };
             best.push(lead.unwrap_or(first_address(seed)));
             if lead.is_none() {
-                guesses.extend(seed_ports::guesses(seed, |at| history.outcome(at)));
+                guesses.extend(guess_ports(seed, |at| history.outcome(at)));
             } else if seed.port() == ANY_PORT {
                 self.problems.remove(&first_address(seed).to_string());
             }
@@ -61,10 +61,10 @@ impl Seeds {
     /// Returns the lowest default port of a machine that has this node, or one of its cluster. If a
     /// port is silent there, a firewall may admit only the first, so it takes an answer.
     fn lead(&self, machine: SocketAddr, history: &History) -> Option<SocketAddr> {
-        let tried = history.outcomes(seed_ports::all(machine));
+        let tried = history.outcomes(default_ports(machine));
         let is_filtered =
             tried.clone().any(|(_, outcome)| outcome == Outcome::Silent { is_accepted: false });
-        let known = self.known.range(seed_ports::all(machine)).next().filter(|_| !is_filtered);
+        let known = self.known.range(default_ports(machine)).next().filter(|_| !is_filtered);
         tried
             .map(|(at, _)| at)
             .find(|at| history.leads(*at))
@@ -80,9 +80,8 @@ impl Seeds {
 
     /// Returns the machine among the seeds that has `address` as a default port.
     pub(super) fn machine_of(&self, address: SocketAddr) -> Option<SocketAddr> {
-        let has = |seed: &SocketAddr| {
-            seed.port() == ANY_PORT && seed_ports::all(*seed).contains(&address)
-        };
+        let has =
+            |seed: &SocketAddr| seed.port() == ANY_PORT && default_ports(*seed).contains(&address);
         self.given.iter().copied().find(has)
     }
 
@@ -163,7 +162,7 @@ impl Seeds {
     ) -> impl Iterator<Item = (SocketAddr, Duration)> + 'a {
         let has_members = |at| {
             self.machine_of(at)
-                .is_some_and(|it| self.known.range(seed_ports::all(it)).next().is_some())
+                .is_some_and(|it| self.known.range(default_ports(it)).next().is_some())
         };
         let seeds = self
             .open(history)
@@ -227,4 +226,44 @@ pub(super) fn explain_close(reason: CloseReason, is_machine: bool) -> String {
         }
     };
     text.to_owned()
+}
+
+/// The distances of the guessed ports from the first. A reload starts n new workers before it ends
+/// the old ones, so these have the distances from n to 2n - 1. One of these is in the list, even
+/// without the lowest.
+const GUESSES: [u16; 11] = [1, 2, 3, 5, 8, 13, 21, 34, 55, 89, 144];
+
+/// All default ports of a machine.
+fn default_ports(machine: SocketAddr) -> RangeInclusive<SocketAddr> {
+    with_port(machine, FIRST_PORT)..=with_port(machine, ports().end - 1)
+}
+
+const fn with_port(mut machine: SocketAddr, port: u16) -> SocketAddr {
+    machine.set_port(port);
+    machine
+}
+
+/// Returns the further ports to call on a machine that a seed names without a port, given the
+/// `outcome` of the last call of each.
+///
+/// Some node of a cluster listens on the lowest default port that no other program has. So a caller
+/// goes on only past the ports that others have, or that are frozen. That misses a cluster of an
+/// earlier release, and one that has just lost its lowest node. So it also tries the [`GUESSES`],
+/// once.
+fn guess_ports(
+    machine: SocketAddr,
+    outcome: impl Fn(SocketAddr) -> Option<Outcome>,
+) -> Vec<SocketAddr> {
+    let outcome = |port| outcome(with_port(machine, port));
+    let is_taken = |port| {
+        matches!(outcome(port), Some(Outcome::Rejected | Outcome::Silent { is_accepted: true }))
+    };
+    if !is_taken(FIRST_PORT) && outcome(FIRST_PORT) != Some(Outcome::Refused) {
+        return Vec::new();
+    }
+    let is_guess = |port: &u16| {
+        let is_untried = GUESSES.contains(&(port - FIRST_PORT)) && outcome(*port).is_none();
+        is_untried || is_taken(*port) || is_taken(port - 1)
+    };
+    ports().skip(1).filter(is_guess).map(|port| with_port(machine, port)).collect()
 }

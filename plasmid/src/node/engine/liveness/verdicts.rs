@@ -7,7 +7,6 @@ use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
 use crate::node::engine::context::Context;
 use crate::node::engine::liveness::cards::Chain;
-use crate::node::engine::liveness::damping::Damping;
 use crate::node::engine::liveness::facts::Facts;
 use crate::node::engine::membership::roster::Member;
 use crate::node::engine::times::{self, Deadline};
@@ -171,5 +170,33 @@ impl Verdict {
         let is_restarted = self.number.is_none_or(|old| number.wrapping_sub(old) > MAX_ANSWERS);
         // A card that nobody has asked for can be an old one, from the other side of a partition.
         is_restarted && (is_heard || is_new && self.is_asked)
+    }
+}
+
+/// The number of timely answers in a row that bring a member back.
+const ANSWERS: u32 = 32;
+
+/// Flap damping makes sure that a failed member is back for good. A path that loses packets lets
+/// single answers through, but only one that has healed gives a run of timely ones.
+#[derive(Debug)]
+struct Damping {
+    /// The peer whose answers count: the member itself, or one that leads to it.
+    peer: Tag,
+    /// The time of the last answer that has counted, and the length of the run.
+    run: (Duration, u32),
+}
+
+impl Damping {
+    const fn new(peer: Tag, now: Duration) -> Self {
+        Damping { peer, run: (now, 0) }
+    }
+
+    /// Takes in the last proof of life. Returns whether the member is back.
+    fn on_heard(&mut self, at: Duration, patience: Duration) -> bool {
+        let (last, answers) = self.run;
+        if at >= last + times::DAMPING_STEP {
+            self.run = (at, if at < last + patience { answers + 1 } else { 0 });
+        }
+        self.run.1 >= ANSWERS
     }
 }
