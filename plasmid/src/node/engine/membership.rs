@@ -3,13 +3,13 @@
 
 pub(super) mod position;
 pub(super) mod roster;
-mod slot;
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use plasmid_core::MemberState;
+use plasmid_core::wire::short_id;
 
 use crate::error::Error;
 use crate::host::Host;
@@ -18,7 +18,6 @@ use crate::node::card::place::Place;
 use crate::node::engine::io::{Setback, ignore_nonfatal};
 use crate::node::engine::links::Links;
 use crate::node::engine::membership::roster::Roster;
-use crate::node::engine::membership::slot::Slot;
 use crate::node::engine::times::{GIVE_UP, scan_delay};
 use crate::node::limits;
 
@@ -27,7 +26,10 @@ pub(super) struct Membership {
     host: Host,
     roster: Roster,
     place: Place,
-    slot: Slot,
+    /// A hash of the node's machine and port, if these choose its slot of totals.
+    listener: Option<u64>,
+    /// See [`follow_founder`](Membership::follow_founder).
+    founder: Option<u64>,
     /// The card that this node has published. A visitor has none, because a card would make it a
     /// member. A host with a file shows the card after the next sync.
     card: Option<Card>,
@@ -64,7 +66,8 @@ impl Membership {
             host,
             roster,
             place,
-            slot: Slot::new(listener),
+            listener,
+            founder: None,
             card: empty,
             scanned: 0,
             scan_at: Duration::ZERO,
@@ -170,8 +173,30 @@ impl Membership {
         // A node that takes no calls ranks last anyway.
         card.is_impaired &= !card.addresses.is_empty();
         self.learn_place(links);
-        card.founder = self.slot.follow(&self.host, &self.roster, links)?;
+        card.founder = self.follow_founder(links)?;
         ignore_nonfatal(self.update_card(card))
+    }
+
+    /// Chooses the slot of totals for a node without a data directory. Returns the founder for the
+    /// card, if the cluster has totals.
+    ///
+    /// Only one process at a time can listen on a port. It has the adds of its predecessors there
+    /// if some node of the machine has run all the time since. So these nodes pass on a *founder*:
+    /// the generation of the first one. When all have ended, the next node founds new slots.
+    fn follow_founder(&mut self, links: &Links) -> Result<Option<u64>, Error> {
+        let Membership { host, roster, .. } = self;
+        let (generation, has_totals) =
+            host.read(|it| (it.view().generation(), it.room_of_totals()[0].used > 0))?;
+        let peers = links.iter().filter_map(|link| roster.get(link.tag()?));
+        let founders =
+            peers.filter(|it| it.is_sibling).map(|it| it.card.founder.unwrap_or(it.generation));
+        let founder = founders.fold(self.founder.unwrap_or(generation), u64::min);
+        if self.founder.replace(founder) != Some(founder)
+            && let Some(listener) = self.listener
+        {
+            host.lock().write(|it| it.set_slot(short_id(listener, &founder.to_be_bytes())))?;
+        }
+        Ok(has_totals.then_some(founder))
     }
 
     /// Finds out from the connections on which machine this node runs, and whether others call it.
