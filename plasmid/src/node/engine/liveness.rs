@@ -72,8 +72,8 @@ pub(super) struct Liveness {
     transfer: Transfer,
     /// The number of this node's incarnation, and its `failure_timeout` if that is not the default.
     own: (u64, Option<Duration>),
-    /// See [`Facts::turn`].
-    turn: f64,
+    /// See [`Facts::stagger`].
+    stagger: f64,
     judge_at: Duration,
     poll_at: Duration,
     counts: Judgements,
@@ -88,7 +88,7 @@ impl Liveness {
             verdicts: Verdicts::default(),
             transfer: Transfer::default(),
             own: (rng.u32(..).into(), timeout),
-            turn: rng.f64().sqrt().sqrt(),
+            stagger: rng.f64().sqrt().sqrt(),
             judge_at: Duration::ZERO,
             poll_at: Duration::MAX,
             counts: Judgements::default(),
@@ -184,7 +184,7 @@ impl Liveness {
         // If the member of a connection that has timed out is well, the fault may be here.
         let is_well = self.suspicions.get(member).is_none() && self.verdicts.get(member).is_none();
         if reason == CloseReason::TimedOut && link.is_proven && is_well {
-            losses::sweep(cx);
+            losses::probe_idle_links(cx);
         }
     }
 
@@ -235,7 +235,7 @@ impl Liveness {
             let Some(member) = cx.roster.get(tag) else { continue };
             self.suspicions.open(member, cx.now).report = Some(cause);
             if cause == Cause::Silent || self.watch.is_empty() {
-                losses::sweep(cx);
+                losses::probe_idle_links(cx);
             }
             self.judge_at = cx.now;
         }
@@ -258,14 +258,14 @@ impl Liveness {
             self.suspicions.carry_over(member);
             self.verdicts.carry_over(member);
         }
-        let facts = Facts { losses: &self.losses, reports, turn: self.turn };
+        let facts = Facts { losses: &self.losses, reports, stagger: self.stagger };
         self.verdicts.review(&facts, &Vec::from_iter(self.watch.members()), &mut deadline, cx);
         let changes = self.changes(cx);
         if !changes.is_empty() {
             return changes;
         }
 
-        let is_urgent = self.losses.is_killing(now) || self.verdicts.is_healing(now);
+        let is_urgent = self.losses.has_recent_kill(now) || self.verdicts.is_healing(now);
         let mut chain = self.watch.choose((&facts, &self.suspicions), is_urgent, &mut deadline, cx);
         // The members behind a returning one must not fail during its damping. Failed members on
         // the way there will return too.

@@ -11,7 +11,7 @@ const fn scale(time: Duration, times: u64, parts: u64) -> Duration {
     Duration::from_micros(time.as_micros() as u64 * times / parts)
 }
 
-/// A process that is not overloaded gets its turn within this time. Work that is repeated at this
+/// A process that is not overloaded is scheduled within this time. Work that is repeated at this
 /// interval costs little.
 pub(super) const MOMENT: Duration = Duration::from_millis(10);
 
@@ -94,8 +94,8 @@ pub(super) fn after_own_refusal(round_trip: Duration) -> Duration {
 /// A closed connection, a kill or a pause explains what happens within this time.
 pub(super) const RECENT: Duration = TICK;
 
-/// The window within which the nodes take turns, if the matter is urgent.
-pub(super) const URGENT_TURNS: Duration = scale(PROMPT, 3, 4);
+/// If one of many nodes must act soon, each waits for a random part of this time.
+pub(super) const URGENT_STAGGER: Duration = scale(PROMPT, 3, 4);
 
 /// A report stays on the card for this long after the verdict, so that all nodes see it.
 pub(super) const REPORT: Duration = FAILURE_TIMEOUT;
@@ -123,7 +123,8 @@ pub(super) fn after_silence(line: Option<Duration>) -> Duration {
     timeout(line) - patience(line)
 }
 
-/// The window within which the nodes take turns at adopting a member, if that is not urgent.
+/// Each node waits for a random part of this time before it starts to watch a member that nobody
+/// hears, if that is not urgent.
 pub(super) fn adoption(line: Option<Duration>) -> Duration {
     TICK.min(after_silence(line) / 6)
 }

@@ -10,8 +10,9 @@ use crate::node::engine::liveness::losses::Losses;
 pub(super) struct Facts<'a> {
     pub(super) losses: &'a Losses,
     pub(super) reports: Reports,
-    /// This node's place, from 0 to 1, when one of many nodes should act. Few have an early one.
-    pub(super) turn: f64,
+    /// When one of many nodes should act, this node waits for this part of a time window, from 0 to
+    /// 1. Few nodes have a small part, so most see that another one has acted.
+    pub(super) stagger: f64,
 }
 
 impl Facts<'_> {

@@ -90,7 +90,7 @@ impl Losses {
     }
 
     /// Whether some process has just been killed. Uncovered members may have ended with it.
-    pub(super) fn is_killing(&self, now: Duration) -> bool {
+    pub(super) fn has_recent_kill(&self, now: Duration) -> bool {
         self.killed_at.is_some_and(|at| now < at + RECENT)
     }
 
@@ -235,7 +235,7 @@ impl Losses {
 }
 
 /// Probes each idle connection, because a fault seldom hits only one.
-pub(super) fn sweep(cx: &mut Context) {
+pub(super) fn probe_idle_links(cx: &mut Context) {
     let idle = cx.links.iter().filter(|it| it.can_ask() && it.tag().is_some() && !it.is_waiting);
     cx.out.extend(idle.map(|link| Command::ProbeLink(link.id)).chain([Command::Retry]));
 }

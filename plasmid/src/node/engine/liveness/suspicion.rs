@@ -21,9 +21,9 @@ pub(super) struct Evidence<'a> {
     pub(super) reported: Option<Cause>,
     pub(super) is_covered: bool,
     /// Whether some process has just been killed.
-    pub(super) is_killing: bool,
+    pub(super) has_recent_kill: bool,
     /// Whether the member can have ended together with all its watchers.
-    pub(super) is_orphan: bool,
+    pub(super) may_have_died_unseen: bool,
     /// Whether this node hears nobody, and so cannot wait for a second report.
     pub(super) is_cut_off: bool,
 }
@@ -99,7 +99,7 @@ impl Suspicion {
 
     /// Takes in the evidence. Returns whether it has the first refusal.
     pub(super) fn weigh(&mut self, evidence: &Evidence, now: Duration) -> bool {
-        let Evidence { heard_at, trouble, reported, is_covered, is_killing, .. } = *evidence;
+        let Evidence { heard_at, trouble, reported, is_covered, has_recent_kill, .. } = *evidence;
         let was_reported = self.was_reported || self.report.or(reported).is_some();
         if let Some(at) = heard_at.filter(|at| *at > self.since) {
             let new = Suspicion::new(self.incarnation, self.spread, at);
@@ -113,15 +113,18 @@ impl Suspicion {
         let (own, was_refused) =
             (trouble.loss_of(self.incarnation, self.since), self.refused_at.is_some());
         // Without NAT, a refusal would be a loss. With it, only other kills make one likely.
-        let is_suspicious = is_killing && !is_covered && self.is_refused(evidence);
-        let is_sudden = is_killing || now < self.since + times::PROMPT;
-        let is_orphan =
-            evidence.is_orphan && is_sudden && !is_covered && !was_reported && !self.is_heard;
+        let is_suspicious = has_recent_kill && !is_covered && self.is_refused(evidence);
+        let is_sudden = has_recent_kill || now < self.since + times::PROMPT;
+        let may_have_died_unseen = evidence.may_have_died_unseen
+            && is_sudden
+            && !is_covered
+            && !was_reported
+            && !self.is_heard;
         let signs = [
             own.map(|loss| (loss.cause, loss.at)),
             // The last words of a dead process can arrive late.
             reported.filter(|_| !self.is_heard || own.is_some()).map(|cause| (cause, now)),
-            (is_suspicious || is_orphan).then_some((Cause::Closed, now)),
+            (is_suspicious || may_have_died_unseen).then_some((Cause::Closed, now)),
             (is_suspicious && evidence.member.is_open).then_some((Cause::Refused, now)),
         ];
         for (cause, at) in signs.into_iter().flatten() {
@@ -203,8 +206,8 @@ impl Suspicion {
         let at = match self.probes {
             Some((_, last)) if last >= news => last + times::PROBE,
             _ if self.refused_at.is_some() || self.report.is_some() => return news,
-            _ if evidence.is_killing && !evidence.is_covered && !self.is_heard => {
-                self.since + times::URGENT_TURNS.mul_f64(1.5 + self.spread)
+            _ if evidence.has_recent_kill && !evidence.is_covered && !self.is_heard => {
+                self.since + times::URGENT_STAGGER.mul_f64(1.5 + self.spread)
             }
             _ => {
                 let end = if evidence.is_covered { news + window } else { deadline };
@@ -219,15 +222,21 @@ impl Suspicion {
     }
 
     /// Returns the report that no other node has made, and the time at which this node makes it.
-    /// `turn` is this node's place in the order of all nodes, from 0 to 1.
-    pub(super) fn next_report(&self, evidence: &Evidence, turn: f64) -> Option<(Cause, Duration)> {
+    /// `stagger` is this node's place in the order of all nodes, from 0 to 1.
+    pub(super) fn next_report(
+        &self,
+        evidence: &Evidence,
+        stagger: f64,
+    ) -> Option<(Cause, Duration)> {
         let (cause, at) = match evidence.trouble.loss_of(self.incarnation, self.since) {
             Some(loss) if self.report.is_some() => (loss.cause, loss.at),
-            Some(loss) => (loss.cause, self.since.max(loss.at) + times::URGENT_TURNS.mul_f64(turn)),
+            Some(loss) => {
+                (loss.cause, self.since.max(loss.at) + times::URGENT_STAGGER.mul_f64(stagger))
+            }
             None => {
                 let time =
                     times::after_silence(evidence.member.timeout()).min(3 * times::MAX_PATIENCE);
-                (Cause::Silent, self.unreported_at? + time.mul_f64(0.25 + turn * 0.2))
+                (Cause::Silent, self.unreported_at? + time.mul_f64(0.25 + stagger * 0.2))
             }
         };
         (Some(cause) > evidence.reported.max(self.report)).then_some((cause, at))

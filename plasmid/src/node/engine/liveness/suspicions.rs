@@ -86,7 +86,8 @@ impl Suspicions {
         let (roster, now, mut before) = (cx.roster, cx.now, std::mem::take(&mut self.all));
         let (mut found, mut due, mut running) = (Findings::default(), Vec::new(), 0);
         let silence = times::SILENCE + times::TICK * roster.up_count() as u32;
-        let (struck, vouched) = (LazyCell::new(|| struck_machines(facts, cx)), chain.vouched());
+        let (unseen, vouched) =
+            (LazyCell::new(|| machines_with_unseen_deaths(facts, cx)), chain.vouched());
         // The cards of a machine do not get out while one of its nodes fetches the state for all.
         let starting =
             roster.up().filter(|it| it.card.phase == Phase::Starting && chain.covers(it));
@@ -120,12 +121,12 @@ impl Suspicions {
                 trouble: facts.losses.of(member.tag),
                 reported,
                 is_covered,
-                is_killing: facts.losses.is_killing(now),
-                is_orphan: struck.contains(&machine),
+                has_recent_kill: facts.losses.has_recent_kill(now),
+                may_have_died_unseen: unseen.contains(&machine),
                 is_cut_off,
             };
             found.has_new_refusal |= suspicion.weigh(&evidence, now);
-            if let Some((cause, at)) = suspicion.next_report(&evidence, facts.turn)
+            if let Some((cause, at)) = suspicion.next_report(&evidence, facts.stagger)
                 && !is_vouched
                 && (cause > Cause::Silent || !is_cut_off)
                 && deadline.is_due(at)
@@ -165,15 +166,15 @@ fn hears_only_its_machine(member: &Member, roster: &Roster) -> bool {
 
 /// The machines on which processes can have ended without a witness: those of the members whose
 /// connections were closed, and of the members that a killed process has watched.
-fn struck_machines(facts: &Facts, cx: &Context) -> BTreeSet<u128> {
-    let (mut machines, is_killing) = (BTreeSet::new(), facts.losses.is_killing(cx.now));
-    for member in cx.roster.members().iter().filter(|it| it.is_up() || is_killing) {
+fn machines_with_unseen_deaths(facts: &Facts, cx: &Context) -> BTreeSet<u128> {
+    let (mut machines, has_recent_kill) = (BTreeSet::new(), facts.losses.has_recent_kill(cx.now));
+    for member in cx.roster.members().iter().filter(|it| it.is_up() || has_recent_kill) {
         let trouble = facts.losses.of(member.tag);
         let own = trouble.loss_of(member.incarnation, cx.now).map(|loss| loss.cause);
         let cause = own.max(facts.reports.about(member));
         machines.extend((cause >= Some(Cause::Closed)).then(|| member.position.machine()));
         let is_refused = member.is_open && trouble.refusal.is_some();
-        if is_killing && (cause == Some(Cause::Refused) || is_refused) {
+        if has_recent_kill && (cause == Some(Cause::Refused) || is_refused) {
             let watched = member.card.liveness.hears.iter().filter_map(|it| cx.roster.get(*it));
             machines.extend(watched.map(|it| it.position.machine()));
         }

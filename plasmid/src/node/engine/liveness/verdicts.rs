@@ -112,7 +112,7 @@ impl Verdicts {
             facts.losses.reconnects_until().is_some_and(|at| !deadline.is_due(at));
         let uses_network = has_remote_link || is_reconnecting;
         let (vouched, has_earlier) = (chain.vouched(), roster.up().any(Member::is_earlier_node));
-        let turn = times::URGENT_TURNS.mul_f64(facts.turn);
+        let delay = times::URGENT_STAGGER.mul_f64(facts.stagger);
         self.all.retain(|tag, verdict| {
             let Some(member) = roster.get(*tag) else { return false };
             let (is_covered, patience) = (chain.covers(member), times::patience(member.timeout()));
@@ -128,7 +128,7 @@ impl Verdicts {
             let lines = reports.lost_lines(member);
             verdict.is_listed = has_earlier
                 && (verdict.is_listed
-                    || lines < WITNESSES && deadline.is_due(verdict.list_at + turn));
+                    || lines < WITNESSES && deadline.is_due(verdict.list_at + delay));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
             let link = if member.is_sibling || !uses_network { first_link } else { remote_link };

@@ -104,7 +104,7 @@ impl Watch {
                     watched.probed_at = Some(cx.now);
                     losses.probe(tag, cx);
                     if loss.is_none() {
-                        losses::sweep(cx);
+                        losses::probe_idle_links(cx);
                     }
                 }
                 lost.extend(deadline.is_due(report_at).then_some((tag, cause)));
@@ -114,8 +114,8 @@ impl Watch {
         lost
     }
 
-    /// Chooses the members to watch, and returns the chain that starts with them. The nodes take
-    /// short turns at adopting if that `is_urgent`.
+    /// Chooses the members to watch, and returns the chain that starts with them. The random delay
+    /// before an adoption is shorter if that `is_urgent`.
     pub(super) fn choose<'a>(
         &mut self,
         (facts, suspicions): (&Facts, &Suspicions),
@@ -151,16 +151,16 @@ impl Watch {
             if self.watched.contains_key(&tag) || count == MAX_HEARD || !is_needed && is_covered {
                 continue;
             }
-            // The others may have had their turn, and the member's time then runs out.
+            // If no other node has adopted the member in time, a further delay could let it fail.
             let is_late = suspicions.get(tag).is_some_and(|it| it.is_late(member, cx.now));
-            let turns = match facts.reports.about(member) {
+            let window = match facts.reports.about(member) {
                 _ if is_needed || is_late => Duration::ZERO,
                 Some(Cause::Refused) => Duration::ZERO,
-                _ if is_urgent => times::URGENT_TURNS,
+                _ if is_urgent => times::URGENT_STAGGER,
                 _ => times::adoption(member.timeout()),
             };
             let since = before.remove(&tag).unwrap_or(cx.now);
-            let is_due = deadline.is_due(since + turns.mul_f64(facts.turn));
+            let is_due = deadline.is_due(since + window.mul_f64(facts.stagger));
             if is_due && facts.proof(tag, since, cx).is_some() {
                 self.watched.insert(tag, Watched { since: cx.now, probed_at: None });
                 chain.extend([tag], Member::is_up);
