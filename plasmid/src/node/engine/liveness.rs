@@ -11,14 +11,8 @@
 //! 2. Programs never see a suspicion. It is only a reason to *probe*: each node starts a round with
 //!    the member itself, and believes its own connection over any report.
 //! 3. The member has *failed* when the suspicion has lasted for its time to answer, and this node's
-//!    own probe has failed. A report shortens that time, unless the member's address takes calls.
-//!
-//!    | The strongest sign | Time to answer |
-//!    |---|---|
-//!    | The member is silent | its `failure_timeout`, from the first lost ping |
-//!    | Its connection was closed | 2 s |
-//!    | Its address has refused a node that it used to answer | 0.6 s |
-//!    | It has refused both this node and another one | 0.05 s, or six round trips |
+//!    own probe has failed. One table has these [`deadlines`]. A silent member gets its
+//!    `failure_timeout`. A closed connection or a refused call shortens that to 2 s or less.
 //!
 //! 4. It is alive again after [flap damping](verdicts): a run of timely answers to pings. They come
 //!    from the member itself, or from a peer while a chain covers the member and no card reports
@@ -28,8 +22,13 @@
 //! 6. A member that is known only from a file is *suspect*, until a chain covers it or it fails.
 //!
 //! Only a member that receives can answer a ping or a report. One that only sends is not alive.
+//!
+//! To follow a failure through the code, start at [`Liveness::judge`]. [`watch`] finds a lost
+//! member, [`suspicions`] opens a [`suspicion`] and ends it when its time is up, and [`verdicts`]
+//! holds the failed members until they return.
 
 mod cards;
+mod deadlines;
 mod facts;
 mod losses;
 mod suspicion;

@@ -31,7 +31,8 @@ pub(super) struct Trouble {
     /// The last call to its address that was refused, or that another node has answered, and the
     /// time that this call has taken.
     pub(super) refusal: Option<(Duration, Duration)>,
-    /// Whether some program has accepted the last call, and has not closed it.
+    /// Whether some program has accepted the last call, and has not closed it. This excludes a
+    /// `refusal`.
     pub(super) is_accepted: bool,
     /// The end of the last call that a program, such as a proxy, has kept waiting.
     pub(super) held_until: Duration,

@@ -1,10 +1,19 @@
-//! One member under suspicion: when this node probes it, when it reports it, and when its time is
-//! up.
+//! One member under suspicion: when this node probes it, when it reports it, and when it fails.
+//!
+//! ```text
+//! Silent ──a connection closes──> Closed ──a call is refused──> Refused
+//!    ^──────────── this node hears the member: the time starts again ──┘
+//! ```
+//!
+//! [`weigh`](Suspicion::weigh) moves between these stages, and looks the deadline up in the table
+//! of [`deadlines`]. In any stage, the member [fails](Suspicion::verdict_at) when that has passed
+//! and a *probe*, this node's own attempt to reach it, has had no answer.
 
 use std::time::Duration;
 
 use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
+use crate::node::engine::liveness::deadlines::{self, Call, Case, Coverage, Stage};
 use crate::node::engine::liveness::losses::Trouble;
 use crate::node::engine::membership::roster::Member;
 use crate::node::engine::times;
@@ -15,10 +24,12 @@ const GRID_MS: u64 = 50;
 /// The current evidence against a member.
 pub(super) struct Evidence<'a> {
     pub(super) member: &'a Member,
+    /// This node's last proof that the member receives, and the faults that it has seen since.
     pub(super) heard_at: Option<Duration>,
     pub(super) trouble: Trouble,
     /// The strongest report of another node.
     pub(super) reported: Option<Cause>,
+    /// See [`Coverage`].
     pub(super) is_covered: bool,
     /// Whether some process has just been killed.
     pub(super) has_recent_kill: bool,
@@ -28,7 +39,13 @@ pub(super) struct Evidence<'a> {
     pub(super) is_cut_off: bool,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Copy, Debug)]
+enum Probing {
+    NotStarted,
+    Started { first_at: Duration, last_at: Duration },
+}
+
+#[derive(Debug)]
 pub(super) struct Suspicion {
     /// The incarnation of the member that is under suspicion.
     pub(super) incarnation: Tag,
@@ -36,18 +53,16 @@ pub(super) struct Suspicion {
     since: Duration,
     /// Whether this node has heard the member, and so does not believe in the end of its process.
     is_heard: bool,
-    /// The times at which this node has learned of a closed connection, and of a refused call.
-    closed_at: Option<Duration>,
-    refused_at: Option<Duration>,
-    /// Whether no chain covers the member, and the time at which that has last changed.
-    coverage: (bool, Duration),
+    stage: Stage,
+    probing: Probing,
+    /// The coverage, and the time of its last change.
+    coverage: Coverage,
+    coverage_at: Duration,
     /// The time since which no other node reports it.
     unreported_at: Option<Duration>,
     /// The deadline that this node has taken over from a peer.
     limit: Duration,
     ends_at: Duration,
-    /// The starts of the first probe and of the last one.
-    probes: Option<(Duration, Duration)>,
     /// A number from 0 to 1 that spreads the probes over time.
     spread: f64,
     /// The report on this node's card.
@@ -58,13 +73,21 @@ pub(super) struct Suspicion {
 
 impl Suspicion {
     pub(super) fn new(incarnation: Tag, spread: f64, since: Duration) -> Self {
-        let [limit, ends_at] = [Duration::MAX; 2];
-        Suspicion { incarnation, since, limit, ends_at, spread, ..Suspicion::default() }
-    }
-
-    /// The time since which no chain covers the member.
-    fn uncovered_at(&self) -> Option<Duration> {
-        self.coverage.0.then_some(self.coverage.1)
+        Suspicion {
+            incarnation,
+            since,
+            is_heard: false,
+            stage: Stage::Silent,
+            probing: Probing::NotStarted,
+            coverage: Coverage::Covered,
+            coverage_at: Duration::ZERO,
+            unreported_at: None,
+            limit: Duration::MAX,
+            ends_at: Duration::MAX,
+            spread,
+            report: None,
+            was_reported: false,
+        }
     }
 
     pub(super) const fn is_heard(&self) -> bool {
@@ -76,20 +99,22 @@ impl Suspicion {
         self.is_heard && self.unreported_at.is_none()
     }
 
-    /// Whether no chain has covered the member for the time in which some node should adopt it.
+    /// Whether the member has been uncovered for so long that some node should watch it by now.
     pub(super) fn is_late(&self, member: &Member, now: Duration) -> bool {
-        self.uncovered_at().is_some_and(|at| at + times::adoption(member.timeout()) <= now)
+        self.coverage == Coverage::Uncovered
+            && self.coverage_at + times::adoption(member.timeout()) <= now
     }
 
     /// Whether the member's last answer, to a closed connection, has come too late to count.
     pub(super) fn is_answer_stale(&self, member: &Member, now: Duration) -> bool {
         let is_answer = member.previous_incarnation() == Some(self.incarnation);
-        is_answer && self.closed_at.is_some() && self.is_long_silence(now)
+        is_answer && self.stage != Stage::Silent && self.is_long_silence(now)
     }
 
     /// Whether nobody has heard the member for longer than a watcher would wait.
     pub(super) fn is_long_silence(&self, now: Duration) -> bool {
-        self.uncovered_at().is_some_and(|at| at.max(self.since) + times::MAX_PATIENCE <= now)
+        self.coverage == Coverage::Uncovered
+            && self.coverage_at.max(self.since) + times::MAX_PATIENCE <= now
     }
 
     /// The deadline as of the last evidence.
@@ -97,132 +122,152 @@ impl Suspicion {
         self.ends_at
     }
 
-    /// Takes in the evidence. Returns whether it has the first refusal.
+    /// Takes in the evidence, and sets the deadline. Returns whether the stage has become
+    /// `Refused`.
     pub(super) fn weigh(&mut self, evidence: &Evidence, now: Duration) -> bool {
-        let Evidence { heard_at, trouble, reported, is_covered, has_recent_kill, .. } = *evidence;
-        let was_reported = self.was_reported || self.report.or(reported).is_some();
-        if let Some(at) = heard_at.filter(|at| *at > self.since) {
-            let new = Suspicion::new(self.incarnation, self.spread, at);
-            *self = Suspicion { is_heard: true, coverage: self.coverage, ..new };
+        self.was_reported |= self.report.is_some() || evidence.reported.is_some();
+        if let Some(at) = evidence.heard_at
+            && at > self.since
+        {
+            self.restart(at);
         }
-        self.was_reported = was_reported;
-        if self.coverage.0 == is_covered {
-            self.coverage = (!is_covered, now);
+        let coverage = if evidence.is_covered { Coverage::Covered } else { Coverage::Uncovered };
+        if coverage != self.coverage {
+            (self.coverage, self.coverage_at) = (coverage, now);
         }
-        self.unreported_at = reported.is_none().then(|| self.unreported_at.unwrap_or(now));
-        let (own, was_refused) =
-            (trouble.loss_of(self.incarnation, self.since), self.refused_at.is_some());
-        // Without NAT, a refusal would be a loss. With it, only other kills make one likely.
-        let is_suspicious = has_recent_kill && !is_covered && self.is_refused(evidence);
-        let is_sudden = has_recent_kill || now < self.since + times::PROMPT;
-        let may_have_died_unseen = evidence.may_have_died_unseen
-            && is_sudden
-            && !is_covered
-            && !was_reported
-            && !self.is_heard;
-        let signs = [
-            own.map(|loss| (loss.cause, loss.at)),
-            // The last words of a dead process can arrive late.
-            reported.filter(|_| !self.is_heard || own.is_some()).map(|cause| (cause, now)),
-            (is_suspicious || may_have_died_unseen).then_some((Cause::Closed, now)),
-            (is_suspicious && evidence.member.is_open).then_some((Cause::Refused, now)),
-        ];
-        for (cause, at) in signs.into_iter().flatten() {
-            self.closed_at = self.closed_at.or((cause >= Cause::Closed).then_some(at));
-            self.refused_at = self.refused_at.or((cause == Cause::Refused).then_some(at));
+        if evidence.reported.is_some() {
+            self.unreported_at = None;
+        } else {
+            self.unreported_at.get_or_insert(now);
         }
-        self.ends_at = self.deadline(evidence);
-        !was_refused && self.refused_at.is_some()
-    }
-
-    /// Whether the member's address has refused this node during the suspicion, or just before it.
-    fn is_refused(&self, evidence: &Evidence) -> bool {
-        evidence.trouble.refusal.is_some_and(|(at, _)| at + times::PROMPT >= self.since)
-    }
-
-    /// The end of the member's time to answer.
-    fn deadline(&self, evidence: &Evidence) -> Duration {
-        let Evidence { member, trouble, .. } = *evidence;
-        let (wait, is_refused) =
-            (times::after_silence(member.timeout()), self.is_refused(evidence));
-        // A new chain can be the way back for an answer, so the time starts again with it.
-        let since = self.since.max(self.coverage.1);
-        if evidence.is_covered {
-            // A watcher that is frozen, or has a full disk, keeps listing a dead member. It does
-            // not vouch, so the report stays.
-            let refused =
-                self.refused_at.filter(|_| is_refused).map(|at| at + times::AFTER_REFUSED);
-            let closed = self.closed_at.filter(|_| member.takes_part() && !trouble.is_accepted);
-            let closed = closed.map(|at| at.max(trouble.held_until) + times::AFTER_CLOSED);
-            return refused.or(closed).unwrap_or(since + wait.max(3 * times::MAX_PATIENCE));
-        }
-        let is_lone = evidence.reported != Some(Cause::Refused) && !evidence.is_cut_off;
-        let start = since.max(trouble.held_until);
-        let closed = self.closed_at.map(|at| at.max(start) + times::AFTER_CLOSED);
-        let refused = self.refused_at.map(|at| {
-            let confirmed =
-                at.max(start) + times::after_own_refusal(trouble.refusal.unwrap_or_default().1);
-            match (is_refused, is_lone) {
-                (true, false) => confirmed,
-                (true, true) => confirmed.max(start + times::AFTER_REFUSED),
-                (false, _) => at.max(start) + times::AFTER_REFUSED,
-            }
+        let was_refused = self.stage.is_refused();
+        self.stage = self.next_stage(evidence, now);
+        self.ends_at = deadlines::deadline(Case {
+            coverage,
+            stage: self.stage,
+            call: self.call(evidence),
+            // A new chain of members can be the way back for an answer, so it restarts the time.
+            since: self.since.max(self.coverage_at),
+            held_until: evidence.trouble.held_until,
+            limit: self.limit,
+            timeout: evidence.member.timeout(),
+            is_earlier_release: !evidence.member.takes_part(),
         });
-        // The member may be the program that has accepted a call.
-        let early = closed.into_iter().chain(refused).filter(|_| !trouble.is_accepted);
-        early.fold(self.limit.min(since + wait), Duration::min)
+        !was_refused && self.stage.is_refused()
     }
 
-    /// The time of the verdict, if nothing happens. It needs a probe that has failed.
-    pub(super) fn verdict_at(&self, evidence: &Evidence) -> Duration {
-        let deadline = self.ends_at;
-        let probe = times::PROBE.min(deadline.saturating_sub(self.last_news()) / 2);
-        match self.probes {
-            _ if self.is_refused(evidence) => deadline,
-            Some((first, _)) => deadline.max(first + probe),
-            None => Duration::MAX,
+    /// Forgets all signs against the member, because this node has heard it.
+    fn restart(&mut self, heard_at: Duration) {
+        let Suspicion { coverage, coverage_at, was_reported, .. } = *self;
+        let new = Suspicion::new(self.incarnation, self.spread, heard_at);
+        *self = Suspicion { is_heard: true, coverage, coverage_at, was_reported, ..new };
+    }
+
+    /// Raises the stage by what this node has seen, what others report, and what is likely.
+    fn next_stage(&self, evidence: &Evidence, now: Duration) -> Stage {
+        let mut stage = self.stage;
+        let own = evidence.trouble.loss_of(self.incarnation, self.since);
+        if let Some(loss) = own {
+            stage = stage.after(loss.cause, loss.at);
+        }
+        // A node that has heard the member ignores reports, unless it has lost the member too: the
+        // last bytes of a dead process can arrive late.
+        if let Some(cause) = evidence.reported
+            && (!self.is_heard || own.is_some())
+        {
+            stage = stage.after(cause, now);
+        }
+        if evidence.is_covered {
+            return stage;
+        }
+        // An address at which this node has never reached the member may be behind NAT. So its
+        // refusal counts only just after another kill, and in full only if its machine takes calls.
+        if evidence.has_recent_kill && self.is_call_refused(evidence) {
+            let cause = if evidence.member.is_open { Cause::Refused } else { Cause::Closed };
+            stage = stage.after(cause, now);
+        }
+        // Nobody reports a member that has ended together with all its watchers.
+        let is_sudden = evidence.has_recent_kill || now < self.since + times::PROMPT;
+        if evidence.may_have_died_unseen && is_sudden && !self.was_reported && !self.is_heard {
+            stage = stage.after(Cause::Closed, now);
+        }
+        stage
+    }
+
+    /// The result of this node's calls. A refusal counts from just before the suspicion on.
+    fn call(&self, evidence: &Evidence) -> Call {
+        match evidence.trouble.refusal {
+            Some((at, round_trip)) if at + times::PROMPT >= self.since => {
+                let is_confirmed = evidence.reported == Some(Cause::Refused) || evidence.is_cut_off;
+                Call::Refused { round_trip, is_confirmed }
+            }
+            _ if evidence.trouble.is_accepted => Call::Accepted,
+            _ => Call::Unanswered,
         }
     }
 
-    fn last_news(&self) -> Duration {
-        self.refused_at.or(self.closed_at).unwrap_or(self.since)
+    fn is_call_refused(&self, evidence: &Evidence) -> bool {
+        matches!(self.call(evidence), Call::Refused { .. })
+    }
+
+    /// The time at which the member fails, if nothing happens. That is the deadline, or later if
+    /// the first probe has not had its time. A refused call counts as a failed probe.
+    pub(super) fn verdict_at(&self, evidence: &Evidence) -> Duration {
+        if self.is_call_refused(evidence) {
+            return self.ends_at;
+        }
+        let Probing::Started { first_at, .. } = self.probing else { return Duration::MAX };
+        let probe = times::PROBE.min(self.ends_at.saturating_sub(self.stage_at()) / 2);
+        self.ends_at.max(first_at + probe)
+    }
+
+    /// The start of the current stage.
+    const fn stage_at(&self) -> Duration {
+        match self.stage {
+            Stage::Silent => self.since,
+            Stage::Closed { closed_at } => closed_at,
+            Stage::Refused { refused_at, .. } => refused_at,
+        }
     }
 
     pub(super) const fn is_probed(&self) -> bool {
-        self.probes.is_some()
+        matches!(self.probing, Probing::Started { .. })
     }
 
     /// Whether a probe may hold a socket.
     pub(super) fn is_probing(&self, evidence: &Evidence, now: Duration) -> bool {
-        self.probes.is_some_and(|(_, last)| {
-            now < last + times::PROBE && evidence.trouble.refusal.is_none_or(|(at, _)| at < last)
-        })
+        let Probing::Started { last_at, .. } = self.probing else { return false };
+        now < last_at + times::PROBE && evidence.trouble.refusal.is_none_or(|(at, _)| at < last_at)
     }
 
     /// The time of the next probe. Gossip gets a head start, because its answer is much cheaper.
     pub(super) fn probe_at(&self, evidence: &Evidence) -> Duration {
-        let (news, deadline) = (self.last_news(), self.ends_at);
-        let window = deadline.saturating_sub(news).min(3 * times::MAX_PATIENCE);
-        let at = match self.probes {
-            Some((_, last)) if last >= news => last + times::PROBE,
-            _ if self.refused_at.is_some() || self.report.is_some() => return news,
-            _ if evidence.has_recent_kill && !evidence.is_covered && !self.is_heard => {
-                self.since + times::URGENT_STAGGER.mul_f64(1.5 + self.spread)
-            }
-            _ => {
-                let end = if evidence.is_covered { news + window } else { deadline };
-                end - window.mul_f64(0.85 - self.spread * 0.35)
-            }
+        let stage_at = self.stage_at();
+        let at = if let Probing::Started { last_at, .. } = self.probing
+            && last_at >= stage_at
+        {
+            last_at + times::PROBE
+        } else if self.stage.is_refused() || self.report.is_some() {
+            return stage_at;
+        } else if evidence.has_recent_kill && !evidence.is_covered && !self.is_heard {
+            self.since + times::URGENT_STAGGER.mul_f64(1.5 + self.spread)
+        } else {
+            let window = self.ends_at.saturating_sub(stage_at).min(3 * times::MAX_PATIENCE);
+            let end = if evidence.is_covered { stage_at + window } else { self.ends_at };
+            end - window.mul_f64(0.85 - self.spread * 0.35)
         };
         Duration::from_millis((at.as_millis() as u64).next_multiple_of(GRID_MS))
     }
 
     pub(super) fn on_probed(&mut self, now: Duration) {
-        self.probes = Some((self.probes.map_or(now, |(first, _)| first), now));
+        match &mut self.probing {
+            Probing::NotStarted => self.probing = Probing::Started { first_at: now, last_at: now },
+            Probing::Started { last_at, .. } => *last_at = now,
+        }
     }
 
     /// Returns the report that no other node has made, and the time at which this node makes it.
-    /// `stagger` is this node's place in the order of all nodes, from 0 to 1.
+    /// `stagger` delays that, from 0 to 1, so that not all nodes report at once.
     pub(super) fn next_report(
         &self,
         evidence: &Evidence,
@@ -242,18 +287,25 @@ impl Suspicion {
         (Some(cause) > evidence.reported.max(self.report)).then_some((cause, at))
     }
 
-    /// The report that stays after the verdict. A quick verdict can come before this node's turn.
+    /// The report that stays after the verdict. A quick verdict can come before the report is due.
     pub(super) fn last_report(&self, evidence: &Evidence) -> Option<Cause> {
         let own = evidence.trouble.loss_of(self.incarnation, self.since).map(|loss| loss.cause);
-        self.report.max(own.filter(|_| own > evidence.reported))
+        if own > evidence.reported { self.report.max(own) } else { self.report }
     }
 
-    /// Gives the member more time, because this node has not listened.
+    /// Gives the member more time, because this process has not run for `pause`.
     pub(super) fn postpone(&mut self, pause: Duration, now: Duration) {
         let later = |at: Duration| now.min(at + pause);
-        (self.closed_at, self.refused_at) = (self.closed_at.map(later), self.refused_at.map(later));
-        (self.since, self.probes) = (later(self.since), None);
-        self.coverage.1 = later(self.coverage.1);
+        self.stage = match self.stage {
+            Stage::Silent => Stage::Silent,
+            Stage::Closed { closed_at } => Stage::Closed { closed_at: later(closed_at) },
+            Stage::Refused { closed_at, refused_at } => {
+                Stage::Refused { closed_at: later(closed_at), refused_at: later(refused_at) }
+            }
+        };
+        self.probing = Probing::NotStarted;
+        self.since = later(self.since);
+        self.coverage_at = later(self.coverage_at);
         self.unreported_at = self.unreported_at.map(later);
         self.limit = self.limit.saturating_add(pause);
     }
