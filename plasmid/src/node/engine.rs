@@ -22,7 +22,8 @@
 //! | [`execute`](Engine::execute) | the commands of the parts |
 //! | [`turn`](Engine::turn) | the time: each part looks at the others, and does what is due |
 //!
-//! A turn follows each deadline, and each event of the links other than plain traffic.
+//! A *turn* is one pass over all parts, in a fixed order. It follows each deadline, and each event
+//! of the links other than plain traffic.
 
 pub(crate) mod addresses;
 mod command;
@@ -564,11 +565,26 @@ impl Engine {
         Ok(())
     }
 
-    /// Lets each part do what is due. A part sees the results of those before it.
+    /// Lets each part do what is due. The order is a contract, because each step reads the results
+    /// of those above it:
+    ///
+    /// | Step | Why it stands here |
+    /// |---|---|
+    /// | `expire_links` | No later step may count on a connection that has timed out. |
+    /// | `follow_members` | It judges by those closes. All later steps read its roster. |
+    /// | `tick` | It finds spare connections and problems, by that roster. |
+    /// | `choose_routes` | The routes must avoid the members that have just failed. |
+    /// | `watch_peers` | The judgement and the routes say whom to ping. |
+    /// | `connect` | It starts the rounds and calls for which the steps above have asked. |
+    /// | `advance_start` | The search has tried everything only if `connect` has no call left. |
+    /// | `serve_waits` | It asks for receipts along the new routes. |
+    /// | `report` | It publishes the readiness and the problems that this turn has found. |
+    /// | `closing` | It reads the receipts and that status. It is last, as it can end the node. |
+    ///
+    /// A command takes effect only in the next [`dispatch`](Engine::dispatch). A step that has news
+    /// for an earlier one makes that part's deadline due, and another turn follows at once.
     fn turn(&mut self, wall: Duration) -> Result<(), Error> {
-        self.links.poll(self.now);
-        self.identity.poll(context!(self))?;
-        self.dispatch()?;
+        self.expire_links()?;
         self.follow_members()?;
         if self.tick_at <= self.now {
             self.tick(wall)?;
@@ -576,31 +592,58 @@ impl Engine {
         if self.layout.next_at() <= self.now {
             self.choose_routes()?;
         }
-        let (links, roster) = (&self.links, self.membership.roster());
-        let interests = self.layout.interests(links).chain(self.liveness.interests(roster));
-        self.commands.extend(self.health.poll(interests, self.rounds.can_lend(), links, self.now));
-        self.liveness.poll(context!(self));
+        self.watch_peers();
         self.connect()?;
-        let is_current = self.membership.is_current()?;
-        self.search.poll(&self.discovery, &self.identity, is_current, context!(self))?;
-        self.siblings.poll(&self.membership, &self.discovery, &self.layout, context!(self))?;
-        self.on_writes()?;
-        self.receipts.poll(&self.layout, context!(self))?;
-        self.dispatch()?;
+        self.advance_start()?;
+        self.serve_waits()?;
         if self.closing.has_begun() {
-            // A script can end before its first tick.
+            // The tick checks this too, but a short program can end before the next one.
             self.problems.check_messages(&self.host, self.membership.roster());
         }
         self.report();
-        let (search, discovery, receipts) = (&self.search, &self.discovery, &self.receipts);
-        let view = outlook::View { search, discovery, receipts, status: self.problems.reported() };
+        let view = outlook::View {
+            search: &self.search,
+            discovery: &self.discovery,
+            receipts: &self.receipts,
+            status: self.problems.reported(),
+        };
         if let Some(ending) = self.closing.poll(view, context!(self))? {
             return self.finish(ending);
         }
         self.dispatch()?;
+        // The next turn is at the next tick, unless a part has an earlier deadline.
         self.turn_at = self.tick_at;
         self.turn_at = self.next_turn_at().max(self.now);
         Ok(())
+    }
+
+    /// Closes the connections that have timed out, or that carry an old id of this node.
+    fn expire_links(&mut self) -> Result<(), Error> {
+        self.links.poll(self.now);
+        self.identity.poll(context!(self))?;
+        self.dispatch()
+    }
+
+    /// Pings the quiet peers. Liveness then reads who owes an answer, and reports the lost ones.
+    fn watch_peers(&mut self) {
+        let (links, roster) = (&self.links, self.membership.roster());
+        let interests = self.layout.interests(links).chain(self.liveness.interests(roster));
+        self.commands.extend(self.health.poll(interests, self.rounds.can_lend(), links, self.now));
+        self.liveness.poll(context!(self));
+    }
+
+    /// Advances the search for the cluster, and then the entry into the ring, which waits for it.
+    fn advance_start(&mut self) -> Result<(), Error> {
+        let is_current = self.membership.is_current()?;
+        self.search.poll(&self.discovery, &self.identity, is_current, context!(self))?;
+        self.siblings.poll(&self.membership, &self.discovery, &self.layout, context!(self))
+    }
+
+    /// Schedules the pushes of new local writes, and then asks peers to confirm them.
+    fn serve_waits(&mut self) -> Result<(), Error> {
+        self.on_writes()?;
+        self.receipts.poll(&self.layout, context!(self))?;
+        self.dispatch()
     }
 
     /// Reads the cards, lets liveness judge the members, and publishes this node's card.
@@ -664,6 +707,7 @@ impl Engine {
         self.dispatch()
     }
 
+    /// Sends the pending pushes on the old routes, on which the peers rely, and chooses new ones.
     fn choose_routes(&mut self) -> Result<(), Error> {
         self.on_writes()?;
         self.pushes.owed(self.layout.routes()).into_iter().try_for_each(|peer| self.push(peer))?;
