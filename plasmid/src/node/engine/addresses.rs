@@ -54,12 +54,15 @@ impl Addresses {
         self.named.certain().clone()
     }
 
-    /// Follows the cards, if this node can borrow.
+    /// Learns the named ports from the cards of this machine's nodes, if this node can borrow.
     pub(super) fn follow(&mut self, cx: &Context) {
+        if self.port.is_none() {
+            return;
+        }
         let own = self.list();
         let is_here =
             |at: &SocketAddr| at.ip().is_loopback() || own.iter().any(|it| it.ip() == at.ip());
-        for member in cx.roster.members().iter().take_while(|_| self.port.is_some()) {
+        for member in cx.roster.members() {
             // The first releases do not name their machine.
             let card = &member.card;
             if member.is_sibling
@@ -112,7 +115,8 @@ impl Addresses {
     pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &mut Context) {
         let is_wordless = reason == CloseReason::Disconnected && link.received.is_none();
         let is_knock = is_wordless && !link.is_outbound() && link.ends.is_local();
-        if self.borrowed.take_if(|port| is_knock && link.ends.local.port() == *port).is_some() {
+        if is_knock && self.borrowed == Some(link.ends.local.port()) {
+            self.borrowed = None;
             self.paused_until = cx.now + TICK;
             cx.out.extend([Command::Act(Action::GiveBack), Command::ReadCards]);
         }
@@ -120,11 +124,13 @@ impl Addresses {
 
     pub(super) fn on_tick(&self, is_running: bool, cx: &mut Context) {
         let may_borrow = is_running && cx.phase.is_settled() && self.paused_until <= cx.now;
-        let lower = FIRST_PORT..self.borrowed.or(self.port).filter(|_| may_borrow).unwrap_or(0);
-        let mut ports = cx.roster.siblings().flat_map(|it| &it.addresses).map(|at| at.port());
-        if !lower.is_empty() && !ports.any(|port| lower.contains(&port)) {
-            let unnamed = lower.filter(|port| !self.named.has(*port, cx.now));
-            cx.ask(Command::Act(Action::Borrow(unnamed.collect())));
+        if may_borrow && let Some(lowest) = self.borrowed.or(self.port) {
+            let lower = FIRST_PORT..lowest;
+            let mut ports = cx.roster.siblings().flat_map(|it| &it.addresses).map(|at| at.port());
+            if !lower.is_empty() && !ports.any(|port| lower.contains(&port)) {
+                let unnamed = lower.filter(|port| !self.named.has(*port, cx.now));
+                cx.ask(Command::Act(Action::Borrow(unnamed.collect())));
+            }
         }
         if cx.now.as_secs().is_multiple_of(VERIFY_TICKS) {
             self.verify(cx);

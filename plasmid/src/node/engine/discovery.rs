@@ -136,8 +136,8 @@ impl Discovery {
         self.has_remote_seed
     }
 
-    /// Whether a seed has answered that is more than a sibling. One on this machine is only that,
-    /// unless the whole cluster is here.
+    /// Whether a seed on another machine has answered. One on this machine counts only if all seeds
+    /// are loopback addresses.
     pub(super) fn has_answer_of_seed(&self, cx: &Context) -> bool {
         let is_local =
             self.lookups.is_done() && self.seeds.addresses().all(|it| it.ip().is_loopback());
@@ -161,7 +161,8 @@ impl Discovery {
         self.lookups.is_done() && self.seeds.do_all_reject(&self.history)
     }
 
-    /// Whether a node may be behind a local port. Those that are left to a sibling can be skipped.
+    /// Whether a local port may hide an unknown node. `skips` omits the ports that another node of
+    /// this machine scans for this one.
     pub(super) fn has_pending_port(&self, skips: bool, cx: &Context) -> bool {
         let skips_loopback = skips && self.scan.is_delegated(cx);
         self.scan.pending(&self.history, skips_loopback).next().is_some()
@@ -196,7 +197,7 @@ impl Discovery {
             && !self.scan.is_delegated(cx)
     }
 
-    /// Whether a wait needs connections.
+    /// Whether a wait for confirmations needs connections with certain members.
     fn is_wanting(&self) -> bool {
         !self.wanted.is_empty()
     }
@@ -223,7 +224,9 @@ impl Discovery {
 
     pub(super) fn on_looked_up(&mut self, seed: &Seed, found: Found, cx: &mut Context) {
         let problem = self.lookups.finish(seed, found);
-        cx.out.extend(problem.clone().map(Command::Log));
+        if let Some(text) = &problem {
+            cx.ask(Command::Log(text.clone()));
+        }
         self.on_join(Vec::new(), cx.roster);
         self.seeds.on_looked_up(seed.to_string(), problem, self.lookups.names());
     }
@@ -347,14 +350,17 @@ impl Discovery {
             }
             CloseReason::Own => return self.fail(address, Outcome::Own),
             CloseReason::Abandoned => {
-                return self.redials.extend(has_answered.then_some((cx.now, address)));
+                if has_answered {
+                    self.redials.push((cx.now, address));
+                }
+                return;
             }
             CloseReason::TimedOut => self.fail(address, Outcome::Silent { is_accepted: true }),
             _ if !has_answered => self.fail(address, Outcome::Rejected),
             _ => {}
         }
         if has_answered {
-            // Find out whether the process has exited. One that keeps closing costs a call a tick.
+            // Find out whether the process has exited. This calls at most once a tick.
             return self.redials.push((link.opened_at + TICK, address));
         }
         if self.seeds.contains(address) {
@@ -377,14 +383,15 @@ impl Discovery {
                 let is_used = view.layout.uses(member.short) || view.liveness.watches(member.tag);
                 is_used || needed.contains(&member.tag)
             };
-            // Only its own connections reach a host that has no map, or takes no pushes.
+            // No relay serves a peer that is no member or takes no pushes, so keep its connection.
             let member = link.short.and_then(|short| cx.roster.with_short(short));
             let is_needed = !cx.phase.is_settled() || member.is_none_or(is_needed);
-            self.needed_at.entry(link.id).and_modify(|at| {
-                *at = at
-                    .map(|at| if is_needed { cx.now } else { at })
-                    .filter(|at| cx.now < *at + LINGER);
-            });
+            let Some(needed_at) = self.needed_at.get_mut(&link.id) else { continue };
+            match *needed_at {
+                Some(_) if is_needed => *needed_at = Some(cx.now),
+                Some(at) if at + LINGER <= cx.now => *needed_at = None,
+                _ => {}
+            }
         }
     }
 
@@ -407,30 +414,34 @@ impl Discovery {
             || self.seeds.are_lost(&self.history)
     }
 
-    /// The members to call, unless a connection exists. Relays count as far as they are usable.
+    /// The members to call, unless a connection exists. It lists relays until [`RELAYS`] of them
+    /// are usable.
     fn needs<'a>(
         &'a self,
         view: View<'a>,
         is_usable: impl Fn(&Member) -> bool + 'a,
         cx: &Context<'a>,
     ) -> impl Iterator<Item = &'a Member> {
-        let (roster, wishes, mut usable) = (cx.roster, view.layout.wishes(), Vec::new());
+        let roster = cx.roster;
+        let wishes = view.layout.wishes();
+        let mut usable = Vec::new();
         let relays = wishes.relays.iter().filter_map(|it| roster.with_short(*it));
         let relays = relays.take_while(move |member| {
             let is_needed = usable.len() < RELAYS;
-            usable
-                .extend((!usable.contains(&member.tag) && is_usable(member)).then_some(member.tag));
+            if !usable.contains(&member.tag) && is_usable(member) {
+                usable.push(member.tag);
+            }
             is_needed
         });
         // After a large failure, the seeds are where the survivors find each other.
         let is_adrift = wishes.is_adrift && self.seeds.addresses().next().is_some();
-        let seeds = roster.up().take_while(move |_| is_adrift);
-        let seeds = seeds.filter(|it| self.seeds.lead_to(&it.id, Some(it), &self.history));
+        let seed_count = if is_adrift { SEEDS } else { 0 };
+        let seeds = roster.up().filter(|it| self.seeds.lead_to(&it.id, Some(it), &self.history));
         relays
             .chain(self.wanted.iter().filter_map(|id| roster.with_id(id)))
             .chain(view.liveness.successors().iter().filter_map(|tag| roster.get(*tag)))
             .chain(wishes.group.iter().filter_map(|it| roster.with_short(*it)))
-            .chain(seeds.take(SEEDS))
+            .chain(seeds.take(seed_count))
     }
 
     /// Returns the next address to call. The engine calls it before it asks again.
@@ -443,9 +454,10 @@ impl Discovery {
             return None;
         }
         let is_alone = cx.health.is_alone(cx.now);
-        let address = self.next_redial(cx).or_else(|| self.next_unknown(cx));
-        let address = address.or_else(|| (!is_alone).then(|| self.next_needed(view, cx))?);
-        let address = address.or_else(|| (!is_alone).then(|| self.next_occasional(cx))?);
+        let mut address = self.next_redial(cx).or_else(|| self.next_unknown(cx));
+        if address.is_none() && !is_alone {
+            address = self.next_needed(view, cx).or_else(|| self.next_occasional(cx));
+        }
         if let Some(address) = address {
             self.history.on_attempt(address, cx.now);
             self.scan.on_attempt(address);
@@ -461,10 +473,13 @@ impl Discovery {
 
     /// Rule 1.
     fn next_redial(&mut self, cx: &Context) -> Option<SocketAddr> {
-        let due = std::iter::from_fn(|| {
-            Some(self.redials.swap_remove(self.redials.iter().position(|it| it.0 <= cx.now)?).1)
-        });
-        { due }.find(|address| is_free(*address, cx))
+        loop {
+            let due = self.redials.iter().position(|(at, _)| *at <= cx.now)?;
+            let (_, address) = self.redials.swap_remove(due);
+            if is_free(address, cx) {
+                return Some(address);
+            }
+        }
     }
 
     /// Rules 2 and 3. A member looks on its own machine first, where the state is nearest.
@@ -472,14 +487,19 @@ impl Discovery {
         let Discovery { seeds, scan, history, .. } = self;
         let is_unused = |at: &SocketAddr| is_free(*at, cx);
         let port = || {
-            let can_scan = !cx.phase.is_settled() && scan.has_room(history, cx);
-            can_scan.then(|| scan.pending(history, scan.is_delegated(cx)).find(is_unused))?
+            if cx.phase.is_settled() || !scan.has_room(history, cx) {
+                return None;
+            }
+            scan.pending(history, scan.is_delegated(cx)).find(is_unused)
         };
         let seed = || {
             let due = seeds.to_call(history, self.is_seeking(cx)).filter(|it| it.1 <= cx.now);
             due.map(|it| it.0).find(is_unused)
         };
         let known = || {
+            if !cx.health.is_alone(cx.now) || cx.links.outbound().count() >= MAX_SEARCHING {
+                return None;
+            }
             // A new node also calls stopped members, which may have returned since it stored them.
             let is_tried = |it: &&Member| {
                 it.is_up() || it.state == MemberState::Stopped && !cx.health.has_had_contact()
@@ -491,10 +511,11 @@ impl Discovery {
                 all.chain(scan.ports()).filter(|at| history.due_at(*at, SLOW_RETRY) <= cx.now);
             due.find(is_unused).filter(|at| !scan.contains(*at) || scan.has_room(history, cx))
         };
-        let is_searching =
-            cx.health.is_alone(cx.now) && cx.links.outbound().count() < MAX_SEARCHING;
-        let first = if cx.is_brief { seed() } else { port().or_else(seed) };
-        first.or_else(|| is_searching.then(known)?).or_else(|| cx.is_brief.then(port)?)
+        if cx.is_brief {
+            seed().or_else(known).or_else(port)
+        } else {
+            port().or_else(seed).or_else(known)
+        }
     }
 
     /// Rule 4.
@@ -507,8 +528,10 @@ impl Discovery {
             self.needs(view, is_usable, cx).filter(|it| !cx.is_linked(it) && is_uncalled(it, cx));
         let has_peers = !cx.links.linked().is_empty();
         missing.find_map(|member| history.due_address(member, has_peers, cx.now)).or_else(|| {
-            let has_room = cx.links.calls().count() < MAX_SCANNING;
-            let unproven = view.layout.wishes().unproven.iter().take_while(|_| has_room);
+            if cx.links.calls().count() >= MAX_SCANNING {
+                return None;
+            }
+            let unproven = view.layout.wishes().unproven.iter();
             let unproven = unproven.filter_map(|short| cx.roster.with_short(*short));
             let viable =
                 unproven.filter_map(|member| Some((member, history.viable(member).next()?)));
@@ -529,11 +552,10 @@ impl Discovery {
             let address = match kind {
                 0 => lost::next_failed(cx.roster, rng),
                 1 => lost.next_unreachable(cx.roster.up().filter(is_uncalled), history, rng),
-                _ => {
-                    let has_seeds = history.least_recently_tried(seeds.addresses()).is_some();
-                    let all = seeds.addresses().chain(scan.ports().filter(|_| !has_seeds));
-                    history.least_recently_tried(all.filter(is_unknown))
+                _ if history.least_recently_tried(seeds.addresses()).is_some() => {
+                    history.least_recently_tried(seeds.addresses().filter(is_unknown))
                 }
+                _ => history.least_recently_tried(scan.ports().filter(is_unknown)),
             };
             address.filter(|address| is_free(*address, cx))
         })

@@ -36,7 +36,8 @@ impl NamedPorts {
     /// Reads the card of a node of this machine.
     pub(super) fn learn(&mut self, card: &Card, is_up: bool, now: Duration) {
         self.certain.extend(card.named_ports.range(ports()));
-        // The release that has this ring can knock. Its users count on borrowing after a reload.
+        // A card with `mapped` lists all its named ports. An earlier release that shares memory can
+        // ask for its port back, so that stays free only for a restart. Still earlier ones cannot.
         let until = match card.place.shares_memory {
             _ if card.mapped.is_some() => return,
             true if !is_up => return,

@@ -47,7 +47,8 @@ impl OwnAddresses {
 
     /// The IP addresses that the node has learned. The machine can lose them.
     pub(crate) fn learned(&self) -> impl Iterator<Item = IpAddr> {
-        self.all.iter().filter(|_| self.wildcard.is_some()).map(SocketAddr::ip)
+        let learned = if self.wildcard.is_some() { &self.all[..] } else { &[] };
+        learned.iter().map(SocketAddr::ip)
     }
 
     pub(crate) fn forget(&mut self, ip: IpAddr) {

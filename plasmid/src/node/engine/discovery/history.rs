@@ -28,7 +28,8 @@ pub(super) enum Outcome {
     Silent {
         is_accepted: bool,
     },
-    /// A node has answered, but has too many connections. It may have room for a client.
+    /// A node has answered, but has too many connections. If the closed one `is_spare`, it carried
+    /// no pushes, and the node may have room for one that does.
     Full {
         is_spare: bool,
     },
@@ -165,7 +166,9 @@ impl History {
 
     pub(super) fn on_answered(&mut self, address: SocketAddr, id: &[u8]) {
         let it = self.all.entry(address).or_default();
-        (it.failures, it.member, it.outcome) = (0, Some(id.to_vec()), Some(Outcome::Answered));
+        it.failures = 0;
+        it.member = Some(id.to_vec());
+        it.outcome = Some(Outcome::Answered);
     }
 
     /// Records that no other host of this cluster has answered.
@@ -186,7 +189,9 @@ impl History {
 
     /// Forgets that the address has led to the cluster.
     pub(super) fn reopen(&mut self, address: SocketAddr) {
-        self.all.get_mut(&address).and_then(|it| it.outcome.take_if(|it| *it == Outcome::Answered));
+        if let Some(attempts) = self.all.get_mut(&address) {
+            attempts.outcome.take_if(|it| *it == Outcome::Answered);
+        }
     }
 
     /// Ends the backoff of the addresses at which the member has answered before.
@@ -194,9 +199,11 @@ impl History {
         for &address in &member.addresses {
             let is_open =
                 matches!(self.outcome(address), Some(Outcome::Full { .. } | Outcome::Own));
-            let attempts =
-                self.all.get_mut(&address).filter(|it| it.member.as_ref() == Some(&member.id));
-            attempts.into_iter().for_each(|it| it.failures = u32::from(is_open));
+            if let Some(attempts) = self.all.get_mut(&address)
+                && attempts.member.as_ref() == Some(&member.id)
+            {
+                attempts.failures = u32::from(is_open);
+            }
         }
     }
 

@@ -102,10 +102,11 @@ impl Lookups {
 
     /// Returns a seed whose lookup is due. `is_eager` is whether the node still seeks its cluster.
     pub(crate) fn start(&mut self, is_eager: bool, now: Duration) -> Option<Seed> {
-        let running = self.sources.iter().filter(|(_, it)| it.is_running).count();
+        if self.sources.iter().filter(|(_, it)| it.is_running).count() >= MAX_RUNNING {
+            return None;
+        }
         let due = self.sources.iter_mut().filter(|(_, it)| it.is_due(is_eager, now));
-        let (seed, source) =
-            due.min_by_key(|it| it.1.started_at).filter(|_| running < MAX_RUNNING)?;
+        let (seed, source) = due.min_by_key(|it| it.1.started_at)?;
         (source.started_at, source.is_running) = (Some(now), true);
         Some(seed.clone())
     }

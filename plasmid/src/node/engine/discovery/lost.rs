@@ -83,6 +83,7 @@ pub(super) fn next_failed(roster: &Roster, rng: &mut Rng) -> Option<SocketAddr> 
     let failed = failed(roster);
     let among = 2 << rng.u32(..=failed.len().checked_ilog2()?);
     let member = failed[rng.usize(..failed.len().min(among))];
-    let is_turn = rng.usize(..=roster.up_count()) < CALLERS * failed.len();
-    rng.choice(&member.addresses).copied().filter(|_| is_turn)
+    let is_caller = rng.usize(..=roster.up_count()) < CALLERS * failed.len();
+    let address = rng.choice(&member.addresses).copied();
+    if is_caller { address } else { None }
 }

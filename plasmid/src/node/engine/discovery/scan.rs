@@ -51,9 +51,10 @@ impl Scan {
 
     /// Skips the ports of the live members.
     pub(super) fn follow(&mut self, roster: &Roster) {
-        let is_shared = self.is_shared(roster);
-        let local = roster.siblings().filter(|_| is_shared).flat_map(on_loopback);
-        self.known = roster.up().flat_map(|it| &it.addresses).copied().chain(local).collect();
+        self.known = roster.up().flat_map(|it| &it.addresses).copied().collect();
+        if self.is_shared(roster) {
+            self.known.extend(roster.siblings().flat_map(on_loopback));
+        }
     }
 
     /// Whether a member that has answered scans loopback for this node.
@@ -65,7 +66,7 @@ impl Scan {
         members.any(|it| it.is_up() && it.is_sibling) && self.is_shared(cx.roster)
     }
 
-    /// The sibling that scans for a closing node may end with it.
+    /// Makes a closing node scan by itself, because the node that has done that may be closing too.
     pub(super) const fn stop_delegating(&mut self) {
         self.delegates_below = 0;
     }

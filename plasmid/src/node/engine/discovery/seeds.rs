@@ -43,7 +43,7 @@ impl Seeds {
         self.update(history);
     }
 
-    /// Follows the history.
+    /// Chooses the addresses to call, from the results of the calls so far.
     pub(super) fn update(&mut self, history: &History) {
         let (mut best, mut guesses) = (Vec::new(), Vec::new());
         for &seed in &self.given {
@@ -59,18 +59,18 @@ impl Seeds {
     }
 
     /// Returns the lowest default port of a machine that has this node, or one of its cluster. If a
-    /// port is silent there, a firewall may admit only the first, so it takes an answer.
+    /// port is silent there, a firewall may admit only the first, so only a port that has answered
+    /// counts.
     fn lead(&self, machine: SocketAddr, history: &History) -> Option<SocketAddr> {
         let tried = history.outcomes(default_ports(machine));
         let is_filtered =
             tried.clone().any(|(_, outcome)| outcome == Outcome::Silent { is_accepted: false });
-        let known = self.known.range(default_ports(machine)).next().filter(|_| !is_filtered);
-        tried
-            .map(|(at, _)| at)
-            .find(|at| history.leads(*at))
-            .into_iter()
-            .chain(known.copied())
-            .min()
+        let answered = tried.map(|(at, _)| at).find(|at| history.leads(*at));
+        if is_filtered {
+            return answered;
+        }
+        let published = self.known.range(default_ports(machine)).next().copied();
+        answered.into_iter().chain(published).min()
     }
 
     /// The best address of each seed.
@@ -113,7 +113,9 @@ impl Seeds {
     ) {
         let names = BTreeSet::from_iter(names.chain(self.addresses().map(|it| it.to_string())));
         self.problems.retain(|it, _| *it != name && names.contains(it));
-        self.problems.extend(problem.map(|text| (name, text)));
+        if let Some(text) = problem {
+            self.problems.insert(name, text);
+        }
     }
 
     pub(super) fn on_answered(&mut self, address: SocketAddr, history: &History) {
@@ -134,10 +136,15 @@ impl Seeds {
         if !is_own && self.given.iter().any(|it| first_address(*it) == address) {
             self.problems.insert(address.to_string(), format!("{address} {text}"));
         }
-        let machine = self.machine_of(address).inspect(|_| self.update(history));
+        let machine = self.machine_of(address);
+        if machine.is_some() {
+            self.update(history);
+        }
         let seed = machine.map_or(address, first_address);
-        if self.untried(history).all(|at| at.ip() != seed.ip()) {
-            cx.out.extend(self.problems.get(&seed.to_string()).cloned().map(Command::Log));
+        if self.untried(history).all(|at| at.ip() != seed.ip())
+            && let Some(problem) = self.problems.get(&seed.to_string())
+        {
+            cx.ask(Command::Log(problem.clone()));
         }
     }
 
@@ -167,12 +174,12 @@ impl Seeds {
         let seeds = self
             .open(history)
             .filter(move |at| retries || history.failures(*at) == 0 || has_members(*at));
-        let guesses =
-            self.guesses.iter().filter(move |_| retries).map(|&at| match history.outcome(at) {
-                // Another cluster can have many ports, and will keep them.
-                Some(Outcome::Rejected) => (at, history.tried_at(at) + SLOW_RETRY),
-                _ => (at, history.due_at(at, EAGER_RETRY)),
-            });
+        let guesses = if retries { &self.guesses[..] } else { &[] };
+        let guesses = guesses.iter().map(|&at| match history.outcome(at) {
+            // Another cluster can have many ports, and will keep them.
+            Some(Outcome::Rejected) => (at, history.tried_at(at) + SLOW_RETRY),
+            _ => (at, history.due_at(at, EAGER_RETRY)),
+        });
         seeds.map(|at| (at, history.due_at(at, EAGER_RETRY))).chain(guesses)
     }
 
