@@ -3,7 +3,7 @@
 //!
 //! 1. A node's *relay* is the nearest peer with a better [rank](plan). That is the gateway of its
 //!    group, or else the next in line. An impaired member ranks last. The relays form a tree, on
-//!    which [changes travel](routes).
+//!    which [changes travel](routes). A node is a *client* of its relay.
 //! 2. The members of a group that have the same relay push to each other *directly*.
 //! 3. A node that reaches no better member takes any peer whose *path* of relays leads to one.
 //! 4. If two peers stay in different trees, their connection becomes a *bridge*.
@@ -12,7 +12,8 @@
 //! 6. Siblings that can share memory use the *ring* of their relay, in place of pushes to each
 //!    other. It outlives that relay.
 //!
-//! A round follows each change of these routes, and brings what the old ones have not.
+//! A node sends each peer a *notice* with its path, and with an *invitation* if the peer may enter
+//! its ring. A round follows each change of these routes, and brings what the old ones have not.
 
 mod plan;
 pub(super) mod routes;
@@ -39,7 +40,8 @@ use crate::node::engine::times::{
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
 
-/// When many nodes start together, each is a tree. Bridges between all would flood the machine.
+/// Nodes that start together have no relays yet, so each is a tree of its own. Bridges between all
+/// would flood the machine.
 const MAX_BRIDGES: usize = 3;
 
 /// A peer, as its connection shows it.
@@ -67,7 +69,7 @@ impl<'a> Peer<'a> {
     }
 
     fn path(&self) -> Option<&[ShortId]> {
-        Some(&self.notice().filter(|_| self.counts())?.path)
+        if self.counts() { Some(&self.notice()?.path) } else { None }
     }
 
     fn relay(&self) -> Option<ShortId> {
@@ -102,7 +104,7 @@ pub(super) struct Layout {
     /// This node's relay, the relay of that one, and so on.
     path: Vec<ShortId>,
     bridges: BTreeSet<ShortId>,
-    /// The path across one of them, which continues the other one in notices.
+    /// The path across one of the bridges. Notices append it to `path`.
     beyond: Vec<ShortId>,
     /// The peer that guards this node's relay, if it has no group for that.
     guard: Option<ShortId>,
@@ -188,9 +190,7 @@ impl Layout {
                 self.tell(link.id, peer, cx);
                 if link.has_controls() { self.choose_soon(cx.now) } else { self.choose_now() }
             }
-            (Sign::Pinged | Sign::RoundDone { .. }, Some(peer)) => {
-                self.on_bytes((peer, link.id), cx)
-            }
+            (Sign::Pinged | Sign::RoundDone { .. }, Some(peer)) => self.on_bytes(peer, link.id, cx),
             _ => {}
         }
     }
@@ -201,7 +201,8 @@ impl Layout {
         }
     }
 
-    /// Handles a peer's request to relay. Only one for more than before is urgent.
+    /// Handles a peer's request to relay. It is urgent if the peer is a new client, or has lost a
+    /// `direct` peer, because it then misses pushes.
     pub(super) fn on_request(&mut self, link: &Link, direct: Option<&[ShortId]>, now: Duration) {
         let before = link.short.and_then(|peer| self.routes.clients.get(&peer));
         let is_less =
@@ -215,7 +216,9 @@ impl Layout {
             // A new node is not ready before it shares the ring.
             self.choose_now();
         }
-        self.test(self.routes.relay.filter(|_| notice.is_warning), Duration::ZERO, cx);
+        if notice.is_warning {
+            self.test(self.routes.relay, Duration::ZERO, cx);
+        }
     }
 
     /// Handles a connection that has become late, or timely again. A fault seldom hits only one.
@@ -232,15 +235,21 @@ impl Layout {
         }
     }
 
-    /// Looks for the reason why a round has brought what no push has.
+    /// Pings the quiet routes if a round has brought changes, because their push may be lost.
     pub(super) fn on_arrival(&self, arrival: Arrival, cx: &mut Context) {
-        self.test(self.routes.above().take_while(|_| arrival.is_by_round), QUIET, cx);
-        arrival.source.zip(arrival.link).into_iter().for_each(|it| self.on_bytes(it, cx));
+        if arrival.is_by_round {
+            self.test(self.routes.above(), QUIET, cx);
+        }
+        if let (Some(peer), Some(link)) = (arrival.source, arrival.link) {
+            self.on_bytes(peer, link, cx);
+        }
     }
 
     /// Tests the carrier of a peer that has used another link. It may have found the carrier dead.
-    fn on_bytes(&self, (peer, link): (ShortId, LinkId), cx: &mut Context) {
-        self.test((self.carrier(peer) != Some(link)).then_some(peer), QUIET, cx);
+    fn on_bytes(&self, peer: ShortId, link: LinkId, cx: &mut Context) {
+        if self.carrier(peer) != Some(link) {
+            self.test([peer], QUIET, cx);
+        }
     }
 
     fn test(&self, peers: impl IntoIterator<Item = ShortId>, quiet: Duration, cx: &mut Context) {
@@ -252,7 +261,7 @@ impl Layout {
         self.choose_at = Some(Duration::ZERO);
     }
 
-    /// Records news without which the routes still reach everybody, if there are any.
+    /// Schedules a choice that is not urgent. A node without any route still chooses at once.
     fn choose_soon(&mut self, now: Duration) {
         let delay = if self.routes.count() == 0 { Duration::ZERO } else { 2 * BURST };
         self.choose_at.get_or_insert(now + delay);
@@ -270,12 +279,16 @@ impl Layout {
         self.wishes = self.find_wishes(&peers);
         cx.out.extend(self.routed().filter(|id| !before.contains(id)).map(Command::Route));
         for link in cx.links.iter() {
-            link.short.into_iter().for_each(|peer| self.tell(link.id, peer, cx));
+            if let Some(peer) = link.short {
+                self.tell(link.id, peer, cx);
+            }
         }
         let rounds = rounds.into_iter().filter_map(|peer| self.carrier(peer));
         cx.out.extend(rounds.map(|id| Command::Round(id, Urgency::Paced)));
         let need = self.find_ring_need(&peers, cx);
-        cx.out.extend(self.ring_steps.poll(need, cx.now).map(Command::Ring));
+        if let Some(step) = self.ring_steps.poll(need, cx.now) {
+            cx.ask(Command::Ring(step));
+        }
     }
 
     /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
@@ -303,8 +316,8 @@ impl Layout {
         let mut bridges = self.find_bridges(peers);
         // Until a change of the tree has reached all paths, it looks like two trees.
         let must_wait = relay.is_some() && !bridges.is_subset(&self.bridges);
-        self.bridge_at =
-            self.bridge_at.or(Some(now + PROPAGATION)).filter(|at| must_wait && now < *at);
+        let bridge_at = self.bridge_at.unwrap_or(now + PROPAGATION);
+        self.bridge_at = if must_wait && now < bridge_at { Some(bridge_at) } else { None };
         bridges.retain(|peer| self.bridge_at.is_none() || self.bridges.contains(peer));
         let mut rounds = Vec::from_iter(bridges.difference(&self.bridges).copied());
         self.bridges = bridges;
@@ -312,12 +325,14 @@ impl Layout {
 
         let routes = self.find_routes(peers);
         let is_whole = relay == self.routes.relay && self.routes.direct.is_subset(&routes.direct);
-        rounds.extend(relay.filter(|_| !is_whole));
+        if !is_whole && let Some(relay) = relay {
+            rounds.push(relay);
+        }
         rounds.extend(routes.peers.iter().filter(|peer| self.routes.reads_ring(**peer)));
         rounds.extend(self.routes.peers.iter().filter(|peer| routes.reads_ring(**peer)));
         self.routes = routes;
 
-        self.guard = relays.get(1).copied().filter(|_| self.plan.group.is_empty());
+        self.guard = if self.plan.group.is_empty() { relays.get(1).copied() } else { None };
         self.guarded = self.find_guarded(peers);
         let is_late = |relay| peers.get(&relay).is_some_and(|relay| relay.is_late);
         let warned = peers.iter().filter(|(_, peer)| peer.relay().is_some_and(is_late));
@@ -333,7 +348,11 @@ impl Layout {
                 peer.path().filter(|path| plan.has(short) && path.len() < Notice::MAX_PATH)?;
             let leads_up = !path.contains(&plan.own())
                 && path.iter().any(|member| plan.preference(*member).is_some());
-            let preference = plan.preference(short).or(leads_up.then_some(usize::MAX))?;
+            let preference = match plan.preference(short) {
+                Some(preference) => preference,
+                None if leads_up => usize::MAX,
+                None => return None,
+            };
             let is_new = self.routes.relay != Some(short);
             Some(((preference, path.len(), plan.distance(short), is_new), short))
         };
@@ -351,7 +370,7 @@ impl Layout {
                 None if is_root && peer.is_earlier() && peer.counts() => None,
                 None => continue,
                 Some(path) if is_shared(short) || path.iter().any(is_shared) => continue,
-                // A root builds one bridge itself. Its peers would each build one.
+                // The peer is a root. Leave the bridge to it, or each of its peers would build one.
                 Some([]) if !is_root => continue,
                 Some(path) => Some(path.last().unwrap_or(short)),
             };
@@ -396,8 +415,8 @@ impl Layout {
 
     /// Rule 6. A node without a ring takes any, so that a new gateway does not bring a new one.
     ///
-    /// Only the eldest sibling can have been ready alone. It creates the ring, and so misses no
-    /// write there. If it is frozen, the gateway steps in.
+    /// The eldest sibling may already serve reads, so it creates the ring and misses no write
+    /// there. If it is frozen, the gateway steps in.
     fn find_ring_need(&self, peers: &Peers<'_>, cx: &Context) -> Option<Need> {
         let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
         let relay = self.local_relay();
@@ -407,24 +426,26 @@ impl Layout {
         let sharing = relay.filter(|relay| self.plan.shares_memory(*relay));
         let offer = sharing.and_then(|relay| peers[&relay].invitation());
         if let Some(own) = self.invitation {
-            return offer
-                .filter(|offer| offer.ring != own.ring)
-                .map(RingStep::Join)
-                .map(Need::Step);
+            let other = offer.filter(|offer| offer.ring != own.ring)?;
+            return Some(Need::Step(RingStep::Join(other)));
         }
         let any = || siblings().filter(|(_, it)| !it.is_late).find_map(|(_, it)| it.invitation());
-        let is_gateway =
-            relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some());
-        let is_first = self.plan.is_eldest && siblings().next().is_some();
-        let create = || RingStep::Create { is_forced: self.has_no_ring_nearby(peers, cx) };
-        let step = offer.or_else(any).map(RingStep::Join).or_else(|| is_first.then(create));
-        step.map(Need::Step).or(is_gateway.then_some(Need::StepIn))
+        if let Some(offer) = offer.or_else(any) {
+            Some(Need::Step(RingStep::Join(offer)))
+        } else if self.plan.is_eldest && siblings().next().is_some() {
+            Some(Need::Step(RingStep::Create { is_forced: self.has_no_ring_nearby(peers, cx) }))
+        } else if relay.is_none() && siblings().any(|(_, peer)| peer.link.request().is_some()) {
+            Some(Need::StepIn)
+        } else {
+            None
+        }
     }
 
     /// Whether the siblings have shown that they have no ring. Any ring of this machine then
     /// belongs to strangers.
     fn has_no_ring_nearby(&self, peers: &Peers<'_>, cx: &Context) -> bool {
-        // A client knows this node, so it would have invited it.
+        // A sibling on a route has read this node's card. If it had a ring, its notice would have
+        // an invitation.
         let has_told = |short| {
             let has_none = |peer: &Peer<'_>| peer.notice().is_some() && peer.invitation().is_none();
             self.routes.is_target(short) && peers.get(&short).is_some_and(has_none)
@@ -451,7 +472,11 @@ impl Layout {
         let is_guard = is_next && !plan.group.is_empty() && !plan.others().all(is_near);
         let asking =
             peers.values().filter(|it| it.notice().is_some_and(|notice| notice.wants_guard));
-        asking.filter_map(Peer::relay).chain(relay.filter(|_| is_guard)).collect()
+        let mut guarded = BTreeSet::from_iter(asking.filter_map(Peer::relay));
+        if is_guard && let Some(relay) = *relay {
+            guarded.insert(relay);
+        }
+        guarded
     }
 
     /// Gives a peer this node's notice, and its request to relay, which lists its direct peers.
@@ -459,11 +484,13 @@ impl Layout {
         let mut notice = Notice::default();
         notice.path = [&self.path[..], &self.beyond].concat();
         notice.wants_guard = self.guard == Some(peer);
-        notice.invitation = self.invitation.filter(|_| self.plan.shares_memory(peer));
+        notice.invitation = if self.plan.shares_memory(peer) { self.invitation } else { None };
         notice.is_warning = self.warned.contains(&peer);
-        let direct =
-            (self.routes.relay == Some(peer)).then(|| self.routes.direct.iter().copied().collect());
-        let request = direct.or_else(|| self.bridges.contains(&peer).then(Vec::new));
+        let request = if self.routes.relay == Some(peer) {
+            Some(self.routes.direct.iter().copied().collect())
+        } else {
+            self.bridges.contains(&peer).then(Vec::new)
+        };
         cx.ask(Command::Send(link, Control::Notice(notice)));
         cx.ask(Command::Send(link, Control::Relay(request)));
     }
@@ -512,7 +539,10 @@ impl RingSteps {
             let due_at = if need == Some(Need::StepIn) { now + ELDEST_FIRST } else { now };
             *self = RingSteps { need, since: now, due_at };
         }
-        let (need, waited) = (need.filter(|_| self.due_at <= now)?, now.saturating_sub(self.since));
+        if now < self.due_at {
+            return None;
+        }
+        let (need, waited) = (need?, now.saturating_sub(self.since));
         self.due_at = now + ring_retry(waited);
         Some(match need {
             // A ring that nobody offers belongs to a stranger or to a frozen node.

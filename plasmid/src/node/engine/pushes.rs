@@ -14,7 +14,8 @@ use crate::node::engine::receipts::Receipts;
 use crate::node::engine::rounds::Rounds;
 use crate::node::engine::times::CONFIRMERS_FIRST;
 
-/// Selects the changes for one connection. Only the carrier of a peer gets any.
+/// Selects the changes for one connection. Of several connections with a peer, only one gets any:
+/// its *carrier*.
 pub(super) struct Filter<'a> {
     link: LinkId,
     layout: &'a Layout,
@@ -53,8 +54,8 @@ impl<'a> Filter<'a> {
 pub(super) struct Pushes {
     /// The peers that have yet to get the latest changes. The last one goes first.
     due: Vec<ShortId>,
-    /// The peers that are due after these times. Some are on no route, and wait for the question
-    /// that follows the changes. So only the next push takes a peer off this list.
+    /// The peers that are due after these times. Some are on no route, and get a request for a
+    /// receipt after the changes. So only the next push takes a peer off this list.
     later: BTreeSet<(Duration, ShortId)>,
     /// The peers that a wait has asked since the last write.
     preferred: Vec<ShortId>,
@@ -95,14 +96,18 @@ impl Pushes {
         true
     }
 
-    /// Schedules the rest of a long push. It waits for a later turn of the driver, so that a busy
-    /// writer cannot keep that from other work.
+    /// Schedules the rest of a long push. It waits for a later pass of the event loop, so that a
+    /// busy writer cannot keep that from other work.
     pub(super) fn on_rest(&mut self, peer: ShortId, filter: &Filter, now: Duration) {
-        self.later.extend(filter.passes_any(peer).then_some((now, peer)));
+        if filter.passes_any(peer) {
+            self.later.insert((now, peer));
+        }
     }
 
     pub(super) fn prefer(&mut self, peer: ShortId) {
-        self.preferred.extend((!self.preferred.contains(&peer)).then_some(peer));
+        if !self.preferred.contains(&peer) {
+            self.preferred.push(peer);
+        }
     }
 
     /// Records changes that the routes may have to pass on.
@@ -117,7 +122,7 @@ impl Pushes {
         }
     }
 
-    /// The program can bring changes in by a transport of its own.
+    /// Pushes to all routes, in case the program has brought changes in by a transport of its own.
     pub(super) fn on_tick(&mut self, routes: &Routes) {
         self.on_arrival(None, routes);
         self.on_drained(routes);
@@ -132,6 +137,9 @@ impl Pushes {
 
     /// Returns the next peer that is due for a push.
     pub(super) fn next_peer(&mut self, now: Duration) -> Option<ShortId> {
-        self.due.pop().or_else(|| Some((self.next_at() < now).then(|| self.later.pop_first())??.1))
+        if self.due.is_empty() && self.next_at() < now {
+            return self.later.pop_first().map(|(_, peer)| peer);
+        }
+        self.due.pop()
     }
 }

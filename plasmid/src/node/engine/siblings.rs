@@ -1,4 +1,4 @@
-//! Keeps this node's end of the ring in use, and has rounds bring what the ring has not.
+//! Reads the ring in shared memory, and asks for rounds to bring the changes that it has missed.
 //!
 //! A node that enters a ring lacks the earlier records. So a new node tells its program that it is
 //! ready only after a round with its relay that has begun when both were in the ring.
@@ -85,7 +85,9 @@ impl Siblings {
         if self.ring.is_none() || setback == Setback::Refusal {
             self.failure = Some((setback, text));
         }
-        cx.ask_if(setback == Setback::Refusal, Command::Ring(RingStep::Leave));
+        if setback == Setback::Refusal {
+            cx.ask(Command::Ring(RingStep::Leave));
+        }
     }
 
     pub(super) const fn counts(&self) -> RingCounts {
@@ -123,7 +125,9 @@ impl Siblings {
             host.lock().write(|host| (Arc::new(RingEnd::new(host, memory, it.door)), it))
         };
         (self.ring, self.rounds) = (ring.map(open).transpose()?, None);
-        self.failure.take_if(|_| self.ring.is_some());
+        if self.ring.is_some() {
+            self.failure = None;
+        }
         host.lock().set_siblings(self.ring.as_ref().map(|(ring, _)| ring.clone() as _));
         Ok(())
     }
@@ -151,15 +155,18 @@ impl Siblings {
         self.counts.bytes_out += pushed.bytes as u64;
         self.counts.too_large += u64::from(pushed.needs_rounds);
         self.counts.gaps += u64::from(pulled.needs_round && self.entry == Entry::Done);
-        let readers = || layout.ring_readers();
-        let timely =
-            readers().take_while(|_| pulled.needs_round).find(|it| !cx.health.is_late(*it));
-        for link in readers().take_while(|_| pushed.needs_rounds).chain(timely) {
-            // The ping shows whether another peer must step in.
-            cx.out.extend([
-                Command::Round(link, Urgency::Paced),
-                Command::Test(link, Duration::ZERO),
-            ]);
+        let mut repair = |link| {
+            cx.out.push_back(Command::Round(link, Urgency::Paced));
+            // If the ping is late, the next repair uses another peer.
+            cx.out.push_back(Command::Test(link, Duration::ZERO));
+        };
+        if pushed.needs_rounds {
+            layout.ring_readers().for_each(&mut repair);
+        }
+        if pulled.needs_round
+            && let Some(link) = layout.ring_readers().find(|it| !cx.health.is_late(*it))
+        {
+            repair(link);
         }
         let source = Some(RING);
         Ok(is_news.then_some(Arrival { source, link: None, has_shared_key, is_by_round: false }))
@@ -168,13 +175,17 @@ impl Siblings {
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
         if let Some((_, left @ 1..)) = self.rounds.as_mut().filter(|(id, _)| *id == link.id) {
             *left -= 1;
-            cx.ask_if(*left > 0, Command::Round(link.id, Urgency::Now));
+            if *left > 0 {
+                cx.ask(Command::Round(link.id, Urgency::Now));
+            }
         }
     }
 
     /// Follows the members and the routes.
     pub(super) fn follow(&mut self, layout: &Layout, cx: &Context) {
-        self.ring.iter().for_each(|(ring, _)| ring.skip(layout.routes().skipped_by_ring()));
+        if let Some((ring, _)) = &self.ring {
+            ring.skip(layout.routes().skipped_by_ring());
+        }
         let (own, places) = (cx.card.map(|it| &it.place), cx.roster.siblings());
         let mut sharing = places
             .map(|it| &it.card.place)
@@ -196,7 +207,9 @@ impl Siblings {
             let is_current = membership.is_current()?;
             let is_calling = cx.links.unanswered().any(|it| it.ip().is_loopback());
             let is_looking = !is_current || is_calling || discovery.has_pending_port(true, cx);
-            cx.ask_if(!is_current && cx.phase.is_settled(), Command::ReadCards);
+            if !is_current && cx.phase.is_settled() {
+                cx.ask(Command::ReadCards);
+            }
             self.enter(is_looking, layout, cx);
         }
         Ok(())
@@ -218,17 +231,22 @@ impl Siblings {
         let has_failed = |it: &Member| it.card.mapped == Some(Mapped::Failed);
         let relay = layout.local_relay().and_then(|short| cx.roster.with_short(short));
         let can_enter = layout.allows_ring() && !relay.is_some_and(has_failed);
-        let siblings = cx.roster.siblings().take_while(|_| can_enter);
-        let siblings = siblings.filter(|it| it.card.place.shares_memory && can_meet(it, cx));
-        let siblings = siblings.filter(|it| !has_failed(it));
-        // A sibling that has never answered may be frozen.
-        let patience = siblings.map(|it| if cx.is_linked(it) { CALL } else { PROMPT });
-        let patience = patience.chain(is_looking.then_some(PROMPT)).max();
+        let mut patience = if is_looking { Some(PROMPT) } else { None };
+        if can_enter {
+            let sharers = cx.roster.siblings().filter(|it| it.card.place.shares_memory);
+            for sibling in sharers.filter(|it| can_meet(it, cx) && !has_failed(it)) {
+                // A sibling that has never answered may be frozen.
+                patience = patience.max(Some(if cx.is_linked(sibling) { CALL } else { PROMPT }));
+            }
+        }
         let is_in_ring = link.is_some() && self.rounds.is_some_and(|(_, left)| left == 0);
         let can_share =
             cx.card.is_some_and(|it| it.place.shares_memory) && self.mapped() != Mapped::Failed;
-        let until = patience.map(|it| since + it).filter(|at| cx.now < *at);
-        let until = until.filter(|_| can_share && !is_in_ring);
-        self.entry = until.map_or(Entry::Done, |until| Entry::Waiting(since, until));
+        self.entry = match patience.map(|it| since + it) {
+            Some(until) if can_share && !is_in_ring && cx.now < until => {
+                Entry::Waiting(since, until)
+            }
+            _ => Entry::Done,
+        };
     }
 }

@@ -87,7 +87,7 @@ impl Plan {
             is_settled && !sharers.any(|it| it.is_up() && it.generation < own.rank.generation);
         let flags = [has_earlier_node, has_sharer, is_eldest];
         let before = [self.has_earlier_node, self.has_sharer, self.is_eldest];
-        if (&seats, own, flags) == (&self.seats, self.own, before) {
+        if seats == self.seats && own == self.own && flags == before {
             return false;
         }
         *self = Plan { seats, own, has_earlier_node, has_sharer, is_eldest, ..Plan::default() };
@@ -135,7 +135,9 @@ impl Plan {
         for &(group, span) in &groups {
             let Some(gateway) = group.iter().min_by_key(|seat| seat.rank) else { continue };
             gateways.push(*gateway);
-            spans.extend((own.position.span(gateway.position) <= span).then_some(span));
+            if own.position.span(gateway.position) <= span {
+                spans.push(span);
+            }
             if *gateway != own && !own.rank.is_starting && group.contains(&own) {
                 let others = group.iter().filter(|seat| **seat != own && !seat.rank.is_starting);
                 self.group = others.map(|seat| seat.rank.short).collect();
@@ -224,7 +226,7 @@ fn seats(roster: &Roster) -> Vec<Seat> {
 }
 
 fn rank(member: &Member) -> Rank {
-    let Member { card, generation, short, .. } = member;
+    let Member { ref card, generation, short, .. } = *member;
     let reach = match card.addresses.first() {
         None => Reach::Nowhere,
         Some(address) if address.ip().is_loopback() => Reach::OwnMachine,
@@ -232,9 +234,9 @@ fn rank(member: &Member) -> Rank {
         Some(_) => Reach::Unproven,
     };
     let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
-    // All releases must rank alike.
+    // A ring of an earlier format counts too, because all releases must compute the same ranks.
     let lacks_memory = !card.place.shares_memory && !card.place.has_earlier_ring;
-    let (is_impaired, generation, short) = (card.is_impaired, *generation, *short);
+    let is_impaired = card.is_impaired;
     Rank { is_starting, reach, is_impaired, is_ordinary, lacks_memory, generation, short }
 }
 

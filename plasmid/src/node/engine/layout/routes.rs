@@ -44,7 +44,7 @@ impl Routes {
         if from == to || self.reads_ring(to) {
             false
         } else if self.clients.contains_key(&from) {
-            // Either end of a broken connection can be the first to notice.
+            // Two clients push directly only if both say so. One may have found the link broken.
             self.is_target(to) && !(source.is_push && lists(from, to) && lists(to, from))
         } else if self.is_above(from) {
             self.clients.contains_key(&to)
@@ -58,9 +58,13 @@ impl Routes {
     }
 
     /// The peers whose changes stay out of the ring. Those of its readers are in there already.
-    /// But a gateway can get some that its clients lack too, such as those from before an entry.
+    /// But a node with clients skips none: a reader can bring it changes that were never in the
+    /// ring.
     pub(crate) fn skipped_by_ring(&self) -> BTreeSet<ShortId> {
-        self.on_ring.clone().filter(|_| self.clients.is_empty()).unwrap_or_default()
+        match &self.on_ring {
+            Some(readers) if self.clients.is_empty() => readers.clone(),
+            _ => BTreeSet::new(),
+        }
     }
 
     /// The number of ways on which changes leave this node. The ring is one.

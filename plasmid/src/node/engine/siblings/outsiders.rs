@@ -61,7 +61,7 @@ impl Outsiders {
     }
 }
 
-/// Whether this node and a sibling can have a connection, which an invitation needs.
+/// Whether this node and a sibling can have a connection, on which one offers its ring.
 pub(super) fn can_meet(sibling: &Member, cx: &Context) -> bool {
     let listens = |card: &Card| !card.addresses.is_empty();
     cx.card.is_some_and(listens) || listens(&sibling.card) || cx.is_linked(sibling)
