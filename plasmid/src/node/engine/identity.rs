@@ -39,8 +39,16 @@ impl Identity {
         let (current, is_new) = host.read(|host| {
             (host.id().to_vec(), host.participant(host.id()).is_none_or(|it| it.max_version() == 0))
         })?;
-        let (renaming, refusals, call_back_at, timer) = Default::default();
-        Ok(Identity { current, default, is_new, renaming, refusals, call_back_at, timer, rng })
+        Ok(Identity {
+            current,
+            default,
+            is_new,
+            renaming: None,
+            refusals: 0,
+            call_back_at: Duration::ZERO,
+            timer: ConflictTimer::default(),
+            rng,
+        })
     }
 
     pub(crate) const fn is_renaming(&self) -> bool {
@@ -49,7 +57,9 @@ impl Identity {
 
     /// A connection would carry the old id until the new one is stored.
     pub(crate) fn on_opened(&self, link: &Link, cx: &mut Context) {
-        cx.ask_if(self.is_renaming(), Command::Close(link.id, CloseReason::Abandoned));
+        if self.is_renaming() {
+            cx.ask(Command::Close(link.id, CloseReason::Abandoned));
+        }
     }
 
     /// Whether the node would give way to an earlier process with its id. The program can rely on
@@ -79,8 +89,9 @@ impl Identity {
             self.rename(cx)?;
         }
         let is_shown = !link.is_outbound() && is_other(link.delivery().shown_generation);
-        let is_held = is_shown && self.may_be_taken(cx);
-        cx.ask_if(is_held, Command::Hold(link.id, Hold::Id));
+        if is_shown && self.may_be_taken(cx) {
+            cx.ask(Command::Hold(link.id, Hold::Id));
+        }
         Ok(())
     }
 
@@ -120,8 +131,9 @@ impl Identity {
         // No other node knows the id of a node that has had no round, so a new one costs nothing.
         let is_new_twin = self.refusals > 0 && !cx.has_met_peer;
         let Some(id) = self.default.clone() else {
-            let note = is_stuck.then(|| refusals::explain_duplicate_id(&self.current, None));
-            cx.out.extend(note.map(Command::Complain));
+            if is_stuck {
+                cx.ask(Command::Complain(refusals::explain_duplicate_id(&self.current, None)));
+            }
             return Ok(());
         };
         if (should_rename || is_stuck || is_new_twin)
@@ -162,9 +174,10 @@ impl Identity {
     /// Sends the delayed answers once the node will keep its id.
     pub(crate) fn poll(&mut self, cx: &mut Context) -> Result<(), Error> {
         self.follow_id(cx)?;
-        let is_free = !self.may_be_taken(cx);
-        let held = cx.links.iter().filter(|link| is_free && link.is_held(Hold::Id));
-        cx.out.extend(held.map(|link| Command::Release(link.id, Hold::Id)));
+        if !self.may_be_taken(cx) {
+            let held = cx.links.iter().filter(|link| link.is_held(Hold::Id));
+            cx.out.extend(held.map(|link| Command::Release(link.id, Hold::Id)));
+        }
         Ok(())
     }
 }

@@ -13,7 +13,6 @@
 //! 3. The member has *failed* when the suspicion has lasted for its time to answer, and this node's
 //!    own probe has failed. One table has these [`deadlines`]. A silent member gets its
 //!    `failure_timeout`. A closed connection or a refused call shortens that to 2 s or less.
-//!
 //! 4. It is alive again after [flap damping](verdicts): a run of timely answers to pings. They come
 //!    from the member itself, or from a peer while a chain covers the member and no card reports
 //!    it.
@@ -69,8 +68,10 @@ pub(super) struct Liveness {
     suspicions: Suspicions,
     verdicts: Verdicts,
     transfer: Transfer,
-    /// The number of this node's incarnation, and its `failure_timeout` if that is not the default.
-    own: (u64, Option<Duration>),
+    /// The number of this node's incarnation.
+    incarnation: u64,
+    /// This node's `failure_timeout`, if it is not the default.
+    timeout: Option<Duration>,
     /// See [`Facts::stagger`].
     stagger: f64,
     judge_at: Duration,
@@ -86,7 +87,8 @@ impl Liveness {
             suspicions: Suspicions::new(rng.fork()),
             verdicts: Verdicts::default(),
             transfer: Transfer::default(),
-            own: (rng.u32(..).into(), timeout),
+            incarnation: rng.u32(..).into(),
+            timeout,
             stagger: rng.f64().sqrt().sqrt(),
             judge_at: Duration::ZERO,
             poll_at: Duration::MAX,
@@ -111,8 +113,10 @@ impl Liveness {
                     let call = (link.address, cx.now - link.opened_at);
                     self.on_refused(call, Some(member), cx);
                 }
-                // The round has not shown that its last message has arrived.
-                cx.ask_if(self.is_wanted(member) || self.watch.has(member), Command::Ask(member));
+                // A first round does not prove that the member receives large messages, so ping it.
+                if self.is_wanted(member) || self.watch.has(member) {
+                    cx.ask(Command::Ask(member));
+                }
                 self.judge_soon(cx.now);
             }
             (Sign::Introduced, tag) => {
@@ -173,7 +177,7 @@ impl Liveness {
             _ => {}
         }
         let Some((member, id)) = link.tag().zip(link.member()) else { return };
-        // A peer that gives up a download may have left it to a sibling.
+        // A close during a long first round is no loss: the peer may get the state elsewhere.
         let is_parted =
             matches!(reason, CloseReason::Parted { .. }) || link.is_proven && link.rounds() == 0;
         if is_parted && !cx.links.linked().contains(id) {
@@ -189,10 +193,12 @@ impl Liveness {
 
     /// Records that this process has not run for `pause`.
     pub(super) fn on_paused(&mut self, pause: Duration, cx: &mut Context) {
-        // The peers have given up their connections with this node, which it may never be told.
-        let outbound = cx.links.outbound().take_while(|_| pause > times::GIVE_UP);
-        let dead = outbound.filter(|link| link.tag().is_some_and(|tag| self.watches(tag)));
-        cx.out.extend(dead.map(|link| Command::Redial(link.address)));
+        if pause > times::GIVE_UP {
+            // The peers have given up their connections with this node, which it may never be told.
+            let dead =
+                cx.links.outbound().filter(|it| it.tag().is_some_and(|tag| self.watches(tag)));
+            cx.out.extend(dead.map(|link| Command::Redial(link.address)));
+        }
         self.suspicions.postpone(pause, cx.now);
         if pause > times::MAX_PATIENCE {
             // The card may speak of members that have died meanwhile.
@@ -248,7 +254,8 @@ impl Liveness {
         is_downloading: bool,
         cx: &mut Context,
     ) -> Vec<(usize, MemberState)> {
-        let (roster, now, mut deadline) = (cx.roster, cx.now, Deadline::after(cx.now));
+        let Context { roster, now, .. } = *cx;
+        let mut deadline = Deadline::after(cx.now);
         let reports = Reports::new(roster, |_| true);
         self.take_over(&reports, cx);
         self.losses.follow(roster, now);
@@ -294,13 +301,15 @@ impl Liveness {
         self.changes(cx)
     }
 
-    /// Begins a new incarnation if a card asks for it. The last one must be visible, or they would
-    /// pile up while the disk is full. A node that hears nobody may be deaf, and stays silent.
+    /// Begins a new incarnation if a card asks for it. The last one must be on the published card,
+    /// or they would pile up while the disk is full. A node that hears nobody may be deaf, and
+    /// stays silent.
     fn answer(&mut self, roster: &Roster) {
-        let own = roster.own().filter(|own| own.card.liveness.incarnation == Some(self.own.0));
+        let own =
+            roster.own().filter(|own| own.card.liveness.incarnation == Some(self.incarnation));
         let hears = Vec::from_iter(self.watch.members());
         if own.is_some_and(|own| cards::is_asked(roster, own, &hears)) {
-            self.own.0 += 1;
+            self.incarnation += 1;
             self.counts.refuted += 1;
         }
     }
@@ -328,7 +337,7 @@ impl Liveness {
             chain.extend(cx.peers().map(|it| it.tag).chain(self.watch.members()), Member::is_up);
             chain
         });
-        // No chain is sure to cover an earlier release.
+        // An earlier release may have no watcher, so it is enough that any host has heard from it.
         let is_unheard = |it: &Member| (it.takes_part() || !it.is_heard) && !chain.covers(it);
         let state = |member: &Member| match member.state {
             _ if member.card.is_stopped => MemberState::Stopped,
@@ -342,22 +351,29 @@ impl Liveness {
 
     /// The lines for this node's card. The newest reports come first, because not all may fit.
     pub(super) fn lines(&self, roster: &Roster) -> Lines {
-        let (incarnation, timeout, hears) =
-            (Some(self.own.0), self.own.1, self.watch.members().collect());
-        let mut lines = Lines { incarnation, timeout, hears, ..Lines::default() };
+        let mut lines = Lines {
+            incarnation: Some(self.incarnation),
+            timeout: self.timeout,
+            hears: self.watch.members().collect(),
+            ..Lines::default()
+        };
         let heard = self.watch.members().filter_map(|tag| self.suspicions.get(tag));
         lines.vouches = heard.filter(|it| it.can_vouch()).map(|it| it.incarnation).collect();
-        let suspicions = self.suspicions.iter().map(|(tag, it)| (*tag, it.report, false));
-        let verdicts = self.verdicts.with_lines().map(|(tag, it)| (*tag, it.report, it.is_listed));
-        for (tag, report, is_listed) in suspicions.chain(verdicts) {
-            let Some(member) = roster.get(tag) else { continue };
+        let mut add = |tag: Tag, report: Option<Cause>, is_listed: bool| {
+            let Some(member) = roster.get(tag) else { return };
             let line =
                 || LostMember { id: member.id.clone(), last: (member.generation, member.version) };
-            lines.reports.extend(report.map(|cause| (cause, member.incarnation)));
-            lines.lost.extend(is_listed.then(line));
-            let is_asked = report.is_some() && member.is_earlier_node() && !is_listed;
-            lines.asked.extend(is_asked.then(line));
-        }
+            if let Some(cause) = report {
+                lines.reports.push((cause, member.incarnation));
+            }
+            if is_listed {
+                lines.lost.push(line());
+            } else if report.is_some() && member.is_earlier_node() {
+                lines.asked.push(line());
+            }
+        };
+        self.suspicions.iter().for_each(|(tag, it)| add(*tag, it.report, false));
+        self.verdicts.with_lines().for_each(|(tag, it)| add(*tag, it.report, it.is_listed));
         lines.shorten(roster.members().iter().map(|member| member.tag))
     }
 

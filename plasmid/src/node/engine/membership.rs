@@ -74,7 +74,9 @@ impl Membership {
             cut_off: BTreeSet::new(),
             ended: BTreeSet::new(),
         };
-        card.map_or(Ok(false), |card| this.update_card(card))?;
+        if let Some(card) = card {
+            this.update_card(card)?;
+        }
         Ok(this)
     }
 
@@ -127,8 +129,8 @@ impl Membership {
         self.follow_machines().map(|()| true)
     }
 
-    /// Reports a gap for each failed member whose machine is back. Behind a partition, it can have
-    /// sent messages after its failure.
+    /// Tells the readers of messages of a possible loss, for each failed member whose machine is
+    /// reachable again. Behind a partition, it can have sent messages after its failure.
     fn follow_machines(&mut self) -> Result<(), Error> {
         let Membership { roster, host, cut_off, ended, .. } = self;
         let (before, ended_before) = (std::mem::take(cut_off), std::mem::take(ended));
@@ -170,7 +172,7 @@ impl Membership {
 
     /// Publishes `card` with this node's place, if that changes anything. Returns whether it does.
     pub(super) fn publish(&mut self, mut card: Card, links: &Links) -> Result<bool, Error> {
-        // A node that takes no calls ranks last anyway.
+        // A node that does not listen is the last choice for a relay anyway.
         card.is_impaired &= !card.addresses.is_empty();
         self.learn_place(links);
         card.founder = self.follow_founder(links)?;
@@ -202,14 +204,18 @@ impl Membership {
     /// Finds out from the connections on which machine this node runs, and whether others call it.
     fn learn_place(&mut self, links: &Links) {
         let Membership { roster, place, .. } = self;
-        let has_questions = place.is_guessed || !place.is_open;
-        for link in links.iter().take_while(|_| has_questions) {
+        if !place.is_guessed && place.is_open {
+            return;
+        }
+        for link in links.iter() {
             let member = link.tag().and_then(|tag| roster.get(tag));
             let machine = member.and_then(|member| member.card.place.machine);
             if machine.is_none() || machine == place.machine {
                 continue;
             } else if place.is_guessed && link.ends.is_local() {
-                (place.machine, place.is_guessed, self.scan_at) = (machine, false, Duration::ZERO);
+                place.machine = machine;
+                place.is_guessed = false;
+                self.scan_at = Duration::ZERO;
                 self.host.receipts().machine = place.machine();
             } else {
                 place.is_open |= !link.is_outbound() && !link.ends.is_local();

@@ -34,7 +34,8 @@ pub(super) fn scan_delay(members: usize) -> Duration {
 /// The peers that confirm a write get it this long before the others.
 pub(super) const CONFIRMERS_FIRST: Duration = scale(MOMENT, 1, 10);
 
-/// A change of the routes reaches all members within this time, and so does a witness's question.
+/// A change of the routes reaches all members within this time, and so does a request for a receipt
+/// that a peer passes on.
 pub(super) const PROPAGATION: Duration = scale(PROMPT, 1, 2);
 
 // Connections.
@@ -59,7 +60,7 @@ pub(super) const IDLE: Duration = scale(TICK, 300, 1);
 /// An answer is late after this long, beyond the usual delays of both ends.
 pub(super) const LATE: Duration = scale(PROMPT, 3, 4);
 
-/// A guard pings its relay at this interval.
+/// One node pings each relay at this interval, and warns the relay's other users if it is late.
 pub(super) const GUARD: Duration = scale(LATE, 2, 1);
 
 /// A route that has been quiet for this long gets a ping, if news arrive by another way.
@@ -100,8 +101,8 @@ pub(super) const URGENT_STAGGER: Duration = scale(PROMPT, 3, 4);
 /// A report stays on the card for this long after the verdict, so that all nodes see it.
 pub(super) const REPORT: Duration = FAILURE_TIMEOUT;
 
-/// A member that takes no part counts as covered until no host has heard from it for this long,
-/// plus one tick for each live member. Its signs of life spread faster than that.
+/// An earlier release, or a host without a node, needs no watcher until no host has heard from it
+/// for this long, plus one tick for each live member. Its signs of life spread faster than that.
 pub(super) const SILENCE: Duration = scale(FAILURE_TIMEOUT, 6, 1);
 
 /// The interval of the pings that bring a failed member back. That takes at least half a second,
@@ -118,7 +119,7 @@ pub(super) fn patience(line: Option<Duration>) -> Duration {
     MAX_PATIENCE.min(timeout(line) / 4)
 }
 
-/// The time for a member to answer a report of its silence, or to be covered again.
+/// The time for a member to answer a report of its silence, or to find a new watcher.
 pub(super) fn after_silence(line: Option<Duration>) -> Duration {
     timeout(line) - patience(line)
 }

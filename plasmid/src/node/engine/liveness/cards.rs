@@ -46,21 +46,32 @@ impl<'a> Chain<'a> {
     }
 }
 
+/// One entry of `hears`: the node at `from` hears the member with the index `to`.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Line {
+    length: u128,
+    from: Position,
+    to: usize,
+}
+
 /// Returns those of the members that this node `hears` to which a chain of shorter lines leads too.
 ///
 /// The length of a line is the distance between its two positions. A dropped line always leaves
 /// shorter ones in its place, so all nodes can drop theirs at the same time.
 pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec<Tag> {
     let line = |from: Position, to: Tag| {
-        roster.get(to).map(|to| Reverse((from.distance_to(to.position), from, to.index)))
+        let to = roster.get(to)?;
+        Some(Reverse(Line { length: from.distance_to(to.position), from, to: to.index }))
     };
     let own = roster.position();
     let mut open = BinaryHeap::from_iter(hears.filter_map(|to| line(own, to)));
     let (mut is_covered, mut bypassed) = (vec![false; roster.members().len()], Vec::new());
-    while let Some(Reverse((_, from, index))) = open.pop() {
+    while let Some(Reverse(Line { from, to: index, .. })) = open.pop() {
         let member = &roster.members()[index];
         if std::mem::replace(&mut is_covered[index], true) {
-            bypassed.extend((from == own).then_some(member.tag));
+            if from == own {
+                bypassed.push(member.tag);
+            }
         } else if member.is_up() {
             let hears = member.card.liveness.hears.iter();
             open.extend(hears.filter_map(|to| line(member.position, *to)));
@@ -113,8 +124,8 @@ impl Reports {
 
 /// Whether a card asks this node for a sign of life, which it can give. It `hears` these members.
 ///
-/// Small messages can pass where the state does not. So a node does not deny its silence to a
-/// member to which it has no chain itself.
+/// A path can drop large packets and still pass an answer. So a node refutes a report of its
+/// silence only if it has a chain to the reporter.
 pub(super) fn is_asked(roster: &Roster, own: &Member, hears: &[Tag]) -> bool {
     let chain = LazyCell::new(|| {
         let mut chain = Chain::new(roster);

@@ -90,12 +90,12 @@ impl Losses {
         self.paths.get(&member).map(|path| path.trouble).unwrap_or_default()
     }
 
-    /// Whether some process has just been killed. Uncovered members may have ended with it.
+    /// Whether some process has just been killed. Members that nobody hears may have ended with it.
     pub(super) fn has_recent_kill(&self, now: Duration) -> bool {
         self.killed_at.is_some_and(|at| now < at + RECENT)
     }
 
-    /// The time until which this node is between two connections to other machines.
+    /// The time until which this node may be replacing a broken connection to another machine.
     pub(super) fn reconnects_until(&self) -> Option<Duration> {
         self.cut_at.map(|at| at + GIVE_UP)
     }
@@ -112,13 +112,17 @@ impl Losses {
     pub(super) fn on_linked(&mut self, member: Tag, link: &Link, now: Duration) {
         let path = self.path(member);
         (path.linked_at, path.ip) = (now, Some(link.ends.remote.ip()));
-        path.blocked_since.take_if(|_| link.is_outbound());
+        if link.is_outbound() {
+            path.blocked_since = None;
+        }
     }
 
     /// Records a proof of life. Returns whether it voids a loss.
     pub(super) fn on_heard(&mut self, member: Tag, now: Duration) -> bool {
         let path = self.path(member);
-        path.blocked_since = path.blocked_since.or(path.trouble.refusal.and(Some(now)));
+        if path.trouble.refusal.is_some() {
+            path.blocked_since.get_or_insert(now);
+        }
         path.linked_at = now;
         std::mem::take(&mut path.trouble).loss.is_some()
     }
@@ -132,7 +136,7 @@ impl Losses {
     /// Records that a member has closed its last connection.
     pub(super) fn on_lost(&mut self, member: Tag, now: Duration) {
         let path = self.path(member);
-        // TCP can deliver the last words of a dead process after its address has refused.
+        // TCP can deliver the last bytes of a dead process after its address has refused.
         path.blocked_since.take_if(|since| now < *since + PROMPT);
         path.trouble.note(Cause::Closed, now);
     }
@@ -150,28 +154,36 @@ impl Losses {
         if was_late && !link.ends.is_local() {
             self.cut_at = Some(now);
         }
-        let called = cx.roster.at(link.address).filter(|_| link.is_outbound()).map(|it| it.tag);
         let is_old = link.received.is_some_and(|(first, _)| first + GIVE_UP / 2 <= now);
-        if (reason == CloseReason::TimedOut || was_late || is_old) && !link.is_proven {
-            let members = called.clone().chain(link.tag());
-            members.for_each(|it| self.path(it).trouble.stalled_at = Some(now));
+        let is_stalled = (reason == CloseReason::TimedOut || was_late || is_old) && !link.is_proven;
+        if is_stalled && let Some(member) = link.tag() {
+            self.path(member).trouble.stalled_at = Some(now);
         }
-        for member in called.filter(|_| reason != CloseReason::TimedOut && link.peer().is_none()) {
-            let trouble = &mut self.path(member).trouble;
-            trouble.is_accepted = false;
-            trouble.held_until = if was_late { now } else { trouble.held_until };
+        if link.is_outbound() {
+            for member in cx.roster.at(link.address) {
+                if is_stalled {
+                    self.path(member.tag).trouble.stalled_at = Some(now);
+                }
+                if reason != CloseReason::TimedOut && link.peer().is_none() {
+                    let trouble = &mut self.path(member.tag).trouble;
+                    trouble.is_accepted = false;
+                    trouble.held_until = if was_late { now } else { trouble.held_until };
+                }
+            }
         }
         // A live peer closes a connection on which it has waited for too long.
         let is_expected = is_expected || was_late || cx.health.local().has_just_woken(now);
-        let is_end = reason == CloseReason::Disconnected && link.can_ask() && !is_expected;
-        let Some(member) = link.tag().filter(|_| is_end) else { return };
+        if reason != CloseReason::Disconnected || !link.can_ask() || is_expected {
+            return;
+        }
+        let Some(member) = link.tag() else { return };
         if has_timely_link(member, cx) {
             // An earlier fault may have broken the other connections, which then stay open.
             self.path(member).trouble.broken_at = Some(now);
             cx.ask(Command::Ask(member));
         } else {
             self.on_lost(member, now);
-            // An older connection could still bring the last words of the process.
+            // An older connection could still bring the last bytes, which look like a sign of life.
             let older = cx.links.with(member).filter(|it| it.id < link.id);
             cx.out.extend(older.map(|it| Command::Close(it.id, CloseReason::Abandoned)));
         }
@@ -200,12 +212,15 @@ impl Losses {
         }
     }
 
-    /// Follows the cards of the members. A card can come a moment after the first round.
+    /// Ties each new loss to its member's incarnation, and forgets unknown members. A card can come
+    /// a moment after the first round.
     pub(super) fn follow(&mut self, roster: &Roster, now: Duration) {
         self.paths.retain(|tag, Path { linked_at, blocked_since, trouble, .. }| {
             let Some(member) = roster.get(*tag) else { return now < *linked_at + RECENT };
             // Refusals say nothing about the route once the process has ended.
-            trouble.refusal.take_if(|_| !member.is_up());
+            if !member.is_up() {
+                trouble.refusal = None;
+            }
             let is_ending = trouble.is_ending(member, now);
             let Some(loss) = &mut trouble.loss else { return true };
             if is_ending || loss.incarnation.is_none() {

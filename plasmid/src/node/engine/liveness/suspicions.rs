@@ -31,6 +31,14 @@ pub(super) struct Findings<'a> {
     pub(super) has_new_refusal: bool,
 }
 
+/// A probe that is due. First probes sort before repeated ones, and then the oldest.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct DueProbe {
+    is_repeated: bool,
+    at: Duration,
+    member: Tag,
+}
+
 #[derive(Debug)]
 pub(super) struct Suspicions {
     all: BTreeMap<Tag, Suspicion>,
@@ -75,7 +83,9 @@ impl Suspicions {
         self.all.clear();
     }
 
-    /// Advances all suspicions. A node that `is_cut_off` reports only those that it has watched.
+    /// Opens a suspicion of each member that is reported, or to which no chain leads. Ends it when
+    /// neither holds, when the member begins a new incarnation, or when it fails. A node that
+    /// `is_cut_off` hears nobody, and adds no report of mere silence.
     pub(super) fn review<'a>(
         &mut self,
         (facts, chain): (&Facts, &Chain),
@@ -83,8 +93,11 @@ impl Suspicions {
         deadline: &mut Deadline,
         cx: &Context<'a>,
     ) -> Findings<'a> {
-        let (roster, now, mut before) = (cx.roster, cx.now, std::mem::take(&mut self.all));
-        let (mut found, mut due, mut running) = (Findings::default(), Vec::new(), 0);
+        let Context { roster, now, .. } = *cx;
+        let mut before = std::mem::take(&mut self.all);
+        let mut found = Findings::default();
+        let mut due = Vec::new();
+        let mut running = 0;
         let silence = times::SILENCE + times::TICK * roster.up_count() as u32;
         let (unseen, vouched) =
             (LazyCell::new(|| machines_with_unseen_deaths(facts, cx)), chain.vouched());
@@ -105,16 +118,20 @@ impl Suspicions {
                 if it.is_answer_stale(member, now) && hears_only_its_machine(member, roster) {
                     it.incarnation = member.incarnation;
                 }
-                it.report.take_if(|_| is_vouched);
+                if is_vouched {
+                    it.report = None;
+                }
             }
             let is_clear = (is_covered || is_presumed) && reported.is_none();
             let ended = suspicion.take_if(|it| {
                 it.incarnation != member.incarnation || is_clear && it.report.is_none()
             });
             found.refuted += u64::from(ended.is_some_and(|it| it.was_reported));
-            let new =
-                || (!is_clear).then(|| Suspicion::new(member.incarnation, self.rng.f64(), now));
-            let Some(mut suspicion) = suspicion.or_else(new) else { continue };
+            let mut suspicion = match suspicion {
+                Some(suspicion) => suspicion,
+                None if is_clear => continue,
+                None => Suspicion::new(member.incarnation, self.rng.f64(), now),
+            };
             let evidence = Evidence {
                 member,
                 heard_at: cx.health.record(member.tag).heard_at,
@@ -138,19 +155,19 @@ impl Suspicions {
                 continue;
             }
             running += usize::from(suspicion.is_probing(&evidence, now));
-            let probe_at = suspicion.probe_at(&evidence);
-            due.extend(
-                deadline.is_due(probe_at).then(|| (suspicion.is_probed(), probe_at, member.tag)),
-            );
+            let at = suspicion.probe_at(&evidence);
+            if deadline.is_due(at) {
+                due.push(DueProbe { is_repeated: suspicion.is_probed(), at, member: member.tag });
+            }
             self.all.insert(member.tag, suspicion);
         }
         due.sort();
-        for (.., tag) in due.into_iter().take(MAX_PROBES.saturating_sub(running)) {
-            self.all.entry(tag).and_modify(|suspicion| suspicion.on_probed(now));
-            found.probes.push(tag);
+        for DueProbe { member, .. } in due.into_iter().take(MAX_PROBES.saturating_sub(running)) {
+            self.all.entry(member).and_modify(|suspicion| suspicion.on_probed(now));
+            found.probes.push(member);
         }
         if !found.probes.is_empty() || found.has_new_refusal {
-            // These have changed the times.
+            // A probe or a kill changes the deadlines, so review them again at once.
             deadline.next_at = now;
         }
         found
@@ -172,7 +189,9 @@ fn machines_with_unseen_deaths(facts: &Facts, cx: &Context) -> BTreeSet<u128> {
         let trouble = facts.losses.of(member.tag);
         let own = trouble.loss_of(member.incarnation, cx.now).map(|loss| loss.cause);
         let cause = own.max(facts.reports.about(member));
-        machines.extend((cause >= Some(Cause::Closed)).then(|| member.position.machine()));
+        if cause >= Some(Cause::Closed) {
+            machines.insert(member.position.machine());
+        }
         let is_refused = member.is_open && trouble.refusal.is_some();
         if has_recent_kill && (cause == Some(Cause::Refused) || is_refused) {
             let watched = member.card.liveness.hears.iter().filter_map(|it| cx.roster.get(*it));

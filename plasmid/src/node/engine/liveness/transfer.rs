@@ -61,7 +61,8 @@ impl Transfer {
         reports: &Reports,
         cx: &Context<'a>,
     ) -> Vec<(&'a Member, Taken)> {
-        let (roster, is_settled, now) = (cx.roster, cx.phase.is_settled(), cx.now);
+        let Context { roster, now, .. } = *cx;
+        let is_settled = cx.phase.is_settled();
         if is_settled && self.deadlines.is_empty() {
             return Vec::new();
         }
@@ -72,7 +73,11 @@ impl Transfer {
         let is_believed = !is_settled || self.is_new;
         let taken = Vec::from_iter(roster.up().filter_map(|member| {
             let is_lost = is_believed && reports.lost_lines(member) >= witnesses;
-            let deadline = self.deadlines.remove(&member.incarnation).or(is_lost.then_some(now))?;
+            let deadline = match self.deadlines.remove(&member.incarnation) {
+                Some(deadline) => deadline,
+                None if is_lost => now,
+                None => return None,
+            };
             let heard_at = cx.health.record(member.tag).heard_at;
             let is_covered = chain.covers(member) && reports.about(member) < Some(Cause::Closed);
             match (is_believed, deadline <= now) {

@@ -91,7 +91,8 @@ impl Verdicts {
         if self.all.is_empty() {
             return;
         }
-        let (roster, reports, now) = (cx.roster, &facts.reports, cx.now);
+        let Context { roster, now, .. } = *cx;
+        let reports = &facts.reports;
         // When a partition heals, one new line leads to all members of the other side.
         let mut chain = Chain::new(roster);
         chain.extend(watched.iter().copied(), |member| {
@@ -120,11 +121,17 @@ impl Verdicts {
             if member.card.is_stopped || verdict.follow(member, direct.is_some(), now) {
                 return false;
             }
-            // A card that lists a dead member would revive it, unless a report stays.
-            verdict.report.take_if(|_| match is_covered {
-                true => vouched.contains(&member.incarnation),
-                false => deadline.is_due(verdict.at + times::REPORT),
-            });
+            // A frozen node's card can still list a dead member as heard, which would revive it. So
+            // the report then stays until some watcher has heard the member again.
+            if verdict.report.is_some() {
+                let is_over = match is_covered {
+                    true => vouched.contains(&member.incarnation),
+                    false => deadline.is_due(verdict.at + times::REPORT),
+                };
+                if is_over {
+                    verdict.report = None;
+                }
+            }
             let lines = reports.lost_lines(member);
             verdict.is_listed = has_earlier
                 && (verdict.is_listed
@@ -132,7 +139,7 @@ impl Verdicts {
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
             let link = if member.is_sibling || !uses_network { first_link } else { remote_link };
-            let path = link.filter(|_| is_covered && !verdict.is_asked).or(direct);
+            let path = if is_covered && !verdict.is_asked { link.or(direct) } else { direct };
             let Some((heard_at, peer)) = path else {
                 verdict.damping = None;
                 return true;
@@ -165,7 +172,9 @@ impl Verdict {
             return is_heard || is_new || member.heard_at > self.at + times::AFTER_CLOSED;
         };
         if is_new {
-            (self.report, self.is_listed, self.list_at) = (None, false, now + times::REPORT);
+            self.report = None;
+            self.is_listed = false;
+            self.list_at = now + times::REPORT;
         }
         let is_restarted = self.number.is_none_or(|old| number.wrapping_sub(old) > MAX_ANSWERS);
         // A card that nobody has asked for can be an old one, from the other side of a partition.

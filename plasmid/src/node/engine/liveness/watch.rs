@@ -1,7 +1,7 @@
 //! Chooses the members that this node watches and lists as `hears`, and finds the lost ones.
 //!
 //! A node watches the members that follow it in the order of the positions. So the chains form a
-//! ring, and most pings stay on their machine. It also *adopts* any member with which it has a
+//! cycle, and most pings stay on their machine. It also *adopts* any member with which it has a
 //! connection, and which no chain covers. That closes the gaps that NAT, firewalls and failures
 //! leave. It lets an adopted member go when shorter lines cover it.
 
@@ -71,9 +71,12 @@ impl Watch {
     /// A ping does not show that its sender receives. But it shows that a watcher is still there.
     pub(super) fn interests(&self, roster: &Roster) -> impl Iterator<Item = Interest> {
         let own = own_patience(roster);
-        let watched = self.members().map(move |it| (it, patience(it, roster).min(own), false));
-        let all = watched.chain(self.watchers.keys().map(move |it| (*it, own, true)));
-        all.map(|(peer, interval, takes_pings)| Interest { peer, interval, takes_pings })
+        let watched = self.members().map(move |peer| {
+            let interval = patience(peer, roster).min(own);
+            Interest { peer, interval, takes_pings: false }
+        });
+        let watcher = move |&peer| Interest { peer, interval: own, takes_pings: true };
+        watched.chain(self.watchers.keys().map(watcher))
     }
 
     /// Probes the members that are in trouble. Removes and returns those that are lost.
@@ -88,15 +91,15 @@ impl Watch {
             all.retain(|&tag, watched| {
                 let Trouble { loss, broken_at, .. } = losses.of(tag);
                 let owed = cx.health.record(tag).owes_since(takes_pings);
-                let (probe_at, report_at, cause) = match (loss, owed) {
-                    (Some(Loss { cause: Cause::Refused, at, .. }), _) => (None, at, Cause::Refused),
-                    (Some(Loss { cause, at, .. }), _) => (Some(at), at + times::PROMPT, cause),
+                let (probe_at, report_at) = match (loss, owed) {
+                    (Some(Loss { cause: Cause::Refused, at, .. }), _) => (None, at),
+                    (Some(Loss { at, .. }), _) => (Some(at), at + times::PROMPT),
                     (None, Some(at)) => {
                         let (at, patience) = (at.max(watched.since), patience(tag, cx.roster));
                         let late = cx.health.patience(Some(tag)) + times::BURST;
                         // A node with a short timeout must soon find somebody who hears it.
                         let early = (own < patience).then(|| at + own);
-                        (broken_at.map(|at| at + late).or(early), at + patience, Cause::Silent)
+                        (broken_at.map(|at| at + late).or(early), at + patience)
                     }
                     (None, None) => return true,
                 };
@@ -107,7 +110,9 @@ impl Watch {
                         losses::probe_idle_links(cx);
                     }
                 }
-                lost.extend(deadline.is_due(report_at).then_some((tag, cause)));
+                if deadline.is_due(report_at) {
+                    lost.push((tag, loss.map_or(Cause::Silent, |it| it.cause)));
+                }
                 cx.now < report_at
             });
         }
@@ -133,7 +138,7 @@ impl Watch {
             is_ready && member.is_up() && !suspicions.reports(member.tag)
         });
         let first = next.next();
-        // The ring must not depend on one other machine.
+        // Two successors on one other machine could fail together.
         let remote = first.filter(|it| !it.is_sibling).map(|it| it.position);
         let second = next.find(|it| !remote.is_some_and(|first| first.is_beside(it.position)));
         let count = if roster.own().is_some() { SUCCESSORS } else { 0 };
@@ -142,7 +147,9 @@ impl Watch {
         chain.extend(self.members(), Member::is_up);
         let mut before = std::mem::take(&mut self.candidates);
         for member in cx.peers().filter(|member| member.is_up()) {
-            let (tag, count, is_covered) = (member.tag, self.watched.len(), chain.covers(member));
+            let tag = member.tag;
+            let count = self.watched.len();
+            let is_covered = chain.covers(member);
             // Only its peers see the end of a node that takes no calls, and one may be frozen.
             let is_hidden =
                 |own: &Member| own.card.addresses.is_empty() || !own.is_open && member.is_open;
@@ -165,7 +172,9 @@ impl Watch {
                 self.watched.insert(tag, Watched { since: cx.now, probed_at: None });
                 chain.extend([tag], Member::is_up);
             } else {
-                cx.ask_if(is_due, Command::Ask(tag));
+                if is_due {
+                    cx.ask(Command::Ask(tag));
+                }
                 self.candidates.insert(tag, since);
             }
         }
@@ -191,9 +200,11 @@ impl Watch {
         for member @ Member { tag, .. } in listing.filter(|it| !self.watched.contains_key(&it.tag))
         {
             let is_lost = suspicions.reports(*tag) || facts.losses.of(*tag).loss.is_some();
-            let is_working = !is_lost && cx.is_linked(member);
-            let new = is_working.then_some(Watched { since: cx.now, probed_at: None });
-            self.watchers.extend(before.remove(tag).or(new).map(|watched| (*tag, watched)));
+            if let Some(watched) = before.remove(tag) {
+                self.watchers.insert(*tag, watched);
+            } else if !is_lost && cx.is_linked(member) {
+                self.watchers.insert(*tag, Watched { since: cx.now, probed_at: None });
+            }
         }
     }
 }

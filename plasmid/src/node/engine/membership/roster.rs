@@ -64,8 +64,8 @@ impl Member {
         self.is_earlier_node() || self.card.place.has_earlier_ring
     }
 
-    /// The incarnation that the member has ended by an answer. A new process starts with a random
-    /// one.
+    /// The incarnation before the current one, which a report may have named. A new process starts
+    /// with a random one.
     pub(crate) fn previous_incarnation(&self) -> Option<Tag> {
         Some(self.tag.in_incarnation(self.card.liveness.incarnation?.wrapping_sub(1)))
     }
@@ -91,7 +91,8 @@ impl Member {
         }
         self.version = copy.max_version();
         let text = copy.card().unwrap_or_default();
-        let before = (self.text != text).then(|| {
+        let mut has_moved = false;
+        if self.text != text {
             self.text = text.to_vec();
             let card = Card::parse(text);
             let borrowed = |at: &SocketAddr| Some(SocketAddr::new(at.ip(), card.borrowed_port?));
@@ -100,11 +101,12 @@ impl Member {
             let key =
                 |it: &Card| (it.addresses.clone(), it.borrowed_port, it.phase == Phase::Starting);
             self.revision = if key(&card) == key(&self.card) { self.revision } else { revision };
-            std::mem::replace(&mut self.card, card)
-        });
+            has_moved = card.place != self.card.place;
+            self.card = card;
+        }
         self.incarnation =
             self.tag.in_incarnation(self.card.liveness.incarnation.unwrap_or(self.version));
-        before.is_some_and(|before| self.card.place != before.place)
+        has_moved
     }
 }
 
@@ -223,7 +225,9 @@ impl Roster {
         self.revision += 1;
         for (index, state) in states {
             let member = &mut self.members[*index];
-            (member.state, member.state_at, member.revision) = (*state, now, self.revision);
+            member.state = *state;
+            member.state_at = now;
+            member.revision = self.revision;
         }
         self.up_count = self.up().count();
         self.locate(place);
@@ -243,12 +247,16 @@ impl Roster {
             while before.next_if(|member| *member.id < *copy.id()).is_some() {
                 has_new = true;
             }
-            let (id, generation, is_own) = (copy.id(), copy.generation(), copy.id() == view.id());
+            let id = copy.id();
+            let generation = copy.generation();
+            let is_own = copy.id() == view.id();
             let known = if is_own { own.take() } else { before.next_if(|member| member.id == id) };
             let known = known.filter(|member| member.generation == generation && member.id == id);
             has_new |= known.is_none();
             let mut member = known.unwrap_or_else(|| {
-                let (tag, short, id) = (Tag::of(id, generation), view.short_id(id), id.to_vec());
+                let tag = Tag::of(id, generation);
+                let short = view.short_id(id);
+                let id = id.to_vec();
                 let new = Member { id, generation, short, tag, revision, ..Member::default() };
                 Member { incarnation: tag, heard_at: now, ..new }
             });
@@ -270,7 +278,8 @@ impl Roster {
         let tags =
             || self.tags.iter().map(|(tag, _)| *tag).chain(self.own.as_ref().map(|it| it.tag));
         for lines in self.members.iter_mut().map(|member| &mut member.card.liveness) {
-            if let Some(crowd) = lines.crowd.as_ref().filter(|_| has_new || lines.hears.is_empty())
+            if (has_new || lines.hears.is_empty())
+                && let Some(crowd) = &lines.crowd
             {
                 lines.hears = tags().filter(|tag| crowd.has(*tag)).collect();
             }
