@@ -1,5 +1,8 @@
 //! Finds out who holds this node's writes, and answers the peers that want theirs confirmed.
 //!
+//! A *question* asks a peer whether it holds this node's state, and a *receipt* answers it. The
+//! peer can also be a *witness*, which asks further members and passes their answers on.
+//!
 //! A node stores received keys with a delay. A visitor has no disk, and tells its user that the
 //! write is done. So it asks for an answer that comes only when the node has stored.
 
@@ -51,8 +54,14 @@ pub(super) struct Receipts {
 
 impl Receipts {
     pub(super) fn new(is_courier: bool) -> Self {
-        let (asking, questions, held, waits) = Default::default();
-        Receipts { is_courier, asking, questions, held, waits, next_at: Duration::MAX }
+        Receipts {
+            is_courier,
+            asking: BTreeMap::new(),
+            questions: BTreeMap::new(),
+            held: BTreeMap::new(),
+            waits: BTreeMap::new(),
+            next_at: Duration::MAX,
+        }
     }
 
     /// Whether this node waits for a receipt on the connection.
@@ -88,8 +97,11 @@ impl Receipts {
 
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &Context) {
         self.asking.entry(link.id).and_modify(Asking::on_round_completed);
-        // An earlier release has stored what it holds.
-        if let Some(peer) = link.member().filter(|_| self.is_courier && !link.has_controls()) {
+        // An earlier release sends no receipts, but stores before it ends such a visitor's round.
+        if self.is_courier
+            && !link.has_controls()
+            && let Some(peer) = link.member()
+        {
             cx.host.receipts().note_stored(peer, link.delivery().decided.ticket, true);
             cx.host.wake_waiters();
         }
@@ -110,12 +122,15 @@ impl Receipts {
         } else if wants_round && link.is_outbound() {
             cx.ask(Command::Round(link.id, Urgency::Now));
         }
-        let peers = (!members.is_empty()).then_some(Peers::Members(members));
-        let goal = peers.map(|peers| Goal::new(Quorum { peers, ..Quorum::default() }));
-        let writer = link.short;
-        let witnessed = goal.map(|goal| cx.host.begin_wait(Goal { wants_store, writer, ..goal }));
-        let store = (wants_store && cx.storage.has_disk()).then(|| cx.storage.next_request());
-        cx.out.extend(store.map(|_| Command::Store));
+        let (mut witnessed, mut store) = (None, None);
+        if !members.is_empty() {
+            let goal = Goal::new(Quorum { peers: Peers::Members(members), ..Quorum::default() });
+            witnessed = Some(cx.host.begin_wait(Goal { wants_store, writer: link.short, ..goal }));
+        }
+        if wants_store && cx.storage.has_disk() {
+            store = Some(cx.storage.next_request());
+            cx.ask(Command::Store);
+        }
         let mut receipt = Receipt::default();
         (receipt.number, receipt.is_same) = (number, is_same);
         self.questions.insert(link.id, OpenQuestion { receipt, is_sent: false, store, witnessed });
@@ -137,7 +152,9 @@ impl Receipts {
         let peer = link.member().map(|id| (id, link.delivery().peer_generation));
         cx.host.read(|host| {
             let mut receipts = cx.host.receipts();
-            if let Some(peer) = peer.filter(|_| asked.wish.wants_store) {
+            if asked.wish.wants_store
+                && let Some(peer) = peer
+            {
                 let held = if receipt.is_same { asked.position } else { asked.held };
                 if receipt.is_same {
                     receipts.note_holds(host, peer, held, Vec::new());
@@ -159,7 +176,9 @@ impl Receipts {
         self.next_at = Duration::MAX;
         self.held.retain(|link, request| {
             let is_stored = cx.storage.result(*request) == Some(true);
-            cx.ask_if(is_stored, Command::Release(*link, Hold::Store));
+            if is_stored {
+                cx.ask(Command::Release(*link, Hold::Store));
+            }
             !is_stored
         });
         self.answer(cx)?;
@@ -228,7 +247,9 @@ impl Receipts {
             let position = cx.host.read(|host| Position::of(host, ticket))?;
             if let Some(question) = asking.ask(wish, position, held) {
                 cx.ask(Command::Send(link.id, Control::Question(question)));
-                cx.out.extend(link.short.map(Command::Prefer));
+                if let Some(peer) = link.short {
+                    cx.ask(Command::Prefer(peer));
+                }
             }
         } else if !asking.is_busy() && held.ticket < wish.ticket {
             asking.on_round_requested();
@@ -247,7 +268,10 @@ fn note_witnessed(
 ) {
     let view = host.view();
     for (short, objection) in &receipt.members {
-        let subject = view.subject(*short).filter(|_| asked.wish.members.contains(short));
+        if !asked.wish.members.contains(short) {
+            continue;
+        }
+        let subject = view.subject(*short);
         let Some(member) = subject.and_then(|(id, _)| view.participant(id)) else { continue };
         let refuses = match *objection {
             Some(plasmid_core::internal::Objection::Refuses(subject)) => {

@@ -32,13 +32,15 @@ impl Lane {
     }
 
     fn next_at(&self) -> Duration {
-        self.due_at.filter(|_| self.running.is_none()).unwrap_or(Duration::MAX)
+        if self.running.is_some() { Duration::MAX } else { self.due_at.unwrap_or(Duration::MAX) }
     }
 
     fn start(&mut self, request: u64, now: Duration) -> bool {
         let is_due = self.next_at() <= now;
         if is_due {
-            (self.due_at, self.running, self.started_at) = (None, Some(request), now);
+            self.due_at = None;
+            self.running = Some(request);
+            self.started_at = now;
         }
         is_due
     }
@@ -91,7 +93,7 @@ impl Storage {
         Ok(())
     }
 
-    /// Has the host's own changes stored, so that its peers can see them.
+    /// Schedules a sync, because peers see the own changes of a host with a file only after one.
     pub(super) fn on_own_change(&mut self) {
         if self.has_file {
             self.sync.schedule(Duration::ZERO);
@@ -122,7 +124,7 @@ impl Storage {
         self.requested + 1
     }
 
-    /// Has all that the host holds now stored.
+    /// Asks to store all that the host holds now.
     pub(super) fn request(&mut self) {
         self.on_own_change();
         if self.has_dir {
@@ -154,8 +156,10 @@ impl Storage {
             return Some(Job::Append);
         }
         let copies = self.sync.stored < self.requested;
-        let addresses = || if self.has_file { addresses() } else { Vec::new() };
-        self.sync.start(self.requested, now).then(|| Job::Sync { copies, addresses: addresses() })
+        if !self.sync.start(self.requested, now) {
+            return None;
+        }
+        Some(Job::Sync { copies, addresses: if self.has_file { addresses() } else { Vec::new() } })
     }
 
     /// Records the result of a job. Returns a line for the log about the state file.

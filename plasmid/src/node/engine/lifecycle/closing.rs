@@ -198,7 +198,8 @@ impl Wait {
         let is_searching = outlook.needs_more_peers(view.search);
         let deadline = self.started_at.saturating_add(match outlook.peers {
             Peers::Silent | Peers::AnsweredNearby => patience,
-            // A worker's successor waits for its end. What is on a disk can wait for a silent seed.
+            // A slow end delays a restart, and the disk keeps the writes. So the wait for a silent
+            // seed counts from the start of the node.
             _ if is_searching && timeout.is_none() && cx.storage.has_disk() => {
                 patience.saturating_sub(self.started_at).max(GRACE)
             }
@@ -209,7 +210,7 @@ impl Wait {
         Ok(if cx.now < deadline { Continue(deadline) } else { Break(outlook) })
     }
 
-    /// Adds a term if a large state was in transit during the one that has ended.
+    /// Waits for another [`HAND_OVER`] if a large state was in transit during the last one.
     fn extend_for_transfer(&mut self, cx: &Context) {
         let term_at = self.started_at + HAND_OVER * self.extensions;
         if term_at + HAND_OVER <= cx.now && cx.links.iter().any(|it| it.bulk_at >= term_at) {
@@ -218,7 +219,7 @@ impl Wait {
     }
 }
 
-/// The machine of a closing node may end with it, so its writes should leave that.
+/// The machine of a closing node may end with it, so another machine should confirm its writes.
 fn ask_peers(host: &Host, quorum: &Quorum) -> Result<WaitSeen, Error> {
     let machines =
         host.read(|it| usize::from(it.unexpired_write_count() > 0 || it.has_messages()))?;

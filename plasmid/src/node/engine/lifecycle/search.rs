@@ -8,9 +8,11 @@
 //! | has the state of a ready node, or of a seed that has ended its search | ready |
 //! | has tried all seeds, and has the state of a node that has ended its search | ready |
 //! | has waited for [`MAX_SEARCH`], and holds shared keys or has heard from another seed | ready |
-//! | has tried all seeds and ports, and every member that it knows has searched | a founder |
+//! | has tried all seeds and ports, and every member that it knows has searched | the first |
 //!
 //! The last two rules wait for [`MAX_BREAK`] if the node holds only a part of a large state.
+//!
+//! A node that has ended its search is *settled*.
 //!
 //! A large state crosses the network once, even if all workers of a machine start together. The
 //! oldest one fetches it, and each node *downloads* on one connection.
@@ -77,7 +79,8 @@ impl Search {
         self.progress.has_met_peer
     }
 
-    /// Whether that member was more than a starting sibling.
+    /// Whether that counts as joining. A starting node of this machine does not, while a seed has
+    /// yet to answer.
     pub(crate) const fn is_joined(&self) -> bool {
         self.progress.is_joined
     }
@@ -151,7 +154,9 @@ impl Search {
     /// Lets only this connection bring the state.
     fn download_from(&mut self, link: &Link, cx: &mut Context) {
         self.part = Some((cx.now, link.peer().unwrap_or_default().to_vec()));
-        cx.ask_if(self.download.replace(link.id) != Some(link.id), Command::ReadCards);
+        if self.download.replace(link.id) != Some(link.id) {
+            cx.ask(Command::ReadCards);
+        }
     }
 
     /// A round has brought all that the peer held at its start. So it counts only if the peer was
@@ -162,9 +167,13 @@ impl Search {
         let Some(peer) = link.member() else { return };
         self.progress.has_met_peer = true;
         if link.is_outbound() && link.rounds() == 1 {
-            self.part.take_if(|_| self.download == Some(link.id));
+            if self.download == Some(link.id) {
+                self.part = None;
+            }
             // The scan of the ports then skips those of the members that this peer knows.
-            cx.ask_if(!self.phase.is_settled() && link.ends.is_local(), Command::ReadCards);
+            if !self.phase.is_settled() && link.ends.is_local() {
+                cx.ask(Command::ReadCards);
+            }
         }
         if self.phase.is_settled() {
             return;
@@ -187,8 +196,10 @@ impl Search {
 
     /// Asks for rounds with members that the last scan has shown to be settled.
     pub(crate) fn on_scanned(&self, cx: &mut Context) {
-        let new = cx.links.iter().take_while(|_| !self.phase.is_settled());
-        let new = new.filter(|it| {
+        if self.phase.is_settled() {
+            return;
+        }
+        let new = cx.links.iter().filter(|it| {
             it.can_ask() && !self.rounds.contains_key(&it.id) && is_settled(it, cx.roster)
         });
         cx.out.extend(new.take(SYNC_PEERS).map(|link| Command::Round(link.id, Urgency::Paced)));
@@ -207,7 +218,9 @@ impl Search {
         }
         self.review_download(cx);
         self.rounds.retain(|id, _| cx.links.get(*id).is_some());
-        let (mut phase, mut waits_for, mut has_tried_enough) = (self.phase, String::new(), true);
+        let mut phase = self.phase;
+        let mut waits_for = String::new();
+        let mut has_tried_enough = true;
         if !phase.is_settled() {
             self.has_tried_all |= discovery.is_done(cx);
             let pending = discovery.pending_seed();
@@ -251,7 +264,7 @@ impl Search {
             let has_state = self.rounds.contains_key(&link.id) || is_settled(link, cx.roster);
             link.rounds() == 0 || is_searching && has_state
         };
-        if let Some(link) = is_searching.then(|| fetcher(cx)).flatten() {
+        if is_searching && let Some(link) = fetcher(cx) {
             self.download_from(link, cx);
         } else if self.download.is_some_and(|id| !cx.links.get(id).is_some_and(goes_on)) {
             let held = cx.links.iter().filter(|link| link.is_held(Hold::Download));
@@ -259,10 +272,10 @@ impl Search {
             cx.ask(Command::ReadCards);
             self.download = None;
         }
-        let first =
-            cx.links.outbound().take_while(|_| self.is_downloading()).filter(|it| it.rounds() == 0);
-        let others = first.map(|link| link.id).filter(|id| Some(*id) != self.download);
-        cx.out.extend(others.map(|id| Command::Close(id, CloseReason::Abandoned)));
+        if let Some(download) = self.download {
+            let others = cx.links.outbound().filter(|it| it.rounds() == 0 && it.id != download);
+            cx.out.extend(others.map(|link| Command::Close(link.id, CloseReason::Abandoned)));
+        }
     }
 
     /// Returns the phase that a searching node has reached, and what it still waits for.
@@ -272,7 +285,7 @@ impl Search {
         pending_seed: Option<String>,
         cx: &Context,
     ) -> Result<(Phase, String), Error> {
-        // A node without seeds can be an empty script beside a cluster that it cannot find.
+        // A peer without seeds may have missed the cluster, so it counts only if it is a seed.
         let is_seed = |id| discovery.is_seed(id, cx.roster);
         if self.synced.iter().any(|(id, phase)| *phase == Phase::Ready || is_seed(id)) {
             return Ok((Phase::Ready, String::new()));
@@ -306,7 +319,7 @@ impl Search {
             };
             waits(Phase::Searched, &format!("the member {} {reason}", member.id.escape_ascii()))
         } else if discovery.has_pending_port(false, cx) {
-            // That sibling may end before it has tried them.
+            // Another node scans these ports for this one, but may end before it has tried them.
             waits(Phase::Searched, "a sibling is still trying the local ports")
         } else if has_keys && sender.is_some_and(|id| !has_searched(id)) {
             waits(Phase::Searched, "the transfer of the state has broken off")

@@ -1,9 +1,10 @@
 //! Chooses whom the pending waits ask.
 //!
 //! A wait first asks only as many peers as it needs. That number doubles with each [`MOMENT`], so a
-//! frozen peer costs milliseconds. Members without a connection are reached through a witness, and
-//! are then called. A witness gets a `MOMENT` for the members of this machine, and when the wait
-//! needs another machine. Otherwise it gets a [`PROPAGATION`].
+//! frozen peer costs milliseconds. Members without a connection are reached through a *witness*, a
+//! peer that asks them for this node, and are then called. A witness gets a `MOMENT` for the
+//! members of this machine, and when the wait needs another machine. Otherwise it gets a
+//! [`PROPAGATION`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -117,7 +118,8 @@ impl Plan {
         let open: Vec<_> = links.iter().filter(|(_, peer)| is_open(peer)).take(width).collect();
         open.iter().for_each(|(link, _)| ask(link, Vec::new()));
         if matches!(goal.quorum.peers, Peers::Members(_)) {
-            // A firewall may admit the asker only to this node of the machine.
+            // This node is a witness. It calls the others of its machine, which a firewall may hide
+            // from the writer.
             let unanswered = goal.unanswered(host, receipts).into_iter();
             let siblings = unanswered.filter(|id| age >= PROPAGATION && is_sibling(id));
             return self.wanted.extend(siblings.map(Vec::from));

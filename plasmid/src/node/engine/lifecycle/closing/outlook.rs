@@ -66,8 +66,8 @@ impl Outlook {
         let is_last_holder = cx.host.query(|host, receipts| receipts.is_last_holder(host))?;
         let survivor = survivor(view.discovery, cx)?;
         let unreceived = cx.host.query(|host, receipts| {
-            let received = view.search.is_over().then(|| receipts.received_writes(host));
-            host.unexpired_write_count().saturating_sub(received.unwrap_or(0))
+            let received = if view.search.is_over() { receipts.received_writes(host) } else { 0 };
+            host.unexpired_write_count().saturating_sub(received)
         })?;
 
         let peers = if survivor.is_none() {
@@ -97,12 +97,13 @@ impl Outlook {
         Ok(Outlook { peers, stake, is_confirmed, is_last_holder, objections, unreceived, survivor })
     }
 
-    /// Whether a peer that has gone has brought a write after the question.
+    /// Whether the peers must confirm again, because a later write has arrived that only this node
+    /// holds.
     pub(super) const fn is_outdated(&self) -> bool {
         self.is_confirmed && self.is_last_holder
     }
 
-    /// The first peer can be another new node, with which the writes would soon end.
+    /// Whether the search must go on. The peers so far may be new nodes that are about to end too.
     pub(super) fn needs_more_peers(&self, search: &Search) -> bool {
         !search.is_over() && (!search.is_joined() || self.stake == Stake::Originals)
     }
@@ -144,7 +145,7 @@ impl Outlook {
         let warnings = Vec::from_iter(
             loss.into_iter().chain(messages).map(|reason| format!("the node closes, but {reason}")),
         );
-        let unconfirmed = (self.peers == Peers::Silent).then(|| seen.timed_out()).transpose()?;
+        let unconfirmed = if self.peers == Peers::Silent { Some(seen.timed_out()?) } else { None };
         Ok(Ending { warnings, unconfirmed })
     }
 }
