@@ -12,6 +12,10 @@
 //! }
 //! ```
 //!
+//! To *call* a peer is to connect to it, and a *sibling* is another node of this
+//! machine. Siblings push through a *ring* in shared memory. A node is *settled* once its search
+//! for the cluster has ended.
+//!
 //! Each part owns its state. It reads what other parts publish, and never calls them. It asks for
 //! something with a [`Command`], and tells its next deadline. The wiring starts in four places:
 //!
@@ -197,21 +201,20 @@ impl Engine {
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
         let identity = Identity::new(&host, setup.generated_id, rng.fork())?;
-        let addresses = Addresses::new(
-            setup.own_addresses,
-            port.filter(|_| setup.can_borrow),
-            setup.named_port,
-        );
+        let borrows_below = if setup.can_borrow { port } else { None };
+        let addresses = Addresses::new(setup.own_addresses, borrows_below, setup.named_port);
         let liveness = Liveness::new(setup.failure_timeout, rng.fork());
-        let lines = liveness.lines(&Default::default());
-        let card = Card { addresses: addresses.list(), liveness: lines, ..Card::default() };
-        let card = Card { accepts_pushes: true, phase: Phase::Starting, ..card };
-        let card =
-            Card { named_ports: addresses.named_ports(), mapped: Some(Mapped::Nothing), ..card };
-        let listener = setup
-            .place
-            .listener(port, &card.addresses)
-            .filter(|_| !host.node_parts().has_data_dir());
+        let card = Card {
+            addresses: addresses.list(),
+            named_ports: addresses.named_ports(),
+            mapped: Some(Mapped::Nothing),
+            accepts_pushes: true,
+            liveness: liveness.lines(&Default::default()),
+            phase: Phase::Starting,
+            ..Card::default()
+        };
+        let has_dir = host.node_parts().has_data_dir();
+        let listener = if has_dir { None } else { setup.place.listener(port, &card.addresses) };
         let membership =
             Membership::new(host.clone(), setup.place, listener, is_member.then_some(card))?;
         // Store the card now. Until then, peers would see the card of the previous process.
@@ -261,7 +264,7 @@ impl Engine {
                 self.receipts.on_woken(&self.host);
                 self.on_writes()?;
             }
-            // Bytes go through the host. A sibling's message can refer to its pushes in the ring.
+            // A sibling may refer to what it has put into the ring, so read that first.
             Event::Received(id, bytes) => {
                 if self.siblings.is_short() {
                     self.read_ring(false)?;
@@ -296,7 +299,9 @@ impl Engine {
             }
             // Answers and closing can wait for the disk. The engine itself never does.
             Event::Stored(job, result) => {
-                self.commands.extend(self.storage.on_stored(&job, &result, now).map(Command::Log));
+                if let Some(text) = self.storage.on_stored(&job, &result, now) {
+                    self.commands.push_back(Command::Log(text));
+                }
                 self.problems.on_stored(result);
                 self.turn_at = now;
             }
@@ -429,7 +434,7 @@ impl Engine {
     }
 
     fn on_link_event(&mut self, event: LinkEvent) -> Result<(), Error> {
-        // Any answer can end a hand-over.
+        // A closing node takes a turn after any event, which may be its last confirmation.
         if !event.is_traffic() || self.closing.has_begun() {
             self.turn_at = self.now;
         }
@@ -439,7 +444,7 @@ impl Engine {
             LinkEvent::Sign(id, sign) => self.on_sign(id, sign)?,
             LinkEvent::NeedsRound(id) => self.rounds.on_needed(id, cx),
             LinkEvent::Full(limit) => self.problems.complain(refusals::explain_full(limit), cx.now),
-            LinkEvent::CallFailed(address, error, time) => {
+            LinkEvent::CallFailed { address, error, time } => {
                 self.liveness.on_call_failed((address, time), error.kind(), cx);
                 self.discovery.on_call_failed(address, &error, cx);
             }
@@ -532,10 +537,16 @@ impl Engine {
             Command::Close(id, reason) => self.links.close(id, reason, now),
             Command::Ask(member) => self.health.ask(member, now),
             Command::ProbeLink(id) => {
-                cx.out.extend(cx.links.get(id).into_iter().flat_map(health::probe_link))
+                if let Some(link) = cx.links.get(id) {
+                    health::probe_link(link, cx.out);
+                }
             }
             Command::Test(id, quiet) => {
-                cx.out.extend(cx.links.get(id).and_then(|link| health::test(link, quiet, now)))
+                if let Some(link) = cx.links.get(id)
+                    && health::needs_ping(link, quiet, now)
+                {
+                    cx.ask(Command::Ping(id));
+                }
             }
             Command::Reroute { is_late } => self.layout.reroute(is_late, cx),
             Command::Round(id, urgency) => match cx.links.get(id).is_some_and(Link::is_outbound) {
@@ -733,8 +744,10 @@ impl Engine {
     fn report(&mut self) {
         let addresses = self.membership.card().map(|it| it.addresses.clone()).unwrap_or_default();
         let progress = self.siblings.delay(self.search.progress());
-        let own = (progress, addresses, self.siblings.invitation().is_some());
-        self.actions.extend(self.problems.report(own, &self.discovery, &self.host));
+        let has_ring = self.siblings.invitation().is_some();
+        let report =
+            self.problems.report(progress, addresses, has_ring, &self.discovery, &self.host);
+        self.actions.extend(report);
     }
 
     /// Sends the latest changes to a peer.

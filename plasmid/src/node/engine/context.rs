@@ -1,4 +1,4 @@
-//! What a part gets with each event: the time, what nearly all parts read, and the way out.
+//! What a part gets with each event: the time, what nearly all parts read, and the command queue.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -43,9 +43,5 @@ impl<'a> Context<'a> {
     #[inline(never)]
     pub(super) fn ask(&mut self, command: Command) {
         self.out.push_back(command);
-    }
-
-    pub(super) fn ask_if(&mut self, is_needed: bool, command: Command) {
-        self.out.extend(is_needed.then_some(command));
     }
 }

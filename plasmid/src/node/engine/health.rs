@@ -7,11 +7,11 @@
 //! 3. A connection is *late* while an answer takes clearly longer than the peer's recent ones, and
 //!    than this node's [own lag](local) explains.
 //!
-//! Liveness reads the records to decide who is alive. The layout passes late connections over.
+//! Liveness reads the records to decide who is alive. The layout routes around late connections.
 
 pub(super) mod local;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -57,7 +57,7 @@ impl Record {
 
     /// A much slower answer has been held up by a fault, and says little about the next one.
     fn on_answered(&mut self, time: Duration) {
-        let limit = self.round_trip.map_or(Duration::MAX, |_| 2 * self.patience());
+        let limit = if self.round_trip.is_some() { 2 * self.patience() } else { Duration::MAX };
         let time = time.min(limit).min(TICK * 3 / 2);
         self.round_trip = Some(time.max(self.round_trip.unwrap_or_default() / 2));
     }
@@ -75,8 +75,13 @@ pub(super) struct Health {
 
 impl Health {
     pub(super) fn new(rng: Rng) -> Self {
-        let (records, late, local) = (BTreeMap::new(), BTreeSet::new(), LocalHealth::new(rng));
-        Health { records, late, local, contact_at: None, next_at: Duration::MAX }
+        Health {
+            records: BTreeMap::new(),
+            late: BTreeSet::new(),
+            local: LocalHealth::new(rng),
+            contact_at: None,
+            next_at: Duration::MAX,
+        }
     }
 
     pub(super) fn record(&self, peer: Tag) -> Record {
@@ -112,7 +117,9 @@ impl Health {
     /// pause, if there was one.
     pub(super) fn on_wake(&mut self, planned: Duration, now: Now) -> Option<Duration> {
         let pause = self.local.on_wake(planned, now.wall, now.uptime)?;
-        self.records.values_mut().for_each(|it| it.asked_at = it.asked_at.and(Some(now.uptime)));
+        for asked_at in self.records.values_mut().filter_map(|it| it.asked_at.as_mut()) {
+            *asked_at = now.uptime;
+        }
         Some(pause)
     }
 
@@ -145,16 +152,20 @@ impl Health {
                 Sign::Answered(time) => record.on_answered(*time),
                 Sign::Pinged => record.pinged_at = now,
                 Sign::Heard if self.local.is_awake(now) => {
-                    self.next_at = record.asked_at.take().map_or(self.next_at, |_| now);
+                    if record.asked_at.take().is_some() {
+                        self.next_at = now;
+                    }
                     record.heard_at = Some(now);
                 }
                 Sign::RoundDone { .. } => {}
                 _ => return None,
             }
-            self.contact_at = self.contact_at.max((link.rounds() > 0).then_some(now));
+            if link.rounds() > 0 {
+                self.contact_at = self.contact_at.max(Some(now));
+            }
         }
         let is_timely_again = matches!(sign, Sign::Answered(_)) && self.late.remove(&link.id);
-        link.short.filter(|_| is_timely_again).map(|_| Command::Reroute { is_late: false })
+        (is_timely_again && link.short.is_some()).then_some(Command::Reroute { is_late: false })
     }
 
     pub(super) fn on_closed(&mut self, link: LinkId) {
@@ -177,23 +188,34 @@ impl Health {
         links: &Links,
         now: Duration,
     ) -> Vec<Command> {
-        let (mut deadline, mut routine, mut out) = (Deadline::after(now), Vec::new(), Vec::new());
+        let mut deadline = Deadline::after(now);
+        let mut routine = Vec::new();
+        let mut out = Vec::new();
         for Interest { peer, interval, takes_pings } in interests {
             let record = self.records.entry(peer).or_default();
             let quiet_since = record.heard_at.max(takes_pings.then_some(record.pinged_at));
             let is_owed = record.owes_since(takes_pings).is_some();
             if !is_owed && deadline.is_due(quiet_since.unwrap_or_default() + interval) {
                 record.asked_at = Some(now);
-                routine.extend((can_lend && interval > GUARD).then_some(peer));
+                if can_lend && interval > GUARD {
+                    routine.push(peer);
+                }
             }
         }
         let mut served = BTreeSet::new();
         for link in links.iter().filter(|link| link.is_waiting) {
             let patience = self.patience(link.tag());
             if !self.is_late(link.id) && !deadline.is_due(link.asked_at + patience) {
-                served.extend(link.tag().filter(|_| link.can_ask()));
-            } else if self.late.insert(link.id) {
-                out.extend(link.short.map(|_| Command::Reroute { is_late: true }));
+                if link.can_ask()
+                    && let Some(peer) = link.tag()
+                {
+                    served.insert(peer);
+                }
+            } else {
+                let is_newly_late = self.late.insert(link.id);
+                if is_newly_late && link.short.is_some() {
+                    out.push(Command::Reroute { is_late: true });
+                }
             }
         }
         self.next_at = deadline.next_at;
@@ -205,14 +227,17 @@ impl Health {
         };
         let lent =
             idle.clone().filter(is_fit).find(|it| it.tag().is_some_and(|it| served.insert(it)));
-        out.extend(lent.map(|link| Command::Round(link.id, Urgency::Early)));
+        if let Some(link) = lent {
+            out.push(Command::Round(link.id, Urgency::Early));
+        }
         for link in idle {
             let owes = |tag| self.record(tag).asked_at.is_some() && served.insert(tag);
-            // In a flood, too few rounds keep the connections open.
+            // The called end closes an idle connection, and a busy node skips most rounds.
             let is_idle = link.is_outbound() && link.asked_at + IDLE / 2 <= now;
-            let round = Command::Round(link.id, Urgency::Now);
-            let sign = if link.short.is_some() { Command::Ping(link.id) } else { round };
-            out.extend((link.tag().is_some_and(owes) || is_idle).then_some(sign));
+            if link.tag().is_some_and(owes) || is_idle {
+                let round = Command::Round(link.id, Urgency::Now);
+                out.push(if link.short.is_some() { Command::Ping(link.id) } else { round });
+            }
         }
         out
     }
@@ -220,14 +245,16 @@ impl Health {
 
 /// Asks for a round and a ping on a connection.
 ///
-/// A round brings the peer the reports about it. And a ping can pass where the state does not.
-pub(super) fn probe_link(link: &Link) -> impl Iterator<Item = Command> {
-    let ping = link.short.map(|_| Command::Ping(link.id));
-    [Command::Round(link.id, Urgency::Now)].into_iter().chain(ping)
+/// The round tells the peer of any suspicion. The ping gets through where large packets do not.
+pub(super) fn probe_link(link: &Link, out: &mut VecDeque<Command>) {
+    out.push_back(Command::Round(link.id, Urgency::Now));
+    if link.short.is_some() {
+        out.push_back(Command::Ping(link.id));
+    }
 }
 
-/// Pings a connection that has been quiet for `time`.
-pub(super) fn test(link: &Link, time: Duration, now: Duration) -> Option<Command> {
+/// Whether a connection has been quiet for `time`, and no answer is outstanding.
+pub(super) fn needs_ping(link: &Link, time: Duration, now: Duration) -> bool {
     let is_quiet = link.received.is_none_or(|(_, last)| last + time <= now);
-    (is_quiet && !link.is_waiting).then_some(Command::Ping(link.id))
+    is_quiet && !link.is_waiting
 }

@@ -42,7 +42,8 @@ pub(crate) enum RingStep {
 /// What a failed system call means for the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Setback {
-    /// A sibling's door is full or gone. The next request will probably work.
+    /// The socket at which a sibling hands out its ring is full or gone. The next request will
+    /// probably work.
     Lost,
     /// A process lacks descriptors or memory, which can pass.
     Shortage,
@@ -129,7 +130,7 @@ impl From<String> for Note {
 /// How closing has gone.
 #[derive(Debug, Default)]
 pub(crate) struct Ending {
-    /// The node's last words, about writes that may be lost.
+    /// The node's last warnings, about writes that may be lost.
     pub(crate) warnings: Vec<String>,
     /// Set if the time was over before enough peers had confirmed.
     pub(crate) unconfirmed: Option<Error>,

@@ -3,8 +3,8 @@
 //! A command or a message only makes its connection *due*, and the bytes
 //! are built when the driver asks for them. So other parts can still hold an answer back.
 //!
-//! A full node still answers, so that probes and the command work, and so that a newcomer learns
-//! of other listeners. Once a tick, it sends the surplus away.
+//! A full node still answers, so that peers see it alive and the command `plasmid` works, and so
+//! that a newcomer learns of other listeners. Once a tick, it sends the surplus away.
 
 mod endpoint;
 pub(super) mod link;
@@ -36,7 +36,11 @@ const LOBBY: usize = 64;
 #[derive(Debug)]
 pub(super) enum LinkEvent {
     /// A call of this address has failed after this time.
-    CallFailed(SocketAddr, io::Error, Duration),
+    CallFailed {
+        address: SocketAddr,
+        error: io::Error,
+        time: Duration,
+    },
     /// A push has failed, and only a round can repair that.
     NeedsRound(LinkId),
     /// This node has sent peers away, because it accepts only so many.
@@ -88,7 +92,8 @@ pub(super) struct Links {
     events: VecDeque<LinkEvent>,
     actions: VecDeque<Action>,
     max_inbound: usize,
-    /// Whether to refuse pushes from an earlier release, which then shows what it has stored.
+    /// Whether to refuse pushes from an earlier release, which then confirms a round only when it
+    /// has stored it.
     needs_receipts: bool,
     last_id: LinkId,
     next_at: Duration,
@@ -98,22 +103,20 @@ pub(super) struct Links {
 
 impl Links {
     pub(super) fn new(host: Host, max_inbound: usize, needs_receipts: bool) -> Self {
-        let (all, calls, linked, due, events, actions, stats) = Default::default();
-        let (last_id, next_at, dismissed) = (0, Duration::MAX, 0);
         Links {
             host,
-            all,
-            calls,
-            linked,
-            due,
-            events,
-            actions,
+            all: BTreeMap::new(),
+            calls: BTreeMap::new(),
+            linked: BTreeSet::new(),
+            due: VecDeque::new(),
+            events: VecDeque::new(),
+            actions: VecDeque::new(),
             max_inbound,
             needs_receipts,
-            last_id,
-            next_at,
-            stats,
-            dismissed,
+            last_id: 0,
+            next_at: Duration::MAX,
+            stats: Stats::default(),
+            dismissed: 0,
         }
     }
 
@@ -194,7 +197,7 @@ impl Links {
 
     pub(super) fn on_connect_failed(&mut self, id: LinkId, error: io::Error, now: Duration) {
         if let Some(Call { address, started_at, .. }) = self.calls.remove(&id) {
-            self.events.push_back(LinkEvent::CallFailed(address, error, now - started_at));
+            self.events.push_back(LinkEvent::CallFailed { address, error, time: now - started_at });
         }
     }
 
@@ -222,11 +225,16 @@ impl Links {
         if is_full(self) {
             self.dismiss_surplus(worth, now);
         }
-        let mut unknown = self.inbound().filter(|link| link.peer().is_none());
-        let crowding = unknown.next().filter(|_| 1 + unknown.count() >= LOBBY);
-        // A stranger can also repeat a member's first message.
-        let unverified = self.inbound().find(|link| link.rounds() == 0).filter(|_| is_full(self));
-        if let Some(oldest) = crowding.or(unverified).map(|link| link.id) {
+        let is_unknown = |link: &&Link| link.peer().is_none();
+        let oldest = if self.inbound().filter(is_unknown).count() >= LOBBY {
+            self.inbound().find(is_unknown)
+        } else if is_full(self) {
+            // A stranger can also repeat a member's first message.
+            self.inbound().find(|link| link.rounds() == 0)
+        } else {
+            None
+        };
+        if let Some(oldest) = oldest.map(|link| link.id) {
             self.remove(oldest, CloseReason::Abandoned);
         }
         self.add(Link::new(id, Endpoint::responder(&self.host)?, (ends.remote, ends), now));
@@ -234,10 +242,9 @@ impl Links {
     }
 
     fn add(&mut self, mut link: Link) {
-        link.endpoint
-            .pusher_mut()
-            .into_iter()
-            .for_each(|pusher| pusher.offer_receipts(self.needs_receipts));
+        if let Some(pusher) = link.endpoint.pusher_mut() {
+            pusher.offer_receipts(self.needs_receipts);
+        }
         self.events.push_back(LinkEvent::Sign(link.id, Sign::Opened));
         self.all.insert(link.id, link);
     }
@@ -268,8 +275,9 @@ impl Links {
         let Links { host, all, events, .. } = self;
         let Some(link) = all.get_mut(&id) else { return Ok(()) };
         self.stats.bytes_in += bytes.len() as u64;
-        let (rounds, is_first, could_watch) =
-            (link.rounds(), link.peer().is_none(), link.can_watch());
+        let rounds = link.rounds();
+        let is_first = link.peer().is_none();
+        let could_watch = link.can_watch();
         let ticket = host.waiters().ticket();
         let before = host.read(|core| Position::of(core, ticket))?;
         let (arrivals, result) = link.receive(host, bytes, now);
@@ -288,7 +296,9 @@ impl Links {
             return Ok(());
         }
         let mut tell = |sign| events.push_back(LinkEvent::Sign(id, sign));
-        self.due.extend(link.read_signs(host, (arrivals, rounds), now, &mut tell).then_some(id));
+        if link.read_signs(host, (arrivals, rounds), now, &mut tell) {
+            self.due.push_back(id);
+        }
         if is_first && link.peer().is_some() {
             tell(Sign::Introduced);
         }
@@ -297,7 +307,9 @@ impl Links {
         }
         // A visitor has no state of its own.
         self.stats.rounds += u64::from(link.member().is_some() && link.rounds() > rounds);
-        if let Some(member) = link.member().filter(|_| link.can_watch() != could_watch) {
+        if link.can_watch() != could_watch
+            && let Some(member) = link.member()
+        {
             let member = member.to_vec();
             self.index(member);
         }
@@ -329,9 +341,9 @@ impl Links {
         let is_optional = |host: &plasmid_core::Host| {
             host.config().accept_unsealed && !host.config().secrets.is_empty()
         };
-        let link = self.get(id).filter(is_mute).filter(|_| self.host.read(is_optional) == Ok(true));
-        let Some(address) = link.map(|link| link.address) else {
-            return self.remove(id, CloseReason::Disconnected);
+        let address = match self.get(id).filter(is_mute) {
+            Some(link) if self.host.read(is_optional) == Ok(true) => link.address,
+            _ => return self.remove(id, CloseReason::Disconnected),
         };
         self.remove(id, CloseReason::Abandoned);
         self.call(address, CALL, now);
@@ -361,7 +373,9 @@ impl Links {
 
     fn remove(&mut self, id: LinkId, reason: CloseReason) {
         let Some(link) = self.all.remove(&id) else { return };
-        link.member().into_iter().for_each(|member| self.index(member.to_vec()));
+        if let Some(member) = link.member() {
+            self.index(member.to_vec());
+        }
         self.actions.push_back(Action::Close(id));
         self.events.push_back(LinkEvent::Closed(Box::new(link), reason));
     }
@@ -382,7 +396,9 @@ impl Links {
         let late = Vec::from_iter(all.filter(|(_, at)| deadline.is_due(*at)).map(|(id, _)| id));
         self.next_at = deadline.next_at;
         for id in late {
-            self.actions.extend(self.calls.contains_key(&id).then_some(Action::Close(id)));
+            if self.calls.contains_key(&id) {
+                self.actions.push_back(Action::Close(id));
+            }
             self.on_connect_failed(id, ErrorKind::TimedOut.into(), now);
             self.remove(id, CloseReason::TimedOut);
         }
@@ -396,7 +412,10 @@ impl Links {
 
     /// Changes a connection, and makes it due.
     fn change(&mut self, id: LinkId, change: impl FnOnce(&mut Link)) {
-        self.due.extend(self.all.get_mut(&id).map(change).map(|()| id));
+        if let Some(link) = self.all.get_mut(&id) {
+            change(link);
+            self.due.push_back(id);
+        }
     }
 
     pub(super) fn start_round(&mut self, id: LinkId, now: Duration) {
@@ -407,7 +426,9 @@ impl Links {
     /// Asks the peer that has opened the connection to start a round.
     pub(super) fn ask_for_round(&mut self, id: LinkId) {
         self.change(id, |link| {
-            link.endpoint.pusher_mut().into_iter().for_each(Pusher::ask_for_round)
+            if let Some(pusher) = link.endpoint.pusher_mut() {
+                pusher.ask_for_round();
+            }
         });
     }
 
@@ -418,15 +439,24 @@ impl Links {
 
     pub(super) fn send(&mut self, id: LinkId, control: Control) {
         let pusher = self.all.get_mut(&id).and_then(|link| link.endpoint.pusher_mut());
-        self.due.extend(pusher.is_some_and(|pusher| pusher.send(control)).then_some(id));
+        if let Some(pusher) = pusher
+            && pusher.send(control)
+        {
+            self.due.push_back(id);
+        }
     }
 
     /// Starts the pushes on a new route. It `skips` the earlier changes if they go another way.
     pub(super) fn route(&mut self, id: LinkId, skips: bool) -> Result<(), Error> {
         self.due.push_back(id);
-        let link = self.all.get_mut(&id).filter(|link| skips && link.notice.is_some());
-        link.and_then(|link| link.endpoint.pusher_mut())
-            .map_or(Ok(()), |pusher| self.host.read(|it| pusher.skip(it)))
+        if skips
+            && let Some(link) = self.all.get_mut(&id)
+            && link.notice.is_some()
+            && let Some(pusher) = link.endpoint.pusher_mut()
+        {
+            self.host.read(|it| pusher.skip(it))?;
+        }
+        Ok(())
     }
 
     pub(super) fn confirm(&mut self, id: LinkId, position: Position) -> Result<(), Error> {
@@ -457,8 +487,10 @@ impl Links {
             self.events.push_back(LinkEvent::NeedsRound(id));
         }
         self.stats.bytes_out += bytes.len() as u64;
-        self.actions.extend((!bytes.is_empty()).then_some(Action::Send(id, bytes)));
-        Ok(peer.filter(|_| has_more))
+        if !bytes.is_empty() {
+            self.actions.push_back(Action::Send(id, bytes));
+        }
+        Ok(if has_more { peer } else { None })
     }
 }
 
@@ -468,7 +500,7 @@ fn note_source(host: &Host, link: &Link, before: Position) -> Result<bool, Error
         // Each write of this node adds at most one change.
         let own = core.shared_write_count() - before.writes;
         let is_received = core.shared_change_count() - before.changes > own;
-        if let Some(peer) = link.peer().filter(|_| is_received) {
+        if is_received && let Some(peer) = link.peer() {
             host.receipts().note_source(core, peer, core.shared_change_count());
         }
         is_received

@@ -1,5 +1,6 @@
 //! Tells the program the node's status, and explains what has gone wrong.
 
+use std::mem::take;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -54,7 +55,9 @@ impl Problems {
     /// Returns the report, if the status has changed or there are new notes.
     pub(super) fn report(
         &mut self,
-        (progress, addresses, has_ring): (Progress, Vec<SocketAddr>, bool),
+        progress: Progress,
+        addresses: Vec<SocketAddr>,
+        has_ring: bool,
         discovery: &Discovery,
         host: &Host,
     ) -> Option<Action> {
@@ -66,14 +69,14 @@ impl Problems {
         if current.problems.seeds != *discovery.problems() {
             current.problems.seeds.clone_from(discovery.problems());
         }
-        (current.progress, current.addresses, current.has_ring) = (progress, addresses, has_ring);
-        let is_new = current != reported;
-        if is_new {
+        current.progress = progress;
+        current.addresses = addresses;
+        current.has_ring = has_ring;
+        if current != reported {
             reported.clone_from(current);
+            return Some(Action::Report(Some(Box::new(reported.clone())), take(&mut self.notes)));
         }
-        let status = is_new.then(|| Box::new(self.reported.clone()));
-        (is_new || !self.notes.is_empty())
-            .then(|| Action::Report(status, std::mem::take(&mut self.notes)))
+        if self.notes.is_empty() { None } else { Some(Action::Report(None, take(&mut self.notes))) }
     }
 
     pub(super) fn on_stored(&mut self, result: Stored) {
@@ -90,8 +93,9 @@ impl Problems {
     /// Logs the limit that has last made the host skip an update. Returns whether there is one.
     pub(super) fn notice_excess(&mut self, host: &Host, now: Duration) -> Result<bool, Error> {
         let excess = host.lock().write(plasmid_core::Host::take_excess)?;
-        let note = excess.map(|(limit, text)| Note { subject: limit.name().to_owned(), text });
-        Ok(note.map(|note| self.complain(note, now)).is_some())
+        let Some((limit, text)) = excess else { return Ok(false) };
+        self.complain(Note { subject: limit.name().to_owned(), text }, now);
+        Ok(true)
     }
 
     /// Warns once if this node has sent a message beside a member that takes it for a key.
@@ -118,16 +122,17 @@ impl Problems {
         let stalled = (!stalled.is_empty()).then(|| refusals::explain_stalled(&stalled));
         let zones = refusals::explain_zones(&cx.roster.zones_of_machine());
         let Problems { current, notes, .. } = self;
-        for (subject, old, new) in [
-            ("stalled", &mut current.problems.stalled, stalled),
-            ("zone", &mut current.problems.zones, zones),
-            ("ring", &mut current.problems.ring, ring),
-        ] {
-            if *old != new {
-                old.clone_from(&new);
-                notes.extend(new.map(|text| Note { subject: subject.to_owned(), text }));
+        let mut update = |subject: &str, old: &mut Option<String>, new: Option<String>| {
+            if *old != new
+                && let Some(text) = &new
+            {
+                notes.push(Note { subject: subject.to_owned(), text: text.clone() });
             }
-        }
+            *old = new;
+        };
+        update("stalled", &mut current.problems.stalled, stalled);
+        update("zone", &mut current.problems.zones, zones);
+        update("ring", &mut current.problems.ring, ring);
     }
 
     pub(super) fn on_closed(&mut self, link: &Link, reason: CloseReason, cx: &Context) {
@@ -141,6 +146,8 @@ impl Problems {
             }
             _ => None,
         };
-        note.into_iter().for_each(|note| self.complain(note, cx.now));
+        if let Some(note) = note {
+            self.complain(note, cx.now);
+        }
     }
 }

@@ -63,9 +63,17 @@ pub(super) struct Rounds {
 
 impl Rounds {
     pub(super) fn new(rng: Rng) -> Self {
-        let (wanted, pushless, lendable, flood) = Default::default();
-        let [full_at, periodic_at, synced_at, next_at] = [Duration::ZERO; 4];
-        Rounds { wanted, pushless, full_at, periodic_at, lendable, flood, synced_at, next_at, rng }
+        Rounds {
+            wanted: BTreeMap::new(),
+            pushless: Vec::new(),
+            full_at: Duration::ZERO,
+            periodic_at: Duration::ZERO,
+            lendable: 0,
+            flood: (0, 0),
+            synced_at: Duration::ZERO,
+            next_at: Duration::ZERO,
+            rng,
+        }
     }
 
     /// Whether the next periodic round can start [early](Urgency::Early).
@@ -115,7 +123,9 @@ impl Rounds {
     }
 
     pub(super) fn on_round_done(&mut self, link: &Link, now: Duration) {
-        self.synced_at = link.member().map_or(self.synced_at, |_| now);
+        if link.member().is_some() {
+            self.synced_at = now;
+        }
     }
 
     /// Returns the connection for the next round. The engine starts it before it asks again.
@@ -188,7 +198,10 @@ pub(super) fn focus(cx: &Context) -> Option<Duration> {
     if cx.is_brief && cx.phase.is_settled() {
         return used.next().map(|_| TICK);
     }
-    let ends = used.take_while(|_| cx.is_brief || !cx.has_met_peer).map(|it| it.opened_at + PROMPT);
+    if cx.has_met_peer && !cx.is_brief {
+        return None;
+    }
+    let ends = used.map(|it| it.opened_at + PROMPT);
     let young = ends.clone().filter(|end| cx.now < *end);
-    young.clone().min().filter(|_| 2 * young.count() > ends.count())
+    if 2 * young.clone().count() > ends.count() { young.min() } else { None }
 }

@@ -43,18 +43,17 @@ impl Bed {
 
     fn at(&mut self, now: Duration) -> Context<'_> {
         let Bed { host, links, roster, health, storage, out } = self;
-        let (card, phase, has_met_peer, is_brief) = (None, Phase::Starting, false, false);
         Context {
             now,
             host,
             links,
             roster,
-            card,
+            card: None,
             health,
             storage,
-            phase,
-            has_met_peer,
-            is_brief,
+            phase: Phase::Starting,
+            has_met_peer: false,
+            is_brief: false,
             out,
         }
     }

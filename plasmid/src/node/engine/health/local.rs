@@ -2,7 +2,8 @@
 //!
 //! A node that lags must not blame its peers for late answers, and should not relay for them. It is
 //! the best judge of that. Its peers see only samples, each sees others, and one slow peer would
-//! blame every relay in turn. So the node says it on its card, and all rank it alike.
+//! blame every relay in turn. So the node *steps back*: its card says that it is *impaired*, and
+//! all nodes then choose it last as a relay.
 
 use std::time::Duration;
 
@@ -28,7 +29,7 @@ pub(crate) struct LocalHealth {
     sample_at: Duration,
     /// The time at which the process has read what has waited for it during a long pause.
     pub(crate) awake_at: Duration,
-    /// The time since which the ages of the members mean something.
+    /// The last long pause or jump of the clock. A member's silence counts only from then on.
     pub(crate) resumed_at: Duration,
     /// The wall-clock time minus the uptime. It changes when the system clock jumps.
     clock_offset: Duration,

@@ -82,7 +82,7 @@ pub(crate) enum Sign {
     Control(Control, Position),
 }
 
-/// Other parts only ever get a shared reference to it.
+/// An open connection. Other parts of the engine only ever get a shared reference to it.
 #[derive(Debug)]
 pub(crate) struct Link {
     pub(crate) id: LinkId,
@@ -98,7 +98,7 @@ pub(crate) struct Link {
     pub(crate) is_visitor: bool,
     /// Whether the peer has shown on this connection that it receives.
     pub(crate) is_proven: bool,
-    /// The peer's latest notice.
+    /// What the peer has last said about its relays and its shared memory.
     pub(crate) notice: Option<Notice>,
     holds: [bool; 4],
     pub(crate) opened_at: Duration,
@@ -110,7 +110,8 @@ pub(crate) struct Link {
     /// The time of the last round that this node has started, and the number of those rounds.
     started: (Duration, u64),
     /// The time and the size of this node's last message of a round, until it has an answer.
-    turn: (Duration, usize),
+    message_at: Duration,
+    message_len: usize,
     /// The time of this node's last bytes, and the number that have arrived since.
     sent: (Duration, usize),
     /// The times of the first byte and of the last one.
@@ -142,7 +143,8 @@ impl Link {
             asked_at: now,
             is_waiting: false,
             started: (Duration::ZERO, 0),
-            turn: (now, 0),
+            message_at: now,
+            message_len: 0,
             sent: (Duration::ZERO, 0),
             received: None,
             bulk_at: Duration::ZERO,
@@ -169,12 +171,12 @@ impl Link {
 
     /// Like [`peer`](Link::peer), but `None` for a visitor.
     pub(crate) fn member(&self) -> Option<&[u8]> {
-        self.peer().filter(|_| !self.is_visitor)
+        if self.is_visitor { None } else { self.peer() }
     }
 
     /// The tag of the process at the other end, unless that is a visitor.
     pub(crate) fn tag(&self) -> Option<Tag> {
-        self.tag.filter(|_| !self.is_visitor).map(|(_, tag)| tag)
+        if self.is_visitor { None } else { self.tag.map(|(_, tag)| tag) }
     }
 
     /// The number of complete rounds.
@@ -229,9 +231,9 @@ impl Link {
     /// The time at which the connection is given up, unless data arrives.
     pub(super) fn deadline(&self) -> Duration {
         let answer_by = if self.is_waiting { self.asked_at + GIVE_UP } else { Duration::MAX };
-        // Only a fast link gets a longer message.
-        let draining = TICK * self.turn.1.min(MESSAGE_BYTES) as u32 / MIN_SPEED as u32;
-        self.deadline.min(answer_by).max(self.turn.0 + draining + GIVE_UP)
+        // Add the time to send the last message. Only a fast link gets one above the usual size.
+        let draining = TICK * self.message_len.min(MESSAGE_BYTES) as u32 / MIN_SPEED as u32;
+        self.deadline.min(answer_by).max(self.message_at + draining + GIVE_UP)
     }
 
     /// Gives the peer more time, because this process has not run.
@@ -260,7 +262,9 @@ impl Link {
     }
 
     pub(super) fn ping(&mut self, now: Duration) {
-        self.endpoint.pusher_mut().into_iter().for_each(Pusher::ping);
+        if let Some(pusher) = self.endpoint.pusher_mut() {
+            pusher.ping();
+        }
         self.ask(now);
     }
 
@@ -293,7 +297,10 @@ impl Link {
         if result.is_ok() && self.tag.is_none_or(|(known, _)| known != generation) {
             self.tag = self.peer().map(|peer| (generation, Tag::of(peer, generation)));
         }
-        if let Some(peer) = self.peer().filter(|_| is_new && !self.is_outbound()) {
+        if is_new
+            && !self.is_outbound()
+            && let Some(peer) = self.peer()
+        {
             self.is_visitor |= host.read(|host| host.is_visitor(peer)) == Ok(true);
         }
         let reason = |error| match error {
@@ -308,14 +315,14 @@ impl Link {
     /// The size for the next message of a round. It grows while the connection carries it within
     /// two ticks, so that distance does not limit the throughput. Pushes wait behind it.
     fn message_bytes(&self, now: Duration) -> usize {
-        let time = now.saturating_sub(self.turn.0);
-        // After a quick turn, a longer message would only take more memory. And the slow turns of a
-        // sibling show load, not distance.
+        let time = now.saturating_sub(self.message_at);
+        // After a quick answer, a longer message would only take more memory. And a peer that
+        // offers shared memory is on this machine, so its slow answers show load, not distance.
         if time < MOMENT || self.notice.as_ref().is_some_and(|it| it.invitation.is_some()) {
             return MESSAGE_BYTES;
         }
         let factor = (2 * TICK).div_duration_f64(time).min(4.0);
-        MESSAGE_BYTES.max((self.turn.1 as f64 * factor) as usize)
+        MESSAGE_BYTES.max((self.message_len as f64 * factor) as usize)
     }
 
     /// The part of that size for messages between members: what the connection carries in about
@@ -324,8 +331,8 @@ impl Link {
         if self.ends.is_local() {
             return usize::MAX;
         }
-        let factor = (TICK * 3 / 5).div_duration_f64(now.saturating_sub(self.turn.0)).min(4.0);
-        (self.turn.1 as f64 * factor) as usize
+        let factor = (TICK * 3 / 5).div_duration_f64(now.saturating_sub(self.message_at)).min(4.0);
+        (self.message_len as f64 * factor) as usize
     }
 
     /// Tells what valid `arrivals` show, which have come after `rounds` rounds. Returns whether the
@@ -344,10 +351,10 @@ impl Link {
         let is_agreed = pusher.is_agreed();
         let age = self.received.map_or(Duration::ZERO, |(first, _)| now - first);
         self.deadline = self.deadline.max(now + GIVE_UP);
-        // The first messages are small, and get through where the state does not.
+        // The first messages are small, so they also pass a path that drops large packets.
         self.is_proven |= rounds > 0 || age >= TICK;
         if arrivals.has_round_message {
-            self.turn = (now, 0);
+            (self.message_at, self.message_len) = (now, 0);
             tell(Sign::RoundMessage);
         }
 
@@ -366,9 +373,11 @@ impl Link {
         if self.is_proven && is_pinged {
             tell(Sign::Pinged);
         }
-        // The peer's pings may wait behind these bytes too.
+        // The peer's pings may be queued behind its long message, so answer without being asked.
         let shows_life = is_busy && self.sent.0 + TICK <= now;
-        self.endpoint.pusher_mut().into_iter().filter(|_| shows_life).for_each(Pusher::show_life);
+        if shows_life && let Some(pusher) = self.endpoint.pusher_mut() {
+            pusher.show_life();
+        }
 
         // Any program can listen on a local port, and must not keep this node from its seeds.
         let is_node = self.peer().is_some() || !self.ends.remote.ip().is_loopback();
@@ -403,7 +412,7 @@ impl Link {
         let has_more = self.endpoint.push(wants)?;
         let mut bytes = self.endpoint.transmit()?;
         if !round.is_empty() {
-            self.turn = (now, round.len());
+            (self.message_at, self.message_len) = (now, round.len());
             bytes = if bytes.is_empty() { round } else { [round, bytes].concat() };
         }
         if !bytes.is_empty() {
