@@ -227,7 +227,7 @@ impl NodeBuilder {
             let options = NodeOptions { id, seeds, listen, advertise, state, config };
             return Ok((options, LaterOptions { data_dir, failure_timeout, keep_messages, place }));
         }
-        // An eviction is a change of the host's own map.
+        // A visitor must not evict: that would write to its own map, and so make it a member.
         config.evict_after = None;
         if self.scope.is_some() && self.purpose == Purpose::Visit {
             // Such a reader also gets the keys that the members no longer gossip.
@@ -279,12 +279,16 @@ impl NodeBuilder {
             (None, Some(state)) => Host::open_any(default_id, config, state)?,
         };
         host.follow_clock(Arc::new(wall_clock))?;
-        keep_messages.map_or(Ok(()), |time| host.keep_messages_for(time))?;
-        scope.map_or(Ok(()), |scope| host.change(|host| host.set_scope(scope)))?;
+        if let Some(time) = keep_messages {
+            host.keep_messages_for(time)?;
+        }
+        if let Some(scope) = scope {
+            host.change(|host| host.set_scope(scope))?;
+        }
         let mut data_problems = Vec::new();
         if let Some(path) = &data_dir {
             let (dir, findings) = DataDir::open(Arc::new(RealFiles), path, host.lock())?;
-            place.directory = dir.identity().filter(|_| place.shares_memory);
+            place.directory = if place.shares_memory { dir.identity() } else { None };
             host.node_parts().data_dir.get_or_init(|| dir);
             notes.extend(findings.warnings.into_iter().chain(findings.problems.clone()));
             data_problems = findings.problems;

@@ -153,13 +153,19 @@ impl Card {
             text.push_str("stopped\n");
         }
         text.push_str(self.phase.line());
-        text.extend(self.is_fetching.then_some("fetching\n"));
-        text.extend(self.is_impaired.then_some("impaired\n"));
+        if self.is_fetching {
+            text.push_str("fetching\n");
+        }
+        if self.is_impaired {
+            text.push_str("impaired\n");
+        }
         for (name, value) in &self.limits {
             let _ = writeln!(text, "limit {name} {value}");
         }
         self.place.encode(&mut text);
-        text.extend(self.founder.map(|generation| format!("founder {generation}\n")));
+        if let Some(generation) = self.founder {
+            let _ = writeln!(text, "founder {generation}");
+        }
         self.liveness.encode(&mut text, MAX_BYTES);
         text.into_bytes()
     }
@@ -179,23 +185,21 @@ mod tests {
         let asked = vec![LostMember { id: b"web-2".to_vec(), last: (1, 2) }];
         let hears = vec![Tag(0), Tag::of(b"web-3", 1), Tag((1 << 42) - 1)];
         let reports = [Cause::Refused, Cause::Closed, Cause::Silent].map(|cause| (cause, Tag(7)));
-        let (incarnation, timeout, reports) =
-            (Some(9), Some(Duration::from_secs(30)), reports.into());
         let liveness = Lines {
-            incarnation,
-            timeout,
+            incarnation: Some(9),
+            timeout: Some(Duration::from_secs(30)),
             hears,
-            reports,
+            reports: reports.into(),
             vouches: vec![Tag(8)],
             lost,
             asked,
             crowd: None,
         };
-        let (addresses, accepts_pushes, is_stopped) = (addresses.to_vec(), true, true);
-        let mut card = Card { addresses, accepts_pushes, is_stopped, liveness, ..Card::default() };
+        let mut card = Card { addresses: addresses.to_vec(), liveness, ..Card::default() };
+        (card.accepts_pushes, card.is_stopped) = (true, true);
         (card.limits, card.borrowed_port) = (vec![("value_bytes".to_owned(), 100)], Some(7527));
-        let (zone, is_preferred, is_open) = (Some("eu-1a".into()), true, true);
-        card.place = Place { zone, is_preferred, is_open, ..Place::on(b"one") };
+        let zone = Some("eu-1a".into());
+        card.place = Place { zone, is_preferred: true, is_open: true, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
             (card.phase, card.is_impaired) = (phase, phase.is_settled());
             assert_eq!(Card::parse(&card.encode()), card);

@@ -75,9 +75,9 @@ impl Mailbox {
         }
     }
 
-    /// Asks the node to close. It takes `timeout` for its hand-over, or decides that by itself.
+    /// Asks the node to close. It waits up to `timeout` for its peers, or chooses that time itself.
     pub(crate) fn close(&self, timeout: Option<Duration>) {
-        // The hand-over covers only the state at its start, so a later write could be lost.
+        // The peers confirm only the state at the start of closing, so a later write could be lost.
         self.host.refuse_writes();
         self.send(self.state(), Request::Close(timeout));
     }

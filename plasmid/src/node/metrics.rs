@@ -41,8 +41,17 @@ struct Metric {
     series: &'static [Series],
 }
 
-/// The name of a number in [`Node::counters`], the value of its label, and how to read it.
-type Series = (&'static str, &'static str, fn(&Sample) -> u64);
+struct Series {
+    /// The name in [`Node::counters`].
+    name: &'static str,
+    /// The value of the metric's label.
+    value: &'static str,
+    read: fn(&Sample) -> u64,
+}
+
+const fn series(name: &'static str, value: &'static str, read: fn(&Sample) -> u64) -> Series {
+    Series { name, value, read }
+}
 
 const METRICS: &[Metric] = &[
     Metric {
@@ -50,165 +59,170 @@ const METRICS: &[Metric] = &[
         help: "The members of the cluster by state, including this node.",
         label: "state",
         series: &[
-            ("members_alive", "alive", |s| s.members[MemberState::Alive as usize]),
-            ("members_suspect", "suspect", |s| s.members[MemberState::Suspect as usize]),
-            ("members_failed", "failed", |s| s.members[MemberState::Failed as usize]),
-            ("members_stopped", "stopped", |s| s.members[MemberState::Stopped as usize]),
+            series("members_alive", "alive", |s| s.members[MemberState::Alive as usize]),
+            series("members_suspect", "suspect", |s| s.members[MemberState::Suspect as usize]),
+            series("members_failed", "failed", |s| s.members[MemberState::Failed as usize]),
+            series("members_stopped", "stopped", |s| s.members[MemberState::Stopped as usize]),
         ],
     },
     Metric {
         name: "verdicts_total",
         help: "The times that this node has found a member to have failed.",
         label: "",
-        series: &[("verdicts", "", |s| s.engine.judgements.verdicts)],
+        series: &[series("verdicts", "", |s| s.engine.judgements.verdicts)],
     },
     Metric {
         name: "refuted_reports_total",
         help: "The reports that this node has seen their member refute, or has refuted itself.",
         label: "",
-        series: &[("refuted_reports", "", |s| s.engine.judgements.refuted)],
+        series: &[series("refuted_reports", "", |s| s.engine.judgements.refuted)],
     },
     Metric {
         name: "loading",
         help: "1 while this node is not ready and a peer's state is on its way to it, and else 0.",
         label: "",
-        series: &[("loading", "", |s| u64::from(s.is_loading))],
+        series: &[series("loading", "", |s| u64::from(s.is_loading))],
     },
     Metric {
         name: "behind_seconds",
         help: "The time since this node has last completed a round. It is 0 for the only member.",
         label: "",
-        series: &[("behind_seconds", "", |s| s.engine.behind.as_secs())],
+        series: &[series("behind_seconds", "", |s| s.engine.behind.as_secs())],
     },
     Metric {
         name: "behind_members",
         help: "The members of which this node lacks updates that it knows to exist.",
         label: "",
-        series: &[("behind_members", "", |s| s.incomplete)],
+        series: &[series("behind_members", "", |s| s.incomplete)],
     },
     Metric {
         name: "keys",
         help: "The keys that have a value: this node's, those of other members, and shared ones.",
         label: "map",
         series: &[
-            ("own_keys", "own", |s| s.own_keys),
-            ("member_keys", "members", |s| s.member_keys),
-            ("shared_keys", "shared", |s| s.shared_keys),
+            series("own_keys", "own", |s| s.own_keys),
+            series("member_keys", "members", |s| s.member_keys),
+            series("shared_keys", "shared", |s| s.shared_keys),
         ],
     },
     Metric {
         name: "totals",
         help: "The totals that this node holds, and their shares and clears.",
         label: "kind",
-        series: &[("totals", "totals", |s| s.totals[0].0), ("shares", "shares", |s| s.totals[1].0)],
+        series: &[
+            series("totals", "totals", |s| s.totals[0].0),
+            series("shares", "shares", |s| s.totals[1].0),
+        ],
     },
     Metric {
         name: "totals_limit",
         help: "The numbers at which this node refuses new totals.",
         label: "kind",
         series: &[
-            ("max_totals", "totals", |s| s.totals[0].1),
-            ("max_shares", "shares", |s| s.totals[1].1),
+            series("max_totals", "totals", |s| s.totals[0].1),
+            series("max_shares", "shares", |s| s.totals[1].1),
         ],
     },
     Metric {
         name: "memory_bytes",
         help: "The approximate memory of all maps and shared keys, also deleted and expired ones.",
         label: "",
-        series: &[("memory_bytes", "", |s| s.memory)],
+        series: &[series("memory_bytes", "", |s| s.memory)],
     },
     Metric {
         name: "peers",
         help: "The peers with which this node has a working connection.",
         label: "",
-        series: &[("peers", "", |s| s.network.peers)],
+        series: &[series("peers", "", |s| s.network.peers)],
     },
     Metric {
         name: "siblings_without_ring",
         help: "The members on this machine with which this node shares no memory.",
         label: "",
-        series: &[("siblings_without_ring", "", |s| s.engine.ring.outsiders)],
+        series: &[series("siblings_without_ring", "", |s| s.engine.ring.outsiders)],
     },
     Metric {
         name: "ring_misses_total",
         help: "The times that a round had to bring writes to a sibling or to this node, by reason.",
         label: "reason",
         series: &[
-            ("ring_too_large", "too_large", |s| s.engine.ring.too_large),
-            ("ring_gaps", "gap", |s| s.engine.ring.gaps),
+            series("ring_too_large", "too_large", |s| s.engine.ring.too_large),
+            series("ring_gaps", "gap", |s| s.engine.ring.gaps),
         ],
     },
     Metric {
         name: "dismissed_connections_total",
         help: "The connections that this node has closed because it had too many.",
         label: "",
-        series: &[("dismissed_connections", "", |s| s.engine.dismissed)],
+        series: &[series("dismissed_connections", "", |s| s.engine.dismissed)],
     },
     Metric {
         name: "failing_seeds",
         help: "The seeds that do not resolve, do not answer, or close the connection.",
         label: "",
-        series: &[("failing_seeds", "", |s| s.failing_seeds)],
+        series: &[series("failing_seeds", "", |s| s.failing_seeds)],
     },
     Metric {
         name: "problems",
         help: "The current problems, which the node's report describes.",
         label: "",
-        series: &[("problems", "", |s| s.problems)],
+        series: &[series("problems", "", |s| s.problems)],
     },
     Metric {
         name: "rounds_total",
         help: "The complete rounds.",
         label: "",
-        series: &[("rounds", "", |s| s.network.rounds)],
+        series: &[series("rounds", "", |s| s.network.rounds)],
     },
     Metric {
         name: "received_bytes_total",
         help: "The bytes that the node has received.",
         label: "",
-        series: &[("bytes_in", "", |s| s.network.bytes_in)],
+        series: &[series("bytes_in", "", |s| s.network.bytes_in)],
     },
     Metric {
         name: "sent_bytes_total",
         help: "The bytes that the node has sent.",
         label: "",
-        series: &[("bytes_out", "", |s| s.network.bytes_out)],
+        series: &[series("bytes_out", "", |s| s.network.bytes_out)],
     },
     Metric {
         name: "refused_messages_total",
         help: "The messages that the node has refused, by reason.",
         label: "reason",
         series: &[
-            ("refused_malformed", "malformed", |s| s.network.refused.malformed),
-            ("refused_foreign", "foreign", |s| s.network.refused.foreign),
-            ("refused_too_large", "too_large", |s| s.network.refused.too_large),
-            ("refused_unsealed", "unsealed", |s| s.network.refused.unsealed),
-            ("refused_unknown_secret", "unknown_secret", |s| s.network.refused.unknown_secret),
+            series("refused_malformed", "malformed", |s| s.network.refused.malformed),
+            series("refused_foreign", "foreign", |s| s.network.refused.foreign),
+            series("refused_too_large", "too_large", |s| s.network.refused.too_large),
+            series("refused_unsealed", "unsealed", |s| s.network.refused.unsealed),
+            series("refused_unknown_secret", "unknown_secret", |s| {
+                s.network.refused.unknown_secret
+            }),
         ],
     },
     Metric {
         name: "skipped_updates_total",
         help: "The times that updates could not be applied, for a limit or a missing earlier one.",
         label: "",
-        series: &[("skipped", "", |s| s.skipped)],
+        series: &[series("skipped", "", |s| s.skipped)],
     },
     Metric {
         name: "shared_refusals_total",
         help: "The shared writes that were refused because a clock is far ahead.",
         label: "",
-        series: &[("shared_refusals", "", |s| s.shared_refusals)],
+        series: &[series("shared_refusals", "", |s| s.shared_refusals)],
     },
     Metric {
         name: "shared_dropped_total",
         help: "The keys that the limit on keys with a TTL has dropped from the gossip.",
         label: "",
-        series: &[("shared_dropped", "", |s| s.shared_dropped)],
+        series: &[series("shared_dropped", "", |s| s.shared_dropped)],
     },
     Metric {
         name: "storage_errors_total",
         help: "The failed attempts to write to the state file or the data directory.",
         label: "",
-        series: &[("storage_errors", "", |s| s.storage_errors)],
+        series: &[series("storage_errors", "", |s| s.storage_errors)],
     },
 ];
 
@@ -217,7 +231,7 @@ impl Node {
     /// `bytes_in`. These are the `stats()` of the other languages. Later versions can add names.
     pub fn counters(&self) -> Vec<(&'static str, u64)> {
         let (sample, series) = (self.sample(), METRICS.iter().flat_map(|metric| metric.series));
-        series.map(|(name, _, read)| (*name, read(&sample))).collect()
+        series.map(|Series { name, read, .. }| (*name, read(&sample))).collect()
     }
 
     /// Returns the [`counters`](Node::counters) in the text format of Prometheus. Serve it with the
@@ -228,7 +242,7 @@ impl Node {
         for Metric { name, help, label, series } in METRICS {
             let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
             let _ = writeln!(text, "# HELP plasmid_{name} {help}\n# TYPE plasmid_{name} {kind}");
-            for (_, value, read) in *series {
+            for Series { value, read, .. } in *series {
                 let labels = if label.is_empty() {
                     String::new()
                 } else {

@@ -39,7 +39,7 @@ use crate::wait::news::News;
 /// The token of [`Driver::news`].
 const FLAG: Token = Token(usize::MAX - 4);
 
-/// The maximum number of sockets in one turn.
+/// The maximum number of sockets in one pass of the event loop.
 const MAX_READY: usize = 64;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
@@ -72,7 +72,7 @@ pub(crate) struct Driver {
     must_retry_accept: bool,
     /// The connections that reached their read limit, and may have more data.
     unread: BTreeSet<LinkId>,
-    /// The connections to closed ports. They fail in the next turn, so a scan starves no socket.
+    /// The connections to closed ports. They fail in the next pass, so a scan starves no socket.
     refused: BTreeSet<LinkId>,
 }
 
@@ -121,7 +121,7 @@ impl Driver {
             let has_work = self.expect_siblings()? || has_writes || self.is_busy();
             let due_at = if has_work { Duration::ZERO } else { self.engine.next_at() };
             match self.poll.poll(&mut events, Some(due_at.saturating_sub(self.started.elapsed()))) {
-                Ok(()) => self.turn(&events, has_writes, &mut buffer)?,
+                Ok(()) => self.handle_ready(&events, has_writes, &mut buffer)?,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 // Any other error is a bug. Do not spin on it.
                 Err(_) => std::thread::sleep(Duration::from_millis(100)),
@@ -141,7 +141,10 @@ impl Driver {
         };
         lock.read(|host| {
             let is_current = host.written_count() == known;
-            is_current.then(|| lock.writes.arm()).is_none()
+            if is_current {
+                lock.writes.arm();
+            }
+            !is_current
         })
     }
 
@@ -161,9 +164,15 @@ impl Driver {
     }
 
     /// Handles everything that is ready or due, without blocking.
-    fn turn(&mut self, events: &Events, has_writes: bool, buffer: &mut [u8]) -> Result<(), Error> {
+    fn handle_ready(
+        &mut self,
+        events: &Events,
+        has_writes: bool,
+        buffer: &mut [u8],
+    ) -> Result<(), Error> {
         let has = |token| events.iter().any(|event| event.token() == token);
-        // A busy reader is back before the next bell, so only a needless one ends the listening.
+        // The bell signals a write to shared memory. Stop polling it only when it has rung for
+        // nobody, because a busy reader soon waits again.
         if has(BELL) && !self.awaits_siblings() {
             self.host.lock().changes.is_bell_heard.store(false, Ordering::SeqCst);
         }

@@ -84,7 +84,7 @@ impl Network {
             listener,
             port,
             can_borrow,
-            named_port: port.filter(|_| !listen::has_no_port(listen)),
+            named_port: if listen::has_no_port(listen) { None } else { port },
             own_addresses,
             local_ports,
             allows_remote,

@@ -19,10 +19,10 @@
 //! All contents are a valid state. A reader that finds no way back reports a loss, and continues
 //! with the next record.
 //!
-//! A writer that thaws can find that its words belong to newer records. It then starts again at a
-//! new position. It replaces a word only if that is unchanged since it has checked its position.
-//! A newer record can have the same word as the lap before, and an earlier release checks nothing.
-//! So each message still needs a checksum of its own.
+//! A writer that was frozen can find that its words belong to newer records. It then starts again
+//! at a new position. It replaces a word only if that is unchanged since it has checked its
+//! position. A newer record can have the same word as the lap before, and an earlier release checks
+//! nothing. So each message still needs a checksum of its own.
 
 use std::collections::HashSet;
 use std::ops::{Deref, Range};
@@ -112,7 +112,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     /// Returns `None` if other writers have overtaken this one. No reader then sees the record.
     fn try_append(&self, message: &[u8], subject: Option<u64>) -> Option<bool> {
         let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
-        let len = len | subject.map_or(0, |_| HAS_SUBJECT);
+        let len = if subject.is_some() { len | HAS_SUBJECT } else { len };
         let words = words_of(len);
         let at = self.memory[RESERVED].fetch_add(words, Relaxed).wrapping_add(1);
         // The stores of the last lap must precede these.
@@ -183,7 +183,10 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     /// Like [`read`](Ring::read), but leaves the [`advance`](Ring::advance) to the caller.
     pub fn peek(&self) -> Option<Batch> {
         let seen = self.seen.load(Acquire);
-        let end = Some(self.memory[NEWEST].load(Acquire)).filter(|end| *end != seen)?;
+        let end = self.memory[NEWEST].load(Acquire);
+        if end == seen {
+            return None;
+        }
         let mut at = end;
         let (mut batch, mut left) = (Batch::default(), self.capacity());
         let reserved = self.memory[RESERVED].load(Relaxed);
@@ -200,7 +203,9 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     /// position of the previous one, or `None` if the record is invalid or overwritten.
     fn copy(&self, at: u64, left: &mut u64, batch: &mut Batch) -> Option<u64> {
         let mut words = self.words_from(at).map(|word| word.load(Relaxed));
-        let (previous, writer, len) = (words.next()?, words.next()?, words.next()?);
+        let previous = words.next()?;
+        let writer = words.next()?;
+        let len = words.next()?;
         *left = left.checked_sub(words_of(len))?;
         let is_replaced = len >= HAS_SUBJECT && !batch.subjects.insert(words.next()? ^ writer);
         let is_wanted = writer != self.writer && !is_replaced;
@@ -212,7 +217,9 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         }
         fence(Acquire);
         let is_intact = self.age(at) < self.capacity();
-        batch.messages.extend((is_intact && is_wanted).then_some(start..start + len));
+        if is_intact && is_wanted {
+            batch.messages.push(start..start + len);
+        }
         is_intact.then_some(previous)
     }
 

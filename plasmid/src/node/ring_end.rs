@@ -132,8 +132,13 @@ impl Siblings for RingEnd {
             // The alarm wakes this node's engine too.
             is_urgent |= !std::mem::replace(&mut pushed.needs_rounds, true);
         }
-        let requests = || self.ring.requests().map(Bell::Waiters);
-        is_urgent.then_some(Bell::Alarm).or_else(|| requests().filter(|_| pushed.bytes > before))
+        if is_urgent {
+            Some(Bell::Alarm)
+        } else if pushed.bytes > before {
+            self.ring.requests().map(Bell::Waiters)
+        } else {
+            None
+        }
     }
 
     fn wake(&self, bell: Bell) {
@@ -180,7 +185,9 @@ fn apply<'a>(
     while pushes.peek().is_some() {
         lock.write(|host| {
             let (mut terms, mut len) = (Fanout::terms(host), 0);
-            while let Some(push) = pushes.next_if(|_| len < BYTES_PER_LOCK) {
+            while len < BYTES_PER_LOCK
+                && let Some(push) = pushes.next()
+            {
                 len += push.len();
                 let (plain, before) = (terms.unpack(push), host.shared_change_count());
                 let plain = plain.unwrap_or_default();

@@ -26,7 +26,8 @@ pub(crate) struct Status {
 pub(crate) struct Progress {
     /// Whether the node has completed a round with any member.
     pub(crate) has_met_peer: bool,
-    /// Whether that member was more than a starting sibling.
+    /// Whether that counts as joining. A starting node of this machine does not, while a seed has
+    /// yet to answer.
     pub(crate) is_joined: bool,
     /// Whether the node has ended its search.
     pub(crate) is_settled: bool,

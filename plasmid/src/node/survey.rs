@@ -43,9 +43,11 @@ impl Node {
     /// the addresses of the live members.
     #[doc(hidden)]
     pub fn seed_address(seed: SocketAddr, members: &[SocketAddr]) -> SocketAddr {
+        if seed.port() != ANY_PORT {
+            return seed;
+        }
         let is_there = |at: &&SocketAddr| at.ip() == seed.ip() && ports().contains(&at.port());
-        let lowest = members.iter().filter(is_there).min().filter(|_| seed.port() == ANY_PORT);
-        lowest.copied().unwrap_or(first_address(seed))
+        members.iter().filter(is_there).min().copied().unwrap_or(first_address(seed))
     }
 
     /// Whether every seed has closed the connection without an answer. A node keeps trying, because

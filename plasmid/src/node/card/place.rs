@@ -50,7 +50,10 @@ impl Place {
 
     /// A number for a listener on this machine, which no other running process has.
     pub(crate) fn listener(&self, port: Option<u16>, addresses: &[SocketAddr]) -> Option<u64> {
-        let machine = self.machine.filter(|_| !self.is_guessed)?;
+        if self.is_guessed {
+            return None;
+        }
+        let machine = self.machine?;
         Some(short_id(0, format!("{machine} {} {:?}", port?, addresses.first()).as_bytes()))
     }
 
@@ -84,10 +87,18 @@ impl Place {
         if let Some(zone) = &self.zone {
             let _ = writeln!(text, "zone {zone}");
         }
-        text.extend(self.is_preferred.then_some("gateway\n"));
-        text.extend(self.is_open.then_some("open\n"));
-        text.extend((self.shares_memory || self.has_earlier_ring).then_some("memory\n"));
-        text.extend(self.shares_memory.then_some("ring 2\n"));
+        if self.is_preferred {
+            text.push_str("gateway\n");
+        }
+        if self.is_open {
+            text.push_str("open\n");
+        }
+        if self.shares_memory || self.has_earlier_ring {
+            text.push_str("memory\n");
+        }
+        if self.shares_memory {
+            text.push_str("ring 2\n");
+        }
         if let Some(directory) = self.directory {
             let _ = writeln!(text, "data {directory:016x}");
         }

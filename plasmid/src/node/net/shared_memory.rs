@@ -1,7 +1,8 @@
 //! Creates the memory of a ring, asks a sibling for it, and hands it to siblings that ask.
 //!
-//! Any process of the machine can reach a door. Only members see [invitations](Invitation). So a
-//! request shows the invitation's password, and the answer shows the number of its ring.
+//! A node takes such requests at its *door*, a datagram socket that any process of the machine can
+//! reach. Only members see [invitations](Invitation). So a request shows the invitation's password,
+//! and the answer shows the number of its ring.
 
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -13,11 +14,13 @@ use crate::node::engine::io::{Event, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::sys::memory::{Door, Segment};
 
+/// The bell signals a write to those who have asked for that. The alarm wakes all nodes.
 pub(super) const BELL: Token = Token(usize::MAX - 2);
 pub(super) const ALARM: Token = Token(usize::MAX - 1);
 pub(super) const DOOR: Token = Token(usize::MAX - 3);
 
-/// The maximum number of datagrams in a turn, so that a stranger cannot starve the connections.
+/// The maximum number of datagrams read at a time, so that a stranger cannot starve the
+/// connections.
 const MAX_DATAGRAMS: usize = 1024;
 
 #[derive(Debug, Default)]
@@ -50,7 +53,10 @@ impl SharedMemory {
 
     /// Sets whether the bell makes the poll report [`BELL`].
     pub(super) fn listen(&mut self, is_wanted: bool, poll: &Registry) -> Option<Event<'static>> {
-        let (segment, _) = self.current.as_ref().filter(|_| self.is_listening != is_wanted)?;
+        if self.is_listening == is_wanted {
+            return None;
+        }
+        let (segment, _) = self.current.as_ref()?;
         let result = segment.listen(poll, is_wanted.then_some(BELL));
         self.is_listening = is_wanted && result.is_ok();
         result.err().map(failure)
@@ -96,7 +102,8 @@ impl SharedMemory {
         results.map(|result| result.unwrap_or_else(failure)).collect()
     }
 
-    /// With two rings, some nodes would have to move, and would miss writes meanwhile.
+    /// Creates a ring. A second one for the cluster must be forced, because some nodes would have
+    /// to move, and would miss writes meanwhile.
     fn create(&mut self, is_forced: bool, poll: &Registry) -> io::Result<Option<Event<'static>>> {
         let segment = match Segment::create(RING_BYTES, self.cluster)? {
             None if is_forced => Segment::create(RING_BYTES, getrandom::u64()?)?,

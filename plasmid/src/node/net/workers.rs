@@ -102,14 +102,16 @@ impl Workers {
         let (appending, mut syncer) = (host.clone(), Syncer::new(host, has_file, address_file));
         let append = || reporter.start("plasmid-data", move |_| storage::append(&appending));
         let sync = || reporter.start("plasmid-disk", move |job| syncer.sync(job));
-        let append = has_dir.then(append).transpose()?;
-        let sync = (has_file || has_dir).then(sync).transpose()?;
+        let append = if has_dir { Some(append()?) } else { None };
+        let sync = if has_file || has_dir { Some(sync()?) } else { None };
         Ok(Workers { append, sync, log: None, reporter, allows_remote })
     }
 
     pub(super) fn store(&self, job: Job) {
         let worker = if matches!(job, Job::Append) { &self.append } else { &self.sync };
-        worker.iter().for_each(|worker| worker.send(job.clone()));
+        if let Some(worker) = worker {
+            worker.send(job);
+        }
     }
 
     pub(super) fn log(&mut self, text: String) {
@@ -120,7 +122,9 @@ impl Workers {
             let write = |text: String| log::warn!(target: "plasmid", "{text}");
             self.log = Worker::start("plasmid-log", write).ok();
         }
-        self.log.iter().for_each(|worker| worker.send(text.clone()));
+        if let Some(worker) = &self.log {
+            worker.send(text);
+        }
     }
 
     /// Starts a lookup. Returns an event if that fails.
@@ -141,6 +145,8 @@ impl Workers {
     /// Waits for the disk and for the logger. A lookup ends by itself.
     pub(super) fn finish(self) {
         [self.append, self.sync].into_iter().flatten().for_each(Worker::finish);
-        self.log.into_iter().for_each(Worker::finish);
+        if let Some(worker) = self.log {
+            worker.finish();
+        }
     }
 }

@@ -25,7 +25,9 @@ fn memory() -> Vec<AtomicU64> {
 #[test]
 fn a_writer_that_thaws_at_any_step_hides_no_message() {
     for (step, count) in (1..30).flat_map(|step| (0..40).map(move |count| (step, count))) {
-        let (memory, steps, got) = (memory(), Cell::new(0), RefCell::new(Vec::new()));
+        let memory = memory();
+        let steps = Cell::new(0);
+        let got = RefCell::new(Vec::new());
         let [other, reader] = [1, 2].map(|writer| Ring::new(&memory[..], writer));
         let read = || {
             let batch = reader.peek().expect("news");

@@ -63,22 +63,22 @@ impl Address {
                 .into());
         }
         let entry = without_scheme(entry)?;
-        let (machine, port, other_reading) = if let Some(rest) = entry.strip_prefix('[') {
+        let mut other_reading = None;
+        let (machine, port) = if let Some(rest) = entry.strip_prefix('[') {
             let (ip, rest) = rest.split_once(']').ok_or("the closing bracket is missing")?;
             let port = rest.strip_prefix(':');
             if port.is_none() && !rest.is_empty() {
                 return Err("only a colon and a port can follow the closing bracket".into());
             }
-            (ip.parse().map_or_else(|_| ipv6(ip), |ip| Ok(Machine::Ip(ip, 0)))?, port, None)
+            (ip.parse().map_or_else(|_| ipv6(ip), |ip| Ok(Machine::Ip(ip, 0)))?, port)
         } else if entry.matches(':').count() > 1 {
             let other = entry.rsplit_once(':').map(|(ip, port)| format!("[{ip}]:{port}"));
-            let other = other.and_then(|other| other.parse::<SocketAddr>().ok());
-            let machine = ipv6(entry).map_err(|cause| other.map_or(cause, needs_brackets))?;
-            (machine, None, other)
+            other_reading = other.and_then(|other| other.parse::<SocketAddr>().ok());
+            (ipv6(entry).map_err(|cause| other_reading.map_or(cause, needs_brackets))?, None)
         } else {
             let parts = entry.split_once(':');
             let (name, port) = parts.map_or((entry, None), |(name, port)| (name, Some(port)));
-            (name_or_ipv4(name)?, port, None)
+            (name_or_ipv4(name)?, port)
         };
         Ok(Address { machine, port: port.map(parse_port).transpose()?, other_reading })
     }

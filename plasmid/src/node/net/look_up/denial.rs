@@ -25,7 +25,9 @@ pub(super) fn is_true(name: &str) -> bool {
     let servers =
         values(&settings, &["nameserver"]).filter_map(|mut line| line.next()?.parse().ok());
     let mut servers: Vec<IpAddr> = servers.collect();
-    servers.extend(servers.is_empty().then_some(IpAddr::from(Ipv4Addr::LOCALHOST)));
+    if servers.is_empty() {
+        servers.push(Ipv4Addr::LOCALHOST.into());
+    }
     let denies = |name: &str, ip: &IpAddr| denies((*ip, 53).into(), name).unwrap_or(false);
     full_names(name, &settings).iter().all(|name| servers.iter().any(|ip| denies(name, ip)))
 }
@@ -51,7 +53,10 @@ fn can_hide_failure(nsswitch: &str) -> bool {
 
 /// The names that the resolver tries for `name`.
 fn full_names(name: &str, settings: &str) -> Vec<String> {
-    let domains = values(settings, &["search", "domain"]).last().filter(|_| !name.ends_with('.'));
+    if name.ends_with('.') {
+        return vec![name.to_owned()];
+    }
+    let domains = values(settings, &["search", "domain"]).last();
     let names = domains.into_iter().flatten().map(|domain| format!("{name}.{domain}"));
     names.chain([name.to_owned()]).collect()
 }
@@ -115,7 +120,9 @@ mod tests {
             let mut query = [0; 512];
             let (len, client) = server.recv_from(&mut query).expect("a query");
             assert_eq!(query[12..len], *b"\x04shop\x08internal\0\0\x01\0\x01");
-            (query[2], query[3], query[7]) = (0x81, 0x80 | code, records);
+            query[2] = 0x81;
+            query[3] = 0x80 | code;
+            query[7] = records;
             server.send_to(&query[..len], client).expect("a client");
             assert_eq!(asking.join().expect("no panic").ok(), Some(is_denial), "{code}");
         }

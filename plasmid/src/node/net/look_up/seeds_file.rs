@@ -64,7 +64,9 @@ fn read(path: &Path, pipe_timeout: Duration) -> io::Result<Vec<u8>> {
         return Err(io::Error::other(format!("it is {kind}")));
     }
     let file = open_without_blocking(path)?;
-    let (mut file, mut bytes, start) = (file.take(MAX_BYTES + 1), Vec::new(), Instant::now());
+    let mut file = file.take(MAX_BYTES + 1);
+    let mut bytes = Vec::new();
+    let start = Instant::now();
     loop {
         let is_late = start.elapsed() >= pipe_timeout;
         match file.read_to_end(&mut bytes) {
@@ -86,7 +88,9 @@ fn read(path: &Path, pipe_timeout: Duration) -> io::Result<Vec<u8>> {
 fn parse(text: &str, path: &Path, allows_remote: bool) -> Found {
     let path = path.display();
     let mut parser = SeedParser::new(allows_remote);
-    let (mut seeds, mut known, mut names) = (Vec::new(), HashSet::new(), 0);
+    let mut seeds = Vec::new();
+    let mut known = HashSet::new();
+    let mut names = 0;
     let (mut problems, mut untold) = (Vec::new(), Vec::new());
     for (line, number) in lines(text).zip(1_usize..) {
         for entry in entries(line) {
