@@ -1,22 +1,26 @@
-//! Sends and reads messages. A message is an update of the host's own map, under a reserved key.
-//! The log gives it order, repair and forwarding. Four rules do the rest:
+//! Sends and reads the program's messages. A message is an update of the host's own map, under a
+//! reserved *message key*. The map's log gives it order, repair and forwarding. A *gap* tells a
+//! reader that messages may be missing. Four rules do the rest:
 //!
-//! 1. A message has a number within its *origin*, which is a process. See [`positions`].
+//! 1. A message has a sequence number within its *origin*, which is a process. See [`positions`].
 //! 2. A host passes on how old its messages are. A reader gets none from before its [`start`].
 //! 3. A host may omit old messages, but then names the last of them. See [`section`].
-//! 4. Where messages could be lost without a trace, readers get a gap: when a process breaks off,
-//!    and when the host is back in [`contact`] with some members.
+//! 4. Where messages could be lost without a trace, readers get a gap: when a sender fails or is
+//!    replaced, and when the host is back in [`contact`] after a long silence.
+//!
+//! The type `Message` here is a *gossip message*: a Syn, a SynAck or an Ack. Its section `ages`
+//! serves the rules 2 and 3.
 
 pub(crate) mod arrivals;
 mod contact;
 pub(crate) mod delivery;
 pub(crate) mod envelope;
 mod inbox;
+mod keys;
 mod positions;
 mod poster;
 pub(crate) mod queues;
 pub(crate) mod section;
-mod slots;
 mod start;
 
 use alloc::collections::BTreeMap;
@@ -40,7 +44,7 @@ use crate::messages::start::{Arrival, Start};
 use crate::state::State;
 use crate::state::view::View;
 use crate::visitors;
-use crate::wire::ages::{Ages, Omitted};
+use crate::wire::ages::Ages;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -54,13 +58,13 @@ const WAIT_US: u64 = 5_000_000;
 pub(crate) struct Messages {
     inbox: Inbox,
     poster: Poster,
-    /// `None` unless the program or its gossiper has set the time.
+    /// How long this host keeps the messages that it sends. `None` stands for the default.
     kept_ms: Option<u64>,
     open: OpenSections,
     /// For each sender, the uptime since which the host waits for messages that a peer has omitted.
     waiting: BTreeMap<ShortId, u64>,
     contact: Contact,
-    /// The time in the first generation of this process.
+    /// When this process began, in microseconds since 1970. Its first generation has that time.
     created_us: u64,
 }
 
@@ -82,7 +86,7 @@ impl Messages {
         self.kept_ms = Some(ms.clamp(KEPT_RANGE_MS.0, KEPT_RANGE_MS.1));
     }
 
-    /// Raises the default time.
+    /// Keeps messages for at least `ms`, unless a time is set already.
     pub(crate) fn keep_by_default(&mut self, ms: u64) {
         self.keep_for(self.kept_ms.unwrap_or(ms.max(KEPT_MS)));
     }
@@ -103,8 +107,9 @@ impl Messages {
         topic: &[u8],
         value: &[u8],
     ) -> Result<(), Error> {
-        let copy = data.state.participant(member).filter(|it| it.status() == Status::Present);
-        copy.ok_or(Error::UnknownParticipant)?;
+        if data.state.participant(member).is_none_or(|it| it.status() != Status::Present) {
+            return Err(Error::UnknownParticipant);
+        }
         self.post(data, Content { member, topic, value })
     }
 
@@ -138,7 +143,8 @@ impl Messages {
         self.poster.posted()
     }
 
-    /// Writes the marker, if the host has ever sent a message. If that fails, readers report a gap.
+    /// Tells the peers which message was this host's last, if it has sent any. If that write fails,
+    /// their readers get a gap.
     pub(crate) fn mark(&mut self, data: &mut Data, stage: Stage) {
         let _ = self.poster.mark(data, stage);
     }
@@ -151,10 +157,10 @@ impl Messages {
         self.poster.on_renamed(data, self.kept_ms());
     }
 
-    /// Continues after the messages of a file. Only the wall clock can tell their ages.
+    /// Takes in the messages that were restored from a file. Only the wall clock tells their ages.
     pub(crate) fn adopt(&mut self, data: &mut Data) {
         let view = &mut data.state.view;
-        // What this process has sent or received has a better clock.
+        // The ages of the messages that this process has sent or received are known more exactly.
         let is_stored = |it| {
             if it == view.own_short() { self.posted() == 0 } else { !self.contact.has_begun() }
         };
@@ -163,15 +169,13 @@ impl Messages {
             .all()
             .filter(|(it, copy)| is_stored(*it) && copy.has_marker(&view.copies.hasher));
         for (short, copy) in Vec::from_iter(stored.map(|(short, copy)| (short, copy.clone()))) {
-            if let Some(mut arrival) = arrivals::guess(view, &copy, 0, true) {
-                // A stamp from the future shows that one of the two clocks is wrong.
-                if (1..arrival.clock.now_us.saturating_sub(1_000_000))
-                    .contains(&arrival.now.wall_us)
-                {
-                    arrival.clock.now_us += 1000 * self.kept_ms();
-                }
-                self.inbox.on_updates(view, (short, &copy, 0), arrival, None);
+            let Some(mut arrival) = arrivals::guess(view, &copy, 0, true) else { continue };
+            // If the send time is in the future, a clock is wrong. Count the messages as old.
+            let wall_us = arrival.now.wall_us;
+            if wall_us > 0 && wall_us < arrival.clock.now_us.saturating_sub(1_000_000) {
+                arrival.clock.now_us += 1000 * self.kept_ms();
             }
+            self.inbox.on_updates(view, short, &copy, 0, arrival, None);
         }
         self.inbox.take_own(view);
         self.poster.adopt(data);
@@ -185,7 +189,7 @@ impl Messages {
             self.adopt(data);
             return self.expire(data, 0);
         }
-        // A device can get the right time only after its start. That makes it no older.
+        // A device may learn the time only after its start. Such a jump does not count as uptime.
         let is_set = !self.contact.has_begun()
             && self.posted() == 0
             && wall_us > before.wall_us + 10_000 * self.kept_ms();
@@ -195,7 +199,7 @@ impl Messages {
         }
         self.poster.before_step(data, (now.uptime_us - before.uptime_us) / 1000);
         data.state.view.copies.senders.ticked = now;
-        // A gossiper ticks for each datagram.
+        // Ticks can come with each datagram, so look for expired messages only once a second.
         if let seconds @ 1.. = now.uptime_us / 1_000_000 - before.uptime_us / 1_000_000 {
             self.expire(data, 1000 * seconds);
         }
@@ -229,7 +233,7 @@ impl Messages {
         view.copies.senders.ticked.uptime_us < 2000 * self.kept_ms()
     }
 
-    /// Returns the facts for a Syn.
+    /// Returns what the section `ages` of a Syn needs.
     pub(crate) fn facts(&self, state: &State) -> Facts {
         let is_new = self.is_new(state) && !state.env.is_untimed();
         Facts {
@@ -239,15 +243,18 @@ impl Messages {
         }
     }
 
-    /// Handles a peer's message before its updates. Returns the facts for the answer.
+    /// Handles a gossip message before its updates. Returns what the section `ages` of the answer
+    /// needs. `number` identifies the message until [`close`](Messages::close).
     pub(crate) fn on_message(&mut self, data: &Data, message: &Message<'_>, number: u64) -> Facts {
-        let (view, acks, peer) = (&data.state, &data.state.own_map.acks, message.sender.short);
+        let (view, peer) = (&data.state, message.sender.short);
+        let acks = &data.state.own_map.acks;
         let mut facts = Facts { peer_uptime_ms: self.open(message, number), ..self.facts(view) };
         facts.heard_us = acks.heard_us(peer);
         if acks.has_met(&message.sender) {
             facts.acquaintance_ms = acks.acquaintance_ms(&view.copies, peer);
         }
-        // A new host can be the only way to the other members.
+        // A new peer needs no old messages itself, but can be the only path to the other members.
+        // So it still gets those that no other peer has acknowledged.
         if facts.peer_uptime_ms.is_some() && self.has_own() && view.own().is_running() {
             let has_others = view
                 .copies
@@ -258,7 +265,7 @@ impl Messages {
         facts
     }
 
-    /// Keeps the section of a message until [`close`](Messages::close). Returns the peer's uptime.
+    /// Keeps the section `ages` until [`close`](Messages::close). Returns the uptime of a new peer.
     #[inline]
     pub(crate) fn open(&mut self, message: &Message<'_>, number: u64) -> Option<u64> {
         let ages = Extensions::ages(message)?;
@@ -267,7 +274,7 @@ impl Messages {
         uptime_ms
     }
 
-    /// Returns the line of an open message that belongs to these updates.
+    /// Returns what the open gossip message `number` reports about the messages in `updates`.
     #[inline]
     pub(crate) fn told(
         &self,
@@ -281,38 +288,45 @@ impl Messages {
     /// Whether the host should rather get these updates from another peer, because they omit
     /// messages that it needs.
     pub(crate) fn waits(&mut self, short: ShortId, Told { arrival, omitted }: Told) -> bool {
-        let (now_us, kept_us) = (arrival.now.uptime_us, 1000 * self.kept_ms());
-        let is_needed = |it: Omitted| arrival.clock.age_us(it.stamp) <= kept_us.min(now_us);
-        omitted.is_some_and(|it| is_needed(it) && self.inbox.lacks(it))
-            && now_us < *self.waiting.entry(short).or_insert(now_us) + WAIT_US
+        let Some(omitted) = omitted else { return false };
+        let now_us = arrival.now.uptime_us;
+        let is_needed = arrival.clock.age_us(omitted.stamp) <= now_us.min(1000 * self.kept_ms());
+        if !is_needed || !self.inbox.lacks(omitted) {
+            return false;
+        }
+        let since_us = *self.waiting.entry(short).or_insert(now_us);
+        now_us < since_us + WAIT_US
     }
 
-    /// Follows an event. If updates have caused it, `peer` has sent them and has `told` of them.
+    /// Handles an event of the maps. If updates have caused it, `peer` has sent them with `report`.
+    /// `is_searching` is whether the host still looks for its first members.
     pub(crate) fn on_event(
         &mut self,
         data: &mut Data,
         event: &Event,
-        (peer, told): (Option<ShortId>, Option<Told>),
+        (peer, report): (Option<ShortId>, Option<Told>),
         is_searching: bool,
     ) {
         let view = &mut data.state.view;
         match event {
             Event::Advanced { short, copy, from } => {
-                let known = || arrivals::known(view, *short).filter(|_| peer == Some(*short));
-                let guess = || {
+                let arrival = if let Some(report) = report {
+                    Some(report.arrival)
+                } else if peer == Some(*short)
+                    && let Some(known) = arrivals::known(view, *short)
+                {
+                    Some(known)
+                } else {
                     let is_joining = is_searching || self.contact.is_joining(view);
-                    arrivals::guess(
-                        view,
-                        copy,
-                        *from,
-                        is_joining || *from == 0 && self.is_new(view),
-                    )
+                    let may_be_old = is_joining || *from == 0 && self.is_new(view);
+                    arrivals::guess(view, copy, *from, may_be_old)
                 };
-                if let Some(arrival) = told.map(|told| told.arrival).or_else(known).or_else(guess) {
-                    let omitted = told.and_then(|told| told.omitted);
-                    self.inbox.on_updates(view, (*short, copy, *from), arrival, omitted);
+                if let Some(arrival) = arrival {
+                    let omitted = report.and_then(|report| report.omitted);
+                    self.inbox.on_updates(view, *short, copy, *from, arrival, omitted);
                 }
                 self.inbox.check_leave(view, copy, *from);
+                // A full host drops messages from its maps. Its readers have them queued.
                 let state = &mut data.state;
                 let max = state.env.config.limits.state_bytes;
                 while state.usage.cost.memory as u64 > max && state.copies_mut().shed() {}
@@ -335,7 +349,8 @@ impl Messages {
         }
     }
 
-    /// Handles a peer's message after its updates, with the senders that it names as gone.
+    /// Handles a gossip message after its updates. Readers get a gap if it ends a long silence, or
+    /// names a removed sender whose last message this host has missed.
     #[inline]
     pub(crate) fn close(&mut self, view: &mut View, message: &Message<'_>, number: u64) {
         let peer = message.sender;
@@ -352,8 +367,10 @@ impl Messages {
         };
         for line in lines.iter().filter(|line| !line.gone.is_empty()) {
             let arrival = Arrival { now: view.moment(), clock: line.clock, acquaintance_ms };
-            // A predecessor with this id has ended before this process began.
-            if let Some(last) = line.omitted.filter(|_| line.gone != view.id()) {
+            // A removed sender with this host's id has ended before any reader here began.
+            if line.gone != view.id()
+                && let Some(last) = line.omitted
+            {
                 self.inbox.on_gone(view, &line.gone, last, arrival, self.kept_ms());
             }
         }

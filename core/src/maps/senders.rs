@@ -12,7 +12,7 @@ use crate::wire::short::ShortId;
 /// A longer step of a clock is a *leap*. Nobody knows whether that much time has really passed.
 pub(crate) const LEAP_MS: u64 = 2_500;
 
-/// The steady time of a clock that has never leapt. It is about a year.
+/// The time since the last leap, for a clock that has never leapt. It is about a year.
 pub(crate) const EVER_MS: u64 = (1 << 35) - 1;
 
 /// A moment in the life of this process.
@@ -48,8 +48,8 @@ impl Moment {
         Moment { wall_us, ..self }
     }
 
-    /// Corrects a reading that arrives right after a pause of this process. It may have waited in a
-    /// socket, as far as it is behind the wall clock.
+    /// Corrects a sender's clock reading that arrives right after a pause of this process. It may
+    /// have waited in a socket, so this advances it towards the wall clock, by at most the pause.
     pub(crate) fn after_pause(self, reading: Reading) -> Reading {
         let waited_us = self.wall_us.saturating_sub(reading.now_us).min(self.leap_us);
         if self.uptime_us > self.leapt_us + 1000 * LEAP_MS || waited_us < 100_000 {
@@ -90,14 +90,15 @@ impl SenderClock {
     }
 }
 
-/// A participant whose map has a reserved key.
+/// A participant that has sent messages.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Sender {
-    /// Stands for the process that has begun the messages of this map.
+    /// Identifies the process that has sent the first message of this map.
     pub(crate) origin: u64,
     pub(crate) clock: SenderClock,
-    /// The version of the last update that has a stamp.
+    /// The version of the last update that carries or names a message.
     pub(crate) stamped: u64,
+    /// The newest message that this host's copy lacks.
     pub(crate) omitted: Option<Omitted>,
     /// Whether its own rounds have the section `ages`. An earlier release lacks that.
     pub(crate) tells_ages: bool,
@@ -115,9 +116,9 @@ pub(crate) struct Gone {
     pub(crate) id: Vec<u8>,
     pub(crate) clock: SenderClock,
     pub(crate) last: Omitted,
-    /// Whether a member may have missed them. Otherwise only a host can that had not joined yet.
+    /// Whether a member may have missed them. Otherwise only a host that had not joined yet can.
     pub(crate) is_needed: bool,
-    /// The host tells each peer until it has heard that peer after this uptime.
+    /// The host reports this sender to each peer, until it hears from that peer after this uptime.
     pub(crate) until_us: u64,
 }
 

@@ -12,17 +12,18 @@ use crate::wire::delta::ParticipantDelta;
 use crate::wire::reserved;
 use crate::wire::short::ShortId;
 
-/// The number of messages of peers that several threads can apply at a time.
+/// The maximum number of gossip messages that threads can be applying at one time.
 const MAX_OPEN: usize = 64;
 
-/// What a peer has said about the messages in the updates of one participant.
+/// What a peer reports with the updates of one participant: how old the messages in them are, and
+/// which ones it has left out.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Told {
     pub(super) arrival: Arrival,
     pub(super) omitted: Option<Omitted>,
 }
 
-/// The sections of the peers' messages that are being applied, each with a number for its message.
+/// The sections `ages` of the gossip messages that are being applied, by the messages' numbers.
 #[derive(Debug, Default)]
 pub(super) struct OpenSections(VecDeque<(u64, Ages)>);
 
@@ -54,14 +55,18 @@ impl OpenSections {
 
     #[inline]
     pub(super) fn take(&mut self, number: u64) -> Option<Ages> {
-        Some(self.0.remove(self.0.iter().position(|it| it.0 == number)?)?.1)
+        let at = self.0.iter().position(|it| it.0 == number)?;
+        self.0.remove(at).map(|(_, ages)| ages)
     }
 }
 
-/// Returns the clock of a sender that tells ages, but has not repeated them in this push.
+/// Returns the clock that a sender has reported earlier. It does not repeat that in each push.
 pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
-    let sender =
-        view.copies.message_sender(short).filter(|it| it.stamped > 0 && it.origin != short)?;
+    let sender = view.copies.message_sender(short)?;
+    // An earlier release reports no clock, and has its short id as its origin.
+    if sender.stamped == 0 || sender.origin == short {
+        return None;
+    }
     let now = view.moment();
     Some(Arrival { now, clock: sender.clock.read(now), acquaintance_ms: 0 })
 }

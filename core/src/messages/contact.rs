@@ -11,6 +11,9 @@ const JOIN_US: u64 = 5_000_000;
 /// A shorter silence is usual between rounds.
 const MIN_SILENCE_US: u64 = 5_000_000;
 
+/// A value of [`Contact::last`] with which the silence counts from the start of the process.
+const SILENT_FROM_START: (ShortId, u64) = (0, 0);
+
 #[derive(Debug, Default)]
 pub(super) struct Contact {
     /// The uptime at the first message of a peer.
@@ -32,26 +35,28 @@ impl Contact {
     ) -> bool {
         let now_us = view.copies.senders.ticked.uptime_us;
         if self.first_us.is_none() {
-            (self.first_us, self.last) =
-                (Some(now_us), self.last.or((!is_new()).then_some((0, 0))));
+            self.first_us = Some(now_us);
+            if !is_new() && self.last.is_none() {
+                self.last = Some(SILENT_FROM_START);
+            }
         }
-        self.last
-            .replace((peer, now_us))
-            .is_some_and(|(_, at)| at + MIN_SILENCE_US.max(1000 * kept_ms) < now_us)
+        let previous = self.last.replace((peer, now_us));
+        previous.is_some_and(|(_, at)| at + MIN_SILENCE_US.max(1000 * kept_ms) < now_us)
     }
 
-    /// A host whose peers have all left or stopped is only alone. That does not explain a step of
-    /// the clock by more than `kept_ms`.
+    /// Stops counting the silence when no peer runs and the last one has not failed: the host is
+    /// then alone, not cut off. A clock step of more than `kept_ms` counts as silence anyway.
     pub(super) fn on_tick(&mut self, view: &View, step_ms: u64, kept_ms: u64) {
         if step_ms > kept_ms && self.has_begun() {
-            self.last = Some((0, 0));
+            self.last = Some(SILENT_FROM_START);
         }
-        self.last.take_if(|(peer, _)| {
-            view.copies
-                .at(*peer)
-                .is_some_and(|copy| copy.extras.member_state != MemberState::Failed)
-                && !view.copies.others().any(|(_, copy)| copy.is_running())
-        });
+        if let Some((peer, _)) = self.last
+            && let Some(copy) = view.copies.at(peer)
+            && copy.extras.member_state != MemberState::Failed
+            && !view.copies.others().any(|(_, copy)| copy.is_running())
+        {
+            self.last = None;
+        }
     }
 
     pub(super) const fn has_begun(&self) -> bool {

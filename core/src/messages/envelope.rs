@@ -6,7 +6,8 @@
 //! Header   := <origin (16 hexadecimal digits)> " " <milliseconds (decimal digits)>
 //! ```
 //!
-//! The [`MARKER`] has the stamp of the last message, for a host that has missed that message.
+//! A message key holds an envelope, whose *stamp* has the sequence number and the send time. The
+//! key [`MARKER`] has the stamp of the last message, for a host that has missed that message.
 
 use alloc::format;
 use alloc::string::String;
@@ -22,17 +23,17 @@ use crate::wire::reserved::{self, HEADER, Key, MARKER, PREFIX};
 use crate::wire::short::ShortId;
 use crate::wire::varint;
 
-/// The key of a *slot*, which holds one message at a time.
-pub(super) fn slot_key(slot: u32) -> Key {
+/// Returns the *message key* with this index. It holds one message at a time.
+pub(super) fn message_key(index: u32) -> Key {
     let mut key = MARKER;
     for (digit, shift) in key[PREFIX.len()..].iter_mut().zip([15, 10, 5, 0]) {
-        *digit = b"0123456789abcdefghijklmnopqrstuv"[(slot >> shift & 31) as usize];
+        *digit = b"0123456789abcdefghijklmnopqrstuv"[(index >> shift & 31) as usize];
     }
     key
 }
 
-/// The inverse of [`slot_key`].
-pub(super) fn slot_of(key: &[u8]) -> Option<u32> {
+/// The inverse of [`message_key`].
+pub(super) fn key_index(key: &[u8]) -> Option<u32> {
     u32::from_str_radix(core::str::from_utf8(key.strip_prefix(&PREFIX)?).ok()?, 32).ok()
 }
 
@@ -45,7 +46,7 @@ pub(super) const KEPT_RANGE_MS: (u64, u64) = (1_000, 7 * 86_400_000);
 /// What holds for all messages of a map.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Header {
-    /// Stands for the process that has begun them. It stays the same under a new id or generation.
+    /// Identifies the process that has sent the first one. It outlasts a new id or generation.
     pub(super) origin: u64,
     pub(super) kept_ms: u64,
 }
@@ -70,12 +71,12 @@ impl Header {
     }
 }
 
-/// How far a sender has come on its way out.
+/// How far a sender has come in its shutdown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Stage {
     #[default]
     Running,
-    /// It is about to leave, so a successor means no loss.
+    /// It is about to leave. So no message is lost if another process replaces it.
     Closing,
     /// All its live members have confirmed its messages.
     Delivered,

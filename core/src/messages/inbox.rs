@@ -1,7 +1,7 @@
 //! Turns the envelopes in the copies of other participants into messages and gaps for the readers.
 //!
-//! A log brings its entries in order. So a number that is not above its origin's position is a
-//! repeat, and a missing number is a gap.
+//! A log brings its entries in order, and the host remembers the last sequence number of each
+//! sending process. So a number that is not above that is a repeat, and a skipped one is a gap.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -19,7 +19,7 @@ use crate::wire::ages::{Omitted, Stamp};
 use crate::wire::reserved::MARKER;
 use crate::wire::short::ShortId;
 
-/// The maximum number of senders that are remembered as gone.
+/// The maximum number of senders whose last messages are remembered after their maps are gone.
 const MAX_GONE: usize = 1024;
 
 /// A peer that was out of touch for longer than this is not told of the senders that are gone.
@@ -31,7 +31,7 @@ struct Recent {
     generation: u64,
     header: Header,
     stage: Stage,
-    /// The uptime at which the copy loses its slots. Its owner may never delete them.
+    /// The uptime at which this host drops the messages from its copy, if the sender has not.
     until_us: u64,
 }
 
@@ -40,7 +40,8 @@ pub(super) struct Inbox {
     pub(super) queues: Queues,
     positions: Positions,
     recent: BTreeMap<ShortId, Recent>,
-    /// The uptime at the last failure of a member. No sender has asked that one for a confirmation.
+    /// The uptime at the last failure of a member. Senders do not wait for a failed member, so it
+    /// can lack messages that they call delivered.
     failed_us: Option<u64>,
 }
 
@@ -49,7 +50,9 @@ impl Inbox {
     pub(super) fn on_updates(
         &mut self,
         view: &mut View,
-        (short, copy, before): (ShortId, &Replica, u64),
+        short: ShortId,
+        copy: &Replica,
+        before: u64,
         arrival: Arrival,
         omitted: Option<Omitted>,
     ) {
@@ -58,21 +61,24 @@ impl Inbox {
             .after(before)
             .filter_map(|it| Some((it.version, Envelope::of(&it)?)))
             .peekable();
-        // The updates may only have totals.
+        // Updates of totals also get here, and have no envelopes.
         if omitted.is_none()
             && held.peek().is_none()
             && view.copies.message_sender(short).is_some_and(|it| it.stamped > 0)
         {
             return;
         }
-        // One further message brings no new header.
+        // A single new message cannot have changed the header, which saves the lookup.
         let is_next =
             held.peek().is_some_and(|it| it.1.content.is_some()) && copy.max_version == before + 1;
-        let known = self.recent.get(&short).filter(|_| is_next).map(|recent| recent.header);
-        let header @ Header { origin, kept_ms } =
-            known.unwrap_or_else(|| Header::of(copy, short, &view.copies.hasher));
-        let origin = omitted.map_or(origin, |omitted| omitted.origin);
-        let (own, queues, position) = (view.id(), &mut self.queues, self.positions.of(origin));
+        let header = if is_next && let Some(recent) = self.recent.get(&short) {
+            recent.header
+        } else {
+            Header::of(copy, short, &view.copies.hasher)
+        };
+        let origin = omitted.map_or(header.origin, |omitted| omitted.origin);
+        let (own, position) = (view.id(), self.positions.of(origin));
+        // The last omitted message has no content, so it causes a gap unless it is a repeat.
         let skipped = omitted.map(|Omitted { version, stamp, .. }| {
             (version, Envelope { stamp, content: None, stage: Stage::Running })
         });
@@ -85,41 +91,55 @@ impl Inbox {
             }
             let judge = |start: &Start| start.judge(stamp, &arrival);
             if content.is_none() || position.has_gap_to(stamp, origin == short) {
-                queues.add_gap(&copy.id, judge);
+                self.queues.add_gap(&copy.id, judge);
             }
-            if let Some(content) = content.filter(|it| it.is_for(own)) {
-                queues.add(&copy.id, content, judge);
+            if let Some(content) = content
+                && content.is_for(own)
+            {
+                self.queues.add(&copy.id, content, judge);
             }
             position.last = stamp;
         }
 
-        let now_us = arrival.now.uptime_us;
+        // Record what the host needs to pass these messages on, and to drop them in time.
+        let (now_us, kept_ms) = (arrival.now.uptime_us, header.kept_ms);
         let left_us = (2000 * kept_ms).saturating_sub(arrival.clock.age_us(position.last));
         let is_cluster_whole = self.failed_us.is_none_or(|at| at + 1000 * kept_ms < now_us);
         let recent =
             Recent { generation: copy.generation, header, stage, until_us: now_us + left_us };
         self.recent.insert(short, recent);
         if !view.copies.senders.gone.is_empty() && view.copies.senders.entry(short).stamped == 0 {
-            // The process has only begun a new generation.
+            // A process that sends under a new map is not gone, although its old map is.
             Arc::make_mut(&mut view.copies.senders.gone).retain(|gone| gone.last.origin != origin);
         }
         let sender = view.copies.senders.entry(short);
-        (sender.origin, sender.clock) = (origin, SenderClock::new(arrival.clock, arrival.now));
-        (sender.stamped, sender.has_messages) = (sender.stamped.max(stamped), true);
+        sender.origin = origin;
+        sender.clock = SenderClock::new(arrival.clock, arrival.now);
+        sender.stamped = sender.stamped.max(stamped);
+        sender.has_messages = true;
         sender.is_delivered = stage == Stage::Delivered && is_cluster_whole;
         sender.is_needed = left_us > 0 && !sender.is_delivered;
-        let all_omitted =
-            sender.omitted.into_iter().chain(omitted.filter(|it| before < it.version));
-        sender.omitted = all_omitted.max_by_key(|it| it.version).map(|it| Omitted { origin, ..it });
+        if let Some(new) = omitted
+            && before < new.version
+            && sender.omitted.is_none_or(|old| old.version <= new.version)
+        {
+            sender.omitted = Some(new);
+        }
+        if let Some(omitted) = &mut sender.omitted {
+            omitted.origin = origin;
+        }
         self.positions.keep_bounded(&view.copies.senders);
     }
 
-    /// Reports a `Leave` that has come without the marker before it. A file and an earlier release
-    /// pass on only the `Leave`.
+    /// Gives readers a gap if a sender has left, and the updates before its `Leave` are missing. A
+    /// file and an earlier release pass on only the `Leave`.
     pub(super) fn check_leave(&mut self, view: &View, copy: &Replica, before: u64) {
-        let marker =
-            (copy.status == Status::Left).then(|| copy.log.get(&MARKER, &view.copies.hasher));
-        if marker.flatten().is_some_and(|it| (it.version + 1).max(before + 2) < copy.max_version) {
+        // A sender writes its marker right before its `Leave`, and neither is a message.
+        if copy.status == Status::Left
+            && let Some(marker) = copy.log.get(&MARKER, &view.copies.hasher)
+            && marker.version + 1 < copy.max_version
+            && before + 2 < copy.max_version
+        {
             self.report(&copy.id);
         }
     }
@@ -134,8 +154,9 @@ impl Inbox {
         self.queues.add_gap(sender, |_| Verdict::New);
     }
 
-    /// Reports that the last messages of a process are unknown, unless it has said which they are.
-    /// If it `may_be_long_gone`, only its known messages show whether it has met a reader.
+    /// Gives readers a gap for a process that has failed, or was evicted or replaced before it
+    /// began to close. If it `may_be_long_gone`, only the readers that may have started before its
+    /// last known message get one.
     pub(super) fn on_broken_off(
         &mut self,
         view: &View,
@@ -144,10 +165,9 @@ impl Inbox {
         may_be_long_gone: bool,
     ) {
         let now = view.moment();
-        if view
-            .copies
-            .at(short)
-            .is_some_and(|copy| copy.status == Status::Present && !copy.is_running())
+        if let Some(copy) = view.copies.at(short)
+            && copy.status == Status::Present
+            && !copy.is_running()
         {
             self.failed_us = Some(now.uptime_us);
         } else if self.recent.get(&short).is_some_and(|it| it.stage > Stage::Running) {
@@ -193,7 +213,8 @@ impl Inbox {
         }
     }
 
-    /// Handles a peer's word that a map with messages up to `last` is gone.
+    /// Handles a peer's report that a map with messages up to `last` is gone. If this host has
+    /// missed that message, its readers get one gap, and it passes a recent report on.
     pub(super) fn on_gone(
         &mut self,
         view: &mut View,
@@ -202,25 +223,17 @@ impl Inbox {
         arrival: Arrival,
         kept_ms: u64,
     ) {
+        let now_us = arrival.now.uptime_us;
         let position = self.positions.of(last.origin);
-        position.until_us =
-            position.until_us.max(arrival.now.uptime_us + 10_000 * kept_ms + GONE_US);
+        position.until_us = position.until_us.max(now_us + 10_000 * kept_ms + GONE_US);
         if position.is_before(last.stamp) && position.reported < last.stamp {
             position.reported = last.stamp;
             self.queues.add_gap(id, |start| start.judge(last.stamp, &arrival));
-            if arrival.clock.age_us(last.stamp) < arrival.now.uptime_us.max(2000 * kept_ms) {
+            let age_us = arrival.clock.age_us(last.stamp);
+            if age_us < now_us.max(2000 * kept_ms) {
                 let clock = SenderClock::new(arrival.clock, arrival.now);
-                let is_needed = arrival.clock.age_us(last.stamp) <= arrival.now.uptime_us;
-                remember(
-                    view,
-                    Gone {
-                        id: id.into(),
-                        clock,
-                        last,
-                        is_needed,
-                        until_us: arrival.now.uptime_us + 1000 * kept_ms,
-                    },
-                );
+                let (is_needed, until_us) = (age_us <= now_us, now_us + 1000 * kept_ms);
+                remember(view, Gone { id: id.into(), clock, last, is_needed, until_us });
             }
         }
         self.positions.keep_bounded(&view.copies.senders);
@@ -244,17 +257,19 @@ impl Inbox {
             let kept_ms = self.recent.remove(short).map_or(KEPT_MS, |recent| recent.header.kept_ms);
             let sender = *view.copies.senders.entry(*short);
             view.copies.senders.entry(*short).is_needed = false;
-            // A file and an earlier release pass on a departure without its messages.
-            let copy =
-                view.copies.at(*short).filter(|it| it.status == Status::Left && sender.is_needed);
-            if let Some(id) = copy.map(|copy| copy.id.clone()) {
+            // A peer can get the `Leave` without the messages, from a file or an earlier release.
+            if sender.is_needed
+                && let Some(copy) = view.copies.at(*short)
+                && copy.status == Status::Left
+            {
+                let id = copy.id.clone();
                 self.tell_peers(view, &id, sender, kept_ms);
             }
         }
         stale
     }
 
-    /// Takes the record of the host's own map out of those of the other senders.
+    /// Moves the host's own map from the other senders to `own`, after it was read from a file.
     pub(super) fn take_own(&mut self, view: &mut View) {
         let short = view.own_short();
         if self.recent.remove(&short).is_some() {

@@ -1,5 +1,5 @@
-//! The last message that this host has seen of each origin. A position outlasts the map and the id
-//! of its sender, so no message arrives twice.
+//! The last message that this host has seen of each *origin*, which is a sending process. This
+//! *position* outlasts the map and the id of the sender, so no message arrives twice.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ const MAX_SPARE: usize = 16_384;
 #[derive(Debug, Default)]
 pub(super) struct Position {
     pub(super) last: Stamp,
-    /// The last message for which a peer's word has caused a gap. It may still arrive.
+    /// The last message for which a peer's report has caused a gap. It may still arrive.
     pub(super) reported: Stamp,
     /// The uptime until which it stays, even if no map has its origin.
     pub(super) until_us: u64,

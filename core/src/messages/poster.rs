@@ -1,12 +1,15 @@
 //! Writes this host's messages into its own map, and deletes them when they are old.
+//!
+//! Two further keys go with them. The *header* names the sending process, or *origin*. The *marker*
+//! names the last message, so that a receiver notices a loss even after the deletes.
 
 use alloc::vec::Vec;
 
 use crate::data::Data;
 use crate::error::{Error, Limit};
 use crate::maps::senders::{EVER_MS, LEAP_MS, Sender, SenderClock};
-use crate::messages::envelope::{Content, Envelope, Header, Stage, slot_key, slot_of};
-use crate::messages::slots::Slots;
+use crate::messages::envelope::{Content, Envelope, Header, Stage, key_index, message_key};
+use crate::messages::keys::{Kept, MessageKeys};
 use crate::state::view::View;
 use crate::wire::ages::{Reading, Stamp};
 use crate::wire::entry::Op;
@@ -20,14 +23,14 @@ const MAX_BYTES: u64 = 16 << 20;
 pub(super) struct Poster {
     /// The origin of the messages, unless the map has one from an earlier process.
     origin: u64,
-    slots: Slots,
+    keys: MessageKeys,
     /// The stamp of the last message.
     last: Stamp,
     /// The version of the last message of this process, or 0.
     posted: u64,
     /// The stage in the marker, unless a message has followed.
     stage: Stage,
-    /// The longest step of the clock that has followed one of the messages.
+    /// The longest time between two ticks in which a message was sent.
     lag_ms: u64,
 }
 
@@ -40,7 +43,7 @@ impl Poster {
     }
 
     pub(super) fn has_messages(&self) -> bool {
-        !self.slots.is_empty()
+        !self.keys.is_empty()
     }
 
     pub(super) const fn posted(&self) -> u64 {
@@ -74,15 +77,16 @@ impl Poster {
         stamp.put(&mut value);
         content.put(&mut value);
         let now_ms = data.state.env.elapsed_ms;
-        let (slot, dropped) =
-            self.slots.choose(value.len(), max_bytes, now_ms.checked_sub(kept_ms));
+        let (index, dropped) =
+            self.keys.choose(value.len(), max_bytes, now_ms.checked_sub(kept_ms));
         self.posted =
-            data.writer().write_all(&[Op { key: &slot_key(slot), value: Some(&value) }])?;
-        // Without a node, only the next tick shows how late it is.
+            data.writer().write_all(&[Op { key: &message_key(index), value: Some(&value) }])?;
+        // Without a node, the send time is that of the last tick. Assume the greatest error until
+        // the next tick.
         let lag_ms = if data.state.env.is_node() { 0 } else { LEAP_MS };
         let clock = own.clock.with_lag(lag_ms);
         data.state.view.copies.senders.own = Some(Sender { stamped: self.posted, clock, ..own });
-        self.slots.fill(slot, value.len(), now_ms);
+        self.keys.fill(index, value.len(), now_ms);
         (self.last, self.stage) = (stamp, Stage::Running);
         self.delete_oldest(data, dropped.saturating_sub(1));
         Ok((own.origin, stamp))
@@ -112,7 +116,7 @@ impl Poster {
                 self.last =
                     Stamp { generation: data.own().generation, number: 0, sent_us: now.wall_us };
             }
-            (self.slots, self.stage) = Default::default();
+            (self.keys, self.stage) = Default::default();
             self.mark(data, Stage::Running)?;
         }
         Ok(own)
@@ -149,27 +153,31 @@ impl Poster {
         }
     }
 
-    /// Deletes the messages that this host has sent by a time.
+    /// Deletes the messages that this host has sent up to the elapsed time `until_ms`.
     pub(super) fn delete_until(&mut self, data: &mut Data, until_ms: u64) {
-        let (count @ 1.., is_all) = self.slots.sent_by(until_ms) else { return };
-        if data.writer().check_writable().is_ok()
-            && (!is_all || self.mark(data, self.stage).is_ok())
-        {
-            self.delete_oldest(data, count);
-            if is_all {
-                (self.slots, self.lag_ms) = Default::default();
-            }
+        let (count, is_all) = self.keys.sent_by(until_ms);
+        if count == 0 || data.writer().check_writable().is_err() {
+            return;
+        }
+        // The last message may go only when the marker names it.
+        if is_all && self.mark(data, self.stage).is_err() {
+            return;
+        }
+        self.delete_oldest(data, count);
+        if is_all {
+            (self.keys, self.lag_ms) = Default::default();
         }
     }
 
     fn delete_oldest(&mut self, data: &mut Data, count: usize) {
-        for slot in (0..count).map_while(|_| self.slots.drop_oldest()) {
+        for _ in 0..count {
+            let Some(index) = self.keys.drop_oldest() else { break };
             // This fails only if the host has run out of versions.
-            let _ = data.writer().write_all(&[Op { key: &slot_key(slot), value: None }]);
+            let _ = data.writer().write_all(&[Op { key: &message_key(index), value: None }]);
         }
     }
 
-    /// Continues with the messages in the map, whose ages follow from the sender's clock.
+    /// Continues the numbers and the keys of the messages that a restored map has.
     pub(super) fn adopt(&mut self, data: &Data) {
         let Some(own) = data.state.copies.senders.own else { return };
         let (log, clock) = (&data.own().log, own.clock.read(data.state.moment()));
@@ -177,24 +185,26 @@ impl Poster {
         self.last = stamps.max().unwrap_or(self.last);
         // A forged file must not make the next number too large for a varint.
         self.last.number %= 1 << 62;
-        self.slots = Slots::of(log.after(0).filter_map(|entry| {
+        self.keys = MessageKeys::of(log.after(0).filter_map(|entry| {
             let (key, value) = reserved::set_by(&entry)?;
             let age_ms = clock.age_us(reserved::stamp_of(&entry)?) / 1000;
-            Some((slot_of(key)?, value.len(), data.state.env.elapsed_ms.saturating_sub(age_ms)))
+            let sent_ms = data.state.env.elapsed_ms.saturating_sub(age_ms);
+            Some(Kept { index: key_index(key)?, bytes: value.len(), sent_ms })
         }));
     }
 
-    /// Begins a new origin after a rename, unless this process has begun the present one. The twin
-    /// that keeps the id may come from a copy of the same file.
+    /// Replaces an origin from a file after the host has changed its id. The other process, which
+    /// keeps the id, may have the same origin from a copy of that file.
     pub(super) fn on_renamed(&mut self, data: &mut Data, kept_ms: u64) {
-        let origin = self.origin;
-        if let Some(own) =
-            data.state.view.copies.senders.own.as_mut().filter(|it| it.origin != origin)
+        if let Some(own) = &mut data.state.view.copies.senders.own
+            && own.origin != self.origin
         {
-            own.origin = origin;
+            own.origin = self.origin;
             self.delete_until(data, u64::MAX);
-            // If this fails, the next message tries again.
-            let _ = data.writer().check_writable().and_then(|()| self.begin(data, kept_ms));
+            if data.writer().check_writable().is_ok() {
+                // If this fails, the next message tries again.
+                let _ = self.begin(data, kept_ms);
+            }
         }
     }
 }

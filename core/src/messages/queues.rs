@@ -10,8 +10,8 @@ use crate::messages::start::{Start, Verdict};
 /// Beyond this many bytes, a queue drops its oldest messages.
 const MAX_BYTES: usize = 32 << 20;
 
-/// A queue that has grown beyond this many places frees them when it is empty.
-const SPARE_PLACES: usize = 1024;
+/// The capacity that an empty queue keeps, in messages.
+const SPARE_CAPACITY: usize = 1024;
 
 /// Identifies a reader of messages, from [`Host::subscribe`](crate::Host::subscribe).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,7 +49,9 @@ impl Queue {
     }
 
     fn pop(&mut self) -> Option<Delivery> {
-        self.messages.pop_front().inspect(|message| self.bytes -= message.memory())
+        let message = self.messages.pop_front()?;
+        self.bytes -= message.memory();
+        Some(message)
     }
 
     fn next(&mut self) -> Option<Delivery> {
@@ -109,7 +111,7 @@ impl Queues {
         let Some(queue) = self.all.get_mut(&reader) else { return Vec::new() };
         let page = core::iter::from_fn(|| queue.next()).take(limit).collect();
         if queue.messages.is_empty() {
-            queue.messages.shrink_to(SPARE_PLACES);
+            queue.messages.shrink_to(SPARE_CAPACITY);
         }
         page
     }

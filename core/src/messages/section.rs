@@ -1,4 +1,5 @@
-//! What a host says about messages in a round, beside the lines that go with its updates.
+//! Builds the section `ages` of a round: this host's uptime, and the last messages of the senders
+//! whose maps are gone. The round itself adds a line for each sender in its delta.
 
 use alloc::vec::Vec;
 
@@ -17,17 +18,18 @@ const MARGIN_MS: u64 = 2_000;
 /// The maximum number of senders that one message names as gone.
 const MAX_GONE: usize = 16;
 
-/// What the section needs, and a view does not know.
+/// What the section needs to know about this host and the peer, beyond the maps.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Facts {
     /// Set while this host is younger than the messages of its peers can be.
     pub(super) uptime_ms: Option<u64>,
+    /// The time for which this host has known the peer's process.
     pub(super) acquaintance_ms: u64,
     /// The uptime at which this host has last heard the peer. In a Syn, it is the present one.
     pub(super) heard_us: u64,
     /// Set if the peer has said that it is new.
     pub(super) peer_uptime_ms: Option<u64>,
-    /// The own messages up to this version have spread, or nobody but the peer could need them.
+    /// Another peer has this host's messages up to this version, or there is no other member.
     pub(super) spread: u64,
 }
 
@@ -36,6 +38,14 @@ impl Facts {
     pub(crate) fn backlog(&self) -> Option<(u64, u64)> {
         let uptime_ms = self.peer_uptime_ms?.max(self.acquaintance_ms);
         Some((1000 * (uptime_ms + MARGIN_MS), self.spread))
+    }
+
+    /// Whether the peer may have missed the last message of a sender, which is `age_ms` old.
+    fn peer_can_lack(&self, gone: &Gone, age_ms: u64) -> bool {
+        let Some(uptime_ms) = self.peer_uptime_ms else { return gone.is_needed };
+        let was_running = age_ms <= uptime_ms.max(self.acquaintance_ms) + MARGIN_MS;
+        let was_unknown = self.acquaintance_ms <= age_ms;
+        was_running && (gone.is_needed || was_unknown)
     }
 
     /// Returns the section for a message, if it needs one.
@@ -50,21 +60,15 @@ impl Facts {
         let mut ages = Ages { uptime_ms, acquaintance_ms, lines: Vec::new() };
         if !view.copies.senders.gone.is_empty() {
             let now = view.moment();
-            let is_told = |it: &&Gone| {
+            let is_reported = |it: &&Gone| {
                 let age_ms = it.clock.read(now).age_us(it.last.stamp) / 1000;
-                let has_run =
-                    self.peer_uptime_ms.map(|ms| age_ms <= ms.max(acquaintance_ms) + MARGIN_MS);
-                let can_lack = match it.is_needed {
-                    true => has_run != Some(false),
-                    false => has_run == Some(true) && acquaintance_ms <= age_ms,
-                };
-                can_lack && self.heard_us < it.until_us
+                self.peer_can_lack(it, age_ms) && self.heard_us < it.until_us
             };
-            let mut gone = Vec::from_iter(view.copies.senders.gone.iter().filter(is_told));
+            let mut gone = Vec::from_iter(view.copies.senders.gone.iter().filter(is_reported));
             random::shuffle(&mut Rng::with_seed(seed), &mut gone);
             ages.lines.extend(gone.iter().take(MAX_GONE).map(|gone| gone.line(now)));
         }
-        // The section also shows that the checksum of a sender's map does not count the slots.
+        // Even an empty section tells the peer that this host's checksums leave out message keys.
         let is_for_sender = view.copies.senders.own.is_some()
             || peer.is_some_and(|peer| view.copies.message_sender(peer).is_some());
         (has_lines || uptime_ms.is_some() || is_for_sender || !ages.lines.is_empty())

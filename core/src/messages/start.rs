@@ -22,7 +22,7 @@ pub(super) enum Verdict {
     Unknown,
 }
 
-/// The times at which messages of one sender arrive.
+/// The clocks of this host and of a sender, at the moment when its messages arrive.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Arrival {
     pub(super) now: Moment,
@@ -31,6 +31,7 @@ pub(super) struct Arrival {
     pub(super) acquaintance_ms: u64,
 }
 
+/// The moment at which a reader has subscribed.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Start {
     uptime_us: u64,
@@ -56,7 +57,7 @@ impl Start {
         if age_us <= run_us {
             return Verdict::New;
         }
-        // The age proves something only if no clock has leapt since the start.
+        // The age is reliable only if no clock on the way has jumped since the reader's start.
         let steady_us = if self.has_lost_time { 0 } else { 1000 * clock.steady_ms };
         // A message that is younger than this process was at least on its way to the reader.
         let process_us = now.uptime_us.max(1000 * acquaintance_ms);
@@ -73,7 +74,7 @@ impl Start {
         // The sender also seems ahead if this host has not ticked lately.
         let is_steady = run_us + ahead_us.min(LEAP_US) + CLOCK_ERROR_US < steady_us;
         if ahead_us + behind_us > LEAP_US {
-            // Either a clock is wrong, or the late ticks of the carriers have added to the age.
+            // Either a clock is wrong, or late ticks of the forwarding hosts have added to the age.
             let can_be_ticks = !is_steady || age_us <= process_us + LEAP_US;
             let is_plausible = (start_us..=now.wall_us + 2 * LEAP_US).contains(&sent_us);
             if can_be_ticks && is_plausible { Verdict::New } else { in_doubt }
