@@ -1,8 +1,12 @@
 //! Adds to totals, reads them and clears them.
 //!
-//! A total is the sum of one [share] for each *slot* that has added to it. One process at a time
-//! has a slot, and continues the shares of its predecessor. Shares and clears live in shared keys,
-//! the [packs]. So each add is a shared write, and spreads and lasts like any other.
+//! A total is a counter that expires. It is the sum of one [share] for each *slot* that has added
+//! to it. One process at a time has a slot, and continues the shares of its predecessor. Shares and
+//! clears are the *records*. They live in shared keys, the [packs]. So each add is a shared write,
+//! and spreads and lasts like any other.
+//!
+//! Reads use the [index], which merges the records of all packs. Every few seconds, the *upkeep*
+//! compacts the packs, and writes the *orphans* again: the records that are in no pack any more.
 //!
 //! Programs see the packs, but must not be able to lose a total through them. So a call on the
 //! shared map leaves a pack as it is, and a delete only hides it from the caller's host. If that
@@ -12,11 +16,11 @@ mod clears;
 mod index;
 mod legacy;
 mod pace;
+mod pack_writer;
 mod packs;
 mod record;
 mod records;
 mod share;
-mod shelf;
 mod store;
 mod text;
 mod total;
@@ -82,14 +86,16 @@ impl Room {
 #[derive(Debug)]
 pub(crate) struct Totals {
     store: Store,
-    /// The slot that the host's node has taken.
+    /// The slot that the host's node has chosen. [`Totals::slot`] decides whether it is used.
     slot: Option<u64>,
-    /// Names the history of the state file. A restore starts another one.
+    /// A random number that the successive processes of a state file share, as long as each finds
+    /// the file as the last one has left it. A copy or a restored backup gets another number.
     lineage: Option<u64>,
     pace: Pace,
     old_keys: legacy::OwnKeys,
-    /// The calls on the shared map that have left a pack as it is, and the key of the last one.
-    spared: (Occurrences, Vec<u8>),
+    /// Counts the program's sets and deletes that were ignored, because their key holds a pack.
+    ignored_calls: Occurrences,
+    last_ignored_key: Vec<u8>,
 }
 
 // What the host passes on.
@@ -101,7 +107,8 @@ impl Totals {
             lineage: None,
             pace: Pace::default(),
             old_keys: Default::default(),
-            spared: Default::default(),
+            ignored_calls: Occurrences::default(),
+            last_ignored_key: Vec::new(),
         }
     }
 
@@ -116,31 +123,30 @@ impl Totals {
         let Some(ids) = self.store.read(&data.state, (key, value), *version) else {
             return;
         };
-        // A delete comes from another host's upkeep, which must not postpone this one's.
+        // Arriving packs postpone the upkeep. The deletes of other hosts' upkeeps must not.
         if !value.is_empty() {
             self.pace.on_arrival(&data.state);
         }
         if !visitors::has_prefix(data.state.id()) {
             // After a failure, the upkeep writes the records.
-            let _ = self.store.undo_foreign_write(data, self.shelf(data), key, &ids);
+            let _ = self.store.undo_foreign_write(data, self.pack_slot(data), key, &ids);
         }
     }
 
     pub(crate) fn on_event(&mut self, data: &mut Data, event: &Event) {
         match event {
             Event::Advanced { copy, from, .. } => self.read_map(copy, *from),
-            // Its first round must bring all records.
-            Event::Stranger
-                if !self.pace.is_busy(&data.state) && !visitors::has_prefix(data.state.id()) =>
-            {
-                self.pack_strays(data)
+            // A new peer must get all records in its first round, and only packs carry them.
+            Event::Stranger => {
+                if !self.pace.is_busy(&data.state) && !visitors::has_prefix(data.state.id()) {
+                    self.pack_strays(data);
+                }
             }
-            Event::Stranger | Event::BrokenOff { .. } | Event::Returned | Event::Removed { .. } => {
-            }
+            Event::BrokenOff { .. } | Event::Returned | Event::Removed { .. } => {}
         }
     }
 
-    /// Indexes all records. The copies from a file need that, and so does a clock that was ahead.
+    /// Reads all records again: after a restore, or if a fast clock has let them expire too early.
     pub(crate) fn index_all(&mut self, data: &Data) {
         self.store.read_all(&data.state);
         data.state.copies.all().for_each(|(_, copy)| self.read_map(copy, 0));
@@ -148,11 +154,12 @@ impl Totals {
     }
 
     fn read_map(&mut self, copy: &Replica, from: u64) {
-        for (_, name, fact) in legacy::read_map(copy.log.after(from)) {
+        for legacy::MapRecord { name, fact, .. } in legacy::read_map(copy.log.after(from)) {
             self.store.index.merge(name, fact, false);
         }
     }
 
+    /// Drops the expired records, and does the upkeep if it is due.
     pub(crate) fn tick(&mut self, data: &mut Data) {
         let (shared, map) = (&data.state.shared_map, data.state.shared());
         let state = &data.state;
@@ -167,22 +174,22 @@ impl Totals {
         }
         // These writes fail if the host is full or cannot write. The next upkeep tries again.
         if self.pace.take_repair(state) {
-            let strays = self.store.index.records.overdue_strays();
-            if self.store.adopt(data, self.shelf(data), strays).is_ok() {
+            let orphans = self.store.index.records.overdue_orphans();
+            if self.store.adopt(data, self.pack_slot(data), orphans).is_ok() {
                 self.store.index.records.on_repaired();
-                if self.store.index.records.strays().is_empty() {
+                if self.store.index.records.orphans().is_empty() {
                     self.old_keys.delete_due(data);
                 }
             }
         }
-        let _ = self.store.tidy(data, self.shelf(data), self.pace.patience_ms(&data.state));
+        let _ = self.store.tidy(data, self.pack_slot(data), self.pace.patience_ms(&data.state));
     }
 
     /// Writes the records that are in no pack, without waiting for the upkeep.
     pub(crate) fn pack_strays(&mut self, data: &mut Data) {
-        let strays = self.store.index.records.strays();
-        if !strays.is_empty() && !data.state.env.is_untimed() {
-            let _ = self.store.adopt(data, self.shelf(data), strays);
+        let orphans = self.store.index.records.orphans();
+        if !orphans.is_empty() && !data.state.env.is_untimed() {
+            let _ = self.store.adopt(data, self.pack_slot(data), orphans);
         }
     }
 
@@ -214,7 +221,7 @@ impl Totals {
     }
 
     /// Takes the place of a set of a pack's key, and returns the version of that pack. If the value
-    /// is a pack too, as in an import, its records go to the shelves of this process.
+    /// is a pack too, as in an import, this process writes its records into its own packs.
     pub(crate) fn set_pack(
         &mut self,
         data: &mut Data,
@@ -224,9 +231,9 @@ impl Totals {
         let version = self.store.pack_version(&data.state, key).unwrap_or_default();
         if value.starts_with(text::PACK) || value.starts_with(legacy::PACK) {
             let ids = self.store.read(&data.state, (key, value), None).unwrap_or_default();
-            self.store.adopt(data, self.shelf(data), self.store.unpacked(&ids))?;
+            self.store.adopt(data, self.pack_slot(data), self.store.unpacked(&ids))?;
         } else {
-            self.note_spared(key);
+            self.note_ignored(key);
         }
         data.state.shared_mut().keys.set_hidden(key, false);
         Ok(version)
@@ -236,31 +243,32 @@ impl Totals {
     /// so that a program can empty the map. Returns the version that they have seen.
     pub(crate) fn hide_pack(&mut self, data: &mut Data, key: &[u8]) -> Option<u64> {
         data.state.get_shared(key)?;
-        self.note_spared(key);
+        self.note_ignored(key);
         data.state.shared_mut().keys.set_hidden(key, true);
         data.state.shared().key(key).map(|held| held.version)
     }
 
-    fn note_spared(&mut self, key: &[u8]) {
-        let (tally, last) = &mut self.spared;
-        tally.count += 1;
-        *last = key.into();
+    fn note_ignored(&mut self, key: &[u8]) {
+        self.ignored_calls.count += 1;
+        self.last_ignored_key = key.into();
     }
 
     /// Returns the warning about the calls that have left a pack as it is, if one is due.
     pub(crate) fn take_warning(&mut self, view: &View) -> Option<String> {
-        let count = self.spared.0.take(view.env.elapsed_ms)?;
+        let count = self.ignored_calls.take(view.env.elapsed_ms)?;
         let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
         Some(format!(
             "the shared key '{}'{more} stays in the cluster as it is, because it holds totals. To \
              end totals, call their `clear` or `clear_all`",
-            self.spared.1.escape_ascii()
+            self.last_ignored_key.escape_ascii()
         ))
     }
 }
 
 // Adding, reading and clearing.
 impl Totals {
+    /// Adds to this process's share, and returns the new total. `is_searching` is whether the host
+    /// still looks for its first members.
     pub(crate) fn add(
         &mut self,
         data: &mut Data,
@@ -281,6 +289,7 @@ impl Totals {
             self.check_room_for_total(&data.state.env.config.limits, &whole)?;
         }
         let sum = total.map(|total| total.sum(now_ms)).unwrap_or_default();
+        // The first add opens the time window of the total, and later adds join it.
         let window = sum.window.unwrap_or_else(|| {
             let cleared = index.clears().strongest(&whole).map_or(0, |(_, clear)| clear.before);
             let end_ms = now_ms.saturating_add(millis(ttl)).min(MAX_VERSION - GRACE_MS);
@@ -292,25 +301,30 @@ impl Totals {
         });
         let line = total.map_or(&[][..], |total| total.line(writer.slot, window));
         if line.is_empty() {
-            // Further slots must not take the room of other keys either.
+            // The shares of existing totals have a limit too, which leaves room for other keys.
             let [_, Room { limit, used, max }] = self.rooms(&data.state.env.config.limits);
             limit.check(used + 1, 0, 2 * max)?;
         }
         let shares = || line.iter().filter_map(|record| record.share().copied());
         let own = shares().find(|share| writer.owns(share));
-        let inherit = || writer.inherit(&Vec::from_iter(shares()), window, now_ms);
-        let share = if line.len() > usize::from(own.is_some()) && is_up_to_date(data, is_searching)
-        {
-            own.map_or_else(inherit, |own| own.absorb(&Vec::from_iter(shares())))
-        } else {
-            own.or_else(|| Some(Share { base: Base::default(), ..inherit()? }))
+        let has_others = line.len() > usize::from(own.is_some());
+        let replaces_others = has_others && is_up_to_date(data, is_searching);
+        let share = match (own, replaces_others) {
+            (Some(own), true) => own.absorb(&Vec::from_iter(shares())),
+            (Some(own), false) => Some(own),
+            (None, true) => writer.inherit(&Vec::from_iter(shares()), window, now_ms),
+            // With an empty base, the new share counts beside the earlier ones of its slot.
+            (None, false) => writer
+                .inherit(&Vec::from_iter(shares()), window, now_ms)
+                .map(|share| Share { base: Base::default(), ..share }),
         };
         let share = share.and_then(|share| share.plus(amount)).ok_or(Error::Overflow)?;
         let value = narrow(sum.value + i128::from(amount))?;
         let is_replaced = |it: &Share| it.turn == share.turn || it.turn < share.base.until;
         let replaces = line.iter().rfind(|it| it.share().is_some_and(is_replaced)).map(|it| it.id);
         let name = Name { whole: &whole, prefix_len: prefix.len() };
-        self.store.put(data, self.shelf(data), (name, Fact::Share(share)), replaces).map(|()| value)
+        self.store.put(data, self.pack_slot(data), (name, Fact::Share(share)), replaces)?;
+        Ok(value)
     }
 
     pub(crate) fn get(&self, data: &Data, prefix: &[u8], name: &[u8]) -> Result<i64, Error> {
@@ -338,28 +352,32 @@ impl Totals {
         name: Option<&[u8]>,
     ) -> Result<(), Error> {
         data.writer().check_writable()?;
-        let (whole, now_ms) =
-            ([prefix, name.unwrap_or_default()].concat(), data.state.shared().now_ms());
+        let whole = [prefix, name.unwrap_or_default()].concat();
+        let now_ms = data.state.shared().now_ms();
         let reach = if name.is_some() { Reach::Name } else { Reach::Prefix };
-        let (mut clear, mut ended, mut old) =
-            (Clear { reach, before: 0, keep_ms: 0 }, None, Vec::new());
+        let mut clear = Clear { reach, before: 0, keep_ms: 0 };
+        let (mut ended, mut old) = (None, Vec::new());
         for record in self.records(&whole, reach) {
-            // A clear follows what the host has seen, and not its clock.
+            // The clear takes its time from the records that it ends, because clocks can differ.
             let (before, keep_ms) = match record.fact {
                 Fact::Share(it) if !it.window.has_begun(now_ms) => continue,
                 Fact::Share(it) => (it.window.stamp.saturating_add(1), it.keep_ms),
                 Fact::Clear(it) => (it.before, it.keep_ms),
             };
-            (clear.before, clear.keep_ms) = (clear.before.max(before), clear.keep_ms.max(keep_ms));
+            clear.before = clear.before.max(before);
+            clear.keep_ms = clear.keep_ms.max(keep_ms);
             ended = ended.max(Some(record));
-            old.extend(legacy::cleared(record));
+            if let Some(cleared) = legacy::cleared(record) {
+                old.push(cleared);
+            }
         }
         let Some(ended) = ended.map(|it| it.id) else { return Ok(()) };
         Limit::Version.check(clear.before, 0, MAX_VERSION)?;
         let known = self.store.index.clears().get(&whole, reach).unwrap_or(clear);
         clear.keep_ms = clear.keep_ms.max(known.keep_ms).min(MAX_VERSION);
         let new = (Name { whole: &whole, prefix_len: prefix.len() }, Fact::Clear(clear));
-        match self.store.put(data, self.shelf(data), new, Some(ended)) {
+        match self.store.put(data, self.pack_slot(data), new, Some(ended)) {
+            // A full host must still be able to clear, so the clear replaces one of the records.
             Err(full @ Error::Limit { .. }) => {
                 self.store.put_over(data, new, ended).unwrap_or(Err(full))
             }
@@ -387,11 +405,12 @@ impl Totals {
         self.store.index.get(&[prefix, name].concat()).map(|it| it.sum(now_ms)).unwrap_or_default()
     }
 
-    /// A process may continue a slot if it has all adds of that slot. A state file has those of its
-    /// lineage, unless it is relaxed and its host has crashed. That host starts a new generation.
+    /// Returns the slot that this process continues. It must have all earlier adds of that slot.
     ///
-    /// A host that syncs its file takes no other slot. Its peers can get several adds at once,
-    /// before its data directory has them.
+    /// * A state file that is synced has all adds of its lineage. The node's slot is not used then,
+    ///   because peers can get several adds before the node's data directory has them.
+    /// * A relaxed file can lose adds in a crash. The host then starts a new generation, so the
+    ///   file's slot depends on the generation.
     fn slot(&self, data: &Data) -> Option<u64> {
         let of_file = |generation| Some(keyed_hash(generation, self.lineage?, data.state.id()));
         match data.sinks.storage() {
@@ -401,11 +420,12 @@ impl Totals {
         }
     }
 
-    /// A process without a slot opens one of its own.
+    /// Returns the slot and the nonce for this process's shares. A process that continues no slot
+    /// takes a random one.
     ///
-    /// A host with a state file has a second slot for the times when it knows of no peer. It merges
-    /// its shares without asking anybody then, although its volume can have been rolled back. Those
-    /// merges must not replace what it has added among its peers.
+    /// A host with a state file has a second slot for the times when it knows of no peer. Nobody
+    /// could then tell it that its volume was rolled back. So the shares that it writes alone must
+    /// not replace those that it has written among peers.
     fn writer(&self, data: &Data, is_searching: bool) -> Writer {
         let nonce = keyed_hash(data.state.env.nonce, 1, data.state.id());
         let is_alone = data.sinks.storage() != Storage::None
@@ -414,8 +434,10 @@ impl Totals {
         Writer { slot: slot_number(self.slot(data).unwrap_or(nonce)) ^ u64::from(is_alone), nonce }
     }
 
-    /// Such a process still uses the keys of its id again, once it can see which of them are free.
-    fn shelf(&self, data: &Data) -> u64 {
+    /// Returns the slot in the keys of the packs that this process writes. A process that continues
+    /// no slot derives it from its id, so that restarts reuse keys. It does so only once it holds
+    /// data of others, because it could otherwise overwrite packs that it has not seen.
+    fn pack_slot(&self, data: &Data) -> u64 {
         let has_heard = data.state.count() > 1
             || data.state.shared_map.counts().changes > data.state.shared_map.counts().writes;
         let of_id =
@@ -431,7 +453,8 @@ impl Totals {
 }
 
 /// Whether no member can have adds of this slot that the host lacks. Only then may a share replace
-/// the earlier ones. A rollback of a whole volume keeps the lineage, so only the peers can tell.
+/// the earlier ones. A state file does not show a rollback of its whole volume, so a host that has
+/// one must be in contact with its members.
 fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
     let is_in_reach =
         |it: &Replica| matches!(it.extras.member_state, MemberState::Alive | MemberState::Stopped);

@@ -11,7 +11,7 @@ use crate::totals::records::Records;
 pub(super) struct Clears {
     names: BTreeMap<Arc<[u8]>, Arc<Record>>,
     prefixes: BTreeMap<Arc<[u8]>, Arc<Record>>,
-    /// The lengths of these prefixes, and perhaps of earlier ones.
+    /// The lengths of these prefixes, and perhaps of removed ones. A lookup tries only these.
     lens: BTreeSet<usize>,
     weight: usize,
 }
@@ -32,7 +32,8 @@ impl Clears {
         if reach == Reach::Name { &self.names } else { &self.prefixes }.get(name)?.clear()
     }
 
-    /// Joins a clear with the known one of its name, and returns the result.
+    /// Merges a clear with the known one of its name, and returns the result. `replaced` gets the
+    /// id of the outdated record.
     pub(super) fn join(
         &mut self,
         name: Name<'_>,
@@ -44,12 +45,18 @@ impl Clears {
         let Clear { before, keep_ms, .. } = old.unwrap_or(new);
         let new =
             Clear { before: before.max(new.before), keep_ms: keep_ms.max(new.keep_ms), ..new };
-        self.weight += if old.is_none() { weight(name.whole) } else { 0 };
-        self.lens.extend((new.reach == Reach::Prefix).then_some(name.whole.len()));
+        if old.is_none() {
+            self.weight += weight(name.whole);
+        }
+        if new.reach == Reach::Prefix {
+            self.lens.insert(name.whole.len());
+        }
         let all = if new.reach == Reach::Name { &mut self.names } else { &mut self.prefixes };
         if old != Some(new) {
             let record = records.create(name.whole.into(), name.prefix_len, Fact::Clear(new));
-            replaced.extend(all.insert(record.whole.clone(), record).map(|old| old.id));
+            if let Some(old) = all.insert(record.whole.clone(), record) {
+                replaced.push(old.id);
+            }
         }
         &all[name.whole]
     }

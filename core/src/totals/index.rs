@@ -1,6 +1,7 @@
 //! The newest records that a host has seen, by the names of their totals.
 //!
-//! The index grows by joins. So a record can arrive twice or late, and its pack can disappear.
+//! Records merge as in a CRDT. So one can arrive twice or late, and it stays in the index when the
+//! shared key that has brought it, its *pack*, disappears.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -11,12 +12,12 @@ use hashbrown::HashTable;
 
 use crate::maps::log::index::KeyHasher;
 use crate::totals::clears::Clears;
-use crate::totals::record::{Clear, Fact, Name, Reach, RecordId, weight};
+use crate::totals::record::{Clear, Fact, Name, Reach, Record, RecordId, weight};
 use crate::totals::records::Records;
 use crate::totals::share::Share;
-use crate::totals::total::{Tally, Total};
+use crate::totals::total::Total;
 
-/// A review looks this often at the records that have expired only by a doubtful clock.
+/// How often a record is checked again that seems expired, while the host's clock may be wrong.
 const RECHECK_MS: u64 = 10_000;
 
 #[derive(Debug)]
@@ -25,12 +26,12 @@ pub(super) struct Index {
     hasher: KeyHasher,
     clears: Clears,
     pub(super) records: Records,
-    /// The weight of all shares.
+    /// How much all shares count towards their limit. One with a long name counts several times.
     weight: usize,
     /// The number of totals that had ended at the last review, and are still kept.
     ended: usize,
     ended_weight: usize,
-    /// The time of the next review.
+    /// The time from which [`review`](Index::review) has work to do.
     due_ms: u64,
     /// Spare memory for a merge.
     line: Vec<Share>,
@@ -39,18 +40,17 @@ pub(super) struct Index {
 
 impl Index {
     pub(super) fn new(hasher: KeyHasher) -> Self {
-        let (totals, clears, records, line, replaced) = Default::default();
         Index {
-            totals,
+            totals: HashTable::new(),
             hasher,
-            clears,
-            records,
+            clears: Clears::default(),
+            records: Records::default(),
             weight: 0,
             ended: 0,
             ended_weight: 0,
             due_ms: u64::MAX,
-            line,
-            replaced,
+            line: Vec::new(),
+            replaced: Vec::new(),
         }
     }
 
@@ -77,8 +77,8 @@ impl Index {
         self.totals.iter().filter(|total| total.name().starts_with(prefix))
     }
 
-    /// Takes in a fact. If the index then has just this version, returns the id of its record.
-    /// `is_packed` is whether the host can rely on the pack that the fact comes from.
+    /// Merges a share or a clear into the index. Returns the id of its record, unless the merge has
+    /// changed or dropped it. `is_packed` is whether it comes from a pack that the host keeps.
     pub(super) fn merge(
         &mut self,
         name: Name<'_>,
@@ -86,28 +86,23 @@ impl Index {
         is_packed: bool,
     ) -> Option<RecordId> {
         let joined = match (self.clear_of(name, fact), fact) {
-            (Some((whole, prefix_len, clear)), _) => slice::from_ref(self.clears.join(
-                Name { whole: &whole, prefix_len },
-                clear,
-                &mut self.records,
-                &mut self.replaced,
-            )),
+            (Some((stronger, clear)), _) => {
+                let name = stronger.name();
+                let record = self.clears.join(name, clear, &mut self.records, &mut self.replaced);
+                slice::from_ref(record)
+            }
             (None, Fact::Clear(clear)) => {
                 let clear = self.apply(name.whole, clear);
                 self.due_ms = self.due_ms.min(clear.keep_ms);
-                slice::from_ref(self.clears.join(
-                    name,
-                    clear,
-                    &mut self.records,
-                    &mut self.replaced,
-                ))
+                let record = self.clears.join(name, clear, &mut self.records, &mut self.replaced);
+                slice::from_ref(record)
             }
             (None, Fact::Share(share)) => {
                 let hash = |name: &[u8]| self.hasher.hash_one(name);
                 let is_it = |total: &Total| total.name() == name.whole;
                 let entry = self.totals.entry(hash(name.whole), is_it, |it| hash(it.name()));
                 let total = entry.or_insert_with(|| Total::new(name.whole)).into_mut();
-                let (shares, windows) = (total.shares().len(), total.tallies().len());
+                let (shares, windows) = (total.shares().len(), total.sums().len());
                 let line = total.merge(
                     name.prefix_len,
                     share,
@@ -117,7 +112,8 @@ impl Index {
                 );
                 self.weight += weight(name.whole) * total.shares().len();
                 self.weight -= weight(name.whole) * shares;
-                let may_race = total.tallies().len() > windows.max(1);
+                // A further window may overlap with the others, which the next review must check.
+                let may_race = total.sums().len() > windows.max(1);
                 self.due_ms = if may_race { 0 } else { self.due_ms.min(share.window.end_ms) };
                 &total.shares()[line]
             }
@@ -126,12 +122,13 @@ impl Index {
         if is_packed && let Some(id) = id {
             self.records.on_packed(id);
         }
-        let mut has_stray = false;
+        // A merge can make records that no pack has yet. Until one does, the replaced ones stay.
+        let mut has_orphan = false;
         for record in joined {
-            has_stray |= self.records.list_if_stray(record.id);
+            has_orphan |= self.records.list_if_orphan(record.id);
         }
         for old in self.replaced.drain(..) {
-            if has_stray {
+            if has_orphan {
                 self.records.remove_after_repair(old);
             } else {
                 self.records.remove(old);
@@ -140,16 +137,16 @@ impl Index {
         id
     }
 
-    /// Returns the name of another clear that makes a fact needless, and a version of that clear
-    /// which lasts as long as the fact.
-    fn clear_of(&self, name: Name<'_>, fact: Fact) -> Option<(Arc<[u8]>, usize, Clear)> {
+    /// Returns a known clear that makes a fact needless, and a version of that clear which lasts as
+    /// long as the fact.
+    fn clear_of(&self, name: Name<'_>, fact: Fact) -> Option<(Arc<Record>, Clear)> {
         let (record, clear) = self.clears.strongest(name.whole)?;
         let keep_ms = match fact {
             Fact::Share(share) if share.window.stamp < clear.before => share.keep_ms,
             Fact::Clear(it) if it.reach < clear.reach && it.before <= clear.before => it.keep_ms,
             Fact::Share(_) | Fact::Clear(_) => return None,
         };
-        Some((record.whole.clone(), record.prefix_len, Clear { keep_ms, ..clear }))
+        Some((record.clone(), Clear { keep_ms, ..clear }))
     }
 
     /// Drops what a clear makes needless. Returns a version of it that lasts as long as all that.
@@ -158,30 +155,45 @@ impl Index {
         if self.clears.get(name, reach).is_some_and(|known| before <= known.before) {
             return clear;
         }
-        let mut outlast = |its_keep_ms: u64| keep_ms = keep_ms.max(its_keep_ms);
-        let mut is_emptied = |total: &mut Total| {
-            let is_gone =
-                |it: &Tally| (it.window.stamp < before).then(|| outlast(it.keep_ms)).is_some();
-            self.weight -= total.drop_windows(&mut self.records, is_gone) * weight(total.name());
-            total.shares().is_empty()
+        let mut clear_total = |total: &mut Total| {
+            let dropped = total.drop_windows(&mut self.records, |it| {
+                let is_gone = it.window.stamp < before;
+                if is_gone {
+                    keep_ms = keep_ms.max(it.keep_ms);
+                }
+                is_gone
+            });
+            self.weight -= dropped * weight(total.name());
         };
         if reach == Reach::Prefix {
-            self.totals.retain(|total| !(total.name().starts_with(name) && is_emptied(total)));
+            self.totals.retain(|total| {
+                if !total.name().starts_with(name) {
+                    return true;
+                }
+                clear_total(total);
+                !total.shares().is_empty()
+            });
             self.clears.drop_where(&mut self.records, |whole, it| {
-                let is_gone = it.reach == Reach::Name && it.before <= before;
-                (is_gone && whole.starts_with(name)).then(|| outlast(it.keep_ms)).is_some()
+                let is_gone =
+                    it.reach == Reach::Name && it.before <= before && whole.starts_with(name);
+                if is_gone {
+                    keep_ms = keep_ms.max(it.keep_ms);
+                }
+                is_gone
             });
             self.due_ms = 0;
         } else if let Ok(mut entry) =
             self.totals.find_entry(self.hasher.hash_one(name), |total| total.name() == name)
-            && is_emptied(entry.get_mut())
         {
-            entry.remove();
+            clear_total(entry.get_mut());
+            if entry.get().shares().is_empty() {
+                entry.remove();
+            }
         }
         Clear { keep_ms, ..clear }
     }
 
-    /// Drops the records that have expired, and prolongs those that must end racing windows.
+    /// Drops the expired records, and keeps those for longer that [`Total::prolonged`] names.
     /// `has_expired` gets the start and the expiry time of a record.
     pub(super) fn review(&mut self, now_ms: u64, has_expired: impl Fn(u64, u64) -> bool) {
         if now_ms < self.due_ms {
@@ -202,10 +214,10 @@ impl Index {
                 is_gone(it.window.start_ms, it.window.end_ms, it.expiry_ms())
             });
             self.weight -= dropped * weight(total.name());
-            if total.tallies().len() > 1 {
+            if total.sums().len() > 1 {
                 prolonged.extend(total.prolonged(now_ms));
             }
-            let last = total.tallies().last();
+            let last = total.sums().last();
             if last.is_some_and(|it| it.window.end_ms <= now_ms) {
                 self.ended += 1;
                 self.ended_weight += total.shares().len() * weight(total.name());

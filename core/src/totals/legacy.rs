@@ -1,5 +1,5 @@
-//! The first format of totals, which release 0.1.2 writes. Its shares are own keys, until a host
-//! moves them into a pack.
+//! The legacy (first) format of totals, which release 0.1.2 writes. Its shares are keys in their
+//! writer's own map, until a host moves them into a shared key, a *pack*.
 
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -19,25 +19,36 @@ const KEPT_MS: u64 = 60_000;
 /// Passes on each well-formed share of a pack.
 pub(super) fn read_pack(pack: &[u8], mut take: impl FnMut(Name<'_>, Fact)) {
     text::read_items(b"", pack.strip_prefix(PACK), |key, words| {
-        read(key, words).map(|(name, fact)| take(name, fact))
+        if let Some((name, fact)) = read(key, words) {
+            take(name, fact);
+        }
     });
 }
 
-/// Returns the shares among the entries of a map, each with its key.
+/// A share or a clear under a key of a participant's map.
+pub(super) struct MapRecord<'a> {
+    key: &'a [u8],
+    pub(super) name: Name<'a>,
+    pub(super) fact: Fact,
+}
+
+/// Returns the records among the entries of a map.
 pub(super) fn read_map<'a>(
     entries: impl Iterator<Item = Entry<'a>>,
-) -> impl Iterator<Item = (&'a [u8], Name<'a>, Fact)> {
+) -> impl Iterator<Item = MapRecord<'a>> {
     entries.flat_map(|entry| entry.ops()).filter_map(|op| {
         let words = op.value?.strip_prefix(b"\"share ")?.strip_suffix(b"\"")?;
-        read(op.key, Words(words)).map(|(name, fact)| (op.key, name, fact))
+        read(op.key, Words(words)).map(|(name, fact)| MapRecord { key: op.key, name, fact })
     })
 }
 
-/// A share with the end 0 is cleared, and so are those that have joined its window.
+/// Reads a share. One with the end 0 stands for a clear of all that have begun up to its start.
 fn read<'a>(key: &'a [u8], mut words: Words<'_>) -> Option<(Name<'a>, Fact)> {
     let (whole, slot) = text::split_key(key)?;
     let prefix_len = words.number().filter(|len| *len <= whole.len() as u64)? as usize;
-    let (start_ms, own, keep_ms) = (words.number()?, words.adds()?, words.number()?);
+    let start_ms = words.number()?;
+    let own = words.adds()?;
+    let keep_ms = words.number()?;
     let fact = match keep_ms.checked_sub(words.number()?)? {
         0 => Fact::Clear(Clear { reach: Reach::Name, before: start_ms + 1, keep_ms }),
         end_ms => {
@@ -65,7 +76,7 @@ impl OwnKeys {
     /// Finds the keys that have come from a file.
     pub(super) fn adopt(&mut self, data: &Data) {
         let keys = read_map(data.own().log.after(0));
-        self.0.extend(keys.map(|(key, ..)| (data.state.env.elapsed_ms + KEPT_MS, key.into())));
+        self.0.extend(keys.map(|it| (data.state.env.elapsed_ms + KEPT_MS, it.key.into())));
     }
 
     /// Writes [`cleared`] shares, as far as there is plenty of room. Their writers would otherwise
@@ -82,7 +93,8 @@ impl OwnKeys {
     }
 
     pub(super) fn delete_due(&mut self, data: &mut Data) {
-        while let Some((_, key)) = self.0.first().filter(|it| it.0 <= data.state.env.elapsed_ms)
+        while let Some((due_ms, key)) = self.0.first()
+            && *due_ms <= data.state.env.elapsed_ms
             && data.writer().write(&[Op { key, value: None }]).is_ok()
         {
             self.0.pop_first();

@@ -1,4 +1,5 @@
-//! Decides when a host does the upkeep of the packs.
+//! Decides when a host does the *upkeep*: it compacts the *packs*, the shared keys with the records
+//! of totals. Some upkeeps also do a *repair*, which writes the records that are in no pack.
 //!
 //! Datagrams bring packs one by one, and small ones first. While they arrive, a record can seem to
 //! be in no pack, or in two. If all hosts then repaired that, they would flood the link.
@@ -11,10 +12,10 @@ use crate::wire::short::keyed_hash;
 /// The time between two upkeeps. It is random, so that usually one host does the work.
 const UPKEEP_MS: Range<u64> = 4_000..8_000;
 
-/// A host without a node takes its packs for complete when none has arrived for this long.
+/// A host without a node assumes that it has all packs when none has arrived for this long.
 const QUIET_MS: u64 = 10_000;
 
-/// The upkeep leaves a pack to its writer for this long.
+/// The upkeep rewrites only packs that have not changed for this long.
 pub(super) const IDLE_MS: u64 = 3_000;
 
 /// The same while packs arrive in datagrams. It is then also the time between two repairs.
@@ -53,7 +54,7 @@ impl Pace {
         is_due
     }
 
-    /// Whether this upkeep should also look for strays.
+    /// Whether this upkeep should also do a repair. If so, that counts as done.
     pub(super) const fn take_repair(&mut self, view: &View) -> bool {
         let is_due = self.last_repair_ms + self.patience_ms(view) <= view.env.elapsed_ms;
         if is_due {

@@ -1,4 +1,5 @@
-//! The packs that a host holds. A *pack* is a shared key with records, and expires with the last.
+//! The packs that a host holds. A *pack* is a shared key with records of totals, and expires with
+//! the last of them. Its key is a prefix of their names, followed by a number.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -27,15 +28,16 @@ pub(super) struct Pack {
     pub(super) count: usize,
     /// The records for which the host relies on this pack. Some can be outdated.
     ids: Vec<RecordId>,
-    /// The expiry times of its first and of its last record.
-    pub(super) expiries_ms: (u64, u64),
+    /// The earliest and the latest expiry time of its records.
+    pub(super) first_expiry_ms: u64,
+    pub(super) last_expiry_ms: u64,
     /// The host's elapsed time when the value has arrived.
     pub(super) since_ms: u64,
     pub(super) is_legacy: bool,
 }
 
 impl Pack {
-    /// An estimate of the bytes that are still needed. It is too high until the pack is pruned.
+    /// An estimate of the bytes that are still needed. It is too high until [`prune`](Pack::prune).
     pub(super) const fn needed_len(&self) -> usize {
         self.len / self.count * self.ids.len()
     }
@@ -49,6 +51,7 @@ impl Pack {
         self.ids.iter().filter(|id| records.pack_count(**id) == Some(1)).count()
     }
 
+    /// Forgets the ids of outdated records.
     pub(super) fn prune(&mut self, records: &Records) {
         self.ids.retain(|id| records.get(*id).is_some());
     }
@@ -85,6 +88,13 @@ impl Pack {
     }
 }
 
+/// A pack, with the two parts of its key.
+pub(super) struct KeyedPack<'a> {
+    pub(super) prefix: &'a [u8],
+    pub(super) number: u64,
+    pub(super) pack: &'a mut Pack,
+}
+
 /// The packs of one prefix, by the numbers at the ends of their keys.
 type Numbered = BTreeMap<u64, Pack>;
 
@@ -114,15 +124,17 @@ impl Packs {
         packs.unwrap_or_default().map(|(number, pack)| (*number, pack))
     }
 
-    /// Each pack, with its prefix and its number.
-    pub(super) fn iter(&mut self) -> impl Iterator<Item = (&[u8], u64, &mut Pack)> {
-        let all = self.prefixes.iter_mut();
-        all.flat_map(|(prefix, packs)| packs.iter_mut().map(|(at, pack)| (&**prefix, *at, pack)))
+    pub(super) fn iter(&mut self) -> impl Iterator<Item = KeyedPack<'_>> {
+        self.prefixes.iter_mut().flat_map(|(prefix, packs)| {
+            packs.iter_mut().map(|(number, pack)| KeyedPack { prefix, number: *number, pack })
+        })
     }
 
-    /// Takes in a write of a shared key. One that has lost to another has no `version`, and still
-    /// brings its records. Returns `None` unless the write is new, and it or the held one is a
-    /// pack. Otherwise returns the records of the write that the key does not keep.
+    /// Merges the records in a write of a shared key into the index. A write that has lost to
+    /// another one has no `version`, but its records count too.
+    ///
+    /// Returns the records of the loser, which is this write or the pack that it replaces. Returns
+    /// `None` if the write is known, or if neither of the two is a pack.
     pub(super) fn read(
         &mut self,
         index: &mut Index,
@@ -132,26 +144,31 @@ impl Packs {
     ) -> Option<Vec<RecordId>> {
         let (prefix, number) = text::split_key(key)?;
         let hash = view.copies.hasher.hash_one(value);
-        let held = self.prefixes.get(prefix).and_then(|packs| packs.get(&number));
+        let held = self.peek(prefix, number);
         // A host reads its own writes at once, and hears of them again when they are stored.
         if held.is_some_and(|held| Some(held.version) == version && held.hash == hash) {
             return None;
         }
-        let version = version.filter(|it| held.is_none_or(|held| held.version <= *it));
+        let version = match (version, held) {
+            (Some(new), Some(held)) if new < held.version => None,
+            _ => version,
+        };
         let mut pack = Pack {
             version: version.unwrap_or(0),
             hash,
             len: value.len(),
-            expiries_ms: (u64::MAX, 0),
+            first_expiry_ms: u64::MAX,
             since_ms: view.env.elapsed_ms,
             is_legacy: value.starts_with(legacy::PACK),
             ..Pack::default()
         };
         let mut take = |name: Name<'_>, fact: Fact| {
-            let ((first_ms, last_ms), expiry_ms) = (pack.expiries_ms, fact.expiry_ms());
-            pack.expiries_ms = (first_ms.min(expiry_ms), last_ms.max(expiry_ms));
+            pack.first_expiry_ms = pack.first_expiry_ms.min(fact.expiry_ms());
+            pack.last_expiry_ms = pack.last_expiry_ms.max(fact.expiry_ms());
             pack.count += 1;
-            pack.ids.extend(index.merge(name, fact, version.is_some()));
+            if let Some(id) = index.merge(name, fact, version.is_some()) {
+                pack.ids.push(id);
+            }
         };
         text::read(prefix, value, &mut take);
         legacy::read_pack(value, &mut take);
@@ -171,26 +188,25 @@ impl Packs {
         Some(old.ids)
     }
 
-    /// Forgets the packs that have expired with all their records, and those that other keys with
-    /// a TTL have pushed out of the gossip.
+    /// Forgets the packs that have expired with all their records, and those that the host no
+    /// longer gossips because it has too many keys with a TTL.
     pub(super) fn drop_gone(&mut self, index: &mut Index, view: &View) {
         let now_ms = view.shared().now_ms();
         self.prefixes.retain(|prefix, packs| {
-            let is_gone = |number: &u64, pack: &mut Pack| match view
-                .shared()
-                .key(&text::key(prefix, *number))
-            {
-                _ if pack.expiries_ms.1 <= now_ms => pack.is_free(&index.records),
-                Some(held) => held.withheld == Some(Withheld::Displaced),
-                // A write shows only when a state file has it.
-                None => pack.since_ms + IDLE_MS <= view.env.elapsed_ms,
-            };
-            let gone = Vec::from_iter(
-                packs.iter_mut().filter_map(|(at, it)| is_gone(at, it).then_some(*at)),
-            );
-            gone.iter()
-                .filter_map(|at| packs.remove(at))
-                .for_each(|pack| pack.release(&mut index.records));
+            packs.retain(|number, pack| {
+                let is_gone = if pack.last_expiry_ms <= now_ms {
+                    pack.is_free(&index.records)
+                } else if let Some(held) = view.shared().key(&text::key(prefix, *number)) {
+                    held.withheld == Some(Withheld::Displaced)
+                } else {
+                    // An own write is missing from the view until the state file has it.
+                    pack.since_ms + IDLE_MS <= view.env.elapsed_ms
+                };
+                if is_gone {
+                    pack.release(&mut index.records);
+                }
+                !is_gone
+            });
             !packs.is_empty()
         });
     }
@@ -200,7 +216,7 @@ impl Packs {
         let old = core::mem::take(&mut self.prefixes);
         for (_, held) in view.shared().keys().filter(|(_, it)| text::has_suffix(it.key)) {
             if let Some(value) = held.write().and_then(|write| write.value) {
-                // Any write replaces a withheld one.
+                // A key that the host does not gossip has the version 0, so any write replaces it.
                 self.read(index, view, (held.key, value), Some(held.gossiped_version()));
             }
         }

@@ -8,8 +8,8 @@ use alloc::sync::Arc;
 
 use crate::totals::share::Share;
 
-/// Hosts keep a record for this much longer than it asks. So first adds that race within this time
-/// need no further write to end together.
+/// Hosts keep a record for this long after its `keep_ms`. If two hosts start a total within this
+/// time, the earlier share thus lasts until the end of the later one, without a further write.
 pub(super) const GRACE_MS: u64 = 2_000;
 
 /// The prefix and the name of a total. Only the two together identify it.
@@ -33,7 +33,7 @@ pub(super) enum Reach {
     Prefix,
 }
 
-/// Ends the windows whose stamps are below `before`.
+/// Resets totals: it ends their time windows whose stamps (logical start times) are below `before`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Clear {
     pub(super) reach: Reach,
@@ -42,6 +42,7 @@ pub(super) struct Clear {
     pub(super) keep_ms: u64,
 }
 
+/// What a record says about its total.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fact {
     Share(Share),

@@ -1,7 +1,8 @@
 //! The records that a host still needs, by their ids, and the number of packs that have each.
 //!
-//! A *stray* is a record that is in no pack, so a newcomer would not get it. That happens while
-//! records move between packs. Usually the new pack is just still under way.
+//! A *pack* is a shared key with records. An *orphan* is a record that is in no pack, so a new host
+//! would not get it. That happens while records move between packs, and usually the new pack is
+//! just still under way. Otherwise a periodic *repair* writes the orphan again.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -17,7 +18,7 @@ struct Entry {
     record: Arc<Record>,
     /// The number of packs on which the host relies for this record.
     packs: u32,
-    /// Whether a stray has replaced the record.
+    /// Whether an orphan has replaced the record.
     is_replaced: bool,
 }
 
@@ -25,12 +26,12 @@ struct Entry {
 pub(super) struct Records {
     entries: HashTable<Entry>,
     last_id: RecordId,
-    /// Each stray, with the value that `searches` had when it became one.
-    strays: BTreeMap<RecordId, u64>,
-    /// The number of calls of [`overdue_strays`](Records::overdue_strays).
+    /// Each orphan, with the value that `searches` had when it became one.
+    orphans: BTreeMap<RecordId, u64>,
+    /// The number of calls of [`overdue_orphans`](Records::overdue_orphans).
     searches: u64,
-    /// The records that strays have replaced, since and before the last repair. Their packs must
-    /// stay until the strays are in packs too.
+    /// The records that orphans have replaced, since and before the last repair. Their packs must
+    /// stay until the orphans are in packs too.
     replaced: [Vec<RecordId>; 2],
 }
 
@@ -54,12 +55,12 @@ impl Records {
     pub(super) fn remove(&mut self, id: RecordId) {
         if let Ok(entry) = self.entries.find_entry(hash(id), |it| it.record.id == id) {
             entry.remove();
-            self.strays.remove(&id);
+            self.orphans.remove(&id);
         }
     }
 
-    /// Like [`remove`](Records::remove), for a record that a stray has replaced. If it is in a
-    /// pack, it stays until a repair has written the stray.
+    /// Like [`remove`](Records::remove), for a record that an orphan has replaced. If it is in a
+    /// pack, it stays until a repair has written the orphan.
     pub(super) fn remove_after_repair(&mut self, id: RecordId) {
         match self.entry_mut(id) {
             Some(entry) if entry.packs > 0 => {
@@ -70,7 +71,7 @@ impl Records {
         }
     }
 
-    /// Records that the overdue strays are in packs.
+    /// Records that the overdue orphans are in packs.
     pub(super) fn on_repaired(&mut self) {
         self.replaced.swap(0, 1);
         mem::take(&mut self.replaced[0]).into_iter().for_each(|id| self.remove(id));
@@ -97,7 +98,7 @@ impl Records {
     pub(super) fn on_packed(&mut self, id: RecordId) {
         if let Some(entry) = self.entry_mut(id) {
             entry.packs += 1;
-            self.strays.remove(&id);
+            self.orphans.remove(&id);
         }
     }
 
@@ -105,26 +106,26 @@ impl Records {
     pub(super) fn on_unpacked(&mut self, id: RecordId) {
         if let Some(entry) = self.entry_mut(id) {
             entry.packs -= 1;
-            self.list_if_stray(id);
+            self.list_if_orphan(id);
         }
     }
 
-    /// Lists a record among the strays, if it is one. Returns whether it is.
-    pub(super) fn list_if_stray(&mut self, id: RecordId) -> bool {
-        let is_stray = self.entry(id).is_some_and(|it| it.packs == 0 && !it.is_replaced);
-        if is_stray && !self.strays.contains_key(&id) {
-            self.strays.insert(id, self.searches);
+    /// Lists a record among the orphans, if it is one. Returns whether it is.
+    pub(super) fn list_if_orphan(&mut self, id: RecordId) -> bool {
+        let is_orphan = self.entry(id).is_some_and(|it| it.packs == 0 && !it.is_replaced);
+        if is_orphan && !self.orphans.contains_key(&id) {
+            self.orphans.insert(id, self.searches);
         }
-        is_stray
+        is_orphan
     }
 
-    pub(super) fn strays(&self) -> Vec<Arc<Record>> {
-        self.strays.keys().filter_map(|id| self.get(*id)).cloned().collect()
+    pub(super) fn orphans(&self) -> Vec<Arc<Record>> {
+        self.orphans.keys().filter_map(|id| self.get(*id)).cloned().collect()
     }
 
-    /// Returns the records that were strays at the last call too.
-    pub(super) fn overdue_strays(&mut self) -> Vec<Arc<Record>> {
-        let overdue = self.strays.iter().filter(|(_, since)| **since < self.searches);
+    /// Returns the records that were orphans at the last call too.
+    pub(super) fn overdue_orphans(&mut self) -> Vec<Arc<Record>> {
+        let overdue = self.orphans.iter().filter(|(_, since)| **since < self.searches);
         let overdue = overdue.filter_map(|(id, _)| self.get(*id)).cloned().collect();
         self.searches += 1;
         overdue

@@ -1,11 +1,20 @@
 //! The shares of a total, and the rule by which a process continues those of its slot.
+//!
+//! A *slot* passes from a process to its successor, so that restarts add no shares. Each process
+//! has a *turn*, which orders it among those of the slot. Its share has its own adds, and a *base*:
+//! the sum that it has inherited from earlier turns. A base makes their shares needless.
+//!
+//! For example, a process adds 5 and ends. Its successor adds 2, and writes a share with the base 5
+//! and the own amount 2. Hosts drop the first share, and the slot counts 7.
+//!
+//! The shares of one slot in one [`Window`] form a *line*. Usually it has only one.
 
 use alloc::vec::Vec;
 
-/// Every window counts from at least this long before its start.
+/// The clock skew that even the shortest window tolerates in [`Window::has_begun`].
 const MAX_LEAD_MS: u64 = 1_000;
 
-/// The low bits of a [turn](Share::turn) are random. The others are a time.
+/// So many low bits of a turn come from the nonce of its process. The others are a time.
 const TAG_BITS: u32 = 20;
 
 /// The time from the first add of a total to its end, in milliseconds since 1970. Windows sort by
@@ -13,15 +22,15 @@ const TAG_BITS: u32 = 20;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Window {
     pub(super) end_ms: u64,
-    /// The start, raised above the clears and the ended windows that the first add has known of. So
-    /// it follows them whatever the clocks show.
+    /// The logical start time: `start_ms`, raised above the clears and the ended windows that the
+    /// first add has known of. So the window comes after them, whatever the clocks show.
     pub(super) stamp: u64,
     pub(super) start_ms: u64,
 }
 
 impl Window {
-    /// A start that is further ahead than the window lasts comes from a wrong clock. It must not
-    /// hold a total up until then.
+    /// Whether the window counts yet. A start that is further ahead than the window lasts comes
+    /// from a wrong clock, and must not keep the total alive for that long.
     pub(super) const fn has_begun(&self, now_ms: u64) -> bool {
         let len_ms = self.end_ms.saturating_sub(self.start_ms);
         self.start_ms.saturating_sub(now_ms) <= len_ms.saturating_add(MAX_LEAD_MS)
@@ -42,7 +51,7 @@ impl Adds {
     }
 }
 
-/// The adds of all processes of a slot whose turns are below `until`.
+/// What a process has inherited: the adds of all processes of its slot with turns below `until`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Base {
     pub(super) until: u64,
@@ -54,11 +63,12 @@ pub(super) struct Base {
 pub(super) struct Share {
     pub(super) slot: u64,
     pub(super) window: Window,
-    /// Orders the processes of the slot. It is 0 only in [the first format](super::legacy).
+    /// Orders the processes of the slot. It is 0 only in [the legacy format](super::legacy).
     pub(super) turn: u64,
     pub(super) own: Adds,
     pub(super) base: Base,
-    /// Hosts keep the share until then. That is its end, unless it must end a later window too.
+    /// Hosts keep the share until then. That is the end of its window, or of a concurrent one that
+    /// must not count again after this one has ended.
     pub(super) keep_ms: u64,
 }
 
@@ -71,6 +81,7 @@ pub(super) struct Writer {
 }
 
 impl Writer {
+    /// Whether `share` comes from this process.
     pub(super) const fn owns(self, share: &Share) -> bool {
         share.turn > 0 && (share.turn ^ self.nonce).trailing_zeros() >= TAG_BITS
     }
@@ -106,7 +117,7 @@ impl Share {
         Some(Share { base, keep_ms, ..self })
     }
 
-    /// Shares with the same *line* can replace each other. In the first format, each version of a
+    /// Shares with the same *line* can replace each other. In the legacy format, each version of a
     /// share can have another window.
     pub(super) fn line(&self) -> (u64, Option<Window>) {
         (self.slot, (self.turn > 0).then_some(self.window))
@@ -128,20 +139,27 @@ impl Share {
 /// A process can have missed the last adds of its predecessor, or can have started from a backup.
 /// The later version of the predecessor's share then raises its base.
 pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
-    // A join keeps only the later base, but late adds may have raised the other one.
+    // A join keeps only the later base, but the other one may include more adds.
     let mut dropped = None;
     match line.binary_search_by_key(&share.turn, |it| it.turn) {
-        Ok(at) => (dropped, line[at]) = (Some(line[at].base.min(share.base)), line[at].join(share)),
+        Ok(at) => {
+            dropped = Some(line[at].base.min(share.base));
+            line[at] = line[at].join(share);
+        }
         Err(at) => line.insert(at, share),
     }
+    // Extend each base up to the newest one. The result with the most adds is the most complete.
     let until = newest_base(line).until;
     let bases = line.chunk_by(|a, b| a.base == b.base).map(|same| same[0].base);
     let most = bases.chain(dropped).filter_map(|base| extend(base, line, until)).max();
     let keep_ms = line.extract_if(.., |it| it.turn < until).map(|it| it.keep_ms).max();
     if let Some(heir) = line.iter_mut().max_by_key(|it| it.base) {
         // With the same count, the unfinished add of a killed process would replace a finished one.
-        let more = most.filter(|it| it.count > heir.base.adds.count);
-        heir.base.adds = more.unwrap_or(heir.base.adds);
+        if let Some(most) = most
+            && most.count > heir.base.adds.count
+        {
+            heir.base.adds = most;
+        }
         heir.keep_ms = heir.keep_ms.max(keep_ms.unwrap_or(0));
     }
 }

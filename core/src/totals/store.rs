@@ -1,8 +1,8 @@
-//! Keeps each record in a pack, and the packs free of waste.
+//! Keeps each record of the totals in a *pack*, which is a shared key, and compacts the packs.
 //!
-//! A process writes its adds and clears to the [shelves](super::shelf) of its slot. Any host can do
-//! the upkeep, because the process of a slot may have gone for good. If several hosts adopt the
-//! same records, the next upkeep keeps only one copy.
+//! A process writes its adds and clears into packs whose keys name its slot. Any host may compact
+//! any pack, because its writer may have gone for good. If several hosts copy the same records, the
+//! next compaction keeps only one copy.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -15,14 +15,14 @@ use crate::shared::writer::Precedence;
 use crate::state::view::View;
 use crate::totals::index::Index;
 use crate::totals::pace::IDLE_MS;
-use crate::totals::packs::{PLACE_BITS, Pack, Packs};
+use crate::totals::pack_writer::{Draft, PackWriter, max_pack_len};
+use crate::totals::packs::{KeyedPack, PLACE_BITS, Pack, Packs};
 use crate::totals::record::{Fact, GRACE_MS, Name, Record, RecordId};
 use crate::totals::records::Records;
-use crate::totals::shelf::{Draft, Shelf, max_pack_len};
 use crate::totals::text::{self, SUFFIX_LEN};
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 
-/// A process has shelves for this many prefixes. Its further totals go to the empty prefix.
+/// A process writes packs under this many prefixes. Its further totals go to the empty prefix.
 const MAX_PREFIXES: usize = 16;
 
 /// A pack up to this size is rewritten for a single expired record.
@@ -69,7 +69,7 @@ impl Store {
     pub(super) fn pack_version(&self, view: &View, key: &[u8]) -> Option<u64> {
         let (prefix, number) = text::split_key(key)?;
         let pack = self.packs.peek(prefix, number)?;
-        (view.shared().now_ms() < pack.expiries_ms.1).then_some(pack.version)
+        (view.shared().now_ms() < pack.last_expiry_ms).then_some(pack.version)
     }
 
     /// Returns those of these records that are still needed, and in no pack.
@@ -79,8 +79,8 @@ impl Store {
         ids.filter_map(|id| records.get(*id)).cloned().collect()
     }
 
-    /// Writes a key again if it holds a *foreign* write that costs a record. `left_out` are the
-    /// records of the write that this one has won over.
+    /// Writes a key again if a *foreign* write of it would lose a record. `left_out` are the
+    /// records of the write that has lost to it.
     ///
     /// Totals write a pack so that it expires with its last record, and they drop a record from it
     /// only if another pack has that. A write with any other expiry time is foreign. It comes from
@@ -102,7 +102,7 @@ impl Store {
             return Ok(());
         }
         // The host can have joined those records with others. The results are in no pack either.
-        let mut records = self.index.records.strays();
+        let mut records = self.index.records.orphans();
         records.retain(|it| it.whole.starts_with(prefix));
         records.extend(self.unpacked(left_out));
         if verdict == Verdict::Expired {
@@ -116,17 +116,17 @@ impl Store {
             records.extend(pack.needed(&self.index.records));
         }
         if records.iter().all(|it| it.whole.starts_with(prefix)) {
-            let mut shelf = self.shelf(data, prefix, number >> PLACE_BITS);
-            if let [draft] = &mut shelf.drafts(records.clone())[..] {
+            let mut writer = self.writer(data, prefix, number >> PLACE_BITS);
+            if let [draft] = &mut writer.drafts(records.clone())[..] {
                 // Another host can have newer records of this key, and must then undo this write.
                 draft.make_foreign();
-                return shelf.write(number, draft, Precedence::Yielding);
+                return writer.write(number, draft, Precedence::Yielding);
             }
         }
         self.adopt(data, slot, records)
     }
 
-    /// Writes a new fact to a shelf of `slot`.
+    /// Writes a new share or clear into a pack of `slot`.
     pub(super) fn put(
         &mut self,
         data: &mut Data,
@@ -135,7 +135,7 @@ impl Store {
         replaces: Option<RecordId>,
     ) -> Result<(), Error> {
         let prefix = self.prefix_for(name);
-        self.shelf(data, prefix, slot).put(name.whole, &fact, replaces)
+        self.writer(data, prefix, slot).put(name.whole, &fact, replaces)
     }
 
     /// Writes a clear in the place of a record that it ends, which needs no room. Returns `None` if
@@ -146,42 +146,44 @@ impl Store {
         (name, clear): (Name<'_>, Fact),
         ended: RecordId,
     ) -> Option<Result<(), Error>> {
-        let (prefix, number, pack) = self.packs.iter().find(|(prefix, _, it)| {
-            name.whole.starts_with(prefix) && !it.is_legacy && it.has(ended)
+        let KeyedPack { prefix, number, pack } = self.packs.iter().find(|it| {
+            name.whole.starts_with(it.prefix) && !it.pack.is_legacy && it.pack.has(ended)
         })?;
         let (prefix, mut draft) = (&name.whole[..prefix.len()], Draft::default());
         for record in pack.needed(&self.index.records).filter(|it| it.id != ended) {
             draft.add(&record.whole[prefix.len()..], &record.fact);
         }
         draft.add(&name.whole[prefix.len()..], &clear);
-        Some(self.shelf(data, prefix, number >> PLACE_BITS).write(number, &draft, Precedence::Now))
+        Some(self.writer(data, prefix, number >> PLACE_BITS).write(number, &draft, Precedence::Now))
     }
 
-    /// Writes records to the shelves of `slot`, unless they have expired.
+    /// Copies records into packs of `slot`, unless they have expired.
     pub(super) fn adopt(
         &mut self,
         data: &mut Data,
         slot: u64,
-        records: Vec<Arc<Record>>,
+        mut records: Vec<Arc<Record>>,
     ) -> Result<(), Error> {
-        let (mut shelves, now_ms) =
-            (BTreeMap::<Box<[u8]>, Vec<_>>::new(), data.state.shared().now_ms());
-        let mut records =
-            Vec::from_iter(records.into_iter().filter(|it| now_ms < it.fact.expiry_ms()));
+        let now_ms = data.state.shared().now_ms();
+        records.retain(|it| now_ms < it.fact.expiry_ms());
         records.sort();
+        let mut by_prefix = BTreeMap::<Box<[u8]>, Vec<_>>::new();
         for record in records {
-            shelves.entry(self.prefix_for(record.name()).into()).or_default().push(record);
+            by_prefix.entry(self.prefix_for(record.name()).into()).or_default().push(record);
         }
-        let put = |(prefix, all): (Box<_>, _)| self.shelf(data, &prefix, slot).put_all(all);
-        shelves.into_iter().try_for_each(put)
+        for (prefix, records) in by_prefix {
+            self.writer(data, &prefix, slot).put_all(records)?;
+        }
+        Ok(())
     }
 
     pub(super) fn drop_gone(&mut self, view: &View) {
         self.packs.drop_gone(&mut self.index, view);
     }
 
-    /// Rewrites the packs that have much waste, and moves abandoned ones to `slot`. Only an expired
-    /// record lets it touch a pack that is younger than `patience_ms`.
+    /// Rewrites the packs with many outdated or duplicate records, and moves abandoned ones to
+    /// `slot`. It leaves a pack alone for `patience_ms` after a change, unless a record in it has
+    /// expired.
     pub(super) fn tidy(
         &mut self,
         data: &mut Data,
@@ -190,16 +192,16 @@ impl Store {
     ) -> Result<(), Error> {
         let (now_ms, elapsed_ms) = (data.state.shared().now_ms(), data.state.env.elapsed_ms);
         let half = max_pack_len(&data.state.env.config.limits) / 2;
-        // An expired pack may be live by the clocks of the others.
-        let mut idle = Vec::from_iter(self.packs.iter().filter(|(.., it)| {
-            let idle_ms = if it.expiries_ms.0 <= now_ms { IDLE_MS } else { patience_ms };
-            !it.is_legacy && now_ms < it.expiries_ms.1 && it.since_ms + idle_ms <= elapsed_ms
+        // Skip the expired packs, because they may be live by the clocks of other hosts.
+        let mut idle = Vec::from_iter(self.packs.iter().filter(|KeyedPack { pack, .. }| {
+            let idle_ms = if pack.first_expiry_ms <= now_ms { IDLE_MS } else { patience_ms };
+            !pack.is_legacy && now_ms < pack.last_expiry_ms && pack.since_ms + idle_ms <= elapsed_ms
         }));
-        idle.iter_mut().for_each(|(.., pack)| pack.prune(&self.index.records));
-        // All hosts keep a duplicate in the larger pack.
-        idle.sort_by_key(|(at, number, it)| (it.needed_count(), it.version, *at, *number));
+        idle.iter_mut().for_each(|it| it.pack.prune(&self.index.records));
+        // Small packs lose their duplicates first, so all hosts keep the same copy of a record.
+        idle.sort_by_key(|it| (it.pack.needed_count(), it.pack.version, it.prefix, it.number));
         let (mut wasteful, mut abandoned) = (Vec::<Place>::new(), Vec::<Place>::new());
-        for (prefix, number, pack) in idle {
+        for KeyedPack { prefix, number, pack } in idle {
             let is_old = pack.since_ms + ABANDONED_MS <= elapsed_ms;
             if is_wasteful(pack, &self.index.records, now_ms) {
                 pack.drop_duplicates(&mut self.index.records);
@@ -231,11 +233,11 @@ impl Store {
         for record in pack.needed(&self.index.records) {
             draft.add(&record.whole[prefix.len()..], &record.fact);
         }
-        self.shelf(data, prefix, number >> PLACE_BITS).write(*number, &draft, Precedence::Yielding)
+        self.writer(data, prefix, number >> PLACE_BITS).write(*number, &draft, Precedence::Yielding)
     }
 
-    fn shelf<'a>(&'a mut self, data: &'a mut Data, prefix: &'a [u8], slot: u64) -> Shelf<'a> {
-        Shelf { index: &mut self.index, packs: &mut self.packs, data, prefix, slot }
+    fn writer<'a>(&'a mut self, data: &'a mut Data, prefix: &'a [u8], slot: u64) -> PackWriter<'a> {
+        PackWriter { index: &mut self.index, packs: &mut self.packs, data, prefix, slot }
     }
 
     fn prefix_for<'a>(&mut self, name: Name<'a>) -> &'a [u8] {
@@ -270,19 +272,19 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
         return Verdict::Safe;
     };
     let Some(write) = held.write() else { return Verdict::Safe };
-    // Peers send another write for a withheld key.
+    // The host does not gossip this write, so it cannot replace the pack of any peer.
     if held.withheld.is_some() {
         return Verdict::Safe;
     }
     if write.is_stub() {
         return Verdict::Expired;
     }
-    // With another version, the event of the newest write is still to come. The first format has
-    // other expiry times.
+    // If the versions differ, the newest write is yet to be read, and is judged then. The legacy
+    // format has other expiry times.
     if pack.is_some_and(|it| it.version != held.version || it.is_legacy) {
         return Verdict::Safe;
     }
-    let usual_ms = pack.map_or(0, |it| it.expiries_ms.1).clamp(1, MAX_VERSION);
+    let usual_ms = pack.map_or(0, |it| it.last_expiry_ms).clamp(1, MAX_VERSION);
     if write.end_ms == usual_ms {
         Verdict::Safe
     } else if (1..usual_ms.saturating_sub(GRACE_MS)).contains(&write.end_ms) {
@@ -295,7 +297,7 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
 /// Each rewrite sends the rest of the pack to all hosts again, so it must free enough.
 fn is_wasteful(pack: &Pack, records: &Records, now_ms: u64) -> bool {
     let waste = pack.count - pack.sole_count(records);
-    let has_expired = pack.expiries_ms.0 <= now_ms && waste > 0;
+    let has_expired = pack.first_expiry_ms <= now_ms && waste > 0;
     2 * waste >= pack.count || has_expired && (8 * waste >= pack.count || pack.len <= CHEAP_BYTES)
 }
 

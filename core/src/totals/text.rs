@@ -75,8 +75,9 @@ fn put_numbers<const N: usize>(out: &mut Vec<u8>, numbers: [impl itoa::Integer; 
 /// Passes on each well-formed record of a pack whose key has this prefix.
 pub(super) fn read(prefix: &[u8], pack: &[u8], mut take: impl FnMut(Name<'_>, Fact)) {
     read_items(prefix, pack.strip_prefix(PACK), |whole, words| {
-        take(Name { whole, prefix_len: prefix.len() }, read_fact(words)?);
-        Some(())
+        if let Some(fact) = read_fact(words) {
+            take(Name { whole, prefix_len: prefix.len() }, fact);
+        }
     });
 }
 
@@ -92,7 +93,8 @@ fn read_fact(mut words: Words<'_>) -> Option<Fact> {
 }
 
 fn read_share(mut words: Words<'_>) -> Option<Share> {
-    let (slot, start_ms, end_ms) = (decimal(words.next())?, words.number()?, words.number()?);
+    let slot = decimal(words.next())?;
+    let (start_ms, end_ms) = (words.number()?, words.number()?);
     let (turn, own) = (words.number()?, words.adds()?);
     let base = Base { until: words.number().filter(|until| *until <= turn)?, adds: words.adds()? };
     let window = Window { start_ms, end_ms, stamp: start_ms.checked_add(words.number()?)? };
@@ -104,14 +106,16 @@ fn read_share(mut words: Words<'_>) -> Option<Share> {
 pub(super) fn read_items(
     prefix: &[u8],
     list: Option<&[u8]>,
-    mut take: impl FnMut(&[u8], Words<'_>) -> Option<()>,
+    mut take: impl FnMut(&[u8], Words<'_>),
 ) {
     let Some(list) = list.and_then(|list| list.strip_suffix(b"\"")) else { return };
     let mut name = Vec::with_capacity(prefix.len() + 128);
     name.extend_from_slice(prefix);
     for mut words in list.split(|byte| *byte == b',').map(Words) {
         name.truncate(prefix.len());
-        unescape(words.next(), &mut name).and_then(|()| take(&name, words));
+        if unescape(words.next(), &mut name).is_some() {
+            take(&name, words);
+        }
     }
 }
 
@@ -141,7 +145,9 @@ impl<'a> Words<'a> {
     /// Reads 1 to 19 digits.
     pub(super) fn number(&mut self) -> Option<u64> {
         let (mut number, mut len) = (0, 0);
-        while let Some(digit @ b'0'..=b'9') = self.0.get(len).filter(|_| len < 19) {
+        while len < 19
+            && let Some(digit @ b'0'..=b'9') = self.0.get(len)
+        {
             (number, len) = (10 * number + u64::from(digit - b'0'), len + 1);
         }
         self.0 = &self.0[len..];
@@ -163,7 +169,7 @@ fn decimal(digits: &[u8]) -> Option<u64> {
     let add = |sum: u64, digit: &u8| {
         sum.checked_mul(10)?.checked_add(char::from(*digit).to_digit(10)?.into())
     };
-    digits.iter().try_fold(0, add).filter(|_| !digits.is_empty())
+    if digits.is_empty() { None } else { digits.iter().try_fold(0, add) }
 }
 
 fn hex(digits: &[u8]) -> Option<u64> {

@@ -1,4 +1,7 @@
 //! One total: its shares, and their sum in each window.
+//!
+//! A *window* is the time from the first add to the expiry. Hosts that start a total concurrently
+//! each open one. The shares of one slot in one window form a *line*.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -18,18 +21,18 @@ pub(super) struct Sum {
     pub(super) over_ms: u64,
 }
 
-/// The shares of one window.
+/// The sum of the shares in one window.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Tally {
+pub(super) struct WindowSum {
     pub(super) window: Window,
     pub(super) keep_ms: u64,
     amount: i128,
     lines: usize,
-    /// A writer of the first format cannot see newer windows, and goes on adding after their ends.
+    /// A writer of the legacy format cannot see newer windows, and goes on adding after their ends.
     is_legacy: bool,
 }
 
-impl Tally {
+impl WindowSum {
     pub(super) const fn expiry_ms(&self) -> u64 {
         self.keep_ms.saturating_add(GRACE_MS)
     }
@@ -41,12 +44,12 @@ pub(super) struct Total {
     /// Sorted by their lines and turns.
     shares: Vec<Arc<Record>>,
     /// Sorted by their windows.
-    tallies: Vec<Tally>,
+    sums: Vec<WindowSum>,
 }
 
 impl Total {
     pub(super) fn new(name: &[u8]) -> Self {
-        Total { name: name.into(), shares: Vec::new(), tallies: Vec::with_capacity(1) }
+        Total { name: name.into(), shares: Vec::new(), sums: Vec::with_capacity(1) }
     }
 
     pub(super) fn name(&self) -> &[u8] {
@@ -57,8 +60,8 @@ impl Total {
         &self.shares
     }
 
-    pub(super) fn tallies(&self) -> &[Tally] {
-        &self.tallies
+    pub(super) fn sums(&self) -> &[WindowSum] {
+        &self.sums
     }
 
     /// The shares of one slot in one window.
@@ -69,15 +72,16 @@ impl Total {
     fn find(&self, line: (u64, Option<Window>)) -> Range<usize> {
         let line_of = |it: &Record| it.share().map(Share::line);
         let start = self.shares.partition_point(|it| line_of(it) < Some(line));
-        start
-            ..start + self.shares[start..].iter().take_while(|it| line_of(it) == Some(line)).count()
+        let len = self.shares[start..].iter().take_while(|it| line_of(it) == Some(line)).count();
+        start..start + len
     }
 
-    /// A window whose stamp is below the end of another has raced with that, and ends with it.
+    /// Sums the windows that count now. One that has begun before the end of another is concurrent
+    /// with that, and ends with it.
     pub(super) fn sum(&self, now_ms: u64) -> Sum {
         let (mut sum, mut ended_ms) = (Sum::default(), 0);
-        for Tally { window, amount, is_legacy, .. } in
-            self.tallies.iter().filter(|it| now_ms < it.expiry_ms())
+        for WindowSum { window, amount, is_legacy, .. } in
+            self.sums.iter().filter(|it| now_ms < it.expiry_ms())
         {
             if window.stamp < ended_ms && !is_legacy {
                 sum.over_ms = window.end_ms;
@@ -91,21 +95,22 @@ impl Total {
         sum
     }
 
-    /// Returns the shares that hosts must keep for longer, because their windows end later ones.
-    /// Each comes with its new version.
+    /// Returns the shares that hosts must keep for longer, each with its new version. Without them,
+    /// a concurrent window that has ended with theirs would count again.
     pub(super) fn prolonged(&self, now_ms: u64) -> Vec<(Arc<Record>, Share)> {
-        let mut firsts: Vec<(&Tally, u64)> = Vec::new();
-        for tally in self.tallies.iter().filter(|it| now_ms < it.expiry_ms()) {
-            match firsts.iter_mut().find(|(first, _)| tally.window.stamp < first.window.end_ms) {
-                Some(_) if tally.is_legacy => {}
-                Some((_, needed_ms)) => *needed_ms = tally.keep_ms.max(*needed_ms),
-                None => firsts.push((tally, 0)),
+        // The first of each group of concurrent windows, and until when the others are kept.
+        let mut firsts: Vec<(&WindowSum, u64)> = Vec::new();
+        for sum in self.sums.iter().filter(|it| now_ms < it.expiry_ms()) {
+            match firsts.iter_mut().find(|(first, _)| sum.window.stamp < first.window.end_ms) {
+                Some(_) if sum.is_legacy => {}
+                Some((_, needed_ms)) => *needed_ms = sum.keep_ms.max(*needed_ms),
+                None => firsts.push((sum, 0)),
             }
         }
         firsts.retain(|(first, needed_ms)| {
             first.keep_ms.max(first.window.end_ms.saturating_add(GRACE_MS)) < *needed_ms
         });
-        let prolong = |(first, keep_ms): (&Tally, u64)| {
+        let prolong = |(first, keep_ms): (&WindowSum, u64)| {
             self.shares.iter().find_map(|it| {
                 let share = it.share().filter(|share| share.window == first.window)?;
                 Some((it.clone(), Share { keep_ms, ..*share }))
@@ -148,24 +153,25 @@ impl Total {
         start..start + line.len()
     }
 
-    /// Updates the tallies after a change of a line, which had the `old` window and amount.
+    /// Updates the sums after a change of a line, which had the `old` window and amount.
     fn count(&mut self, old: Option<(Window, i128)>, line: &[Share]) {
-        let (window, tallies) = (line[0].window, &mut self.tallies);
-        let at = tallies.binary_search_by_key(&window, |it| it.window).unwrap_or_else(|at| {
-            tallies.insert(at, Tally { window, keep_ms: 0, amount: 0, lines: 0, is_legacy: false });
+        let (window, sums) = (line[0].window, &mut self.sums);
+        let at = sums.binary_search_by_key(&window, |it| it.window).unwrap_or_else(|at| {
+            let empty = WindowSum { window, keep_ms: 0, amount: 0, lines: 0, is_legacy: false };
+            sums.insert(at, empty);
             at
         });
-        let tally = &mut tallies[at];
-        tally.is_legacy |= line[0].turn == 0;
-        tally.keep_ms = line.iter().map(|it| it.keep_ms).fold(tally.keep_ms, u64::max);
-        (tally.amount, tally.lines) = (tally.amount + share::amount(line), tally.lines + 1);
+        let sum = &mut sums[at];
+        sum.is_legacy |= line[0].turn == 0;
+        sum.keep_ms = line.iter().map(|it| it.keep_ms).fold(sum.keep_ms, u64::max);
+        (sum.amount, sum.lines) = (sum.amount + share::amount(line), sum.lines + 1);
         if let Some((window, amount)) = old
-            && let Ok(at) = tallies.binary_search_by_key(&window, |it| it.window)
+            && let Ok(at) = sums.binary_search_by_key(&window, |it| it.window)
         {
-            tallies[at].amount -= amount;
-            tallies[at].lines -= 1;
-            if tallies[at].lines == 0 {
-                tallies.remove(at);
+            sums[at].amount -= amount;
+            sums[at].lines -= 1;
+            if sums[at].lines == 0 {
+                sums.remove(at);
             }
         }
     }
@@ -174,16 +180,16 @@ impl Total {
     pub(super) fn drop_windows(
         &mut self,
         records: &mut Records,
-        mut is_gone: impl FnMut(&Tally) -> bool,
+        mut is_gone: impl FnMut(&WindowSum) -> bool,
     ) -> usize {
-        let Total { shares, tallies, .. } = self;
-        let before = (tallies.len(), shares.len());
-        tallies.retain(|tally| !is_gone(tally));
-        if tallies.len() < before.0 {
-            let stays = |it: &Share| tallies.binary_search_by_key(&it.window, |t| t.window).is_ok();
+        let Total { shares, sums, .. } = self;
+        let (window_count, share_count) = (sums.len(), shares.len());
+        sums.retain(|sum| !is_gone(sum));
+        if sums.len() < window_count {
+            let stays = |it: &Share| sums.binary_search_by_key(&it.window, |t| t.window).is_ok();
             let gone = shares.extract_if(.., |it| !it.share().is_some_and(stays));
             gone.for_each(|it| records.remove(it.id));
         }
-        before.1 - shares.len()
+        share_count - shares.len()
     }
 }

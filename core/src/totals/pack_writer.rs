@@ -1,7 +1,7 @@
-//! Writes records into the packs of one prefix and slot, which form a *shelf*.
+//! Writes records of totals into the *packs* of one prefix and slot, which are shared keys.
 //!
-//! A key for each share would use up the places for keys with a TTL. A fixed number of keys would
-//! make each add rewrite many shares. So a shelf works like a log-structured merge tree: an add
+//! A key for each share would exhaust the limit on keys with a TTL. A fixed number of keys would
+//! make each add rewrite many shares. So the packs work like a log-structured merge tree: an add
 //! writes a pack with one record, and small packs of similar sizes merge when there are too many.
 
 use alloc::sync::Arc;
@@ -19,7 +19,7 @@ use crate::wire::bounds::MAX_VERSION;
 
 const MAX_PACK_BYTES: u64 = 64 << 10;
 
-/// A shelf has at most about this many packs that are less than half full.
+/// A prefix and slot have at most about this many *small* packs, which are less than half full.
 const MAX_SMALL_PACKS: usize = 32;
 
 /// The sizes of the packs that merge differ by less than this factor.
@@ -43,7 +43,8 @@ impl Draft {
         self.expiry_ms = self.expiry_ms.max(fact.expiry_ms());
     }
 
-    /// Lets the pack expire a millisecond before its last record, as no usual one does.
+    /// Lets the pack expire a millisecond before its last record. Other hosts then treat it like a
+    /// program's write, and restore the records that it has overwritten.
     pub(super) fn make_foreign(&mut self) {
         self.expiry_ms = self.expiry_ms.min(MAX_VERSION) - 1;
     }
@@ -61,7 +62,8 @@ impl Draft {
     }
 }
 
-pub(super) struct Shelf<'a> {
+/// Writes the packs whose keys have this prefix and slot.
+pub(super) struct PackWriter<'a> {
     pub(super) index: &'a mut Index,
     pub(super) packs: &'a mut Packs,
     pub(super) data: &'a mut Data,
@@ -69,7 +71,7 @@ pub(super) struct Shelf<'a> {
     pub(super) slot: u64,
 }
 
-impl Shelf<'_> {
+impl PackWriter<'_> {
     /// Writes a new fact. It takes the pack of the record that it `replaces`, if that is alone.
     pub(super) fn put(
         &mut self,
@@ -77,10 +79,15 @@ impl Shelf<'_> {
         fact: &Fact,
         replaces: Option<RecordId>,
     ) -> Result<(), Error> {
-        let same = replaces.and_then(|old| {
-            self.packs().find(|(_, it)| it.needed_count() == 1 && it.has(old)).map(|it| it.0)
-        });
-        let (number, mut draft) = (same.unwrap_or_else(|| self.make_room()), Draft::default());
+        let number = if let Some(old) = replaces
+            && let Some((number, _)) =
+                self.packs().find(|(_, it)| it.needed_count() == 1 && it.has(old))
+        {
+            number
+        } else {
+            self.make_room()
+        };
+        let mut draft = Draft::default();
         draft.add(&whole[self.prefix.len()..], fact);
         self.write(number, &draft, Precedence::Now)
     }
@@ -99,7 +106,7 @@ impl Shelf<'_> {
         precedence: Precedence,
     ) -> Result<(), Error> {
         let key = text::key(self.prefix, number);
-        let value = Some(&*draft.value).filter(|value| !value.is_empty());
+        let value = if draft.value.is_empty() { None } else { Some(&*draft.value) };
         let version = self
             .data
             .write_shared(|writer| writer.set_until((&key, value), draft.expiry_ms, precedence))?;
@@ -116,9 +123,10 @@ impl Shelf<'_> {
     }
 
     /// Returns the number for the next pack, and counts the small packs that are needed. Hosts
-    /// remember expired keys, so a shelf uses the same ones again and again.
+    /// remember expired keys, so this prefers the key of an outdated pack to a new one.
     fn survey(&mut self) -> (u64, usize) {
-        let (half, mut unused, mut small) = (self.half(), self.slot << PLACE_BITS, 0);
+        let half = self.half();
+        let (mut unused, mut small) = (self.slot << PLACE_BITS, 0);
         let mut oldest_free = None;
         for (number, pack) in self.packs.of_slot(self.prefix, self.slot) {
             unused += u64::from(number == unused);
@@ -135,9 +143,10 @@ impl Shelf<'_> {
 
     /// Merges packs if there are too many small ones. Returns the number for the next pack.
     fn make_room(&mut self) -> u64 {
-        let ((mut next, mut small), half) = (self.survey(), self.half());
+        let half = self.half();
+        let (mut next, mut small) = self.survey();
         if small > MAX_SMALL_PACKS {
-            // A new process does not know which packs its predecessor has merged.
+            // An earlier process of the slot may have merged some of them already. Those are free.
             let packs = self.packs.of_slot(self.prefix, self.slot);
             let mut packs = Vec::from_iter(packs.filter(|(_, it)| it.needed_len() < half));
             packs.sort_by_key(|(number, it)| (it.count, *number));
@@ -147,8 +156,10 @@ impl Shelf<'_> {
         if small < MAX_SMALL_PACKS {
             return next;
         }
-        let tier =
-            |it: &Pack| it.needed_count().checked_ilog(TIER).filter(|_| it.needed_len() < half);
+        // Merge the small packs of the most common size.
+        let tier = |it: &Pack| {
+            if it.needed_len() < half { it.needed_count().checked_ilog(TIER) } else { None }
+        };
         let mut counts = [0; usize::BITS as usize];
         self.packs().filter_map(|(_, it)| tier(it)).for_each(|tier| counts[tier as usize] += 1);
         let fullest = (0..usize::BITS).max_by_key(|tier| counts[*tier as usize]);
@@ -170,8 +181,8 @@ impl Shelf<'_> {
         self.survey().0
     }
 
-    /// Looks at about `effort` records of a random pack. So a large pack with many outdated records
-    /// comes to count as small.
+    /// Recounts the needed records of a random pack, at an average cost of up to `effort` records.
+    /// So a large pack with many outdated records comes to count as small.
     fn prune_one(&mut self, effort: usize) {
         let count = self.packs().count();
         let mut rng = self.data.state.rng.fork();
