@@ -34,12 +34,11 @@ impl Checkpoint {
         let mut nonces = host.identity.earlier_nonces().to_vec();
         nonces.push(view.env.nonce);
         let mut is_relaxed = false;
-        if let Some(queue) = &mut host.data.sinks.queue {
-            is_relaxed = queue.is_relaxed;
-            if is_relaxed {
-                drop(queue.take_waiting());
-                queue.stored = queue.made;
-            }
+        if let Some(queue) = &mut host.data.sinks.queue
+            && queue.is_relaxed()
+        {
+            is_relaxed = true;
+            queue.on_checkpoint();
         }
         Checkpoint { view, nonces, untimed_above: host.data.state.env.untimed_above, is_relaxed }
     }
@@ -94,10 +93,11 @@ struct CopySummary {
 
 impl CopySummary {
     fn of(copy: Held<'_>) -> Self {
-        let (gc_version, is_plain, is_set_aside) = match copy {
-            Held::Map(map) => (map.gc_version, map.is_plain(), false),
-            Held::Key(key) => (0, false, key.is_set_aside()),
+        let (gc_version, is_plain) = match copy {
+            Held::Map(map) => (map.gc_version, map.is_plain()),
+            Held::Key(_) => (0, false),
         };
+        let is_set_aside = matches!(copy, Held::Key(key) if key.is_set_aside());
         CopySummary { reached: copy.reached(), gc_version, is_plain, is_set_aside }
     }
 
@@ -151,7 +151,9 @@ impl StoredCopies {
         }
         put_ledger(&mut out, view, Some(self.ledger));
         self.ledger = view.shared().ledger_mark();
-        if let Some(clock) = view.env.clock.filter(|clock| Some(*clock) != self.clock) {
+        if let Some(clock) = view.env.clock
+            && self.clock != Some(clock)
+        {
             Record::Clock(clock).put(&mut out);
             self.clock = Some(clock);
         }

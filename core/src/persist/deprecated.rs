@@ -1,5 +1,4 @@
-//! The functions with which a store could leave some shared keys to other stores. Every append is
-//! complete, which their callers have always had to expect.
+//! Functions that remain only for compatibility. A store always gets all shared keys.
 
 use alloc::vec::Vec;
 

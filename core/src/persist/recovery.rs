@@ -154,7 +154,8 @@ impl Recovery {
             match self.read_next(&mut reader) {
                 // The end of an invalid copy is unknown.
                 Err(error) if matches!(record, Record::Copy) => return Err(error),
-                next => result = result.and(next),
+                Err(error) if result.is_ok() => result = Err(error),
+                _ => {}
             }
         }
         result
@@ -324,11 +325,13 @@ fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
         return Err(MALFORMED);
     }
     let short = state.env.short(id);
-    let copy = state.copies.at(short).filter(|copy| *copy.id == *id && short != state.own_short());
-    let follows = copy.is_some_and(|copy| {
-        copy.generation == generation && copy.max_version == from && copy.is_plain()
-    });
-    if follows {
+    if short != state.own_short()
+        && let Some(copy) = state.copies.at(short)
+        && *copy.id == *id
+        && copy.generation == generation
+        && copy.max_version == from
+        && copy.is_plain()
+    {
         state.copies_mut().change(short, |copy, settings, _| {
             for entry in entries {
                 copy.log.append(&entry, settings.config.state.history, settings.hasher);

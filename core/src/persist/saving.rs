@@ -29,12 +29,8 @@ impl Unsaved {
 /// Takes the records of the changes since the last call. Returns `None` if there are none, if the
 /// previous records have not been passed to [`saved`] yet, or if the store has failed.
 pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
-    let queue = host.data.sinks.queue.as_mut().filter(|queue| !queue.is_storing)?;
-    if queue.waiting_len() == 0 || queue.has_failed {
-        return None;
-    }
-    queue.is_storing = true;
-    Some(Unsaved { records: queue.take_waiting(), until: queue.made })
+    let queue = host.data.sinks.queue.as_mut()?;
+    Some(Unsaved { records: queue.start_storing()?, until: queue.made() })
 }
 
 /// Reports that the records are stored, which makes their changes visible to readers and peers.
@@ -43,9 +39,8 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
     let Some(queue) = &mut sinks.queue else {
         return;
     };
-    queue.is_storing = false;
-    queue.stored = unsaved.until;
-    if queue.is_relaxed {
+    queue.on_stored(unsaved.until);
+    if queue.is_relaxed() {
         return;
     }
     let mut reader = Reader::new(&unsaved.records);
@@ -53,10 +48,11 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
         match record {
             Record::Own(change) => {
                 state.copies_mut().apply_own(&change);
-                sinks
-                    .queue
-                    .iter_mut()
-                    .for_each(|it| it.is_starting &= !matches!(change, OwnChange::Start { .. }));
+                if let OwnChange::Start { .. } = change
+                    && let Some(queue) = &mut sinks.queue
+                {
+                    queue.on_started();
+                }
             }
             Record::Copy => {
                 let new = match Stored::read(&mut reader, state.settings()) {
@@ -78,7 +74,6 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
 /// The changes keep their versions. So it does no harm if the failed attempt has reached the disk.
 pub fn put_back(host: &mut Host, unsaved: Unsaved) {
     if let Some(queue) = &mut host.data.sinks.queue {
-        queue.is_storing = false;
         queue.put_back(unsaved.records);
     }
 }
@@ -87,10 +82,8 @@ pub fn put_back(host: &mut Host, unsaved: Unsaved) {
 /// further writes fail with [`Error::Store`](crate::Error::Store). Reading still works.
 pub fn fail(host: &mut Host) {
     if let Some(queue) = &mut host.data.sinks.queue {
-        // No change waits to become visible any more.
-        (queue.has_failed, queue.is_relaxed) = (true, true);
+        queue.fail();
         host.data.state.own_map.drop_unsaved();
-        drop(queue.take_waiting());
         host.data.state.own_map.fence();
     }
 }
@@ -99,8 +92,7 @@ pub fn fail(host: &mut Host) {
 /// the remaining records, nothing is lost, and the next process continues in the same generation.
 pub fn end(host: &mut Host) {
     if let Some(queue) = &mut host.data.sinks.queue {
-        queue.push(|out| Record::End.put(out));
-        queue.has_ended = true;
+        queue.end();
         host.data.state.own_map.fence();
     }
 }
@@ -117,7 +109,7 @@ pub fn stored_view(host: &Host) -> View {
         &mut view.shared,
         is_pack,
     );
-    if host.data.sinks.queue.as_ref().is_some_and(|queue| queue.is_starting) {
+    if host.data.sinks.queue.as_ref().is_some_and(|queue| queue.is_starting()) {
         // Until the `Start` record is saved, the visible deadlines are still durations. With a
         // clock, recovery would mistake them for absolute times.
         view.env.clock = None;
@@ -127,12 +119,12 @@ pub fn stored_view(host: &Host) -> View {
 
 /// Returns the number of changes that the host has queued for its store so far.
 pub fn made(host: &Host) -> u64 {
-    host.data.sinks.queue.as_ref().map_or(0, |queue| queue.made)
+    host.data.sinks.queue.as_ref().map_or(0, |queue| queue.made())
 }
 
 /// Returns the number of changes that have been stored. At most [`made`].
 pub fn stored(host: &Host) -> u64 {
-    host.data.sinks.queue.as_ref().map_or(0, |queue| queue.stored)
+    host.data.sinks.queue.as_ref().map_or(0, |queue| queue.stored())
 }
 
 /// Returns the size of the changes that wait to be stored, in bytes.

@@ -79,7 +79,8 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
         return None;
     }
     *position = SharedPosition::now(host);
-    let (view, journal, mut out) = (host.view(), &host.data.state.journal, Vec::new());
+    let (view, journal) = (host.view(), &host.data.state.journal);
+    let mut out = Vec::new();
     let put = |key: SharedKey<'_>| {
         if key.version > 0 {
             put_copy(&mut out, Held::Key(key));
@@ -155,8 +156,8 @@ impl Merge {
         adopt_some(host, records, is_whole, is_last)
     }
 
-    /// Finds the values in `view` that the store knows to be replaced, by a write that it has
-    /// forgotten. Returns records for [`adopt_shared`] that set them aside.
+    /// Finds the values in `view` that the store knows to be replaced or deleted, although it no
+    /// longer has the write that did so. Returns records for [`adopt_shared`] that hide them.
     pub fn objections(&self, view: &View) -> Vec<u8> {
         let is_dead = |(short, key): &(ShortId, SharedKey<'_>)| {
             let is_covered = |writer| {
@@ -193,14 +194,13 @@ fn adopt_some(
 }
 
 fn read<'a>(records: &'a [u8], mut take: impl FnMut(Stored<'a>)) -> Result<(), Error> {
+    const NO_KEY: Error = Error::Malformed("a record is not a shared key");
     let mut reader = Reader::new(records);
     while !reader.is_empty() {
-        let is_copy = matches!(Record::read(&mut reader)?, Record::Copy);
-        match is_copy.then(|| Stored::read_shared(&mut reader)).transpose()? {
-            None | Some(Stored::Key(SharedKey { version: 0, .. })) => {
-                return Err(Error::Malformed("a record is not a shared key"));
-            }
-            Some(stored) => take(stored),
+        let Record::Copy = Record::read(&mut reader)? else { return Err(NO_KEY) };
+        match Stored::read_shared(&mut reader)? {
+            Stored::Key(SharedKey { version: 0, .. }) => return Err(NO_KEY),
+            stored => take(stored),
         }
     }
     Ok(())

@@ -36,7 +36,7 @@ pub fn snapshot(view: &View) -> Vec<u8> {
     out.push(u8::from(now_ms.is_some()));
     varint::put(&mut out, now_ms.unwrap_or(0).min(MAX_GENERATION));
     let ledger = view.shared().stored_ledger(None);
-    varint::put(&mut out, (1 + view.all_others().count() + ledger.iter().len()) as u64);
+    varint::put(&mut out, (1 + view.all_others().count() + usize::from(ledger.is_some())) as u64);
     view.own().put(&mut out);
     view.all_others().for_each(|(_, copy)| copy.put(&mut out));
     out.extend(ledger.unwrap_or_default());

@@ -1,4 +1,5 @@
-//! Stores the ledger in the form of a shared key, so that earlier releases can read the file.
+//! Stores the *ledger*: the version ranges, or *spans*, by which a host recognizes replaced values
+//! of shared keys. It has the form of a shared key, so that earlier releases can read the file.
 //!
 //! They ignore the generation of a stored shared key, which is otherwise 0. So it marks the
 //! records of the ledger. An earlier release takes such a record for a key that has expired in
@@ -35,7 +36,7 @@ impl SharedRef<'_> {
     }
 
     /// Returns the ledger, or its changes since `mark`, if there is anything to store. It must
-    /// follow the keys in the store, because it promises that they are there.
+    /// follow the keys in the store: a value that it covers counts as deleted if it is missing.
     pub(crate) fn stored_ledger(&self, mark: Option<LedgerMark>) -> Option<Vec<u8>> {
         if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
             return None;

@@ -13,37 +13,45 @@ use crate::state::held::Held;
 use crate::wire::short::ShortId;
 
 /// The queue of changes that are not stored yet, and the status of the store.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Queue {
-    /// Whether the changes in the queue are visible already.
-    pub(crate) is_relaxed: bool,
-    /// Whether the `Start` record of the first tick is queued, and not visible yet.
-    pub(crate) is_starting: bool,
-    /// The encoded records that the next `persist::unsaved` call returns.
+    is_relaxed: bool,
+    is_starting: bool,
+    /// The encoded records that the program has yet to take.
     waiting: Vec<u8>,
-    /// The number of changes queued so far. The first `stored` of them are stored.
-    pub(crate) made: u64,
-    pub(crate) stored: u64,
+    made: u64,
+    stored: u64,
     /// Whether the program has taken records and not yet reported them as saved.
-    pub(crate) is_storing: bool,
+    is_storing: bool,
     /// The file has failed. The host never writes again.
-    pub(crate) has_failed: bool,
+    has_failed: bool,
     /// The host was closed.
-    pub(crate) has_ended: bool,
+    has_ended: bool,
 }
 
 impl Queue {
-    pub(crate) const fn new(is_relaxed: bool) -> Self {
-        Queue {
-            is_relaxed,
-            is_starting: false,
-            waiting: Vec::new(),
-            made: 0,
-            stored: 0,
-            is_storing: false,
-            has_failed: false,
-            has_ended: false,
-        }
+    pub(crate) fn new(is_relaxed: bool) -> Self {
+        Queue { is_relaxed, ..Queue::default() }
+    }
+
+    /// Whether the changes in the queue are visible already.
+    pub(crate) const fn is_relaxed(&self) -> bool {
+        self.is_relaxed
+    }
+
+    /// Whether the `Start` record of the first tick is queued, and not visible yet.
+    pub(crate) const fn is_starting(&self) -> bool {
+        self.is_starting
+    }
+
+    /// The number of changes queued so far.
+    pub(crate) const fn made(&self) -> u64 {
+        self.made
+    }
+
+    /// The number of those that are stored.
+    pub(crate) const fn stored(&self) -> u64 {
+        self.stored
     }
 
     pub(crate) const fn storage(&self) -> Storage {
@@ -62,7 +70,7 @@ impl Queue {
         self.push(|out| change.put(out));
     }
 
-    /// Queues a shared write, and the part of the ledger about the value in `map` that it replaces.
+    /// Queues a shared write, with a note of the value in `map` that it replaces, if one is needed.
     pub(crate) fn push_shared(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>) {
         self.push(|out| {
             put_copy(out, Held::Key(*new));
@@ -77,7 +85,8 @@ impl Queue {
         }
     }
 
-    /// Queues a key again that is too far ahead of that clock. So a recovery withholds it too.
+    /// Queues a key again whose time is too far ahead of that clock, so that a recovered host does
+    /// not gossip it either.
     pub(crate) fn push_key_ahead(&mut self, key: SharedKey<'_>) {
         if self.storage() != Storage::Closed {
             self.push(|out| put_copy(out, Held::Key(key)));
@@ -90,15 +99,49 @@ impl Queue {
         self.made += 1;
     }
 
-    /// Removes and returns the queued records.
-    pub(crate) fn take_waiting(&mut self) -> Vec<u8> {
-        mem::take(&mut self.waiting)
+    /// Takes the queued records, unless earlier ones are being stored or the store has failed.
+    pub(crate) fn start_storing(&mut self) -> Option<Vec<u8>> {
+        if self.is_storing || self.has_failed || self.waiting.is_empty() {
+            return None;
+        }
+        self.is_storing = true;
+        Some(mem::take(&mut self.waiting))
     }
 
-    /// Returns records from [`take_waiting`](Queue::take_waiting) to the front of the queue.
+    /// Notes that the taken records are stored, and with them the first `count` changes.
+    pub(crate) const fn on_stored(&mut self, count: u64) {
+        self.is_storing = false;
+        self.stored = count;
+    }
+
+    /// Returns the taken records to the front of the queue.
     pub(crate) fn put_back(&mut self, mut records: Vec<u8>) {
+        self.is_storing = false;
         records.append(&mut self.waiting);
         self.waiting = records;
+    }
+
+    pub(crate) const fn on_started(&mut self) {
+        self.is_starting = false;
+    }
+
+    /// Drops the queued records, because a checkpoint has their changes.
+    pub(crate) fn on_checkpoint(&mut self) {
+        self.waiting = Vec::new();
+        self.stored = self.made;
+    }
+
+    pub(crate) fn fail(&mut self) {
+        self.has_failed = true;
+        // No change waits to become visible any more.
+        self.is_relaxed = true;
+        self.waiting = Vec::new();
+    }
+
+    /// Queues the record of a clean shutdown.
+    pub(crate) fn end(&mut self) {
+        self.push(|out| Record::End.put(out));
+        self.has_ended = true;
     }
 
     /// The size of the queued records, in bytes.

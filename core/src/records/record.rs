@@ -37,7 +37,7 @@ use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
 use crate::wire::short::ShortId;
-use crate::wire::varint;
+use crate::wire::varint::{self, put_bytes};
 
 const ENTRY: u8 = 1;
 const MEMBERSHIP: u8 = 2;
@@ -102,7 +102,7 @@ impl<'a> Record<'a> {
             MEMBERSHIP => {
                 let generation = reader.generation()?;
                 let status = Status::read(reader)?;
-                let leave_entry = flag(reader)?.then(|| Entry::read(reader)).transpose()?;
+                let leave_entry = if flag(reader)? { Some(Entry::read(reader)?) } else { None };
                 Record::Own(OwnChange::Membership { generation, status, leave_entry })
             }
             START => {
@@ -249,9 +249,4 @@ fn flag(reader: &mut Reader<'_>) -> Result<bool, Error> {
 /// clamped.
 fn put_numbers<const N: usize>(out: &mut Vec<u8>, numbers: [u64; N]) {
     numbers.iter().for_each(|number| varint::put(out, (*number).min(MAX_GENERATION)));
-}
-
-fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
-    varint::put(out, bytes.len() as u64);
-    out.extend_from_slice(bytes);
 }

@@ -24,7 +24,8 @@ use crate::wire::varint;
 /// The value of the status byte that marks a copy as a shared key.
 const SHARED: u8 = 3;
 
-/// The stored generation of a shared key that is set aside. Earlier releases ignore it.
+/// The stored generation of a shared key whose value is hidden, because the cluster has deleted or
+/// replaced it. Earlier releases ignore this number.
 const SET_ASIDE: u64 = 1;
 
 /// The stored generation of a record of [the ledger](super::ledger).
@@ -66,7 +67,7 @@ impl<'a> Stored<'a> {
             0 => None,
             _ => Some(SharedValue::of(&Entry::read(&mut entries)?).ok_or(MALFORMED)?),
         };
-        let is_plain = (status, gc_version, catch_up, suspects) == (SHARED, 0, 0, 0);
+        let is_plain = status == SHARED && gc_version == 0 && catch_up == 0 && suspects == 0;
         if !is_plain || horizon.max(key.version) > max_version || !entries.is_empty() {
             return Err(MALFORMED);
         }
@@ -119,8 +120,7 @@ impl Status {
 
 impl Replica {
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
-        varint::put(out, self.id.len() as u64);
-        out.extend_from_slice(&self.id);
+        varint::put_bytes(out, &self.id);
         varint::put(out, self.generation);
         out.push(self.status as u8);
         for version in [self.max_version, self.gc_version, self.horizon] {
@@ -137,7 +137,7 @@ impl Replica {
         });
         varint::put(out, suspects.clone().count() as u64);
         suspects.for_each(|version| varint::put(out, version));
-        // The last messages of a participant that has left stay out.
+        // Of a participant that has left, only the `Leave` is stored, without its last messages.
         let has_left = self.status == Status::Left;
         let entries = self.log.after(if has_left { self.max_version.saturating_sub(1) } else { 0 });
         let len = if has_left { entries.len() } else { self.log.len() };
@@ -148,8 +148,9 @@ impl Replica {
     /// Reads all fields after the generation.
     fn read_rest(self, reader: &mut Reader<'_>, settings: Settings<'_>) -> Result<Self, Error> {
         let mut copy = Replica { status: Status::read(reader)?, ..self };
-        let (max_version, gc_version, horizon) =
-            (reader.version()?, reader.version()?, reader.version()?);
+        let max_version = reader.version()?;
+        let gc_version = reader.version()?;
+        let horizon = reader.version()?;
         let catch_up = match reader.byte()? {
             0 => None,
             1 => Some(CatchUp::read(reader)?),
