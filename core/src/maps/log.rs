@@ -5,14 +5,13 @@
 
 mod after;
 pub(crate) mod batches;
-mod blocking;
 pub(crate) mod checksum;
 mod compaction;
+mod counts;
 pub(crate) mod index;
 pub(crate) mod scan;
 mod store;
 pub(crate) mod subject;
-mod tally;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -20,11 +19,11 @@ use alloc::vec::Vec;
 use crate::ground::memory::{MAX_SMALL_ENTRIES, MAX_SMALL_LEN, Size};
 pub(crate) use crate::maps::log::after::After;
 use crate::maps::log::checksum::Checksum;
+use crate::maps::log::counts::Counts;
 use crate::maps::log::index::{Index, KeyHasher};
 use crate::maps::log::scan::Scan;
 use crate::maps::log::store::{EntryStore, find_in};
 use crate::maps::log::subject::{Subject, Update};
-use crate::maps::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reserved::is_reserved;
 
@@ -32,13 +31,13 @@ use crate::wire::reserved::is_reserved;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
     store: EntryStore,
-    tally: Tally,
+    counts: Counts,
 }
 
 impl Log {
     /// The number of keys that have a value.
     pub(crate) fn keys(&self) -> usize {
-        self.tally.keys as usize
+        self.counts.keys as usize
     }
 
     /// The total size of the entries, in bytes.
@@ -54,12 +53,12 @@ impl Log {
         match &self.store {
             // Each write needs this, and calling `size` would make it 3 % slower.
             EntryStore::Large(index) => {
-                let (len, entries, keys) = (index.len(), index.entries(), index.subjects());
-                Size { len, entries, keys, batches: self.tally.batches.count() }.memory()
+                let (len, batches) = (index.len(), self.counts.batches.count());
+                Size { len, entries: index.entries(), keys: index.subjects(), batches }.memory()
             }
             // A small log has no index, so its entries and keys need not be counted.
             EntryStore::Small(_) => {
-                let batches = self.tally.batches.count();
+                let batches = self.counts.batches.count();
                 Size { len: self.len(), batches, ..Size::default() }.memory()
             }
         }
@@ -67,13 +66,14 @@ impl Log {
 
     /// Returns the counts from which the log's memory use is computed.
     pub(crate) fn size(&self) -> Size {
-        let batches = self.tally.batches.count();
+        let batches = self.counts.batches.count();
         let (entries, keys) = match &self.store {
             EntryStore::Large(index) => (index.entries(), index.subjects()),
-            EntryStore::Small(small) => Scan::new(small)
-                .fold((0, 0), |(entries, keys), (_, held)| {
-                    (entries + 1, keys + self.tally.batches.len_of(&held))
-                }),
+            EntryStore::Small(small) => {
+                Scan::new(small).fold((0, 0), |(entries, keys), (_, held)| {
+                    (entries + 1, keys + self.counts.batches.len_of(&held))
+                })
+            }
         };
         Size { len: self.len(), entries, keys, batches }
     }
@@ -81,47 +81,47 @@ impl Log {
     /// The checksum of the values. `None` unless [`track_checksum`](Log::track_checksum) has
     /// enabled it.
     pub(crate) fn checksum(&self) -> Option<Checksum> {
-        self.tally.checksum
+        self.counts.checksum
     }
 
     /// Computes the checksum, and keeps it up to date from now on. This is opt-in because a
     /// checksum is needed only for messages exchanged directly with the log's owner, and a host
     /// never meets most owners.
     pub(crate) fn track_checksum(&mut self, hasher: &KeyHasher) {
-        if self.tally.checksum.is_none() {
+        if self.counts.checksum.is_none() {
             let mut checksum = Checksum::default();
             for entry in self.after(0) {
                 checksum.add(&entry, |op: Op<'_>| self.is_current(&entry, op.key, hasher));
             }
-            self.tally.checksum = Some(checksum);
+            self.counts.checksum = Some(checksum);
         }
     }
 
     /// The number of bytes that a full compaction would free.
     pub(crate) fn dead(&self) -> usize {
-        self.tally.dead as usize
+        self.counts.dead as usize
     }
 
     /// Whether the log contains batches.
     pub(crate) fn has_batches(&self) -> bool {
-        !self.tally.batches.is_empty()
+        !self.counts.batches.is_empty()
     }
 
     /// Appends an entry, whose version must be above all others. The key changes that it replaces
     /// are kept only with `history`. A replaced card, compaction or eviction is always removed.
     pub(crate) fn append(&mut self, entry: &Entry<'_>, history: bool, hasher: &KeyHasher) {
-        let Log { store, tally } = self;
+        let Log { store, counts } = self;
         let small = match store {
             EntryStore::Small(small) => small,
             EntryStore::Large(index) => {
-                return Arc::make_mut(index).append(entry, tally, history, hasher);
+                return Arc::make_mut(index).append(entry, counts, history, hasher);
             }
         };
-        tally.add(entry);
+        counts.add(entry);
         Subject::each(entry, |subject, _| {
-            if let Some((at, older)) = find_in(small, subject, &tally.batches) {
+            if let Some((at, older)) = find_in(small, subject, &counts.batches) {
                 let end = at + older.bytes.len();
-                if !tally.supersede(subject, &older, history) {
+                if !counts.supersede(subject, &older, history) {
                     small.drain(at..end);
                 }
             }
@@ -129,7 +129,7 @@ impl Log {
         // No spare capacity, because there can be very many small logs.
         small.reserve_exact(entry.bytes.len());
         small.extend_from_slice(entry.bytes);
-        let held = Scan::new(small).map(|(_, held)| tally.batches.len_of(&held));
+        let held = Scan::new(small).map(|(_, held)| counts.batches.len_of(&held));
         if small.len() > MAX_SMALL_LEN || held.sum::<usize>() > MAX_SMALL_ENTRIES {
             self.build_index(0, 0, hasher);
         }
@@ -163,7 +163,7 @@ impl Log {
         };
         let mut index = Index::with_capacity(Scan::new(small).count() + entries, small.len() + len);
         for (_, held) in Scan::new(small) {
-            index.adopt(&held, &self.tally.batches, hasher);
+            index.adopt(&held, &self.counts.batches, hasher);
         }
         index.count_superseded();
         self.store = EntryStore::Large(Arc::new(index));
@@ -174,7 +174,7 @@ impl Log {
         subject: Subject<'_>,
         hasher: &KeyHasher,
     ) -> Option<(usize, Entry<'_>)> {
-        self.store.find(subject, &self.tally.batches, hasher)
+        self.store.find(subject, &self.counts.batches, hasher)
     }
 
     /// Keeps only the entries for which `keep` returns `true`.
@@ -193,7 +193,7 @@ impl Log {
     /// Returns the size that a new entry about `subject` would free in a log without history.
     pub(crate) fn freed_by(&self, subject: Subject<'_>, hasher: &KeyHasher) -> Size {
         self.find(subject, hasher).map_or(Size::default(), |(_, older)| {
-            let is_last = self.tally.batches.get(older.version).is_none_or(|batch| batch.ops == 1);
+            let is_last = self.counts.batches.get(older.version).is_none_or(|batch| batch.ops == 1);
             // Count one key only: the other keys of a batch may no longer be in the index.
             if is_last { Size { keys: 1, ..Size::of(&older) } } else { Size::default() }
         })
@@ -218,21 +218,23 @@ impl Log {
     /// Returns the newest change of `key`, which can be a deletion.
     pub(crate) fn get<'a>(&'a self, key: &[u8], hasher: &KeyHasher) -> Option<Update<'a>> {
         let (_, entry) = self.find(Subject::Key(key), hasher)?;
-        Some(Update::new(entry.version, self.tally.batches.op(&entry, key)?))
+        Some(Update::new(entry.version, self.counts.batches.op(&entry, key)?))
     }
 
     /// Returns all stored changes of `key`, newest first.
     pub(crate) fn history<'a>(&'a self, key: &[u8], hasher: &KeyHasher) -> Vec<Update<'a>> {
         let mut found = Vec::new();
         let mut add = |held: Entry<'a>| {
-            found.extend(self.tally.batches.op(&held, key).map(|op| Update::new(held.version, op)));
+            if let Some(op) = self.counts.batches.op(&held, key) {
+                found.push(Update::new(held.version, op));
+            }
         };
         match &self.store {
             EntryStore::Large(index) => {
-                let mut next = index.find(&self.tally.batches, Subject::Key(key), hasher);
+                let mut next = index.find(&self.counts.batches, Subject::Key(key), hasher);
                 while let Some(at) = next {
                     add(index.entry(at));
-                    next = index.older(at, key, &self.tally.batches);
+                    next = index.older(at, key, &self.counts.batches);
                 }
             }
             EntryStore::Small(small) => {

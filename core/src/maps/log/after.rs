@@ -106,7 +106,10 @@ impl<'a> Iterator for After<'a> {
     fn next(&mut self) -> Option<Entry<'a>> {
         match self.store {
             Store::Small(small) | Store::One(small, _) => {
-                let entry = (self.at < small.len()).then(|| entry_at(small, self.at))?;
+                if self.at >= small.len() {
+                    return None;
+                }
+                let entry = entry_at(small, self.at);
                 self.at += entry.bytes.len();
                 Some(entry)
             }

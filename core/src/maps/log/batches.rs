@@ -75,10 +75,10 @@ impl Batches {
     }
 
     pub(crate) fn remove(&mut self, version: u64) {
-        let Some(batches) = self.batches.as_mut().filter(|batches| batches.contains_key(&version))
-        else {
+        let Some(batches) = &mut self.batches else { return };
+        if !batches.contains_key(&version) {
             return;
-        };
+        }
         Arc::make_mut(batches).remove(&version);
         if batches.is_empty() {
             self.batches = None;

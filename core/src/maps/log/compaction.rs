@@ -1,17 +1,50 @@
 //! Removes the entries that a log no longer needs: replaced values and tombstones.
+//!
+//! A batch stays in the log as a whole while any of its values is current. Another of its keys may
+//! have been deleted since. If a compaction removed that tombstone, the batch would resurrect the
+//! key. Such a batch is *blocking*: a compaction must stop before the tombstone.
+//!
+//! So before it compacts, the owner rewrites the current values of blocking batches as new entries.
+//! Other hosts need no such check. A copy compacts only after it has received all entries before
+//! the compaction, which include the rewritten values.
 
+use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::maps::log::Log;
+use crate::maps::log::counts::Counts;
 use crate::maps::log::index::{Index, KeyHasher};
 use crate::maps::log::store::EntryStore;
 use crate::maps::log::subject::{Subject, survives_compaction};
-use crate::maps::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reserved::is_reserved;
 
 impl Log {
+    /// Returns the highest version, at most `up_to`, up to which the log can safely be compacted,
+    /// and the versions of the batches that block a compaction up to `up_to`.
+    pub(crate) fn compactable(&self, up_to: u64, hasher: &KeyHasher) -> (u64, BTreeSet<u64>) {
+        let (mut end, mut blocking) = (up_to, BTreeSet::new());
+        if !self.has_batches() {
+            return (end, blocking);
+        }
+        for entry in self.after(0).filter(|entry| matches!(entry.body, Body::Batch(_))) {
+            let values = || entry.ops().filter(|op| op.value.is_some());
+            let is_live = |op: Op<'_>| self.is_newest(Subject::Key(op.key), entry.version, hasher);
+            if !values().any(is_live) {
+                continue;
+            }
+            let newest = values().filter_map(|op| self.get(op.key, hasher));
+            let deletion =
+                newest.filter(|update| update.value.is_none() && update.version <= up_to);
+            if let Some(first) = deletion.map(|update| update.version).min() {
+                end = end.min(first - 1);
+                blocking.insert(entry.version);
+            }
+        }
+        (end, blocking)
+    }
+
     /// Returns whether a compaction up to `up_to` would remove anything.
     pub(crate) fn has_removable(&self, up_to: u64, hasher: &KeyHasher) -> bool {
         self.removable(up_to, hasher).next().is_some()
@@ -37,7 +70,7 @@ impl Log {
             });
             stays
         };
-        let has_dead = self.tally.dead > 0;
+        let has_dead = self.counts.dead > 0;
         let upto = self.after(0).take_while(move |entry| entry.version <= up_to && has_dead);
         upto.filter(move |entry| !stays(entry))
     }
@@ -45,11 +78,13 @@ impl Log {
     /// Compacts the log up to version `up_to`. Returns the highest version of a removed tombstone,
     /// or 0. A reader whose cursor is older than that version may have missed a delete.
     pub(crate) fn compact(&mut self, up_to: u64, hasher: &KeyHasher) -> u64 {
-        if self.tally.dead == 0 {
+        if self.counts.dead == 0 {
             return 0;
         }
-        if let (EntryStore::Large(index), true) = (&mut self.store, self.tally.batches.is_empty()) {
-            return compact_in_place(Arc::make_mut(index), &mut self.tally, up_to, hasher);
+        if self.counts.batches.is_empty()
+            && let EntryStore::Large(index) = &mut self.store
+        {
+            return compact_in_place(Arc::make_mut(index), &mut self.counts, up_to, hasher);
         }
         let mut deleted = 0;
         let mut removed: Vec<u64> = Vec::new();
@@ -107,21 +142,21 @@ impl Log {
 ///
 /// This does not work with batches: after a tombstone is removed, a remaining batch may hold an
 /// older change of the same key, which the index would have to find.
-fn compact_in_place(index: &mut Index, tally: &mut Tally, up_to: u64, hasher: &KeyHasher) -> u64 {
+fn compact_in_place(index: &mut Index, counts: &mut Counts, up_to: u64, hasher: &KeyHasher) -> u64 {
     let before = index.len();
-    let deleted = if tally.dead as usize > before / 8 {
+    let deleted = if counts.dead as usize > before / 8 {
         // If the only subjects are live keys, the last compaction and the card, there are no
         // tombstones or evictions to search for.
         let others = [Subject::Compaction, Subject::Card];
-        let others = others.into_iter().filter_map(|of| index.find(&tally.batches, of, hasher));
-        let is_all_values = index.subjects() <= tally.keys as usize + others.count();
+        let others = others.into_iter().filter_map(|of| index.find(&counts.batches, of, hasher));
+        let is_all_values = index.subjects() <= counts.keys as usize + others.count();
         index.remove_all_dead(up_to, is_all_values, hasher)
     } else {
         index.find_dead();
         let dead: Vec<usize> = index.dead_up_to(up_to).collect();
         dead.into_iter().filter_map(|at| index.remove_dead(at, hasher)).max()
     };
-    tally.dead -= (before - index.len()) as u32;
+    counts.dead -= (before - index.len()) as u32;
     // Closing the holes costs a pass over the whole log, so wait until they add up.
     if index.holes() > index.len() / 8 {
         index.close_holes();

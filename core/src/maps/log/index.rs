@@ -10,22 +10,22 @@ use hashbrown::HashTable;
 
 use crate::ground::memory::reserve_tight;
 use crate::maps::log::batches::Batches;
+use crate::maps::log::counts::Counts;
 use crate::maps::log::index::position_set::PositionSet;
 use crate::maps::log::scan::{Prefix, Quota, entry_at};
 use crate::maps::log::subject::{Relation, Subject};
-use crate::maps::log::tally::Tally;
 use crate::wire::entry::{Body, Entry};
 
 /// The hash function for keys. Each host has its own seed, so a peer cannot choose keys that
 /// collide.
 pub(crate) type KeyHasher = foldhash::fast::FixedState;
 
-/// Marker in [`Slot::older`]: there is no older entry.
+/// Marker in [`Locator::older`]: there is no older entry.
 const NONE: u32 = u32::MAX;
-/// Marker in [`Slot::older`]: this entry was removed. Its bytes remain as a *hole* until
+/// Marker in [`Locator::older`]: this entry was removed. Its bytes remain as a *hole* until
 /// [`Index::close_holes`] runs.
 const HOLE: u32 = u32::MAX - 1;
-/// Marker in [`Slot::older`]: the next older entry about the subject was removed. An even older
+/// Marker in [`Locator::older`]: the next older entry about the subject was removed. An even older
 /// batch may still contain the key.
 const OLDER_REMOVED: u32 = u32::MAX - 2;
 
@@ -34,8 +34,8 @@ const OLDER_REMOVED: u32 = u32::MAX - 2;
 pub(crate) struct Index {
     /// The concatenated entries, including removed ones (holes).
     pub(super) bytes: Vec<u8>,
-    /// One slot for each entry in `bytes`, in version order.
-    slots: Vec<Slot>,
+    /// One for each entry in `bytes`, in version order. An index into this is a *position*.
+    locators: Vec<Locator>,
     /// The newest entry about each subject.
     newest: HashTable<Row>,
     /// The size of all holes, in bytes.
@@ -46,12 +46,12 @@ pub(crate) struct Index {
     searched: usize,
     /// The total size of fully replaced entries, in bytes. Always 0 in a log without history.
     superseded: usize,
-    /// The number of slots that belong to holes.
+    /// The number of holes.
     removed: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Slot {
+struct Locator {
     /// The offset of the entry. A log stays far below 2³² bytes.
     start: u32,
     /// The position of the next older entry about the same subject, or `NONE`, `HOLE` or
@@ -60,10 +60,10 @@ struct Slot {
 }
 
 /// One row of the hash table, which points to the newest entry about a subject. It also stores the
-/// subject's hash, because all keys of a batch point to the same slot.
+/// subject's hash, because all keys of a batch point to the same entry.
 #[derive(Clone, Copy, Debug)]
 struct Row {
-    slot: u32,
+    position: u32,
     hash: u32,
 }
 
@@ -89,15 +89,14 @@ fn hash(subject: Subject<'_>, hasher: &KeyHasher) -> u32 {
 impl Index {
     /// Creates an empty index with capacity for `entries` entries with a total of `len` bytes.
     pub(crate) fn with_capacity(entries: usize, len: usize) -> Self {
-        let (bytes, slots) = (Vec::with_capacity(len), Vec::with_capacity(entries));
+        let (bytes, locators) = (Vec::with_capacity(len), Vec::with_capacity(entries));
         // Reserve one row per entry, unless the entries are so small that the table would dominate
         // the memory use.
         let newest = HashTable::with_capacity(entries.min(len / 16));
-        Index { bytes, slots, newest, ..Index::default() }
+        Index { bytes, locators, newest, ..Index::default() }
     }
 
-    /// Appends an entry while a small log is converted to an index. The log's tally already
-    /// includes the entry.
+    /// Appends an entry while a small log is converted to an index. The log has counted it already.
     pub(crate) fn adopt(&mut self, entry: &Entry<'_>, batches: &Batches, hasher: &KeyHasher) {
         let mut older = None;
         Subject::each(entry, |subject, _| {
@@ -106,17 +105,17 @@ impl Index {
         self.push(entry, older);
     }
 
-    /// Appends a new entry, and updates `tally`.
+    /// Appends a new entry, and updates `counts`.
     pub(crate) fn append(
         &mut self,
         entry: &Entry<'_>,
-        tally: &mut Tally,
+        counts: &mut Counts,
         history: bool,
         hasher: &KeyHasher,
     ) {
-        tally.add(entry);
+        counts.add(entry);
         let mut older = None;
-        let mut supersede = |subject| older = self.supersede(subject, tally, history, hasher);
+        let mut supersede = |subject| older = self.supersede(subject, counts, history, hasher);
         match entry.body {
             Body::One(op) => supersede(Subject::Key(op.key)),
             _ => Subject::each(entry, |subject, _| supersede(subject)),
@@ -134,15 +133,15 @@ impl Index {
     fn supersede(
         &mut self,
         subject: Subject<'_>,
-        tally: &mut Tally,
+        counts: &mut Counts,
         history: bool,
         hasher: &KeyHasher,
     ) -> Option<usize> {
-        let (at, relation) = self.set_newest(&tally.batches, subject, hasher)?;
+        let (at, relation) = self.set_newest(&counts.batches, subject, hasher)?;
         let held = self.start(at)..self.start(at + 1);
         let len = held.len();
         if let (Relation::SingleSet, Subject::Key(key)) = (relation, subject) {
-            if tally.supersede_value(key, &self.bytes[held], history) {
+            if counts.supersede_value(key, &self.bytes[held], history) {
                 self.superseded += len;
             } else {
                 self.remove(at);
@@ -150,10 +149,10 @@ impl Index {
             return Some(at);
         }
         let older = self.entry(at);
-        if !tally.supersede(subject, &older, history) {
+        if !counts.supersede(subject, &older, history) {
             self.dead.remove(at);
             self.remove(at);
-        } else if !tally.batches.is_needed(&older) {
+        } else if !counts.batches.is_needed(&older) {
             self.superseded += len;
         }
         Some(at)
@@ -167,40 +166,44 @@ impl Index {
         subject: Subject<'_>,
         hasher: &KeyHasher,
     ) -> Option<(usize, Relation)> {
-        let at = self.slots.len() as u32;
+        let at = self.locators.len() as u32;
         let hash = hash(subject, hasher);
-        let Index { bytes, slots, newest, .. } = self;
+        let Index { bytes, locators, newest, .. } = self;
         let mut relation = Relation::Unrelated;
         let is_same = |held: &Row| {
-            // A row without a slot belongs to another key of the batch that is being added.
-            if let Some(slot) = slots.get(held.slot as usize).filter(|_| held.hash == hash) {
-                relation = subject.relation_at(bytes, slot.start as usize, batches);
+            // A row that points past the end belongs to another key of the batch being added.
+            if held.hash == hash
+                && let Some(locator) = locators.get(held.position as usize)
+            {
+                relation = subject.relation_at(bytes, locator.start as usize, batches);
             }
             relation != Relation::Unrelated
         };
         if let Some(held) = newest.find_mut(Row::spread(hash), is_same) {
-            return Some((core::mem::replace(&mut held.slot, at) as usize, relation));
+            return Some((core::mem::replace(&mut held.position, at) as usize, relation));
         }
         let rehash = |held: &Row| Row::spread(held.hash);
-        newest.insert_unique(Row::spread(hash), Row { slot: at, hash }, rehash);
+        newest.insert_unique(Row::spread(hash), Row { position: at, hash }, rehash);
         None
     }
 
-    /// Appends the bytes and the slot of an entry. `older` is the position of the entry that it
+    /// Appends the bytes and the locator of an entry. `older` is the position of the entry that it
     /// replaces.
     #[inline(always)]
     fn push(&mut self, entry: &Entry<'_>, older: Option<usize>) {
-        let older = older.filter(|_| !matches!(entry.body, Body::Batch(_)));
-        let older = older.map_or(NONE, |older| older as u32);
-        reserve_tight(&mut self.slots, 1);
-        self.slots.push(Slot { start: self.bytes.len() as u32, older });
+        let older = match older {
+            Some(older) if !matches!(entry.body, Body::Batch(_)) => older as u32,
+            _ => NONE,
+        };
+        reserve_tight(&mut self.locators, 1);
+        self.locators.push(Locator { start: self.bytes.len() as u32, older });
         reserve_tight(&mut self.bytes, entry.bytes.len());
         self.bytes.extend_from_slice(entry.bytes);
     }
 
     /// Reserves capacity for `entries` more entries with a total of `len` bytes.
     pub(crate) fn reserve(&mut self, entries: usize, len: usize) {
-        reserve_tight(&mut self.slots, entries);
+        reserve_tight(&mut self.locators, entries);
         reserve_tight(&mut self.bytes, len);
     }
 
@@ -213,17 +216,17 @@ impl Index {
     ) -> Option<usize> {
         let hash = hash(subject, hasher);
         let is_same = |held: &Row| {
-            let start = self.slots[held.slot as usize].start as usize;
+            let start = self.locators[held.position as usize].start as usize;
             held.hash == hash
                 && subject.relation_at(&self.bytes, start, batches) != Relation::Unrelated
         };
         let held = self.newest.find(Row::spread(hash), is_same)?;
-        Some(held.slot as usize)
+        Some(held.position as usize)
     }
 
     #[inline]
     pub(crate) fn entry(&self, at: usize) -> Entry<'_> {
-        entry_at(&self.bytes, self.slots[at].start as usize)
+        entry_at(&self.bytes, self.locators[at].start as usize)
     }
 
     /// The size of the entries in bytes, without the holes.
@@ -233,7 +236,7 @@ impl Index {
 
     /// The number of entries.
     pub(crate) fn entries(&self) -> usize {
-        self.slots.len() - self.removed
+        self.locators.len() - self.removed
     }
 
     /// The number of subjects.
@@ -243,17 +246,17 @@ impl Index {
 
     /// Returns the number of entries from position `at` on.
     pub(crate) fn count(&self, at: usize) -> usize {
-        let rest = &self.slots[at..];
+        let rest = &self.locators[at..];
         if self.holes == 0 {
             return rest.len();
         }
-        rest.iter().filter(|slot| slot.older != HOLE).count()
+        rest.iter().filter(|it| it.older != HOLE).count()
     }
 
     /// Returns an upper bound for [`count`](Index::count) in constant time. It is exact at the
     /// start of the log, and in a log without holes.
     pub(crate) fn max_count(&self, at: usize) -> usize {
-        (self.slots.len() - at).min(self.entries())
+        (self.locators.len() - at).min(self.entries())
     }
 
     /// Returns the size in bytes of the entries from position `at` on, with the holes between them.
@@ -263,14 +266,14 @@ impl Index {
 
     /// Returns the position of the first entry above `version`.
     pub(crate) fn position(&self, version: u64) -> usize {
-        let is_below = |slot: &Slot| entry_at(&self.bytes, slot.start as usize).version <= version;
+        let is_below = |it: &Locator| entry_at(&self.bytes, it.start as usize).version <= version;
         // Most searches are for version 0 or for a recent version. So handle 0 directly, and
         // otherwise use an exponential search from the end.
-        let (mut end, mut part) = (if version == 0 { 0 } else { self.slots.len() }, 1);
+        let (mut end, mut part) = (if version == 0 { 0 } else { self.locators.len() }, 1);
         while end > 0 {
             let start = end.saturating_sub(part);
-            if is_below(&self.slots[start]) {
-                return start + self.slots[start..end].partition_point(is_below);
+            if is_below(&self.locators[start]) {
+                return start + self.locators[start..end].partition_point(is_below);
             }
             (end, part) = (start, 2 * part);
         }
@@ -279,7 +282,7 @@ impl Index {
 
     /// Returns the first position from `at` on whose entry is not a hole.
     pub(crate) fn skip_holes(&self, at: usize) -> Option<usize> {
-        let skip = self.slots.get(at..)?.iter().position(|slot| slot.older != HOLE)?;
+        let skip = self.locators.get(at..)?.iter().position(|it| it.older != HOLE)?;
         Some(at + skip)
     }
 
@@ -287,9 +290,9 @@ impl Index {
     /// about that key. Falls back to a linear search if batches interrupt the chain of `older`
     /// links.
     pub(crate) fn older(&self, at: usize, key: &[u8], batches: &Batches) -> Option<usize> {
-        let older = self.slots[at].older;
+        let older = self.locators[at].older;
         let is_batch = !batches.is_empty() && matches!(self.entry(at).body, Body::Batch(_));
-        let is_kept = |at: usize| self.slots[at].older != HOLE;
+        let is_kept = |at: usize| self.locators[at].older != HOLE;
         if older < OLDER_REMOVED && !is_batch && is_kept(older as usize) {
             return Some(older as usize);
         }
@@ -302,17 +305,17 @@ impl Index {
     /// Returns the offset of the entry at position `at`, or the buffer length if `at` is past the
     /// last entry.
     fn start(&self, at: usize) -> usize {
-        self.slots.get(at).map_or(self.bytes.len(), |slot| slot.start as usize)
+        self.locators.get(at).map_or(self.bytes.len(), |it| it.start as usize)
     }
 
     /// Measures the longest run of entries from position `from` that fits into `quota`. The log
     /// must have no holes, because this searches the offsets instead of decoding the entries.
     pub(crate) fn prefix(&self, from: usize, quota: Quota) -> Prefix {
         let start = self.start(from);
-        let starts = &self.slots[from..];
+        let starts = &self.locators[from..];
         // The last entry that starts within the quota ends beyond it, unless all entries fit.
         let fits_all = self.bytes.len() - start <= quota.bytes;
-        let within = starts.partition_point(|slot| slot.start as usize - start <= quota.bytes);
+        let within = starts.partition_point(|it| it.start as usize - start <= quota.bytes);
         let count = if fits_all { starts.len() } else { within - 1 }.min(quota.entries);
         let end = self.start(from + count);
         let last = if count > 0 { self.entry(from + count - 1).version } else { 0 };
@@ -331,8 +334,8 @@ impl Index {
             && let Some(first) = self.skip_holes(at)
         {
             let run = self.start(first);
-            let is_in = |slot: &&Slot| slot.older != HOLE && (slot.start as usize) < run + len;
-            at = first + self.slots[first..].iter().take_while(is_in).count();
+            let is_in = |it: &&Locator| it.older != HOLE && (it.start as usize) < run + len;
+            at = first + self.locators[first..].iter().take_while(is_in).count();
             let end = self.start(at);
             out.extend_from_slice(&self.bytes[run..end]);
             len = len.saturating_sub(end - run);
@@ -343,9 +346,9 @@ impl Index {
 /// An index is cloned only just before a write (copy-on-write), so the clone gets spare capacity.
 impl Clone for Index {
     fn clone(&self) -> Self {
-        let Index { bytes, slots, newest, dead, .. } = self;
-        let (bytes, slots) = (with_slack(bytes), with_slack(slots));
-        Index { bytes, slots, newest: newest.clone(), dead: dead.clone(), ..*self }
+        let Index { bytes, locators, newest, dead, .. } = self;
+        let (bytes, locators) = (with_slack(bytes), with_slack(locators));
+        Index { bytes, locators, newest: newest.clone(), dead: dead.clone(), ..*self }
     }
 }
 

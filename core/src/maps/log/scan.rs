@@ -21,7 +21,10 @@ impl<'a> Iterator for Scan<'a> {
     #[inline(always)]
     fn next(&mut self) -> Option<Self::Item> {
         let at = self.at;
-        let entry = (at < self.bytes.len()).then(|| entry_at(self.bytes, at))?;
+        if at >= self.bytes.len() {
+            return None;
+        }
+        let entry = entry_at(self.bytes, at);
         self.at += entry.bytes.len();
         Some((at, entry))
     }

@@ -60,8 +60,8 @@ impl Oracle {
 
 const KEYS: u8 = 20;
 
-fn as_tuple(update: Update<'_>) -> (u64, u8, Option<u8>) {
-    (update.version, update.key[0], update.value.map(|value| value[0]))
+fn version_and_op(update: Update<'_>) -> (u64, (u8, Option<u8>)) {
+    (update.version, (update.key[0], update.value.map(|value| value[0])))
 }
 
 fn check(log: &Log, oracle: &Oracle, hasher: &KeyHasher, rng: &mut fastrand::Rng) {
@@ -75,11 +75,11 @@ fn check(log: &Log, oracle: &Oracle, hasher: &KeyHasher, rng: &mut fastrand::Rng
     assert_eq!(log.keys(), values.clone().count());
     assert!(log.newest().iter().map(|update| update.key[0]).eq(values));
     let key = rng.u8(..KEYS);
-    let all = kept(0).flat_map(|held| held.ops.iter().map(|op| (held.version, op.0, op.1)));
-    let mut of_key: Vec<_> = all.filter(|update| update.1 == key).collect();
+    let all = kept(0).flat_map(|held| held.ops.iter().map(|op| (held.version, *op)));
+    let mut of_key: Vec<_> = all.filter(|(_, op)| op.0 == key).collect();
     of_key.reverse();
-    assert_eq!(log.get(&[key], hasher).map(as_tuple).as_ref(), of_key.first());
-    let history: Vec<_> = log.history(&[key], hasher).into_iter().map(as_tuple).collect();
+    assert_eq!(log.get(&[key], hasher).map(version_and_op).as_ref(), of_key.first());
+    let history: Vec<_> = log.history(&[key], hasher).into_iter().map(version_and_op).collect();
     assert_eq!(history, of_key);
     // An entry counts as dead if it contains no current value.
     let is_dead = |held: &&OracleEntry| {
@@ -197,10 +197,10 @@ fn without_history_overwriting_takes_no_more_memory() {
         log.append(&entry, false, &hasher);
         // Holes make up at most half of the bytes, and all entries have about the same size.
         assert!(stored(&log).len() <= 2 * log.len() + bytes.len());
-        let slots = log.store.position(u64::MAX);
+        let locators = log.store.position(u64::MAX);
         assert!(
-            matches!(log.store, EntryStore::Small(_)) || slots as u64 <= 3 * KEYS,
-            "{slots} slots"
+            matches!(log.store, EntryStore::Small(_)) || locators as u64 <= 3 * KEYS,
+            "{locators} locators"
         );
     }
     assert_eq!(log.newest().len() as u64, KEYS);

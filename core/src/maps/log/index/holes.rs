@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::maps::log::index::position_set::PositionSet;
-use crate::maps::log::index::{HOLE, Index, KeyHasher, OLDER_REMOVED, Row, Slot, hash};
+use crate::maps::log::index::{HOLE, Index, KeyHasher, Locator, OLDER_REMOVED, Row, hash};
 use crate::maps::log::scan::entry_at;
 use crate::maps::log::subject::{Subject, survives_compaction};
 use crate::wire::reserved::is_reserved;
@@ -16,8 +16,8 @@ impl Index {
 
     /// Initializes `superseded` after a small log was converted to this index.
     pub(crate) fn count_superseded(&mut self) {
-        let mut newest = alloc::vec![false; self.slots.len()];
-        self.newest.iter().for_each(|held| newest[held.slot as usize] = true);
+        let mut newest = alloc::vec![false; self.locators.len()];
+        self.newest.iter().for_each(|held| newest[held.position as usize] = true);
         for (at, _) in newest.into_iter().enumerate().filter(|(_, is_newest)| !is_newest) {
             self.superseded += self.start(at + 1) - self.start(at);
         }
@@ -27,8 +27,8 @@ impl Index {
     /// Only entries added since the last call are read, because each links to the entry that it
     /// replaced.
     pub(crate) fn find_dead(&mut self) {
-        for at in self.searched..self.slots.len() {
-            let older = self.slots[at].older;
+        for at in self.searched..self.locators.len() {
+            let older = self.locators[at].older;
             if older == HOLE {
                 continue;
             }
@@ -41,11 +41,11 @@ impl Index {
                 self.dead.add(at);
             }
         }
-        self.searched = self.slots.len();
+        self.searched = self.locators.len();
     }
 
     fn is_hole(&self, at: usize) -> bool {
-        self.slots[at].older == HOLE
+        self.locators[at].older == HOLE
     }
 
     /// Iterates over the positions in `dead` whose entries are not above `version`, in ascending
@@ -57,17 +57,20 @@ impl Index {
     /// Removes the dead entry at position `at`. The log must have no batches. Returns the entry's
     /// version if it was the current tombstone of a key that readers see.
     pub(crate) fn remove_dead(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
-        let Index { bytes, slots, newest, .. } = self;
-        let entry = entry_at(bytes, slots[at].start as usize);
+        let Index { bytes, locators, newest, .. } = self;
+        let entry = entry_at(bytes, locators[at].start as usize);
         let (version, len) = (entry.version, entry.bytes.len());
         let is_visible = entry.ops().any(|op| !is_reserved(op.key));
-        let is_its_row = |held: &Row| held.slot as usize == at;
-        let row = Subject::of(&entry).and_then(|subject| {
-            newest.find_entry(Row::spread(hash(subject, hasher)), is_its_row).ok()
-        });
-        let is_newest = row.map(|row| row.remove()).is_some();
-        self.superseded -= if is_newest { 0 } else { len };
-        let is_tombstone = is_newest && is_visible;
+        let is_its_row = |held: &Row| held.position as usize == at;
+        let mut is_tombstone = false;
+        if let Some(subject) = Subject::of(&entry)
+            && let Ok(row) = newest.find_entry(Row::spread(hash(subject, hasher)), is_its_row)
+        {
+            row.remove();
+            is_tombstone = is_visible;
+        } else {
+            self.superseded -= len;
+        }
         self.remove(at);
         self.dead.remove(at);
         is_tombstone.then_some(version)
@@ -82,8 +85,8 @@ impl Index {
         is_all_values: bool,
         hasher: &KeyHasher,
     ) -> Option<u64> {
-        let mut newest = alloc::vec![false; self.slots.len()];
-        self.newest.iter().for_each(|held| newest[held.slot as usize] = true);
+        let mut newest = alloc::vec![false; self.locators.len()];
+        self.newest.iter().for_each(|held| newest[held.position as usize] = true);
         let mut deleted = None;
         for (at, is_newest) in newest.into_iter().enumerate().take(self.position(up_to)) {
             if self.is_hole(at) || (is_newest && is_all_values) {
@@ -109,7 +112,7 @@ impl Index {
     pub(crate) fn remove(&mut self, at: usize) {
         self.holes += self.start(at + 1) - self.start(at);
         self.removed += 1;
-        self.slots[at].older = HOLE;
+        self.locators[at].older = HOLE;
     }
 
     /// The size of all holes, in bytes.
@@ -119,16 +122,17 @@ impl Index {
 
     /// Moves the entries together, so that there are no more holes.
     pub(crate) fn close_holes(&mut self) {
-        let Index { bytes, slots, newest, holes, removed, dead, searched, .. } = self;
-        *searched -= slots[..*searched].iter().filter(|slot| slot.older == HOLE).count();
-        let mut moved = Vec::with_capacity(slots.len());
+        let Index { bytes, locators, newest, holes, removed, dead, searched, .. } = self;
+        *searched -= locators[..*searched].iter().filter(|locator| locator.older == HOLE).count();
+        let mut moved = Vec::with_capacity(locators.len());
+        let mut kept = 0;
         // Each run of entries between two holes is moved down at once.
-        let (mut kept, mut gap, mut run) = (0, 0, 0);
-        for at in 0..slots.len() {
-            let Slot { start, older } = slots[at];
+        let (mut gap, mut run) = (0, 0);
+        for at in 0..locators.len() {
+            let Locator { start, older } = locators[at];
             if older == HOLE {
                 let start = start as usize;
-                let end = slots.get(at + 1).map_or(bytes.len(), |next| next.start as usize);
+                let end = locators.get(at + 1).map_or(bytes.len(), |next| next.start as usize);
                 if run < start {
                     bytes.copy_within(run..start, run - gap);
                 }
@@ -138,14 +142,14 @@ impl Index {
                 continue;
             }
             let older = if older < OLDER_REMOVED { moved[older as usize] } else { older };
-            slots[kept] = Slot { start: start - gap as u32, older };
+            locators[kept] = Locator { start: start - gap as u32, older };
             moved.push(kept as u32);
             kept += 1;
         }
         bytes.copy_within(run.., run - gap);
         bytes.truncate(bytes.len() - gap);
-        slots.truncate(kept);
-        newest.iter_mut().for_each(|held| held.slot = moved[held.slot as usize]);
+        locators.truncate(kept);
+        newest.iter_mut().for_each(|held| held.position = moved[held.position as usize]);
         (*holes, *removed) = (0, 0);
         for at in core::mem::take(dead).positions() {
             dead.add(moved[at] as usize);
@@ -164,7 +168,7 @@ impl Index {
     /// Releases all spare capacity.
     pub(crate) fn shrink_to_fit(&mut self) {
         self.bytes.shrink_to_fit();
-        self.slots.shrink_to_fit();
+        self.locators.shrink_to_fit();
         self.shrink_keys_to_fit();
     }
 

@@ -49,7 +49,10 @@ fn positions(bits: &[u64], first: usize) -> impl Iterator<Item = usize> {
         read_count::add(1);
         let (start, mut bits) = (64 * (first + at), *bits);
         core::iter::from_fn(move || {
-            let next = (bits != 0).then(|| bits.trailing_zeros() as usize)?;
+            if bits == 0 {
+                return None;
+            }
+            let next = bits.trailing_zeros() as usize;
             bits &= bits - 1;
             Some(start + next)
         })

@@ -8,7 +8,7 @@ use crate::wire::reserved::{is_message_key, is_reserved};
 
 /// The running counts of a log.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tally {
+pub(crate) struct Counts {
     /// The number of keys that have a value, without those that carry messages.
     pub(crate) keys: u32,
     /// The number of bytes that a full compaction would free: those of replaced entries and of
@@ -19,7 +19,7 @@ pub(crate) struct Tally {
     pub(crate) batches: Batches,
 }
 
-impl Tally {
+impl Counts {
     /// Counts a new entry. It is the newest entry about all of its subjects.
     #[inline(always)]
     pub(crate) fn add(&mut self, entry: &Entry<'_>) {
@@ -56,10 +56,12 @@ impl Tally {
     /// whether that entry stays in the log.
     #[inline]
     pub(crate) fn supersede_value(&mut self, key: &[u8], set: &[u8], history: bool) -> bool {
-        // A message is no key, and has no history.
+        // The reserved keys, which carry messages, are not counted and have no history.
         let history = history && !is_reserved(key);
         self.keys -= u32::from(!is_reserved(key));
-        if let Some(checksum) = self.checksum.as_mut().filter(|_| !is_message_key(key)) {
+        if let Some(checksum) = &mut self.checksum
+            && !is_message_key(key)
+        {
             checksum.remove_entry(set);
         }
         self.dead += if history { set.len() as u32 } else { 0 };
