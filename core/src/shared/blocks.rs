@@ -35,8 +35,18 @@ impl Block {
     fn grow(&mut self, capacity: usize) {
         let old = self.bytes.take();
         let new = Arc::make_mut(self.bytes.insert(repeat_n(0, capacity).collect()));
-        old.into_iter().for_each(|old| new[..old.len()].copy_from_slice(&old));
+        if let Some(old) = old {
+            new[..old.len()].copy_from_slice(&old);
+        }
     }
+}
+
+/// A block whose remaining records should move out.
+pub(super) struct Sparse {
+    pub(super) number: u32,
+    pub(super) bytes: Arc<[u8]>,
+    /// The end of the last record.
+    pub(super) end: usize,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -82,7 +92,9 @@ impl Blocks {
                 address
             }
             _ => {
-                old.into_iter().for_each(|(address, len)| self.release(address, len));
+                if let Some((address, len)) = old {
+                    self.release(address, len);
+                }
                 self.append(len)
             }
         };
@@ -93,10 +105,14 @@ impl Blocks {
         let number = match self.open {
             _ if len > MAX_PACKED => self.add(len),
             Some(open) if self.all[open as usize].end as usize + len <= BLOCK_BYTES => open,
-            full => {
-                // The first block grows, because many hosts have only a few keys.
-                let new = self.add(full.map_or(len, |_| BLOCK_BYTES));
-                self.shrunk.extend(full);
+            Some(full) => {
+                self.shrunk.push(full);
+                let new = self.add(BLOCK_BYTES);
+                *self.open.insert(new)
+            }
+            None => {
+                // The first block starts small and grows, because many hosts have only a few keys.
+                let new = self.add(len);
                 *self.open.insert(new)
             }
         };
@@ -129,20 +145,19 @@ impl Blocks {
         !self.shrunk.is_empty()
     }
 
-    /// Frees the empty blocks. If a sparse one is left, returns its number, its bytes, and the end
-    /// of its last record.
-    pub(super) fn next_sparse(&mut self) -> Option<(u32, Arc<[u8]>, usize)> {
+    /// Frees empty blocks, until it finds a sparse one.
+    pub(super) fn next_sparse(&mut self) -> Option<Sparse> {
         while let Some(number) = self.shrunk.pop() {
+            if self.open == Some(number) {
+                continue;
+            }
             let block = &mut self.all[number as usize];
-            match block.bytes.as_ref().filter(|_| self.open != Some(number)) {
-                Some(_) if block.used == 0 => {
-                    *block = Block::default();
-                    self.free.push(number);
-                }
-                Some(bytes) if block.used < block.end.div_ceil(2) => {
-                    return Some((number, bytes.clone(), block.end as usize));
-                }
-                _ => {}
+            let Some(bytes) = &block.bytes else { continue };
+            if block.used == 0 {
+                *block = Block::default();
+                self.free.push(number);
+            } else if block.used < block.end.div_ceil(2) {
+                return Some(Sparse { number, bytes: bytes.clone(), end: block.end as usize });
             }
         }
         None

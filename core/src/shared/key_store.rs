@@ -24,7 +24,7 @@ const LOAD_AHEAD: usize = 32;
 const WITHHELD: [Option<Withheld>; 4] =
     [None, Some(Withheld::Displaced), Some(Withheld::Ahead), Some(Withheld::Dead)];
 
-/// The bit of the marks for an early stub. The lower bits are an index into [`WITHHELD`].
+/// The bit of the marks for [`SharedKey::is_early`]. The lower bits are an index into [`WITHHELD`].
 const EARLY: u8 = 4;
 
 /// The bit of the marks for a hidden value.
@@ -108,7 +108,7 @@ impl KeyStore {
         });
     }
 
-    /// Changes all about a key but its write.
+    /// Changes the marks and `changed_at` of a key. Its entry stays as it is.
     pub(super) fn mark(&mut self, short: ShortId, change: impl FnOnce(&mut SharedKey<'_>)) {
         if let Some(address) = self.parts.rows.get(short).map(Row::address) {
             let record = Arc::make_mut(&mut self.parts).blocks.at_mut(address);
@@ -133,8 +133,8 @@ impl KeyStore {
     pub(super) fn tidy(&mut self, cluster: u64) {
         if self.parts.blocks.may_have_sparse() {
             let parts = Arc::make_mut(&mut self.parts);
-            while let Some((block, bytes, end)) = parts.blocks.next_sparse() {
-                parts.move_out(block, &bytes[..end], cluster);
+            while let Some(sparse) = parts.blocks.next_sparse() {
+                parts.move_out(sparse.number, &sparse.bytes[..sparse.end], cluster);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Finds the record of a shared key: a map sorted by short id, in copy-on-write chunks with gaps.
 //!
-//! Short ids are hashes, so a row is near the slot that its short id suggests, and a gap is near
+//! Short ids are hashes, so a row is near the bucket that its short id suggests, and a gap is near
 //! each row. A lookup or an insertion therefore touches about one cache line of a large table. Only
 //! the speed relies on that. With any other short ids, an operation takes one pass over a chunk.
 
@@ -18,14 +18,14 @@ use crate::wire::short::ShortId;
 /// With larger ones, the first write after a clone takes longer.
 const MAX_ROWS: usize = 192;
 
-/// The percentage of a new chunk's slots that have a row.
+/// The percentage of a new chunk's buckets that have a row.
 const NEW_LOAD: usize = 66;
 
 /// A chunk is rebuilt when that percentage falls below the first bound, or exceeds the second.
 const MIN_LOAD: usize = 30;
 const MAX_LOAD: usize = 88;
 
-/// Marks a slot without a row. The lowest bits of a short id are zero.
+/// Marks a bucket without a row. The lowest bits of a short id are zero.
 const GAP: ShortId = ShortId::MAX;
 
 #[derive(Clone, Debug)]
@@ -53,35 +53,36 @@ impl Row {
 #[derive(Clone, Debug)]
 struct Chunk {
     /// The rows in ascending order, with gaps anywhere.
-    slots: Arc<[Row]>,
+    buckets: Arc<[Row]>,
     /// The number of rows, which is not 0.
     len: usize,
-    /// The number of slots for a difference of 2⁶⁴ between two short ids.
+    /// The number of buckets for a difference of 2⁶⁴ between two short ids.
     scale: u64,
 }
 
 impl Chunk {
     /// Spreads sorted rows over a new chunk.
     fn new(rows: &[Row]) -> Self {
-        let (first, last, len) = (rows[0].short, rows[rows.len() - 1].short, rows.len());
+        let len = rows.len();
+        let (first, last) = (rows[0].short, rows[len - 1].short);
         let size = len * 100 / NEW_LOAD + 2;
-        let slots = repeat_with(|| Row::new(GAP, (0, 0))).take(size).collect();
+        let buckets = repeat_with(|| Row::new(GAP, (0, 0))).take(size).collect();
         let scale = u64::MAX / ((last - first) / size as u64 + 1);
-        let (mut chunk, mut free) = (Chunk { slots, len, scale }, 0);
-        let slots = Arc::make_mut(&mut chunk.slots);
+        let (mut chunk, mut free) = (Chunk { buckets, len, scale }, 0);
+        let buckets = Arc::make_mut(&mut chunk.buckets);
         for (row, latest) in rows.iter().zip(size - len..) {
             let at = guess(row.short - first, scale).max(free).min(latest);
-            (slots[at], free) = (row.clone(), at + 1);
+            (buckets[at], free) = (row.clone(), at + 1);
         }
         chunk
     }
 
     fn rows(&self) -> impl Iterator<Item = &Row> {
-        self.slots.iter().filter(|row| !row.is_gap())
+        self.buckets.iter().filter(|row| !row.is_gap())
     }
 }
 
-/// The slot of a short id that lies `distance` above the first one of its chunk.
+/// The bucket of a short id that lies `distance` above the first one of its chunk.
 #[inline]
 fn guess(distance: u64, scale: u64) -> usize {
     usize::try_from((u128::from(distance) * u128::from(scale)) >> 64).unwrap_or(usize::MAX)
@@ -91,10 +92,10 @@ fn guess(distance: u64, scale: u64) -> usize {
 #[derive(Clone, Copy)]
 struct Place {
     chunk: usize,
-    /// The slot that the short id suggests.
+    /// The bucket that the short id suggests.
     guess: usize,
-    /// The slot of the first row that is not below the short id, or the number of slots.
-    slot: usize,
+    /// The bucket of the first row that is not below the short id, or the number of buckets.
+    bucket: usize,
 }
 
 /// The rows of all shared keys. A clone is cheap, and later changes do not affect it.
@@ -121,18 +122,18 @@ impl KeyTable {
         let (is_new, row) = (old.is_none(), Row::new(short, write(old)));
         match place {
             Some(place) if is_new => self.insert(place, row),
-            Some(place) => Arc::make_mut(&mut self.chunks[place.chunk].slots)[place.slot] = row,
+            Some(place) => Arc::make_mut(&mut self.chunks[place.chunk].buckets)[place.bucket] = row,
             None => self.rebuild(0..0, Some(row)),
         }
     }
 
     pub(super) fn remove(&mut self, short: ShortId) -> Option<Address> {
-        let place @ Place { chunk: at, slot, .. } = self.search(short)?;
+        let place @ Place { chunk: at, bucket, .. } = self.search(short)?;
         let address = self.row_at(place, short)?.address();
         let chunk = &mut self.chunks[at];
-        Arc::make_mut(&mut chunk.slots)[slot].short = GAP;
+        Arc::make_mut(&mut chunk.buckets)[bucket].short = GAP;
         chunk.len -= 1;
-        if chunk.len * 100 < chunk.slots.len() * MIN_LOAD {
+        if chunk.len * 100 < chunk.buckets.len() * MIN_LOAD {
             // Small chunks merge with their neighbours.
             self.rebuild(at.saturating_sub(1)..self.chunks.len().min(at + 2), None);
         }
@@ -156,9 +157,10 @@ impl KeyTable {
         first: ShortId,
         last: ShortId,
     ) -> impl Iterator<Item = &Row> + Clone {
-        let (chunk, slot) = self.search(first).map_or((0, 0), |place| (place.chunk, place.slot));
-        let slots = self.chunks[chunk..].iter().flat_map(|chunk| &*chunk.slots).skip(slot);
-        let rows = slots.filter(|row| !row.is_gap()).inspect(|_| read_count::add(1));
+        let (chunk, bucket) =
+            self.search(first).map_or((0, 0), |place| (place.chunk, place.bucket));
+        let buckets = self.chunks[chunk..].iter().flat_map(|chunk| &*chunk.buckets).skip(bucket);
+        let rows = buckets.filter(|row| !row.is_gap()).inspect(|_| read_count::add(1));
         rows.take_while(move |row| row.short <= last)
     }
 
@@ -166,48 +168,48 @@ impl KeyTable {
     #[inline]
     fn search(&self, short: ShortId) -> Option<Place> {
         let chunk = self.firsts.partition_point(|first| *first <= short).saturating_sub(1);
-        let Chunk { slots, scale, .. } = self.chunks.get(chunk)?;
-        let guess = guess(short.saturating_sub(self.firsts[chunk]), *scale).min(slots.len() - 1);
-        let mut slot = guess;
-        while slot > 0 && (slots[slot].short > short || slots[slot].is_gap()) {
-            slot -= 1;
+        let Chunk { buckets, scale, .. } = self.chunks.get(chunk)?;
+        let guess = guess(short.saturating_sub(self.firsts[chunk]), *scale).min(buckets.len() - 1);
+        let mut bucket = guess;
+        while bucket > 0 && (buckets[bucket].short > short || buckets[bucket].is_gap()) {
+            bucket -= 1;
         }
-        while slots.get(slot).is_some_and(|row| row.short < short || row.is_gap()) {
-            slot += 1;
+        while buckets.get(bucket).is_some_and(|row| row.short < short || row.is_gap()) {
+            bucket += 1;
         }
-        Some(Place { chunk, guess, slot })
+        Some(Place { chunk, guess, bucket })
     }
 
     #[inline]
     fn row_at(&self, place: Place, short: ShortId) -> Option<&Row> {
-        self.chunks[place.chunk].slots.get(place.slot).filter(|row| row.short == short)
+        self.chunks[place.chunk].buckets.get(place.bucket).filter(|row| row.short == short)
     }
 
-    fn insert(&mut self, Place { chunk: at, guess, slot: next }: Place, row: Row) {
+    fn insert(&mut self, Place { chunk: at, guess, bucket: next }: Place, row: Row) {
         let chunk = &mut self.chunks[at];
-        if (chunk.len + 1) * 100 > chunk.slots.len() * MAX_LOAD {
+        if (chunk.len + 1) * 100 > chunk.buckets.len() * MAX_LOAD {
             return self.rebuild(at..at + 1, Some(row));
         }
         chunk.len += 1;
-        let slots = Arc::make_mut(&mut chunk.slots);
-        // The rows between `next` and the nearest gap move by one slot.
-        let up = slots[next..].iter().position(Row::is_gap);
-        let mut below = slots[..next].iter().rev().take(up.map_or(next, |up| up + 1));
-        let slot = match (below.position(Row::is_gap), up) {
+        let buckets = Arc::make_mut(&mut chunk.buckets);
+        // The rows between `next` and the nearest gap move by one bucket.
+        let up = buckets[next..].iter().position(Row::is_gap);
+        let mut below = buckets[..next].iter().rev().take(up.map_or(next, |up| up + 1));
+        let bucket = match (below.position(Row::is_gap), up) {
             (Some(0), _) => {
-                let gaps = slots[guess.min(next - 1)..next].iter().rev();
+                let gaps = buckets[guess.min(next - 1)..next].iter().rev();
                 next - gaps.take_while(|row| row.is_gap()).count()
             }
             (Some(moved), _) => {
-                slots[next - 1 - moved..next].rotate_left(1);
+                buckets[next - 1 - moved..next].rotate_left(1);
                 next - 1
             }
             (None, moved) => {
-                slots[next..=next + moved.expect("a chunk has gaps")].rotate_right(1);
+                buckets[next..=next + moved.expect("a chunk has gaps")].rotate_right(1);
                 next
             }
         };
-        slots[slot] = row;
+        buckets[bucket] = row;
     }
 
     /// Replaces some chunks by new ones with the same rows, and `added`.

@@ -7,12 +7,24 @@ use fastrand::Rng;
 
 use super::*;
 
-type Contents = BTreeMap<ShortId, (Vec<u8>, Vec<u8>, Option<Withheld>, u64)>;
+#[derive(Clone, PartialEq)]
+struct OwnedKey {
+    key: Vec<u8>,
+    bytes: Vec<u8>,
+    withheld: Option<Withheld>,
+    changed_at: u64,
+}
+
+type Contents = BTreeMap<ShortId, OwnedKey>;
 
 fn contents(store: &KeyStore) -> Contents {
-    let all = store.range(0, ShortId::MAX);
-    all.map(|(short, it)| (short, (it.key.into(), it.bytes.into(), it.withheld, it.changed_at)))
-        .collect()
+    let owned = |SharedKey { key, bytes, withheld, changed_at, .. }: SharedKey<'_>| OwnedKey {
+        key: key.into(),
+        bytes: bytes.into(),
+        withheld,
+        changed_at,
+    };
+    store.range(0, ShortId::MAX).map(|(short, it)| (short, owned(it))).collect()
 }
 
 /// Makes a random change to both.
@@ -26,14 +38,16 @@ fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64)
         }
         2 => {
             store.mark(short, |key| (key.withheld, key.changed_at) = (withheld, step));
-            oracle.entry(short).and_modify(|held| (held.2, held.3) = (withheld, step));
+            oracle.entry(short).and_modify(|it| (it.withheld, it.changed_at) = (withheld, step));
         }
         _ => {
             let len = [0, 90, 90, 90, rng.usize(..300), rng.usize(..3_000)][rng.usize(..6)];
             let bytes = [step as u8].repeat(if step.is_multiple_of(5_000) { 70_000 } else { len });
-            let old = oracle.insert(short, (key.into(), bytes.clone(), withheld, step));
+            let new =
+                OwnedKey { key: key.into(), bytes: bytes.clone(), withheld, changed_at: step };
+            let old = oracle.insert(short, new);
             store.put(short, &SharedKey { withheld, ..SharedKey::new(&key, &bytes) }, |held| {
-                assert_eq!(held.map(|held| held.bytes.to_vec()), old.map(|old| old.1));
+                assert_eq!(held.map(|held| held.bytes.to_vec()), old.map(|old| old.bytes));
                 step
             });
         }
@@ -44,8 +58,8 @@ fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64)
 
 #[test]
 fn the_store_is_a_map_whose_clones_stay_as_they_were() {
-    let (mut store, mut oracle, mut rng) =
-        (KeyStore::default(), Contents::new(), Rng::with_seed(1));
+    let (mut store, mut oracle) = (KeyStore::default(), Contents::new());
+    let mut rng = Rng::with_seed(1);
     let mut clones = Vec::new();
     for step in 0..20_000 {
         change(&mut store, &mut oracle, &mut rng, step);
@@ -58,8 +72,8 @@ fn the_store_is_a_map_whose_clones_stay_as_they_were() {
 
 #[test]
 fn the_memory_follows_the_keys() {
-    let (mut store, mut oracle, mut rng) =
-        (KeyStore::default(), Contents::new(), Rng::with_seed(2));
+    let (mut store, mut oracle) = (KeyStore::default(), Contents::new());
+    let mut rng = Rng::with_seed(2);
     (0..20_000).for_each(|step| change(&mut store, &mut oracle, &mut rng, step));
     for short in oracle.keys() {
         store.remove(*short);

@@ -26,8 +26,8 @@ fn check(table: &KeyTable, oracle: &Oracle, rng: &mut Rng) {
         assert_eq!(table.get(*short).map(Row::address), Some(*address));
     }
     assert!(table.get(GAP).is_none());
-    let slots: usize = table.chunks.iter().map(|chunk| chunk.slots.len()).sum();
-    assert!(slots <= 4 * oracle.len(), "{slots} slots for {} rows", oracle.len());
+    let buckets: usize = table.chunks.iter().map(|chunk| chunk.buckets.len()).sum();
+    assert!(buckets <= 4 * oracle.len(), "{buckets} buckets for {} rows", oracle.len());
     assert!(table.chunks.len() <= 1 + oracle.len() / 8, "{} chunks", table.chunks.len());
 }
 
@@ -42,7 +42,8 @@ fn the_table_is_a_sorted_map_for_any_short_ids() {
     ];
     for (seed, order) in (0..).zip(orders) {
         let mut rng = Rng::with_seed(seed);
-        let (mut table, mut oracle, mut clones) = (KeyTable::default(), Oracle::new(), Vec::new());
+        let (mut table, mut oracle) = (KeyTable::default(), Oracle::new());
+        let mut clones = Vec::new();
         for step in 0..12_000 {
             let short = order(&mut rng, step) & !15;
             // The table grows and shrinks in turn.
@@ -68,7 +69,7 @@ fn the_table_is_a_sorted_map_for_any_short_ids() {
 }
 
 #[test]
-fn a_row_stays_near_the_slot_that_its_hash_suggests() {
+fn a_row_stays_near_the_bucket_that_its_hash_suggests() {
     let mut rng = Rng::with_seed(1);
     let random: Vec<ShortId> = repeat_with(|| rng.u64(..) & !15).take(30_000).collect();
     let mut sorted = random.clone();
@@ -77,7 +78,7 @@ fn a_row_stays_near_the_slot_that_its_hash_suggests() {
         let mut table = KeyTable::default();
         shorts.iter().for_each(|short| table.put(*short, |_| (0, 0)));
         let places = shorts.iter().filter_map(|short| table.search(*short));
-        let distance: usize = places.map(|place| place.slot.abs_diff(place.guess)).sum();
+        let distance: usize = places.map(|place| place.bucket.abs_diff(place.guess)).sum();
         assert!(distance < 2 * shorts.len(), "{distance}");
     }
 }
