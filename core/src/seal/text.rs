@@ -92,8 +92,14 @@ fn from_base64(text: &[u8]) -> Option<Key> {
     // random base64 has letters of both cases.
     let has_both_cases =
         text.iter().any(u8::is_ascii_lowercase) && text.iter().any(u8::is_ascii_uppercase);
-    let digits = text.strip_suffix(b"=").or(has_both_cases.then_some(text));
-    let digits = digits.filter(|digits| digits.len() == BASE64_LEN)?;
+    let digits = match text.strip_suffix(b"=") {
+        Some(digits) => digits,
+        None if has_both_cases => text,
+        None => return None,
+    };
+    if digits.len() != BASE64_LEN {
+        return None;
+    }
     let mut key = Key::default();
     let mut bytes = key.iter_mut();
     let (mut bits, mut count) = (0_u16, 0);

@@ -34,7 +34,10 @@ pub(crate) struct Peeled {
 /// cell's index in a sketch with `size` cells.
 fn decode_pure(salt: &Salt, cell: &Cell, at: usize, size: usize) -> Option<(i64, Placement)> {
     let value = cell.sum as i64;
-    let inverse = if value == 0 { None } else { field::signed_inverse(value) }?;
+    if value == 0 {
+        return None;
+    }
+    let inverse = field::signed_inverse(value)?;
     let placement = salt.at(field::mul(cell.places, inverse));
     let is_valid = field::check(value, placement.check) == cell.checks;
     let is_here = size == 1 || placement.cells(size / ROWS).contains(&at);
@@ -48,7 +51,7 @@ fn decode_pure(salt: &Salt, cell: &Cell, at: usize, size: usize) -> Option<(i64,
 /// cells.
 pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
     let size = cells.len();
-    let mut found: Vec<(ShortId, NumberKind, i64)> = Vec::new();
+    let mut found = Vec::new();
     let mut queue: Vec<usize> = (0..size).rev().collect();
     while let Some(at) = queue.pop() {
         let Some((value, placement)) = decode_pure(salt, &cells[at], at, size) else {
@@ -58,7 +61,10 @@ pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
             break;
         }
         let (short, number) = salt.owner(placement.place);
-        found.push((short, number, value));
+        found.push(match number {
+            NumberKind::Generation => Difference { short, generation: value, version: 0 },
+            NumberKind::Version => Difference { short, generation: 0, version: value },
+        });
         if size == 1 {
             cells[0] = Cell::default();
             break;
@@ -77,18 +83,17 @@ pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
 }
 
 /// Merges the generation and version differences of each participant.
-fn merged(mut found: Vec<(ShortId, NumberKind, i64)>) -> Vec<Difference> {
-    found.sort_by_key(|(short, ..)| *short);
+fn merged(mut found: Vec<Difference>) -> Vec<Difference> {
+    found.sort_by_key(|it| it.short);
     let mut differences: Vec<Difference> = Vec::with_capacity(found.len());
-    for (short, number, value) in found {
-        if differences.last().is_none_or(|last| last.short != short) {
-            differences.push(Difference { short, ..Difference::default() });
-        }
-        if let Some(last) = differences.last_mut() {
-            match number {
-                NumberKind::Generation => last.generation = last.generation.wrapping_add(value),
-                NumberKind::Version => last.version = last.version.wrapping_add(value),
-            }
+    for next in found {
+        if let Some(last) = differences.last_mut()
+            && last.short == next.short
+        {
+            last.generation = last.generation.wrapping_add(next.generation);
+            last.version = last.version.wrapping_add(next.version);
+        } else {
+            differences.push(next);
         }
     }
     differences.retain(|diff| (diff.generation, diff.version) != (0, 0));
@@ -204,7 +209,8 @@ mod tests {
     /// all.
     fn compare(rng: &mut Rng, cases: usize) {
         let mut full = [FullSketch::new(9), FullSketch::new(9)];
-        let (mut complete, mut small, mut failed) = (0, 0, 0);
+        let mut complete = 0;
+        let (mut small, mut failed) = (0, 0);
         for _ in 0..cases {
             let row = ROW_LENGTHS[rng.usize(..9)];
             let size = if rng.u8(..8) == 0 { 1 } else { ROWS * row };

@@ -19,7 +19,7 @@ use crate::wire::varint;
 /// A receiver lowers each time to this, so that sums of times cannot overflow.
 pub(crate) const MAX_US: u64 = 1 << 60;
 
-/// The place of a message among all of its origin.
+/// The place of a message among all of its *origin*, which is the sending process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Stamp {
     pub(crate) generation: u64,
@@ -45,7 +45,7 @@ pub(crate) struct Reading {
     pub(crate) now_us: u64,
     /// A stamp can be this much too early, because only ticks advance that clock.
     pub(crate) lag_ms: u64,
-    /// The time since a clock on the way has last leapt. A greater age may be false.
+    /// The time since the clock of a host on the way has last jumped. A greater age may be false.
     pub(crate) steady_ms: u64,
 }
 
@@ -87,8 +87,8 @@ impl AgeLine {
         let clock = Reading { now_us, lag_ms: read_ms(it)?, steady_ms: read_ms(it)? };
         let mut line = AgeLine { short, clock, omitted: None, gone: Vec::new() };
         if it.byte()? > 0 {
-            let (origin, stamp, version) = (it.u64()?, Stamp::read(it)?, it.version()?);
-            line.omitted = Some(Omitted { origin, stamp, version });
+            let (origin, stamp) = (it.u64()?, Stamp::read(it)?);
+            line.omitted = Some(Omitted { origin, stamp, version: it.version()? });
             line.gone.extend(it.slice()?.iter().take(MAX_ID_BYTES));
         }
         Ok(line)
@@ -133,8 +133,11 @@ impl Ages {
 
     pub(super) fn read(mut it: Reader<'_>) -> Result<Self, Error> {
         let (uptime_ms, acquaintance_ms) = (read_ms(&mut it)?.checked_sub(1), read_ms(&mut it)?);
-        let lines = core::iter::from_fn(|| (!it.is_empty()).then(|| AgeLine::read(&mut it)));
-        Ok(Ages { uptime_ms, acquaintance_ms, lines: lines.collect::<Result<_, _>>()? })
+        let mut lines = Vec::new();
+        while !it.is_empty() {
+            lines.push(AgeLine::read(&mut it)?);
+        }
+        Ok(Ages { uptime_ms, acquaintance_ms, lines })
     }
 
     /// Appends as many lines as fit into `space` bytes.

@@ -1,5 +1,5 @@
-//! The section by which a gossiper matches an answer with its call, and the segments of a long
-//! answer.
+//! The section by which a gossiper matches an answer with its request, the *call*. Also the
+//! segments into which it cuts an answer that is longer than a datagram.
 //!
 //! ```text
 //! call    := <0 (Byte)> <token (U64)> <window (Varint)>
@@ -56,15 +56,21 @@ impl CallSection {
     }
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
-        let (role, token, number, member) = match *self {
-            CallSection::Ask { token, window } => (0, token, Some(window.into()), None),
-            CallSection::Answer { token, lacks } => (1, token, lacks.map(u64::from), None),
-            CallSection::Probe { token, member } => (2, token, None, Some(member)),
-            CallSection::Witness { token, age_ms } => (3, token, Some(age_ms), None),
+        let (role, token) = match *self {
+            CallSection::Ask { token, .. } => (0, token),
+            CallSection::Answer { token, .. } => (1, token),
+            CallSection::Probe { token, .. } => (2, token),
+            CallSection::Witness { token, .. } => (3, token),
         };
         out.push(role);
-        out.extend([token].into_iter().chain(member).flat_map(u64::to_be_bytes));
-        number.into_iter().for_each(|number| varint::put(out, number));
+        out.extend(token.to_be_bytes());
+        match *self {
+            CallSection::Ask { window, .. } => varint::put(out, window.into()),
+            CallSection::Answer { lacks: Some(lacks), .. } => varint::put(out, lacks.into()),
+            CallSection::Answer { lacks: None, .. } => {}
+            CallSection::Probe { member, .. } => out.extend(member.to_be_bytes()),
+            CallSection::Witness { age_ms, .. } => varint::put(out, age_ms),
+        }
     }
 }
 
@@ -83,7 +89,8 @@ impl<'a> Segment<'a> {
     /// Returns `None` unless the datagram is a segment.
     pub(crate) fn read(datagram: &'a [u8]) -> Option<Self> {
         let mut reader = Reader::new(datagram.strip_prefix(&[SEGMENT])?);
-        let (token, index, count) = (reader.u64().ok()?, reader.byte().ok()?, reader.byte().ok()?);
+        let token = reader.u64().ok()?;
+        let (index, count) = (reader.byte().ok()?, reader.byte().ok()?);
         let segment = Segment { token, index, count, bytes: reader.rest() };
         (index < count && count <= MAX_WINDOW).then_some(segment)
     }

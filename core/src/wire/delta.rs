@@ -68,7 +68,7 @@ pub struct Fragment<'a> {
 impl<'a> Fragment<'a> {
     /// Returns the key and the start of the value, if this is the first fragment of a `Set`.
     pub(crate) fn set(&self) -> Option<(&'a [u8], &'a [u8])> {
-        super::entry::start_of_set(self.bytes).filter(|_| self.offset == 0)
+        if self.offset == 0 { super::entry::start_of_set(self.bytes) } else { None }
     }
 
     /// The number of bytes of the entry that follow this fragment.
@@ -77,7 +77,8 @@ impl<'a> Fragment<'a> {
     }
 
     fn read(reader: &mut Reader<'a>) -> Result<Self, Error> {
-        let (version, total, offset) = (reader.version()?, reader.varint()?, reader.varint()?);
+        let version = reader.version()?;
+        let (total, offset) = (reader.varint()?, reader.varint()?);
         let bytes = reader.slice()?;
         let end = offset.checked_add(bytes.len() as u64);
         if bytes.is_empty() || end.is_none_or(|end| end > total) {

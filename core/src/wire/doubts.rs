@@ -16,7 +16,7 @@ const MAX_LINES: usize = 12_000;
 /// The highest Varint.
 const MAX_NUMBER: u64 = u64::MAX >> 1;
 
-/// The tag of one life of a member, and the milliseconds until it counts as failed.
+/// A number that identifies one run of a member, and the milliseconds until it counts as failed.
 pub(crate) type Line = (u64, u64);
 
 pub(super) fn put(lines: &[Line], out: &mut Vec<u8>) {
@@ -29,7 +29,8 @@ pub(super) fn put(lines: &[Line], out: &mut Vec<u8>) {
 /// Reads the lines of a push. Ignores an invalid one and all later ones.
 pub(super) fn read(mut reader: Reader<'_>) -> Option<Vec<Line>> {
     let lines = core::iter::from_fn(|| reader.varint().ok().zip(reader.varint().ok()));
-    Some(Vec::from_iter(lines.take(MAX_LINES))).filter(|lines| !lines.is_empty())
+    let lines = Vec::from_iter(lines.take(MAX_LINES));
+    if lines.is_empty() { None } else { Some(lines) }
 }
 
 #[cfg(test)]

@@ -25,11 +25,13 @@ impl<'a> Entries<'a> {
     /// most one compaction, and stop after a `Leave`. Returns whether there is a `Leave`.
     pub(crate) fn check(&self, from: u64, to: u64) -> Result<bool, Error> {
         let mut reader = self.reader;
-        let (mut last, mut compactions, mut has_left) = (from, 0, false);
+        let mut last = from;
+        let (mut compactions, mut has_left) = (0, false);
         while !reader.is_empty() {
             // Nearly all entries are short `Set`s, which need no further checks.
-            if let Some(set) =
-                Entry::short_set(reader.rest()).filter(|set| set.version > last && !has_left)
+            if let Some(set) = Entry::short_set(reader.rest())
+                && set.version > last
+                && !has_left
             {
                 last = set.version;
                 reader.skip(set.bytes.len());
@@ -76,7 +78,10 @@ impl<'a> Entries<'a> {
         let (all, most) = (self.bytes(), self.byte_len().checked_sub(len)?);
         let mut rest = *self;
         let last = loop {
-            let entry = rest.next().filter(|_| rest.byte_len() > 0)?;
+            let entry = rest.next()?;
+            if rest.byte_len() == 0 {
+                return None;
+            }
             if rest.byte_len() <= most {
                 break entry.version;
             }

@@ -189,8 +189,12 @@ impl<'a> Entry<'a> {
 /// Returns the key and the start of the value, if these bytes are the start of a `Set`.
 pub(super) fn start_of_set(start: &[u8]) -> Option<(&[u8], &[u8])> {
     let mut it = Reader::new(start);
-    let (_version, kind, _len) = (it.varint().ok()?, it.byte().ok()?, it.varint().ok()?);
-    (kind == SET).then_some((it.slice().ok()?, it.rest()))
+    let _version = it.varint().ok()?;
+    if it.byte().ok()? != SET {
+        return None;
+    }
+    let _len = it.varint().ok()?;
+    Some((it.slice().ok()?, it.rest()))
 }
 
 fn non_empty(key: &[u8]) -> Result<&[u8], Error> {

@@ -48,9 +48,11 @@ pub(crate) struct Extensions<'a> {
     pub(crate) notice: Option<&'a Notice>,
     pub(crate) scope: Option<&'a Scope>,
     pub(crate) rates: Option<Rates>,
+    /// Whether the sender, when it has too many shared keys, also keeps those that expire last.
     pub(crate) keeps_lasting: bool,
     pub(crate) unheard: Vec<ShortId>,
-    /// In a Syn, the section `swept` is empty, and asks for one in the answer.
+    /// Whether this Syn is part of a *sweep*, which compares the states with one partial digest
+    /// after another. Its section `swept` is then empty, and asks for one in the answer.
     pub(crate) sweeps: bool,
     pub(crate) swept: Option<Swept>,
     pub(crate) call: Option<CallSection>,
@@ -196,7 +198,9 @@ impl Extensions<'_> {
                 out.resize(out.len() + missing.min(space), 0);
             });
         }
-        put(out, tag::FEATURES, Some(&self.features).filter(|it| it.len() > 0), Features::put);
+        if self.features.len() > 0 {
+            put(out, tag::FEATURES, Some(&self.features), Features::put);
+        }
         put(out, tag::PUSH, self.push, Push::put);
         put(out, tag::TIME, self.time.as_ref(), Time::put);
         put(out, tag::QUESTION, self.question, |(question, own), out| question.put(out, own));
@@ -219,7 +223,9 @@ impl Extensions<'_> {
         if self.keeps_lasting {
             out.flag(tag::LASTING);
         }
-        put(out, tag::UNHEARD, Some(&*self.unheard).filter(|it| !it.is_empty()), unheard::put);
+        if !self.unheard.is_empty() {
+            put(out, tag::UNHEARD, Some(&*self.unheard), unheard::put);
+        }
         if self.sweeps {
             out.flag(tag::SWEPT);
         }

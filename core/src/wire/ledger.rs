@@ -16,7 +16,8 @@ pub(crate) const MIN_SPAN_LEN: usize = 18;
 /// The maximum size of the section `ledger` without its spans, in bytes.
 const MAX_HEAD_LEN: usize = 34;
 
-/// One line of a ledger. It covers permanent values that the host holds, or that were replaced.
+/// One line of a *ledger*: a range of versions of shared values without a TTL. The host holds each
+/// of these values, or it was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Span {
     /// With a key, the span covers all its values up to `to`. With 0, it covers the values of
@@ -39,7 +40,8 @@ impl Span {
     /// Decodes spans up to the end of `reader`, or up to the first invalid one.
     pub(crate) fn all(mut reader: Reader<'_>) -> impl Iterator<Item = Span> {
         let mut read = move || -> Result<Span, Error> {
-            let (key, writer, from) = (reader.u64()?, reader.u64()?, reader.version()?);
+            let (key, writer) = (reader.u64()?, reader.u64()?);
+            let from = reader.version()?;
             Ok(Span { key, writer, from, to: from + reader.version()? })
         };
         core::iter::from_fn(move || read().ok())

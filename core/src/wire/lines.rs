@@ -70,7 +70,8 @@ impl Line for CatchUpLine {
 
 impl Line for FragmentLine {
     fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
-        let (short, version, len) = (reader.u64()?, reader.version()?, reader.varint()?);
+        let short = reader.u64()?;
+        let (version, len) = (reader.version()?, reader.varint()?);
         if version == 0 || len == 0 {
             return Err(Error::Malformed("a fragment line has version 0 or length 0"));
         }

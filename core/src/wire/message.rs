@@ -110,7 +110,9 @@ impl More {
 
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         varint::put(out, self.left);
-        out.extend(self.from.iter().flat_map(|from| from.to_be_bytes()));
+        if let Some(from) = self.from {
+            out.extend(from.to_be_bytes());
+        }
     }
 }
 
@@ -285,7 +287,11 @@ impl<'a> Message<'a> {
         }
         let mut sections: Vec<(u64, Vec<u8>)> =
             self.skipped.iter().map(|(tag, body)| (*tag, body.to_vec())).collect();
-        let mut add = |tag, body: Option<Vec<u8>>| sections.extend(body.map(|body| (tag, body)));
+        let mut add = |tag, body: Option<Vec<u8>>| {
+            if let Some(body) = body {
+                sections.push((tag, body));
+            }
+        };
         add(tag::PULL, self.pull.then(Vec::new));
         add(tag::DELTA, self.delta.map(|delta| written(|out| delta.put(out))));
         add(tag::MORE, self.more.map(|more| written(|out| more.put(out))));
@@ -407,7 +413,9 @@ impl Writer {
             RequestKind::Want => (tag::WANT, None),
         };
         self.section(tag, usize::MAX, body.len(), |out, _| {
-            range.iter().for_each(|range| range.put(out));
+            if let Some(range) = range {
+                range.put(out);
+            }
             out.extend_from_slice(body);
         });
         for (tag, lines) in [(tag::CATCH_UP, catch_up), (tag::FRAGMENTS, fragments)] {

@@ -1,5 +1,5 @@
-//! The sections in which a node tells a peer where it stands in the layout. The core only carries
-//! them.
+//! The sections in which a node tells a peer where it stands in the *layout*: the tree along which
+//! nodes forward pushes. A node's *relay* is its parent there. The core only carries them.
 //!
 //! ```text
 //! notice     := <flags (Byte)> <ShortId>*
@@ -29,13 +29,13 @@ pub struct Notice {
     pub invitation: Option<Invitation>,
 }
 
-/// Three random numbers, with which a node gets the shared memory of a sibling.
+/// Three random numbers, with which a node gets the shared memory of another node on its machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Invitation {
     /// Identifies the memory.
     pub ring: u64,
-    /// Names the socket at which the sibling hands it over.
+    /// Names the socket at which the other node hands it over.
     pub door: u64,
     /// Shows at that socket that a member asks.
     pub password: u64,

@@ -121,8 +121,8 @@ impl Push {
             _ => return Err(Error::Malformed(BAD_RELAY)),
         };
         let has = |flag| flags & flag > 0;
-        let (asks_for_round, is_ping, is_answer) = (has(ASKS_FOR_ROUND), has(PING), has(ANSWER));
-        Ok(Push { asks_for_round, is_ping, is_answer, relay })
+        let (is_ping, is_answer) = (has(PING), has(ANSWER));
+        Ok(Push { asks_for_round: has(ASKS_FOR_ROUND), is_ping, is_answer, relay })
     }
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {

@@ -69,7 +69,8 @@ pub enum Objection {
 impl Question {
     /// Reads the section. `own` is the sketch with one cell of the receiver's state.
     pub(super) fn read(mut body: Reader<'_>, own: Option<Cell>) -> Result<Self, Error> {
-        let (number, flags, cell) = (body.varint()?, body.byte()?, Cell::read(&mut body)?);
+        let (number, flags) = (body.varint()?, body.byte()?);
+        let cell = Cell::read(&mut body)?;
         let (wants_round, wants_store) = (flags & WANTS_ROUND > 0, flags & WANTS_STORE > 0);
         let members = read_members(body, Reader::u64)?;
         Ok(Question { number, wants_round, wants_store, members, is_same: own == Some(cell) })
@@ -87,7 +88,8 @@ impl Receipt {
     pub(super) fn read(mut reader: Reader<'_>) -> Result<Receipt, Error> {
         let (number, flags) = (reader.varint()?, reader.byte()?);
         let members = read_members(reader, |reader| {
-            let (member, verdict, subject) = (reader.u64()?, reader.byte()?, reader.u64()?);
+            let member = reader.u64()?;
+            let (verdict, subject) = (reader.byte()?, reader.u64()?);
             match verdict {
                 0 => Ok((member, None)),
                 2 => Ok((member, Some(Objection::CannotStore))),
@@ -123,6 +125,9 @@ fn read_members<'a, T>(
     mut reader: Reader<'a>,
     read: impl Fn(&mut Reader<'a>) -> Result<T, Error>,
 ) -> Result<Vec<T>, Error> {
-    let lines = core::iter::from_fn(|| (!reader.is_empty()).then(|| read(&mut reader)));
-    lines.take(MAX_MEMBERS).collect()
+    let mut lines = Vec::new();
+    while lines.len() < MAX_MEMBERS && !reader.is_empty() {
+        lines.push(read(&mut reader)?);
+    }
+    Ok(lines)
 }

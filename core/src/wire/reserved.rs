@@ -31,18 +31,18 @@ pub(crate) fn set_by<'a>(entry: &Entry<'a>) -> Option<(&'a [u8], &'a [u8])> {
     }
 }
 
-/// Whether this is a reserved key that carries one message at a time. A copy may lack such keys.
+/// Whether this is a *message key*, which carries one message at a time. A copy may lack such keys.
 #[inline(always)]
 pub(crate) fn is_message_key(key: &[u8]) -> bool {
     is_reserved(key) && *key != MARKER && *key != HEADER
 }
 
-/// Whether an entry sets or deletes one slot.
+/// Whether an entry sets or deletes one message key.
 pub(crate) fn changes_message_key(entry: &Entry<'_>) -> bool {
     matches!(entry.body, Body::One(op) if is_message_key(op.key))
 }
 
-/// Returns the stamp of the message that an entry puts into a slot.
+/// Returns the stamp of the message that an entry writes.
 pub(crate) fn stamp_of(entry: &Entry<'_>) -> Option<Stamp> {
     let (_, value) = set_by(entry).filter(|(key, _)| is_message_key(key))?;
     Stamp::read(&mut Reader::new(value)).ok()

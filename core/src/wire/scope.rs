@@ -1,5 +1,5 @@
-//! `scope := <0 (Byte)> <key> | <1 (Byte)> <prefix>`: the section in which a visitor names the
-//! keys that it needs.
+//! `scope := <0 (Byte)> <key> | <1 (Byte)> <prefix>`: the section in which a peer that is no member
+//! names the keys that it needs.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;

@@ -19,8 +19,8 @@ pub(crate) const HASH_BITS: u32 = 18;
 /// The number of additional hash bits that break ties between writes with equal versions.
 pub(crate) const TIE_BITS: u32 = 14;
 
-/// The bit of `end` that marks a [stub](crate::shared::stubs). The tie-breaker of its
-/// write follows, and the low [`END_BITS`] have the expiry time.
+/// The bit of `end` that marks a *stub*: a write whose expired value was freed. The tie-breaker of
+/// that write follows, and the low [`END_BITS`] have the expiry time.
 const STUB: u64 = 1 << 62;
 const END_BITS: u32 = 48;
 

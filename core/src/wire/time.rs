@@ -1,5 +1,6 @@
 //! `time := <milliseconds since 1970 (Varint)> <keys (Varint)>?`: the section in which a host shows
-//! its clock to a visitor. One with a scope also learns the number of permanent shared keys.
+//! its clock to a peer that is no member. If that asks for only some keys, it also learns the
+//! number of shared keys without a TTL.
 
 use alloc::vec::Vec;
 
@@ -22,6 +23,8 @@ impl Time {
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
         varint::put(out, self.wall_ms);
-        self.permanent_keys.into_iter().for_each(|count| varint::put(out, count));
+        if let Some(count) = self.permanent_keys {
+            varint::put(out, count);
+        }
     }
 }

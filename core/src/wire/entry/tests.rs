@@ -23,7 +23,7 @@ fn a_set_round_trips() {
 fn sets_deletes_and_batches_round_trip() {
     let set = |key| Op { key, value: Some(&b"value"[..]) };
     let delete = |key| Op { key, value: None };
-    let (a, b, c) = (&b"a"[..], &b"bb"[..], &b"ccc"[..]);
+    let [a, b, c]: [&[u8]; 3] = [b"a", b"bb", b"ccc"];
     for ops in [&[set(a)][..], &[delete(b)], &[set(a), delete(b)], &[delete(a), set(b), set(c)]] {
         let mut bytes = Vec::new();
         put_ops(&mut bytes, 300, ops);
