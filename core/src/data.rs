@@ -1,8 +1,11 @@
 //! All data that a host holds. Messages, totals, streams and stores build on it.
 
+pub(crate) mod outbox;
+
 use alloc::boxed::Box;
 use core::time::Duration;
 
+use crate::data::outbox::{Item, Outbox, Source};
 use crate::error::{Error, Limit};
 use crate::ground::clock::Clock;
 use crate::ground::sink::{Sink, Storage};
@@ -15,7 +18,6 @@ use crate::shared::key::SharedKey;
 use crate::shared::view::SharedRef;
 use crate::shared::writer::{SharedSink, SharedWriter};
 use crate::state::State;
-use crate::stream::outbox::{Item, Outbox, Source};
 use crate::wire::short::ShortId;
 
 /// Both kinds of maps, and the parts that follow their writes.

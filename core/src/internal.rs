@@ -28,12 +28,12 @@ use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
+pub use crate::control::Control;
+pub use crate::data::outbox::Source;
 pub use crate::gossiper::audits::Confirmation;
+pub use crate::round::lack::Lack;
 pub use crate::shared::write::SharedWrite;
-pub use crate::stream::control::Control;
 pub use crate::stream::fanout::Fanout;
-pub use crate::stream::lack::Lack;
-pub use crate::stream::outbox::Source;
 pub use crate::stream::pusher::Pusher;
 pub use crate::totals::Room;
 pub use crate::wire::notice::{Invitation, Notice};

@@ -48,6 +48,7 @@ extern crate std;
 
 mod batch;
 mod config;
+mod control;
 mod data;
 mod error;
 mod feed;

@@ -19,6 +19,7 @@ pub(crate) mod describe;
 pub(crate) mod excess;
 pub(crate) mod flow;
 pub(crate) mod grant;
+pub(crate) mod lack;
 mod packing;
 pub(crate) mod pinning;
 pub(crate) mod put;

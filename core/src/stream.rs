@@ -10,19 +10,15 @@
 //! A stream can also carry *pushes*: messages that deliver changes at once, outside of any round. A
 //! push is only a shortcut. If one is lost or cannot be applied, a round delivers its updates.
 //!
-//! 1. [`outbox`] records which shared keys and copies have changed.
+//! 1. [`outbox`](crate::data::outbox) records which shared keys and copies have changed.
 //! 2. [`pusher`] tracks how far one stream has got, and builds its next push.
-//! 3. [`control`] lists what else nodes tell each other in a push.
+//! 3. [`control`](crate::control) lists what else nodes tell each other in a push.
 //! 4. [`fanout`] builds and applies the pushes that many hosts read.
 
-pub(crate) mod control;
 mod endpoint;
 pub(crate) mod fanout;
 pub(crate) mod frame;
-pub(crate) mod lack;
-pub(crate) mod outbox;
 pub(crate) mod pusher;
-pub(crate) mod unheard;
 
 use alloc::vec::Vec;
 use core::convert::Infallible;

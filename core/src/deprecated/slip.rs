@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use crate::stream::control::Control;
+use crate::control::Control;
 use crate::stream::pusher::Pusher;
 use crate::wire::notice::Notice;
 use crate::wire::receipt::{Question, Receipt};

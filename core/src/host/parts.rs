@@ -1,26 +1,26 @@
 //! Tells the other parts of a host about each step of the [protocol](super::protocol), and collects
 //! what they add to a message. A round needs none of this to reconcile two hosts.
 
+use crate::control::ReceivedPush;
 use crate::data::Data;
+use crate::data::outbox::Source;
 use crate::ground::membership::MemberState;
 use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
+use crate::host::unheard::Unheard;
 use crate::maps::event::Event;
 use crate::messages::arrivals::Told;
 use crate::round::apply::Tally;
 use crate::round::compare::Comparison;
 use crate::round::flow::Flow;
 use crate::round::grant::{Backlog, Grant};
+use crate::round::lack::Lack;
 use crate::round::terms::{Pushes, Terms};
 use crate::round::{Plan, Standing};
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::{revivals, sections};
 use crate::state::view::View;
-use crate::stream::control::ReceivedPush;
-use crate::stream::lack::Lack;
-use crate::stream::outbox::Source;
-use crate::stream::unheard::Unheard;
 use crate::visitors;
 use crate::wire::call::CallSection;
 use crate::wire::delta::ParticipantDelta;

@@ -2,14 +2,14 @@
 
 use alloc::vec::Vec;
 
+use crate::control::ReceivedPush;
+use crate::data::outbox::Source;
 use crate::messages::section::Facts;
 use crate::round::Plan;
 use crate::round::answer::Report;
 use crate::round::apply::Tally;
+use crate::round::lack::Lack;
 use crate::shared::revivals;
-use crate::stream::control::ReceivedPush;
-use crate::stream::lack::Lack;
-use crate::stream::outbox::Source;
 use crate::wire::ledger::Objection;
 use crate::wire::push::Features;
 use crate::wire::rates::Rates;

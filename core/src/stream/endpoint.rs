@@ -3,13 +3,13 @@
 use alloc::vec::Vec;
 
 use crate::data::Data;
+use crate::data::outbox::Source;
 use crate::error::Error;
 use crate::host::steps::Answer;
 use crate::round::resume::{Position, Progress};
 use crate::round::terms::{OUT_OF_TURN, Pushes, StreamTerms};
 use crate::seal::SEALED;
 use crate::stream::frame::{HELLO_COMPRESSED, Inbound, Outbound};
-use crate::stream::outbox::Source;
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_STREAM_MESSAGE;
 use crate::wire::message::Kind;

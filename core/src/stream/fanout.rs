@@ -3,11 +3,11 @@
 
 use alloc::vec::Vec;
 
+use crate::data::outbox::Source;
 use crate::host::Host;
 use crate::host::steps::Applied;
 use crate::round::apply::Tally;
 use crate::round::terms::{Pushes, StreamTerms, Terms};
-use crate::stream::outbox::Source;
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_LONG_MESSAGE;
 use crate::wire::message::Message;

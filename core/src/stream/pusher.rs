@@ -9,7 +9,9 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::mem;
 
+use crate::control::{Control, Controls, ReceivedPush};
 use crate::data::Data;
+use crate::data::outbox::{Item, Outbox, Source};
 use crate::maps::log::scan::Quota;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
@@ -19,8 +21,6 @@ use crate::round::terms::StreamTerms;
 use crate::shared::key::SharedKey;
 use crate::state::held::Held;
 use crate::state::view::View;
-use crate::stream::control::{Control, Controls, ReceivedPush};
-use crate::stream::outbox::{Item, Outbox, Source};
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::bounds::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
 use crate::wire::delta::{Trailer, put_header};

@@ -52,8 +52,8 @@ impl Controls {
 /// All that a received push says beside its changes.
 #[derive(Debug)]
 pub(crate) struct ReceivedPush {
-    pub(super) section: Push,
-    pub(super) controls: Controls,
+    pub(crate) section: Push,
+    pub(crate) controls: Controls,
 }
 
 impl ReceivedPush {
