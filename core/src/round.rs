@@ -22,6 +22,7 @@ pub(crate) mod grant;
 pub(crate) mod lack;
 mod packing;
 pub(crate) mod pinning;
+mod policy;
 pub(crate) mod put;
 pub(crate) mod resume;
 pub(crate) mod sample;
@@ -111,18 +112,23 @@ impl Reconciler {
     /// Chooses between a digest and a sketch, and whether the Syn has the host's own new updates.
     pub(crate) fn begin(&mut self, state: &mut State, terms: &Terms) -> Plan {
         let usual = self.sizing.next_request(state.held_count(), state.journal.changes(), terms);
-        let (request, sweeps) = match terms.stream {
-            None => self.sweep.request(state, terms.full_budget, usual),
-            Some(_) => (usual, false),
+        let (request, sweeps) = if terms.policy.sweeps {
+            self.sweep.request(state, terms.full_budget, usual)
+        } else {
+            (usual, false)
         };
         if request.needs_full_sketch(state) {
             state.view.track_full_sketch();
         }
+        let mut held = None;
         // On a stream with pushes, the peer already has the host's new updates.
-        let stream = terms.stream.filter(|it| !it.is_pull && it.pushes != Pushes::Agreed);
-        let held = stream.and_then(|stream| state.own_map.acks.of(&state.copies, stream.peer?));
-        let held = held.filter(|held| own_updates(state, *held).is_some());
-        if held.is_some() {
+        if !terms.stream.is_pull
+            && terms.stream.pushes != Pushes::Agreed
+            && let Some(peer) = terms.stream.peer
+            && let Some(acked) = state.own_map.acks.of(&state.copies, peer)
+            && own_updates(state, acked).is_some()
+        {
+            held = Some(acked);
             state.own_map.sent.add(state.own().max_version, state.own().log.checksum());
         }
         Plan { request, sweeps, held, seed: state.rng.u64(..) }
@@ -143,7 +149,7 @@ pub(crate) fn syn(
         has_more: false,
         shared_first: true,
         until: None,
-        progress: terms.stream.map(|_| Default::default()),
+        progress: terms.policy.resumes.then(Default::default),
         request: plan.request.clone(),
     };
     extensions.sweeps = plan.sweeps;
@@ -182,9 +188,9 @@ pub(crate) fn compare<'a>(
     (terms, grant): (&Terms, &Grant),
     seed: u64,
 ) -> Comparison<'a> {
-    let sample = Sample::new(terms.budget, terms.is_stream(), seed);
+    let sample = Sample::new(terms.budget, terms.policy, seed);
     let mut found = Comparison::new(view, message, sample);
-    found.missing.retain(|missing| !terms.is_pull() && grant.allows(view, missing));
+    found.missing.retain(|missing| !terms.stream.is_pull && grant.allows(view, missing));
     found
 }
 
@@ -241,8 +247,10 @@ impl Reconciler {
         }
         identity.on_message(own, message, report.own);
         self.sizing.note_differences(report.differences);
-        if report.datagram_budget.is_some() {
+        if report.policy.sweeps {
             self.sweep = report.sweep;
+        }
+        if report.policy.pins {
             let (View { pins, env, .. }, (used, is_all)) = (&mut state.view, &report.pinning);
             if *is_all {
                 pins.release(report.peer);

@@ -34,7 +34,8 @@ pub(crate) fn is_visiting(view: &View) -> bool {
 /// Returns the keys to which the sender of a message limits its request.
 pub(crate) fn scope(message: &Message<'_>, terms: &Terms) -> Option<Scope> {
     // A prefix costs a pass over all keys, which a follower must not be able to demand.
-    let may_ask = terms.is_stream() && !terms.is_read_only() && has_prefix(message.sender.id);
+    let may_ask =
+        terms.policy.allows_scope && !terms.is_read_only() && has_prefix(message.sender.id);
     may_ask.then(|| Extensions::scope(message))?
 }
 

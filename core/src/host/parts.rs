@@ -49,11 +49,14 @@ impl Host {
     /// Adds to the plan of a Syn what a view does not know.
     pub(super) fn opening(&mut self, plan: Plan, terms: &Terms) -> Opening {
         let Data { state, sinks } = &mut self.data;
-        let objections = state.shared_mut().begin(terms.stream.and_then(|stream| stream.peer));
-        let rates = sinks.flow.as_mut().filter(|_| !terms.is_stream()).map(|flow| {
+        let objections = state.shared_mut().begin(terms.stream.peer);
+        let mut rates = None;
+        if terms.policy.controls_flow
+            && let Some(flow) = &mut sinks.flow
+        {
             flow.on_syn(terms.full_budget as u64, state.copies.present() as u64);
-            flow.rates()
-        });
+            rates = Some(flow.rates());
+        }
         Opening { plan, objections, rates, facts: self.messages.facts(state) }
     }
 
@@ -146,7 +149,10 @@ impl Host {
         if let Some(reason) = why_ignored(state, message, answer) {
             self.ignored.add(reason);
         }
-        if let Some(flow) = sinks.flow.as_mut().filter(|_| standing != Standing::Doubtful) {
+        if answer.report.policy.controls_flow
+            && standing != Standing::Doubtful
+            && let Some(flow) = &mut sinks.flow
+        {
             flow.on_message(message, &answer.report, state.copies.present() as u64);
         }
         if answer.message.is_some() {
@@ -162,7 +168,9 @@ impl Host {
 }
 
 fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Reason> {
-    let must_answer = message.kind == Kind::Syn && answer.report.datagram_budget > Some(0);
+    let must_answer = message.kind == Kind::Syn
+        && answer.report.policy.limits_amplification
+        && answer.report.budget > 0;
     // A node reports a wrong clock among its problems.
     let clock = view
         .env
@@ -207,7 +215,7 @@ pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms
 /// Returns the sections that every message of a round has.
 fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
     Extensions {
-        scope: view.own_scope.as_ref().filter(|_| terms.is_stream()),
+        scope: if terms.policy.allows_scope { view.own_scope.as_ref() } else { None },
         call: terms.call,
         keeps_lasting: sections::keeps_lasting(view.shared()),
         ..Extensions::default()
@@ -217,13 +225,14 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
 /// Returns the optional sections of a Syn.
 pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -> Extensions<'a> {
     let mut out = extend(view, terms);
-    match terms.stream {
-        Some(stream) if stream.pushes == Pushes::Offered => out.features = stream.offer,
-        Some(_) => {}
-        None => out.rates = opening.rates,
+    if terms.stream.pushes == Pushes::Offered {
+        out.features = terms.stream.offer;
+    }
+    if terms.policy.controls_flow {
+        out.rates = opening.rates;
     }
     if !visitors::has_prefix(view.id()) {
-        out.ledger = sections::for_syn(view.shared(), !terms.is_pull(), opening.plan.seed);
+        out.ledger = sections::for_syn(view.shared(), !terms.stream.is_pull, opening.plan.seed);
     }
     out.ages = opening.facts.section(view, None, false, opening.plan.seed);
     out.objections.clone_from(&opening.objections);
@@ -240,7 +249,7 @@ pub(super) fn extend_answer<'a>(
     answer: &mut Answer,
 ) -> Extensions<'a> {
     let (mut out, is_syn) = (extend(view, terms), message.kind == Kind::Syn);
-    if let Some(stream) = terms.stream {
+    if terms.policy.has_session {
         answer.features = Extensions::features(message).unwrap_or_default();
         answer.is_first_ledger = sections::is_first_ledger(view.shared(), message);
         if message.asks() {
@@ -248,11 +257,16 @@ pub(super) fn extend_answer<'a>(
             out.unheard = Unheard::among(view, &found.missing);
         }
         if is_syn {
-            out.features = stream.offer.agree(answer.features);
+            out.features = terms.stream.offer.agree(answer.features);
             out.time = visitors::time(view, message.sender.id, applied.permanent_keys);
         }
-    } else if is_syn {
-        out.rates = applied.rates.filter(|_| Extensions::rates(message).is_some());
+    }
+    if terms.policy.controls_flow
+        && is_syn
+        && applied.rates.is_some()
+        && Extensions::rates(message).is_some()
+    {
+        out.rates = applied.rates;
     }
     if Extensions::call(message).is_some() {
         out.unheard = Unheard::in_datagram(view, &mut found.missing, terms.budget);

@@ -9,6 +9,7 @@ use crate::round::compare::{Comparison, Coverage, Missing, Summary, Wanted};
 use crate::round::describe::Request;
 use crate::round::grant::Grant;
 use crate::round::pinning;
+use crate::round::policy::Policy;
 use crate::round::resume::{Position, Progress};
 use crate::round::sweep::{Found, Sweep};
 use crate::round::terms::Terms;
@@ -48,8 +49,8 @@ pub(crate) struct Report {
     pub(crate) sent: Option<(u64, Option<Checksum>)>,
     /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
     pub(crate) room_needed: usize,
-    /// The budget for the answer, unless the message is on a stream.
-    pub(crate) datagram_budget: Option<usize>,
+    pub(crate) policy: Policy,
+    pub(crate) budget: usize,
     /// Whether some updates did not fit into the answer.
     pub(crate) has_omitted: bool,
     pub(crate) sweep: Sweep,
@@ -68,22 +69,26 @@ pub(crate) fn answer(
 ) -> Reply {
     let Comparison { mut missing, wants, summary } = found;
     let mut excerpts = Vec::new();
-    let (pinning, is_outdated) = match terms.stream {
-        None => pinning::serve(view, message, &mut missing, terms.budget),
-        Some(_) => (Vec::new(), false),
+    let (pinning, is_outdated) = if terms.policy.pins {
+        pinning::serve(view, message, &mut missing, terms.budget)
+    } else {
+        (Vec::new(), false)
     };
     grant.cut(view, &mut missing, &mut excerpts, terms.budget);
     let request = choose_request(message, wants, &summary, terms);
-    let asked = terms.stream.and_then(|stream| {
-        let rest = Position::after(stream.asked, view, message, summary.until, tally.is_news)?;
-        Some(start_of_rest(rest, message, &request, &missing))
-    });
+    let mut asked = None;
+    if terms.policy.resumes
+        && let Some(rest) =
+            Position::after(terms.stream.asked, view, message, summary.until, tally.is_news)
+    {
+        asked = Some(start_of_rest(rest, message, &request, &missing));
+    }
     let request = asked.map_or(request, |asked| Request::Rest(asked.short));
     let (has_request, mut sweep) = (!request.is_empty(), tally.sweep);
     let Tally { is_news, has_skipped, .. } = *tally;
     let (coverage, budget) = (summary.coverage, terms.full_budget);
     let found = Found { coverage, is_news, has_skipped, has_request, budget };
-    let is_sweeping = !terms.is_stream() && sweep.follow(view, message, found);
+    let is_sweeping = terms.policy.sweeps && sweep.follow(view, message, found);
     let again = is_sweeping || tally.is_news && message.more.is_some();
     extensions.swept = summary.swept;
     let report = Report {
@@ -92,7 +97,8 @@ pub(crate) fn answer(
         sweep,
         pinning: (pinning, message.kind == Kind::Syn && matches!(coverage, Coverage::Complete)),
         differences: differences(message, summary),
-        datagram_budget: (!terms.is_stream()).then_some(terms.full_budget),
+        policy: terms.policy,
+        budget,
         ..Report::default()
     };
     let has_news = has_request || !missing.is_empty() || extensions.are_worth_a_message();
@@ -102,12 +108,13 @@ pub(crate) fn answer(
 
     // `until` makes the peer request more updates, which is pointless in pull mode.
     let until = summary.until.into_iter().chain(summary.missing_until).min();
-    let until = until.filter(|_| terms.is_stream() && !terms.is_pull());
+    let until = until.filter(|_| terms.policy.resumes && !terms.stream.is_pull);
     let in_sync = if until.is_none() { view.held_count().saturating_sub(missing.len()) } else { 0 };
-    let progress = terms.stream.map(|stream| Progress::after(message, stream.progress, in_sync));
+    let progress =
+        terms.policy.resumes.then(|| Progress::after(message, terms.stream.progress, in_sync));
     let has_undecoded = message.kind == Kind::Syn
         && terms.is_sufficient(&summary)
-        && !terms.is_stream()
+        && !terms.policy.resumes
         && !missing.is_empty()
         && matches!(coverage, Coverage::PartialSketch { .. });
     let draft = Draft {
@@ -183,7 +190,7 @@ fn start_of_rest(
 
 /// Whether the peer expects an answer, or this host has news for it.
 fn needs_answer(message: &Message<'_>, has_news: bool, terms: &Terms) -> bool {
-    if terms.is_stream() {
+    if terms.policy.alternates {
         return message.asks();
     }
     terms.budget > 0 && (message.kind == Kind::Syn || has_news)

@@ -57,21 +57,22 @@ pub(crate) const MAX_STATUS_LEN: usize = MAX_HEARD_LEN + 2 + ACKED_LEN;
 const MAX_HEARD_CANDIDATES: usize = 16;
 
 /// Writes the request, and then as many of the `heard`, `acked` and `refused` sections as fit.
-/// `peer` is the receiver's short id and generation, if known.
+/// `peer` is the receiver's short id and generation, if known. `resumes` is whether later
+/// messages continue a truncated digest.
 pub(crate) fn describe(
     out: &mut Writer,
     view: &View,
     request: &Request,
     peer: Option<(ShortId, u64)>,
     rng: &mut Rng,
-    is_stream: bool,
+    resumes: bool,
 ) {
     let space = out.remaining();
     let heard_len = if view.env.clock.is_some() { MAX_HEARD_LEN + 2 } else { 0 };
     let status_len = heard_len + peer.map_or(0, |_| ACKED_LEN);
     let request_space =
         if space < MIN_REQUEST_LEN + status_len { space } else { space - status_len };
-    if let Some(lines) = request.sections(view, rng, request_space, is_stream) {
+    if let Some(lines) = request.sections(view, rng, request_space, resumes) {
         out.request(lines.kind, &lines.body, &lines.catch_up, &lines.fragments);
     }
     let copy = peer.and_then(|(peer, _)| Some((peer, view.copies.at(peer)?)));
@@ -179,15 +180,14 @@ impl Request {
         view: &View,
         rng: &mut Rng,
         space: usize,
-        is_stream: bool,
+        resumes: bool,
     ) -> Option<RequestSections> {
         let digest_from = |first: ShortId| {
             // A truncated digest needs 16 more bytes for its range.
             digest_of(view, Range { first, last: ShortId::MAX }, space.saturating_sub(16)).0
         };
         let digest = |rng: &mut Rng, max_len: usize| {
-            // On a stream, later messages continue a truncated digest, so it starts at short id 0.
-            if is_stream { digest_from(0) } else { digest(view, rng, space.min(max_len)) }
+            if resumes { digest_from(0) } else { digest(view, rng, space.min(max_len)) }
         };
         Some(match self {
             Request::Nothing => return None,

@@ -125,11 +125,10 @@ impl Flow {
         (self.rate_of(budget) * 5).div_ceil(4 * participants)
     }
 
-    /// Records a received message, if it is a datagram.
+    /// Records a received message.
     pub(crate) fn on_message(&mut self, message: &Message<'_>, report: &Report, participants: u64) {
-        let Some(budget) = report.datagram_budget else { return };
-        if message.kind != Kind::Ack && budget > 0 {
-            self.on_round(Extensions::rates(message), budget as u64, participants);
+        if message.kind != Kind::Ack && report.budget > 0 {
+            self.on_round(Extensions::rates(message), report.budget as u64, participants);
         }
         self.has_overflow |= report.has_omitted || message.more.is_some();
     }

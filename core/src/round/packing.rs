@@ -23,10 +23,14 @@ const MAX_AMPLIFICATION: usize = 3;
 const MAX_DATAGRAM: usize = 65_535;
 
 impl Terms {
+    fn pads(&self) -> bool {
+        self.config.pad_datagrams && self.policy.limits_amplification
+    }
+
     /// Returns the length of a request at which [`MAX_AMPLIFICATION`] allows the peer to answer
     /// with the full budget. With `expects_in_sync`, the minimum budget is enough.
     pub(crate) fn padded_len(&self, expects_in_sync: bool) -> usize {
-        if !self.config.pad_datagrams || self.is_stream() {
+        if !self.pads() {
             return 0;
         }
         let is_short = expects_in_sync || self.full_budget > MAX_DATAGRAM;
@@ -37,15 +41,18 @@ impl Terms {
 
     /// Compresses and seals `message` as configured. `seed` determines the nonce, and must be a
     /// fresh random number for each message.
-    pub(crate) fn pack(&self, message: Vec<u8>, has_updates: bool, seed: u64) -> Vec<u8> {
+    pub(crate) fn pack(&self, mut message: Vec<u8>, has_updates: bool, seed: u64) -> Vec<u8> {
         // Only updates are worth compressing.
-        let can_compress = has_updates && self.stream.is_some_and(|end| end.accepts_compressed);
-        let compression = self.config.compression.as_ref().filter(|_| can_compress);
-        let compressed = compression.and_then(|compression| compress(&message, compression));
-        let packed = compressed.unwrap_or(message);
+        if has_updates
+            && self.stream.accepts_compressed
+            && let Some(compression) = &self.config.compression
+            && let Some(compressed) = compress(&message, compression)
+        {
+            message = compressed;
+        }
         match self.config.secrets.first() {
-            Some(secret) if self.is_sealed => secret.seal(&packed, nonce(seed)),
-            _ => packed,
+            Some(secret) if self.is_sealed => secret.seal(&message, nonce(seed)),
+            _ => message,
         }
     }
 
@@ -61,11 +68,10 @@ impl Terms {
     pub fn unpack<'b>(&mut self, bytes: &'b [u8]) -> Result<Cow<'b, [u8]>, Error> {
         Limit::MessageBytes.check(bytes.len() as u64, 0, self.message_bytes)?;
         let config = &*self.config;
-        if self.config.pad_datagrams && !self.is_stream() && self.budget <= MAX_DATAGRAM {
+        if self.pads() && self.budget <= MAX_DATAGRAM {
             let max_len = (MAX_AMPLIFICATION * bytes.len()).saturating_sub(self.config.seal_len());
-            self.budget = Some(self.budget.min(max_len))
-                .filter(|max_len| *max_len >= MIN_BUDGET)
-                .unwrap_or(0);
+            let budget = self.budget.min(max_len);
+            self.budget = if budget >= MIN_BUDGET { budget } else { 0 };
         }
         self.is_sealed = bytes.first() == Some(&SEALED);
         let opened = if self.is_sealed {
@@ -77,7 +83,7 @@ impl Terms {
             return Err(Error::Unsealed);
         };
         match &config.compression {
-            Some(compression) if self.is_stream() => {
+            Some(compression) if self.policy.compresses => {
                 decompress(opened, compression, self.message_bytes)
             }
             _ => Ok(opened),

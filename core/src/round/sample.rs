@@ -3,6 +3,7 @@
 
 use fastrand::Rng;
 
+use crate::round::policy::Policy;
 use crate::state::view::View;
 use crate::wire::digest::{Digest, Range};
 use crate::wire::extensions::Extensions;
@@ -18,25 +19,25 @@ const MIN_PARTICIPANT_DELTA_LEN: usize = 16;
 pub(crate) struct Sample {
     max_copies: usize,
     seed: u64,
-    is_stream: bool,
+    policy: Policy,
 }
 
 impl Sample {
     /// Creates a sample for an answer of at most `budget` bytes. `seed` determines which copies are
     /// chosen.
-    pub(crate) fn new(budget: usize, is_stream: bool, seed: u64) -> Self {
-        Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, is_stream }
+    pub(crate) fn new(budget: usize, policy: Policy, seed: u64) -> Self {
+        Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, policy }
     }
 
     /// Whether a message is a round of a [sweep](super::sweep), or can start one.
     pub(super) fn is_sweep(&self, message: &Message<'_>, digest: &Digest<'_>) -> bool {
-        !self.is_stream && Extensions::sweeps(message) && !digest.range.is_complete()
+        self.policy.sweeps && Extensions::sweeps(message) && !digest.range.is_complete()
     }
 
     /// Whether a comparison on a stream has found enough for one answer, after this many copies and
     /// bytes of missing shared keys. The next message continues where it ends.
     pub(super) fn is_full(&self, digest: &Digest<'_>, copies: usize, key_bytes: usize) -> bool {
-        self.is_stream
+        self.policy.resumes
             && (copies >= digest.len() + self.max_copies
                 || key_bytes / MIN_PARTICIPANT_DELTA_LEN > self.max_copies)
     }
@@ -47,7 +48,7 @@ impl Sample {
     /// line uses several bytes, so the whole range is compared unless the peer lacks most copies.
     pub(super) fn part(&self, view: &View, digest: &Digest<'_>, is_sweep: bool) -> Range {
         let (range, max_copies) = (digest.range, digest.len() + self.max_copies);
-        if self.is_stream
+        if self.policy.resumes
             || view.held_count() <= max_copies
             || view.in_range(range).nth(max_copies).is_none()
         {

@@ -90,7 +90,7 @@ impl Sizing {
         // A digest on a stream lists all participants. Send it less often in a large cluster, so
         // that the average cost per round stays the same.
         let parts = participants * LINE_LEN / DIGEST_LEN + 1;
-        let every = if terms.is_stream() { DIGEST_EVERY * parts as u64 } else { DIGEST_EVERY };
+        let every = if terms.policy.resumes { DIGEST_EVERY * parts as u64 } else { DIGEST_EVERY };
         if self.rounds.is_multiple_of(every) {
             return Request::Digest(DIGEST_LEN);
         }
@@ -98,7 +98,7 @@ impl Sizing {
             mean if mean < IDLE_MEAN => 1,
             mean => mean * CELLS_PER_DIFFERENCE / SCALE + EXTRA_CELLS,
         };
-        let has_pushes = terms.stream.is_some_and(|stream| stream.pushes == Pushes::Agreed);
+        let has_pushes = terms.stream.pushes == Pushes::Agreed;
         let cells = if has_pushes { cells.max(recent / CHANGES_PER_CELL) } else { cells };
         Request::Sketch { cells: cells as usize, digest_factor: 1 }
     }

@@ -6,6 +6,7 @@ use alloc::sync::Arc;
 use crate::config::Config;
 use crate::error::Error;
 use crate::round::compare::{Coverage, Summary};
+use crate::round::policy::Policy;
 use crate::round::resume::{Position, Progress};
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
@@ -30,8 +31,9 @@ pub struct Terms {
     pub(crate) full_budget: usize,
     /// Whether to seal the answer. Sealing uses the first secret.
     pub(crate) is_sealed: bool,
-    /// The state of the stream, or `None` for a datagram.
-    pub(crate) stream: Option<StreamTerms>,
+    pub(crate) policy: Policy,
+    /// The state of the stream. A datagram has [`StreamTerms::NONE`].
+    pub(crate) stream: StreamTerms,
     /// The section `call` that a gossiper wants in the message.
     pub(crate) call: Option<CallSection>,
 }
@@ -65,6 +67,24 @@ pub struct StreamTerms {
     pub(crate) accepts_compressed: bool,
 }
 
+impl StreamTerms {
+    /// Knows no peer and no earlier message, and turns no option on.
+    pub(crate) const NONE: StreamTerms = StreamTerms {
+        expected: None,
+        pushes: Pushes::Off,
+        offer: Features { accepts_pushes: false, gives_receipts: false, is_read_only: false },
+        message_bytes: (0, 0),
+        backlog_bytes: usize::MAX,
+        asked: None,
+        progress: None,
+        is_pull: false,
+        is_read_only: false,
+        is_unsealed: false,
+        peer: None,
+        accepts_compressed: false,
+    };
+}
+
 /// Whether a stream carries pushes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pushes {
@@ -88,7 +108,7 @@ impl View {
         if budget > 0 {
             return self.syn_terms(budget);
         }
-        Ok(self.terms(0, self.env.config.limits.message_bytes, None))
+        Ok(self.terms(0, self.env.config.limits.message_bytes, Policy::DATAGRAM, StreamTerms::NONE))
     }
 
     /// Returns the terms for sending a Syn in a datagram of at most `budget` bytes.
@@ -103,16 +123,22 @@ impl View {
         }
         let message_bytes = self.env.config.limits.message_bytes;
         let budget = budget.min(usize::try_from(message_bytes).unwrap_or(usize::MAX));
-        Ok(self.terms(budget, message_bytes, None))
+        Ok(self.terms(budget, message_bytes, Policy::DATAGRAM, StreamTerms::NONE))
     }
 
     /// Returns the terms for a message on a stream and its answer.
     #[inline]
     pub fn stream_terms(&self, terms: StreamTerms) -> Terms {
-        self.terms(terms.message_bytes.0, terms.message_bytes.1 as u64, Some(terms))
+        self.terms(terms.message_bytes.0, terms.message_bytes.1 as u64, Policy::STREAM, terms)
     }
 
-    fn terms(&self, budget: usize, message_bytes: u64, stream: Option<StreamTerms>) -> Terms {
+    fn terms(
+        &self,
+        budget: usize,
+        message_bytes: u64,
+        policy: Policy,
+        stream: StreamTerms,
+    ) -> Terms {
         let budget = budget.saturating_sub(self.env.config.seal_len());
         Terms {
             config: Arc::clone(&self.env.config),
@@ -120,8 +146,8 @@ impl View {
             message_bytes,
             budget,
             full_budget: budget,
-            is_sealed: !self.env.config.secrets.is_empty()
-                && !stream.is_some_and(|it| it.is_unsealed),
+            is_sealed: !self.env.config.secrets.is_empty() && !stream.is_unsealed,
+            policy,
             stream,
             call: None,
         }
@@ -142,9 +168,9 @@ impl Terms {
         if message.cluster != self.cluster {
             return Err(Error::Foreign);
         }
-        if let Some(stream) = self.stream
+        if self.policy.alternates
             && self.push_in(&message)?.is_none()
-            && stream.expected.ok_or(OUT_OF_TURN)? != message.kind
+            && self.stream.expected.ok_or(OUT_OF_TURN)? != message.kind
         {
             return Err(Error::Malformed("another kind of message was expected"));
         }
@@ -157,33 +183,23 @@ impl Terms {
 
     /// Whether the message arrives on a [read-only exchange](crate::Host::read_only_exchange).
     pub fn is_read_only(&self) -> bool {
-        self.stream.is_some_and(|stream| stream.is_read_only)
+        self.stream.is_read_only
     }
 
     /// Returns the section `push` of a message, if the stream carries pushes and this is one.
     pub(crate) fn push_in(&self, message: &Message<'_>) -> Result<Option<Push>, Error> {
-        let is_agreed = self.stream.is_some_and(|stream| stream.pushes == Pushes::Agreed);
-        if is_agreed { Extensions::push(message) } else { Ok(None) }
+        if self.stream.pushes == Pushes::Agreed { Extensions::push(message) } else { Ok(None) }
     }
 
-    /// Whether the comparison found enough of the differences to continue the round. In a datagram,
-    /// up to a tenth may be left for the next round. On a stream, a sketch must decode completely.
+    /// Whether the comparison found enough of the differences to continue the round. Up to a tenth
+    /// may be left for the next round, unless this one must deliver everything.
     pub(crate) const fn is_sufficient(&self, summary: &Summary) -> bool {
         match summary.coverage {
             Coverage::Nothing => false,
             Coverage::PartialSketch { undecoded } => {
-                undecoded * 9 <= summary.differences && !self.is_stream()
+                undecoded * 9 <= summary.differences && !self.policy.resumes
             }
             Coverage::PartialDigest | Coverage::Complete => true,
         }
-    }
-
-    /// Whether this end only receives updates.
-    pub(crate) fn is_pull(&self) -> bool {
-        self.stream.is_some_and(|stream| stream.is_pull)
-    }
-
-    pub(crate) const fn is_stream(&self) -> bool {
-        self.stream.is_some()
     }
 }

@@ -65,10 +65,11 @@ pub(super) fn write(
     terms: &Terms,
 ) -> EncodedMessage {
     let Draft { kind, peer, mut missing, shared_first, until, progress, request, .. } = draft;
-    let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
+    let rng = &mut Rng::with_seed(seed);
+    let resumes = terms.policy.resumes;
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.env.cluster, view.sender(), budget);
-    if kind == Kind::Syn && terms.is_pull() {
+    if kind == Kind::Syn && terms.stream.is_pull {
         out.pull();
     }
     if missing.iter().any(|missing| missing.age.is_some()) {
@@ -81,7 +82,7 @@ pub(super) fn write(
     let for_updates = match request {
         // On a stream, the want takes priority: it is sent only once per round, whereas updates can
         // follow in later messages.
-        Request::Want(_) | Request::Nothing if is_stream => 0,
+        Request::Want(_) | Request::Nothing if resumes => 0,
         _ => space_for_updates(&missing, space, max_delta),
     };
     // The digest of a large state would fill the message. A want must stay whole.
@@ -90,15 +91,14 @@ pub(super) fn write(
         _ => extensions.wanted_len().min(max_delta.saturating_sub(for_updates) / 2),
     };
     let (start, for_request) = (out.len(), space - for_updates - for_extensions);
-    out.within(for_request, |out| describe(out, view, &request, peer, rng, is_stream));
+    out.within(for_request, |out| describe(out, view, &request, peer, rng, resumes));
     // The delta must precede the request and status sections on the wire, so set those aside. Most
     // messages have no delta and skip this copy.
     let has_more = !missing.is_empty() || until.is_some();
     let description = if has_more { out.split_off(start) } else { Vec::new() };
 
     let start = out.len();
-    let limit = terms.stream.and_then(|stream| limit_backlog(&missing, stream.backlog_bytes));
-    let bytes = (space - description.len()).min(limit.unwrap_or(usize::MAX));
+    let bytes = (space - description.len()).min(delta_limit(&missing, terms.stream.backlog_bytes));
     let delta_budget = DeltaBudget { bytes, max_delta };
     let order = Order {
         ordering: view.env.config.ordering,
@@ -114,7 +114,7 @@ pub(super) fn write(
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));
     }
     let more =
-        more(&omitted, until, is_stream).or(draft.has_more.then_some(More { left: 1, from: None }));
+        more(&omitted, until, resumes).or(draft.has_more.then_some(More { left: 1, from: None }));
     more.into_iter().for_each(|more| out.more(more));
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {
@@ -139,15 +139,18 @@ fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) ->
 }
 
 /// Returns the size of a delta with all other updates and `max` bytes of backlogs, if it has any.
-fn limit_backlog(missing: &[Missing<'_>], max: usize) -> Option<usize> {
-    let others = missing.iter().filter(|it| !it.is_backlog()).map(Missing::len);
-    missing.iter().any(Missing::is_backlog).then(|| others.fold(max, usize::saturating_add))
+fn delta_limit(missing: &[Missing<'_>], max: usize) -> usize {
+    if max == usize::MAX || !missing.iter().any(Missing::is_backlog) {
+        return usize::MAX;
+    }
+    let others = missing.iter().filter(|it| !it.is_backlog());
+    others.map(Missing::len).fold(max, usize::saturating_add)
 }
 
 /// Returns the `more` section, if updates were omitted. On a stream, it makes the peer resume at
 /// the omitted updates or at `until`, the end of the comparison, whichever is lower.
-fn more(omitted: &Omitted, until: Option<ShortId>, is_stream: bool) -> Option<More> {
-    let from = omitted.from.into_iter().chain(until).min().filter(|_| is_stream);
+fn more(omitted: &Omitted, until: Option<ShortId>, resumes: bool) -> Option<More> {
+    let from = if resumes { omitted.from.into_iter().chain(until).min() } else { None };
     let is_truncated = omitted.from.is_some() || from.is_some();
     is_truncated.then_some(More { left: omitted.numbers, from })
 }

@@ -11,7 +11,6 @@ use crate::round::terms::{Pushes, StreamTerms, Terms};
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_LONG_MESSAGE;
 use crate::wire::message::Message;
-use crate::wire::push::Features;
 use crate::wire::short::ShortId;
 
 /// A push has space for the largest key and value that the default limits allow. No round could
@@ -19,6 +18,12 @@ use crate::wire::short::ShortId;
 const QUOTA_BYTES: usize = (1 << 20) + (4 << 10);
 
 const MAX_REPEATED_BYTES: usize = 64 << 10;
+
+const TERMS: StreamTerms = StreamTerms {
+    pushes: Pushes::Agreed,
+    message_bytes: (MAX_LONG_MESSAGE, MAX_LONG_MESSAGE),
+    ..StreamTerms::NONE
+};
 
 /// The pushes of one host to all readers.
 #[derive(Debug)]
@@ -49,7 +54,7 @@ impl Fanout {
     pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
         self.pusher.follow_generation(&host.data);
         let before = self.pusher.own_sent();
-        let push = self.pusher.next(&mut host.data, stream_terms(), false, &wants);
+        let push = self.pusher.next(&mut host.data, TERMS, false, &wants);
         if self.pusher.own_from.take().is_none() && self.pusher.own_sent() != before {
             self.run_from = self.pusher.own_sent().saturating_sub(1);
         }
@@ -86,7 +91,7 @@ impl Fanout {
     /// The terms with which a reader unpacks and decodes a push.
     #[inline]
     pub fn terms(host: &Host) -> Terms {
-        host.view().stream_terms(stream_terms())
+        host.view().stream_terms(TERMS)
     }
 
     /// Applies the changes of a push. Returns `false` if some are new, but cannot be applied.
@@ -107,22 +112,5 @@ impl Fanout {
         }
         host.messages.close(&mut host.data.state.view, push, tally.seed);
         !applied.tally.has_skipped
-    }
-}
-
-fn stream_terms() -> StreamTerms {
-    StreamTerms {
-        expected: None,
-        pushes: Pushes::Agreed,
-        offer: Features::default(),
-        message_bytes: (MAX_LONG_MESSAGE, MAX_LONG_MESSAGE),
-        backlog_bytes: usize::MAX,
-        asked: None,
-        progress: None,
-        is_pull: false,
-        is_read_only: false,
-        is_unsealed: false,
-        peer: None,
-        accepts_compressed: false,
     }
 }

@@ -1,0 +1,51 @@
+//! All that a round does differently in datagrams and on a stream.
+
+/// What a transport needs from a round. The default needs nothing.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Policy {
+    /// A message is answered exactly if it asks for something. An unexpected one is an error.
+    pub(crate) alternates: bool,
+    /// The round [goes on](super::resume) after a full message, until nothing is missing. Otherwise
+    /// each message covers a random part of the state, and leaves the rest to later rounds.
+    pub(crate) resumes: bool,
+    /// The two ends agree on features, and keep track of what the other one lacks.
+    pub(crate) has_session: bool,
+    /// A peer may ask for only some of the keys.
+    pub(crate) allows_scope: bool,
+    /// Large messages can be compressed.
+    pub(crate) compresses: bool,
+    /// Successive rounds [go through a large state in order](super::sweep).
+    pub(crate) sweeps: bool,
+    /// A replaced value is [kept](super::pinning) for a peer that has some of its fragments.
+    pub(crate) pins: bool,
+    /// The hosts agree on [how fast they write](super::flow).
+    pub(crate) controls_flow: bool,
+    /// The sender's address can be forged, so the option `pad_datagrams` applies.
+    pub(crate) limits_amplification: bool,
+}
+
+impl Policy {
+    pub(super) const DATAGRAM: Policy = Policy {
+        alternates: false,
+        resumes: false,
+        has_session: false,
+        allows_scope: false,
+        compresses: false,
+        sweeps: true,
+        pins: true,
+        controls_flow: true,
+        limits_amplification: true,
+    };
+
+    pub(super) const STREAM: Policy = Policy {
+        alternates: true,
+        resumes: true,
+        has_session: true,
+        allows_scope: true,
+        compresses: true,
+        sweeps: false,
+        pins: false,
+        controls_flow: false,
+        limits_amplification: false,
+    };
+}
