@@ -323,9 +323,9 @@ impl Gossiper {
         // A push tells that it lacks updates with `more`, or shows that earlier ones are lost.
         let is_push = message.kind == Kind::Ack && message.heard.is_none();
         let is_behind =
-            answer.again || is_push && (message.more.is_some() || applied.tally.has_skipped);
+            answer.again || is_push && (message.more.is_some() || answer.cx.has_skipped);
         let can_confirm = message.kind == Kind::Ack && host.view().own().is_running();
-        let lacks = can_confirm.then_some(applied.tally.has_skipped.into());
+        let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
         let reply = answer.message.or_else(|| {
             let pong = self.on_signal(host, section?, lacks)?;
             self.outlet.has_room_for_pong().then(|| signal(&mut host.data, &terms, pong))

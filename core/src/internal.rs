@@ -399,7 +399,7 @@ impl Terms {
 impl Answer {
     /// The generation of this host's id in the digest or sketch of the received message.
     pub fn shown_generation(&self) -> Option<u64> {
-        self.report.own.map(|(generation, _)| generation)
+        self.cx.own.map(|(generation, _)| generation)
     }
 
     /// Takes the updates that the received message has shown the peer of a stream to lack.

@@ -8,12 +8,14 @@
 //! 4. [`answer()`]: it [selects](select) the updates that fit, and requests its own.
 //! 5. [`Reconciler::learn`]: it records what the message shows beside its updates.
 //!
-//! [`flow`] has the paper's flow control.
+//! A [`Context`] carries a message from step 2 to step 5. [`policy`] lists what differs between
+//! datagrams and streams, and [`flow`] has the paper's flow control.
 
 pub(crate) mod answer;
 pub(crate) mod apply;
 pub(crate) mod compare;
 mod compression;
+pub(crate) mod context;
 pub(crate) mod decide;
 pub(crate) mod describe;
 pub(crate) mod excess;
@@ -38,9 +40,8 @@ use crate::ground::outcome::Outcome;
 use crate::maps::event::Event;
 use crate::maps::identity::Identity;
 use crate::maps::own::{OwnSink, OwnWriter};
-use crate::round::answer::Report;
-use crate::round::apply::Tally;
 use crate::round::compare::{Comparison, Missing};
+use crate::round::context::Context;
 use crate::round::decide::Payload;
 use crate::round::describe::Request;
 use crate::round::excess::Excess;
@@ -146,14 +147,19 @@ pub(crate) fn syn(
         kind: Kind::Syn,
         peer: None,
         missing: plan.held.and_then(|held| own_updates(view, held)).into_iter().collect(),
-        has_more: false,
         shared_first: true,
         until: None,
         progress: terms.policy.resumes.then(Default::default),
         request: plan.request.clone(),
     };
     extensions.sweeps = plan.sweeps;
-    write::write(view, draft, extensions, plan.seed, terms).bytes
+    write::write(
+        view,
+        draft,
+        extensions,
+        terms,
+        &mut Context { seed: plan.seed, ..Context::default() },
+    )
 }
 
 /// Returns this host's own updates after version `held`, to be sent in a Syn.
@@ -185,7 +191,8 @@ pub(crate) fn needs_sketch(message: &Message<'_>) -> bool {
 pub(crate) fn compare<'a>(
     view: &'a View,
     message: &Message<'_>,
-    (terms, grant): (&Terms, &Grant),
+    terms: &Terms,
+    grant: &Grant,
     seed: u64,
 ) -> Comparison<'a> {
     let sample = Sample::new(terms.budget, terms.policy, seed);
@@ -196,7 +203,7 @@ pub(crate) fn compare<'a>(
 
 impl Reconciler {
     /// Prepares for a received message. The answer only reads, so this builds all that it needs.
-    pub(crate) fn prepare(&self, state: &mut State, message: &Message<'_>) -> Tally {
+    pub(crate) fn prepare(&self, state: &mut State, message: &Message<'_>) -> Context {
         if needs_sketch(message) {
             state.view.track_full_sketch();
         }
@@ -204,7 +211,7 @@ impl Reconciler {
         if state.has_whole_copies() {
             state.copies_mut().track_checksums(peer);
         }
-        Tally { peer, sweep: self.sweep, seed: state.rng.u64(..), ..Tally::default() }
+        Context { peer, sweep: self.sweep, seed: state.rng.u64(..), ..Context::default() }
     }
 
     /// Applies the updates of one participant or shared key. The [events](State::events) then tell
@@ -214,11 +221,11 @@ impl Reconciler {
         &mut self,
         state: &mut State,
         updates: &ParticipantDelta<'_>,
-        tally: &mut Tally,
+        cx: &mut Context,
     ) {
-        let outcome = apply::apply(state, updates, tally);
+        let outcome = apply::apply(state, updates, cx);
         if outcome != Outcome::Complete {
-            tally.has_skipped = true;
+            cx.has_skipped = true;
             self.skipped += 1;
         }
         if let Outcome::Exceeds(limit) = outcome {
@@ -235,7 +242,7 @@ impl Reconciler {
         sink: &mut impl OwnSink,
         identity: &mut Identity,
         message: &Message<'_>,
-        report: &Report,
+        cx: &Context,
         sender: Standing,
     ) {
         let own = &mut state.own_writer(sink);
@@ -243,21 +250,14 @@ impl Reconciler {
             note_signs_of_life(own, identity, message);
         }
         if sender == Standing::Member {
-            own.map.acks.on_message(&own.copies, own.copies.env(), message, report.own);
+            own.map.acks.on_message(&own.copies, own.copies.env(), message, cx.own);
         }
-        identity.on_message(own, message, report.own);
-        self.sizing.note_differences(report.differences);
-        if report.policy.sweeps {
-            self.sweep = report.sweep;
+        identity.on_message(own, message, cx.own);
+        self.sizing.note_differences(cx.differences);
+        if cx.policy.sweeps {
+            self.sweep = cx.sweep;
         }
-        if report.policy.pins {
-            let (View { pins, env, .. }, (used, is_all)) = (&mut state.view, &report.pinning);
-            if *is_all {
-                pins.release(report.peer);
-            }
-            pins.renew(used, env.config.limits.fragment_bytes);
-        }
-        self.room_needed = report.room_needed;
+        self.room_needed = cx.room_needed;
     }
 
     pub(crate) const fn room_needed(&self) -> usize {

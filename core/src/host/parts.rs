@@ -10,9 +10,8 @@ use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::host::unheard::Unheard;
 use crate::maps::event::Event;
-use crate::messages::arrivals::Told;
-use crate::round::apply::Tally;
 use crate::round::compare::Comparison;
+use crate::round::context::Context;
 use crate::round::flow::Flow;
 use crate::round::grant::{Backlog, Grant};
 use crate::round::lack::Lack;
@@ -20,6 +19,7 @@ use crate::round::terms::{Pushes, Terms};
 use crate::round::{Plan, Standing};
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::shared::{revivals, sections};
+use crate::state::State;
 use crate::state::view::View;
 use crate::visitors;
 use crate::wire::call::CallSection;
@@ -31,19 +31,6 @@ use crate::wire::short::ShortId;
 
 /// The time that a received message stands for, at a host without a clock.
 const MESSAGE_MS: u64 = 500;
-
-/// What the parts must know from before the updates of one participant.
-pub(super) struct Before {
-    peer: ShortId,
-    changes: u64,
-    is_unheard: bool,
-    /// Set if the host passes the updates on.
-    relayed: Option<(Source, ShortId)>,
-    /// Set if they have messages.
-    told: Option<(Told, ShortId)>,
-    /// In these cases, the generation and the version that the host had.
-    reached: Option<(u64, u64)>,
-}
 
 impl Host {
     /// Adds to the plan of a Syn what a view does not know.
@@ -67,74 +54,62 @@ impl Host {
         self.pass_on();
     }
 
-    /// Adds to the tally of a message what a view does not know.
-    pub(super) fn applied(&mut self, tally: Tally, message: &Message<'_>) -> Applied {
+    /// Adds to the context of a message what a view does not know.
+    pub(super) fn applied(&mut self, cx: Context, message: &Message<'_>) -> Applied {
         let Data { state, sinks } = &self.data;
-        let source = || Source { host: tally.peer, is_push: Extensions::has_push(message) };
+        let source = || Source { host: cx.peer, is_push: Extensions::has_push(message) };
         Applied {
-            tally,
-            source: (state.has_whole_copies() && sinks.outbox.relays(tally.peer)).then(source),
+            cx,
+            source: (state.has_whole_copies() && sinks.outbox.relays(cx.peer)).then(source),
             permanent_keys: state.shared_map.remembered().permanent,
             oldest_recent: state.shared_map.remembered().oldest_recent(),
             suspect_below: state.shared_map.suspect_below(message),
             rates: sinks.flow.as_deref().map(Flow::rates),
-            facts: self.messages.on_message(&self.data, message, tally.seed),
+            facts: self.messages.on_message(&self.data, message, cx.seed),
         }
     }
 
-    /// Returns `None` if the host should not apply the updates now.
+    /// Applies the updates of one participant, and tells the parts what they have changed.
     #[inline]
-    pub(super) fn before_updates(
-        &mut self,
-        updates: &ParticipantDelta<'_>,
-        applied: &Applied,
-    ) -> Option<Before> {
-        let (view, peer) = (&self.data.state, applied.tally.peer);
-        let told = self.messages.told(view, updates, applied.tally.seed);
-        let short =
-            (told.is_some() || applied.source.is_some()).then(|| updates.short(view.env.cluster));
-        if short.zip(told).is_some_and(|(it, told)| it != peer && self.messages.waits(it, told)) {
-            return None;
-        }
-        Some(Before {
-            peer,
-            changes: self.change_count(),
-            is_unheard: self.unheard.is_new(view, updates),
-            relayed: applied.source.zip(short),
-            told: told.zip(short),
-            reached: short.and_then(|short| Some(view.held(short)?.reached())),
-        })
-    }
-
-    #[inline]
-    pub(super) fn after_updates(&mut self, updates: &ParticipantDelta<'_>, before: Before) {
+    pub(super) fn apply_and_tell(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let Data { state, sinks } = &mut self.data;
-        if let Some((source, short)) = before.relayed {
-            sinks.outbox.add_if_changed(state, short, before.reached, source);
+        let Applied { cx, source, .. } = applied;
+        // What the sender says about the messages among the updates, if there are any.
+        let told = self.messages.told(state, updates, cx.seed);
+        // Most updates need neither this hash nor this lookup.
+        let mut before = None;
+        if told.is_some() || source.is_some() {
+            let short = updates.short(state.env.cluster);
+            if short != cx.peer
+                && let Some(told) = told
+                && self.messages.waits(short, told)
+            {
+                cx.has_skipped = true;
+                return;
+            }
+            before = Some((short, state.held(short).map(|held| held.reached())));
         }
-        if before.is_unheard {
+        let changes = state.journal.changes();
+        let is_unheard = self.unheard.is_new(state, updates);
+
+        self.reconciler.apply(state, updates, cx);
+
+        if let Some(source) = *source
+            && let Some((short, reached)) = before
+        {
+            sinks.outbox.add_if_changed(state, short, reached, source);
+        }
+        if is_unheard {
             state.copies_mut().mark(updates.id, MemberState::Suspect);
         }
-        self.learned += state.journal.changes() - before.changes;
-        if let Some((_, short)) = before.told {
-            // Updates that omit all their messages have no watched key.
-            let copy = state.copies.other(short).filter(|it| Some(it.reached()) > before.reached);
-            if let Some(copy) = copy
-                .filter(|_| {
-                    !state
-                        .events
-                        .waiting
-                        .iter()
-                        .any(|event| matches!(event, Event::Advanced { .. }))
-                })
-                .cloned()
-            {
-                let from = before.reached.filter(|it| it.0 == copy.generation).map_or(0, |it| it.1);
-                state.events.add(Event::Advanced { short, copy, from });
-            }
+        self.learned += state.journal.changes() - changes;
+        if told.is_some()
+            && let Some((short, reached)) = before
+        {
+            report_advance(state, short, reached);
         }
         if state.has_events() {
-            self.pass_on_waiting((Some(before.peer), before.told.map(|(told, _)| told)));
+            self.pass_on_waiting((Some(cx.peer), told));
         }
         self.pass_on();
     }
@@ -149,28 +124,43 @@ impl Host {
         if let Some(reason) = why_ignored(state, message, answer) {
             self.ignored.add(reason);
         }
-        if answer.report.policy.controls_flow
+        if answer.cx.policy.controls_flow
             && standing != Standing::Doubtful
             && let Some(flow) = &mut sinks.flow
         {
-            flow.on_message(message, &answer.report, state.copies.present() as u64);
+            flow.on_message(message, &answer.cx, state.copies.present() as u64);
         }
         if answer.message.is_some() {
             state.shared_mut().on_answered(message.sender.short);
         }
         state.shared_mut().learn(message, answer.has_all_shared, &answer.suspects);
         self.unheard.clear();
-        self.messages.close(&mut state.view, message, answer.seed);
+        self.messages.close(&mut state.view, message, answer.cx.seed);
         let reported_keys = Extensions::time(message).and_then(|time| time.permanent_keys);
         self.reported_keys = self.reported_keys.max(reported_keys);
         standing
     }
 }
 
+/// Makes sure that an event reports a copy that has advanced from `before`. The map does so only
+/// for certain keys, and updates that omit all their messages have none of them.
+fn report_advance(state: &mut State, short: ShortId, before: Option<(u64, u64)>) {
+    let Some(copy) = state.copies.other(short) else { return };
+    let is_reported = state.events.waiting.iter().any(|it| matches!(it, Event::Advanced { .. }));
+    if is_reported || Some(copy.reached()) <= before {
+        return;
+    }
+    let from = match before {
+        Some((generation, version)) if generation == copy.generation => version,
+        _ => 0,
+    };
+    let copy = copy.clone();
+    state.events.add(Event::Advanced { short, copy, from });
+}
+
 fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Reason> {
-    let must_answer = message.kind == Kind::Syn
-        && answer.report.policy.limits_amplification
-        && answer.report.budget > 0;
+    let must_answer =
+        message.kind == Kind::Syn && answer.cx.policy.limits_amplification && answer.cx.budget > 0;
     // A node reports a wrong clock among its problems.
     let clock = view
         .env
@@ -277,8 +267,7 @@ pub(super) fn extend_answer<'a>(
         *lacks = view.own().is_running().then(|| count.unwrap_or(u16::MAX));
     }
     let has_lines = found.missing.iter().any(|missing| missing.age.is_some());
-    out.ages =
-        applied.facts.section(view, Some(message.sender.short), has_lines, applied.tally.seed);
+    out.ages = applied.facts.section(view, Some(message.sender.short), has_lines, applied.cx.seed);
     answer.has_all_shared = is_syn && found.lacks_no_shared_key();
     if terms.is_read_only() {
         return out;
@@ -292,7 +281,7 @@ pub(super) fn extend_answer<'a>(
         let is_all = found.is_complete() && !visitors::is_visiting(view);
         let lacked = is_all.then(|| found.missing.iter().filter_map(|missing| missing.copy.key()));
         out.ledger =
-            sections::for_answer(view.shared(), message, lacked, terms.budget, applied.tally.seed);
+            sections::for_answer(view.shared(), message, lacked, terms.budget, applied.cx.seed);
     }
     out
 }
@@ -302,11 +291,10 @@ pub(super) fn read_push(
     view: &View,
     message: &Message<'_>,
     mut section: Push,
-    tally: &Tally,
     answer: &mut Answer,
 ) {
     // If it could not be applied, a round must repair that.
-    section.asks_for_round |= tally.has_skipped;
+    section.asks_for_round |= answer.cx.has_skipped;
     let push = ReceivedPush::read(section, message, view);
     answer.has_all_shared = push.has_found_same_state();
     answer.push = Some(push);

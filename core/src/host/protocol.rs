@@ -24,6 +24,7 @@ use crate::error::Error;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::host::{Host, parts};
 use crate::round;
+use crate::round::pinning;
 use crate::round::terms::{StreamTerms, Terms};
 use crate::state::view::View;
 use crate::wire::delta::ParticipantDelta;
@@ -106,19 +107,14 @@ impl Host {
         round::greet(&mut self.data.state, &message.sender);
         self.pass_on();
         self.read_extensions(message);
-        let tally = self.reconciler.prepare(&mut self.data.state, message);
-        self.applied(tally, message)
+        let cx = self.reconciler.prepare(&mut self.data.state, message);
+        self.applied(cx, message)
     }
 
     /// Applies the updates of one participant. This is the second part of [`apply`](Host::apply).
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
-        let Some(before) = self.before_updates(updates, applied) else {
-            applied.tally.has_skipped = true;
-            return;
-        };
-        self.reconciler.apply(&mut self.data.state, updates, &mut applied.tally);
-        self.after_updates(updates, before);
+        self.apply_and_tell(updates, applied);
     }
 }
 
@@ -130,28 +126,28 @@ impl View {
 
     /// Builds the answer to a message (step 3 of 4). This does not change the host.
     pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
-        let (tally, grant) = (&applied.tally, parts::grant(self, message, &applied, terms));
+        let grant = parts::grant(self, message, &applied, terms);
         let narrow = |scope| Box::new(self.narrowed(scope, round::needs_sketch(message)));
         let narrowed = grant.scope.clone().map(narrow);
         let view = narrowed.as_deref().unwrap_or(self);
-        let mut answer = Answer {
-            is_news: tally.is_news,
-            seed: tally.seed,
-            is_for_follower: terms.is_read_only(),
-            ..Answer::default()
-        };
+        let mut answer =
+            Answer { cx: applied.cx, is_for_follower: terms.is_read_only(), ..Answer::default() };
         if let Ok(Some(push)) = terms.push_in(message) {
-            parts::read_push(view, message, push, tally, &mut answer);
+            parts::read_push(view, message, push, &mut answer);
         } else if *message.sender.id == *self.id() {
             // Either this host received its own message, or another process uses its id.
             answer.is_for_twin = message.sender.nonce != self.env.nonce;
         } else {
-            let mut found = round::compare(view, message, (terms, &grant), tally.seed);
+            let mut found = round::compare(view, message, terms, &grant, applied.cx.seed);
             let extensions =
                 &mut parts::extend_answer(view, message, &mut found, &applied, terms, &mut answer);
-            let reply = round::answer(view, message, found, tally, (terms, &grant), extensions);
-            (answer.message, answer.again, answer.report) =
-                (reply.message, reply.again, reply.report);
+            let cx = &mut answer.cx;
+            if terms.policy.pins {
+                answer.pins = pinning::serve(view, message, &mut found.missing, terms.budget, cx);
+            }
+            answer.message = round::answer(view, message, found, terms, &grant, extensions, cx);
+            answer.again = cx.again;
+            answer.peer = message.sender.short;
         }
         answer
     }
@@ -165,16 +161,12 @@ impl Host {
         if !answer.is_for_follower {
             let sender = self.after_message(message, answer);
             let Data { state, sinks } = &mut self.data;
-            self.reconciler.learn(
-                state,
-                sinks,
-                &mut self.identity,
-                message,
-                &answer.report,
-                sender,
-            );
+            self.reconciler.learn(state, sinks, &mut self.identity, message, &answer.cx, sender);
+            if answer.cx.policy.pins {
+                pinning::keep(&mut state.view, &answer.pins, answer.peer, &answer.cx);
+            }
         }
-        if let Some((version, checksum)) = answer.report.sent {
+        if let Some((version, checksum)) = answer.cx.sent {
             self.data.state.own_map.sent.add(version, checksum);
         }
     }

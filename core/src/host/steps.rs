@@ -6,10 +6,10 @@ use crate::control::ReceivedPush;
 use crate::data::outbox::Source;
 use crate::messages::section::Facts;
 use crate::round::Plan;
-use crate::round::answer::Report;
-use crate::round::apply::Tally;
+use crate::round::context::Context;
 use crate::round::lack::Lack;
 use crate::shared::revivals;
+use crate::state::pins::Pin;
 use crate::wire::ledger::Objection;
 use crate::wire::push::Features;
 use crate::wire::rates::Rates;
@@ -28,7 +28,7 @@ pub struct Opening {
 /// The result of applying a message.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Applied {
-    pub(crate) tally: Tally,
+    pub(crate) cx: Context,
     /// The source for the outbox, if the host passes the changes on.
     pub(crate) source: Option<Source>,
     /// The number of permanent shared keys, which a view does not know.
@@ -51,17 +51,17 @@ pub struct Answer {
     /// Whether to start another round immediately: the received message contained new updates, and
     /// the peer has more. This is set at only one of the two hosts, even if both lack updates.
     pub again: bool,
-    pub(crate) report: Report,
-    /// The seed of the received message, which tells it from those that other threads handle.
-    pub(crate) seed: u64,
+    pub(crate) cx: Context,
+    /// The other host of the round. It is 0 for a push, and for a sender with this host's id.
+    pub(crate) peer: ShortId,
+    /// The former states of maps and keys that the host must keep for the peer.
+    pub(crate) pins: Vec<Pin>,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
     /// Whether the received message arrived on a read-only exchange.
     pub(crate) is_for_follower: bool,
     /// What the sender of the received message has announced.
     pub(crate) features: Features,
-    /// Whether the received message advanced any copy.
-    pub(crate) is_news: bool,
     /// Whether the received message was the first to show a ledger that this host lacks.
     pub(crate) is_first_ledger: bool,
     /// Whether the received message has shown that this host has all shared writes of the peer.
@@ -88,7 +88,7 @@ impl Answer {
 
     /// Whether the received message contained updates that were new to this host.
     pub const fn is_for_news(&self) -> bool {
-        self.is_news
+        self.cx.is_news
     }
 
     /// Whether the received message came from a read-only exchange, which drops all updates.
@@ -98,6 +98,6 @@ impl Answer {
 
     /// Whether the peer will reply to this answer. If not, the round is complete.
     pub const fn asks(&self) -> bool {
-        self.report.asks
+        self.cx.asks
     }
 }

@@ -3,148 +3,111 @@
 
 use alloc::vec::Vec;
 
-use crate::maps::log::checksum::Checksum;
-use crate::round::apply::Tally;
 use crate::round::compare::{Comparison, Coverage, Missing, Summary, Wanted};
+use crate::round::context::Context;
 use crate::round::describe::Request;
 use crate::round::grant::Grant;
-use crate::round::pinning;
-use crate::round::policy::Policy;
 use crate::round::resume::{Position, Progress};
-use crate::round::sweep::{Found, Sweep};
+use crate::round::sweep::Found;
 use crate::round::terms::Terms;
-use crate::round::write::{Draft, EncodedMessage, write};
-use crate::state::pins::Pin;
+use crate::round::write::{Draft, write};
 use crate::state::view::View;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
-use crate::wire::short::ShortId;
 
-#[derive(Debug)]
-pub(crate) struct Reply {
-    /// The message to send back, or `None` if the round is over.
-    pub(crate) message: Option<Vec<u8>>,
-    /// Whether to start another round immediately.
-    pub(crate) again: bool,
-    pub(crate) report: Report,
-}
-
-/// What the answer has found. That step only reads, so the host and the stream store this later.
-#[derive(Debug, Default)]
-pub(crate) struct Report {
-    /// The sender of the received message.
-    pub(crate) peer: ShortId,
-    /// Whether the peer will reply to the answer.
-    pub(crate) asks: bool,
-    /// On a stream, the position from which the answer requests the remaining updates.
-    pub(crate) asked: Option<Position>,
-    /// On a stream, the state of the round if the answer omits updates.
-    pub(crate) progress: Option<Progress>,
-    /// The generation and version of the peer's copy of this host's map.
-    pub(crate) own: Option<(u64, u64)>,
-    /// The estimated number of generations and versions that differed between the two hosts.
-    pub(crate) differences: Option<usize>,
-    /// The version and checksum of this host's own map. Set if the answer contains updates of any
-    /// participant.
-    pub(crate) sent: Option<(u64, Option<Checksum>)>,
-    /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
-    pub(crate) room_needed: usize,
-    pub(crate) policy: Policy,
-    pub(crate) budget: usize,
-    /// Whether some updates did not fit into the answer.
-    pub(crate) has_omitted: bool,
-    pub(crate) sweep: Sweep,
-    /// The pins that the answer has used, and whether the peer needs no others.
-    pub(crate) pinning: (Vec<Pin>, bool),
-}
-
-/// Builds the answer to `message`. An answer carries the `extensions`.
+/// Builds the answer to `message`, with the `extensions`. Returns `None` if the round is over.
 pub(crate) fn answer(
     view: &View,
     message: &Message<'_>,
     found: Comparison<'_>,
-    tally: &Tally,
-    (terms, grant): (&Terms, &Grant),
+    terms: &Terms,
+    grant: &Grant,
     extensions: &mut Extensions<'_>,
-) -> Reply {
+    cx: &mut Context,
+) -> Option<Vec<u8>> {
     let Comparison { mut missing, wants, summary } = found;
     let mut excerpts = Vec::new();
-    let (pinning, is_outdated) = if terms.policy.pins {
-        pinning::serve(view, message, &mut missing, terms.budget)
-    } else {
-        (Vec::new(), false)
-    };
     grant.cut(view, &mut missing, &mut excerpts, terms.budget);
-    let request = choose_request(message, wants, &summary, terms);
+
+    let mut request = choose_request(message, wants, &summary, terms);
     let mut asked = None;
     if terms.policy.resumes
         && let Some(rest) =
-            Position::after(terms.stream.asked, view, message, summary.until, tally.is_news)
+            Position::after(terms.stream.asked, view, message, summary.until, cx.is_news)
     {
-        asked = Some(start_of_rest(rest, message, &request, &missing));
+        let start = start_of_rest(rest, message, &request, &missing);
+        request = Request::Rest(start.short);
+        asked = Some(start);
     }
-    let request = asked.map_or(request, |asked| Request::Rest(asked.short));
-    let (has_request, mut sweep) = (!request.is_empty(), tally.sweep);
-    let Tally { is_news, has_skipped, .. } = *tally;
-    let (coverage, budget) = (summary.coverage, terms.full_budget);
-    let found = Found { coverage, is_news, has_skipped, has_request, budget };
-    let is_sweeping = terms.policy.sweeps && sweep.follow(view, message, found);
-    let again = is_sweeping || tally.is_news && message.more.is_some();
+    note_findings(view, message, summary, &request, terms, cx);
     extensions.swept = summary.swept;
-    let report = Report {
-        peer: message.sender.short,
-        own: summary.own,
-        sweep,
-        pinning: (pinning, message.kind == Kind::Syn && matches!(coverage, Coverage::Complete)),
-        differences: differences(message, summary),
-        policy: terms.policy,
-        budget,
-        ..Report::default()
-    };
-    let has_news = has_request || !missing.is_empty() || extensions.are_worth_a_message();
+    let has_news = !request.is_empty() || !missing.is_empty() || extensions.are_worth_a_message();
     if !needs_answer(message, has_news, terms) {
-        return Reply { message: None, again, report };
+        return None;
     }
 
-    // `until` makes the peer request more updates, which is pointless in pull mode.
-    let until = summary.until.into_iter().chain(summary.missing_until).min();
-    let until = until.filter(|_| terms.policy.resumes && !terms.stream.is_pull);
-    let in_sync = if until.is_none() { view.held_count().saturating_sub(missing.len()) } else { 0 };
-    let progress =
-        terms.policy.resumes.then(|| Progress::after(message, terms.stream.progress, in_sync));
-    let has_undecoded = message.kind == Kind::Syn
-        && terms.is_sufficient(&summary)
-        && !terms.policy.resumes
-        && !missing.is_empty()
-        && matches!(coverage, Coverage::PartialSketch { .. });
-    let draft = Draft {
+    let mut draft = Draft {
         kind: if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack },
         peer: Some((message.sender.short, message.sender.generation)),
         missing,
-        has_more: is_outdated || has_undecoded,
         shared_first: grant.shared_first,
-        until,
-        progress,
+        until: None,
+        progress: None,
         request,
     };
-    let EncodedMessage { bytes, has_updates, more, truncated, room_needed } =
-        write(view, draft, extensions, tally.seed, terms);
-    let mut report = Report {
-        asks: has_request || more.is_some_and(|more| more.from.is_some()),
-        asked,
-        progress: more.and(progress).map(|progress| progress.truncated_at(truncated)),
-        sent: has_updates.then(|| (view.own().max_version, view.own().log.checksum())),
-        room_needed,
-        has_omitted: more.is_some(),
-        ..report
-    };
+    if terms.policy.resumes {
+        // `until` makes the peer request more updates, which is pointless in pull mode.
+        if !terms.stream.is_pull {
+            draft.until = summary.until.into_iter().chain(summary.missing_until).min();
+        }
+        let in_sync = match draft.until {
+            None => view.held_count().saturating_sub(draft.missing.len()),
+            Some(_) => 0,
+        };
+        draft.progress = Some(Progress::after(message, terms.stream.progress, in_sync));
+        cx.asked = asked;
+    } else if message.kind == Kind::Syn
+        && matches!(summary.coverage, Coverage::PartialSketch { .. })
+        && terms.is_sufficient(&summary)
+        && !draft.missing.is_empty()
+    {
+        cx.may_lack_more = true;
+    }
+    let bytes = write(view, draft, extensions, terms, cx);
     // An answer with a truncated delta makes the peer start another round. If this host started one
     // too, the number of rounds would double each time.
-    let is_peers_turn = has_updates && more.is_some();
-    if is_peers_turn {
-        report.sweep.yield_turn();
+    if cx.sent.is_some() && cx.has_omitted {
+        cx.sweep.yield_turn();
+        cx.again = false;
     }
-    Reply { message: Some(bytes), again: again && !is_peers_turn, report }
+    Some(bytes)
+}
+
+/// Records what the comparison means for later rounds.
+fn note_findings(
+    view: &View,
+    message: &Message<'_>,
+    summary: Summary,
+    request: &Request,
+    terms: &Terms,
+    cx: &mut Context,
+) {
+    cx.policy = terms.policy;
+    cx.budget = terms.full_budget;
+    cx.own = summary.own;
+    cx.differences = differences(message, summary);
+    cx.is_complete_syn = message.kind == Kind::Syn && summary.coverage == Coverage::Complete;
+    cx.again = cx.is_news && message.more.is_some();
+    if terms.policy.sweeps {
+        let found = Found {
+            coverage: summary.coverage,
+            is_news: cx.is_news,
+            has_skipped: cx.has_skipped,
+            has_request: !request.is_empty(),
+            budget: cx.budget,
+        };
+        cx.again |= cx.sweep.follow(view, message, found);
+    }
 }
 
 fn choose_request(

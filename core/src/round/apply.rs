@@ -10,50 +10,31 @@ use crate::ground::fragments::{PartialProgress, PartialUpdate};
 use crate::ground::outcome::Outcome;
 use crate::maps::merge;
 use crate::maps::silence::pick_silent;
-use crate::round::sweep::Sweep;
+use crate::round::context::Context;
 use crate::shared::incoming;
 use crate::state::State;
 use crate::state::held::Held;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::short::ShortId;
 
-/// What the updates of one message have brought so far.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Tally {
-    /// Whether the message advanced any copy.
-    pub(crate) is_news: bool,
-    /// Whether some updates were new, but could not be applied.
-    pub(crate) has_skipped: bool,
-    /// The number of attempts to discard a partially received update, to free memory for the
-    /// fragments in this message.
-    pub(crate) discarded_partials: usize,
-    /// The sender of the message.
-    pub(crate) peer: ShortId,
-    /// The seed for the random choices in the answer. It is generated while applying, because the
-    /// answer step is read-only and cannot advance the host's random number generator.
-    pub(crate) seed: u64,
-    /// The state of the sweep before the message.
-    pub(crate) sweep: Sweep,
-}
-
 /// Applies the updates of one participant or shared key.
 pub(super) fn apply(
     state: &mut State,
     updates: &ParticipantDelta<'_>,
-    tally: &mut Tally,
+    cx: &mut Context,
 ) -> Outcome {
     let short = updates.short(state.env.cluster);
     if updates.is_shared && updates.fragment.is_none() {
         // Spare a shared write the two lookups below. Among very many keys, each one is slow.
         let before = state.journal.changes();
-        let outcome = apply_with_retries(state, updates, short, tally);
-        tally.is_news |= state.journal.changes() != before;
+        let outcome = apply_with_retries(state, updates, short, cx);
+        cx.is_news |= state.journal.changes() != before;
         return outcome;
     }
     // After the first news in a message, the progress of the other participants does not matter.
-    let before = (!tally.is_news).then(|| progress(state, short));
-    let outcome = apply_with_retries(state, updates, short, tally);
-    tally.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
+    let before = (!cx.is_news).then(|| progress(state, short));
+    let outcome = apply_with_retries(state, updates, short, cx);
+    cx.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
         // A partial update counts as progress only if it grew. It is dropped if the reassembled
         // update is refused, and that must not count.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
@@ -84,31 +65,30 @@ fn apply_with_retries(
     state: &mut State,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
-    tally: &mut Tally,
+    cx: &mut Context,
 ) -> Outcome {
     let mut replaced = None;
     loop {
         let outcome = if updates.is_shared {
-            incoming::apply(&mut state.shared_mut().keys, updates, short, tally.peer)
+            incoming::apply(&mut state.shared_mut().keys, updates, short, cx.peer)
         } else {
-            merge::apply(&mut state.copies_mut(), updates, short, tally.peer, replaced)
+            merge::apply(&mut state.copies_mut(), updates, short, cx.peer, replaced)
         };
         match outcome {
-            Outcome::FragmentLimit if tally.discarded_partials == MAX_DISCARDED_PARTIALS => {
+            Outcome::FragmentLimit if cx.discarded_partials == MAX_DISCARDED_PARTIALS => {
                 return Outcome::Skipped;
             }
             // Retry immediately after freeing memory, before another fragment can use it.
             Outcome::FragmentLimit => {
-                tally.discarded_partials += 1;
+                cx.discarded_partials += 1;
                 if !state.discard_partial_for(short) {
                     return Outcome::Skipped;
                 }
             }
             // Only the sender of the message may replace a silent participant.
             Outcome::ParticipantLimit => {
-                if short == tally.peer {
-                    replaced =
-                        pick_silent(&state.copies, &state.env, &mut Rng::with_seed(tally.seed));
+                if short == cx.peer {
+                    replaced = pick_silent(&state.copies, &state.env, &mut Rng::with_seed(cx.seed));
                 }
                 if replaced.is_none() {
                     return Outcome::Exceeds(Limit::Participants);

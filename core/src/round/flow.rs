@@ -11,7 +11,7 @@
 
 mod bucket;
 
-use crate::round::answer::Report;
+use crate::round::context::Context;
 use crate::round::flow::bucket::{BYTE, Bucket};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -126,11 +126,11 @@ impl Flow {
     }
 
     /// Records a received message.
-    pub(crate) fn on_message(&mut self, message: &Message<'_>, report: &Report, participants: u64) {
-        if message.kind != Kind::Ack && report.budget > 0 {
-            self.on_round(Extensions::rates(message), report.budget as u64, participants);
+    pub(crate) fn on_message(&mut self, message: &Message<'_>, cx: &Context, participants: u64) {
+        if message.kind != Kind::Ack && cx.budget > 0 {
+            self.on_round(Extensions::rates(message), cx.budget as u64, participants);
         }
-        self.has_overflow |= report.has_omitted || message.more.is_some();
+        self.has_overflow |= cx.has_omitted || message.more.is_some();
     }
 
     /// Records the start of a round, as either of its hosts sees it.

@@ -7,25 +7,28 @@
 use alloc::vec::Vec;
 
 use crate::round::compare::Missing;
+use crate::round::context::Context;
 use crate::round::decide::{Payload, PeerCopy, decide};
 use crate::state::held::Held;
 use crate::state::pins::Pin;
 use crate::state::view::View;
 use crate::wire::message::Message;
 use crate::wire::reserved::changes_message_key;
+use crate::wire::short::ShortId;
 
 /// The number of pins that one answer can make. Each can cost a copy of a map.
 const MAX_NEW_PINS: usize = 2;
 
-/// Replaces the `missing` updates that have a pin. Returns the pins to keep, and whether the answer
-/// now lacks newer updates.
-pub(super) fn serve<'a>(
+/// Replaces the `missing` updates that have a pin. Returns the pins to keep.
+pub(crate) fn serve<'a>(
     view: &'a View,
     message: &Message<'_>,
     missing: &mut [Missing<'a>],
     budget: usize,
-) -> (Vec<Pin>, bool) {
-    let (peer, mut kept, mut is_outdated) = (message.sender.short, Vec::new(), false);
+    cx: &mut Context,
+) -> Vec<Pin> {
+    let peer = message.sender.short;
+    let mut kept = Vec::new();
     let mut new_pins = 0..MAX_NEW_PINS;
     // What fits into one message is better than any former state.
     for missing in missing.iter_mut().filter(|missing| missing.len() > budget / 2) {
@@ -42,7 +45,7 @@ pub(super) fn serve<'a>(
         if let Some((pin, former)) =
             pin.and_then(|pin| Some((pin, rest(view, pin.held(), missing, message)?)))
         {
-            is_outdated |= former.copy.reached() != missing.copy.reached();
+            cx.may_lack_more |= former.copy.reached() != missing.copy.reached();
             *missing = former;
             kept.push(pin.clone());
         } else if (pin.is_some() || is_replaced && view.pins.has_room())
@@ -53,7 +56,15 @@ pub(super) fn serve<'a>(
         }
     }
     kept.iter_mut().for_each(|pin| pin.used_ms = view.env.elapsed_ms);
-    (kept, is_outdated)
+    kept
+}
+
+/// Stores the pins that an answer has `used`. After a complete comparison, `peer` needs no others.
+pub(crate) fn keep(view: &mut View, used: &[Pin], peer: ShortId, cx: &Context) {
+    if cx.is_complete_syn {
+        view.pins.release(peer);
+    }
+    view.pins.renew(used, view.env.config.limits.fragment_bytes);
 }
 
 /// Returns what the sender of `message` lacks of a pinned state, if that can still help it.

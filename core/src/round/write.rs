@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::round::compare::Missing;
+use crate::round::context::Context;
 use crate::round::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Request, describe};
 use crate::round::resume::Progress;
 use crate::round::select::{DeltaBudget, Omitted, Order, select};
@@ -32,8 +33,6 @@ pub(super) struct Draft<'a> {
     pub(super) peer: Option<(ShortId, u64)>,
     /// The updates that the peer lacks.
     pub(super) missing: Vec<Missing<'a>>,
-    /// Whether the peer may lack further updates than these.
-    pub(super) has_more: bool,
     /// Whether shared keys take priority if not all updates fit.
     pub(super) shared_first: bool,
     /// If set, `missing` is complete only for short ids below this one.
@@ -43,29 +42,16 @@ pub(super) struct Draft<'a> {
     pub(super) request: Request,
 }
 
-/// An encoded message, and a summary of its contents.
-#[derive(Debug)]
-pub(super) struct EncodedMessage {
-    pub(super) bytes: Vec<u8>,
-    pub(super) has_updates: bool,
-    /// The `more` section, if updates were omitted.
-    pub(super) more: Option<More>,
-    /// On a stream, the participant at which the message became full.
-    pub(super) truncated: Option<ShortId>,
-    /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
-    pub(super) room_needed: usize,
-}
-
-/// Encodes and packs a message. `seed` determines all random choices.
+/// Encodes and packs a message, and records in `cx` what has gone into it.
 pub(super) fn write(
     view: &View,
     draft: Draft<'_>,
     extensions: &mut Extensions<'_>,
-    seed: u64,
     terms: &Terms,
-) -> EncodedMessage {
-    let Draft { kind, peer, mut missing, shared_first, until, progress, request, .. } = draft;
-    let rng = &mut Rng::with_seed(seed);
+    cx: &mut Context,
+) -> Vec<u8> {
+    let Draft { kind, peer, mut missing, shared_first, until, progress, request } = draft;
+    let rng = &mut Rng::with_seed(cx.seed);
     let resumes = terms.policy.resumes;
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.env.cluster, view.sender(), budget);
@@ -113,9 +99,13 @@ pub(super) fn write(
     if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(omitted.rank) {
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));
     }
-    let more =
-        more(&omitted, until, resumes).or(draft.has_more.then_some(More { left: 1, from: None }));
-    more.into_iter().for_each(|more| out.more(more));
+    cx.asks = !request.is_empty();
+    if let Some(more) = more(&omitted, until, resumes, cx.may_lack_more) {
+        out.more(more);
+        cx.has_omitted = true;
+        cx.asks |= more.from.is_some();
+        cx.progress = progress.map(|progress| progress.truncated_at(omitted.truncated));
+    }
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {
         extensions.padded_len = terms.padded_len(request.expects_in_sync());
@@ -123,10 +113,13 @@ pub(super) fn write(
     extensions.put(&mut out);
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
-    let is_too_large = needed > terms.full_budget;
-    let room_needed = if is_too_large { needed + view.env.config.seal_len() } else { 0 };
-    let bytes = terms.pack(out.finish(), has_updates, seed);
-    EncodedMessage { bytes, has_updates, more, truncated: omitted.truncated, room_needed }
+    if needed > terms.full_budget {
+        cx.room_needed = needed + view.env.config.seal_len();
+    }
+    if has_updates {
+        cx.sent = Some((view.own().max_version, view.own().log.checksum()));
+    }
+    terms.pack(out.finish(), has_updates, cx.seed)
 }
 
 /// Returns the number of bytes to reserve for updates: their total size, capped at half of `space`.
@@ -149,8 +142,15 @@ fn delta_limit(missing: &[Missing<'_>], max: usize) -> usize {
 
 /// Returns the `more` section, if updates were omitted. On a stream, it makes the peer resume at
 /// the omitted updates or at `until`, the end of the comparison, whichever is lower.
-fn more(omitted: &Omitted, until: Option<ShortId>, resumes: bool) -> Option<More> {
+fn more(
+    omitted: &Omitted,
+    until: Option<ShortId>,
+    resumes: bool,
+    may_lack_more: bool,
+) -> Option<More> {
     let from = if resumes { omitted.from.into_iter().chain(until).min() } else { None };
-    let is_truncated = omitted.from.is_some() || from.is_some();
-    is_truncated.then_some(More { left: omitted.numbers, from })
+    if omitted.from.is_some() || from.is_some() {
+        return Some(More { left: omitted.numbers, from });
+    }
+    may_lack_more.then_some(More { left: 1, from: None })
 }

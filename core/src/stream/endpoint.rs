@@ -239,9 +239,9 @@ impl Endpoint {
             }
         }
         self.is_pull |= answer.features.is_read_only;
-        self.asked = answer.report.asked;
-        self.progress = answer.report.progress;
-        self.peer = Some(answer.report.peer);
+        self.asked = answer.cx.asked;
+        self.progress = answer.cx.progress;
+        self.peer = Some(answer.peer);
         match answer.message {
             Some(message) => self.queue(message),
             // Every Syn is answered, unless its sender has the id of this host.
@@ -250,7 +250,7 @@ impl Endpoint {
             }
             None => {}
         }
-        if answer.report.asks {
+        if answer.cx.asks {
             self.expected = Some(Kind::Ack);
         } else {
             self.completed_rounds += 1;

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::data::outbox::Source;
 use crate::host::Host;
 use crate::host::steps::Applied;
-use crate::round::apply::Tally;
+use crate::round::context::Context;
 use crate::round::terms::{Pushes, StreamTerms, Terms};
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_LONG_MESSAGE;
@@ -97,20 +97,20 @@ impl Fanout {
     /// Applies the changes of a push. Returns `false` if some are new, but cannot be applied.
     pub fn apply(host: &mut Host, push: &Message<'_>) -> bool {
         let source = Source { host: Self::PEER, is_push: true };
-        let tally = Tally {
+        let cx = Context {
             // Only an answer needs this field, and this push gets none. Setting it saves lookups.
             is_news: true,
             peer: push.sender.short,
             seed: host.data.state.rng.u64(..),
-            ..Tally::default()
+            ..Context::default()
         };
         let source = host.data.sinks.outbox.relays(Self::PEER).then_some(source);
-        let mut applied = Applied { tally, source, ..Applied::default() };
-        host.messages.open(push, tally.seed);
+        let mut applied = Applied { cx, source, ..Applied::default() };
+        host.messages.open(push, cx.seed);
         if let Some(delta) = push.delta {
             delta.participants().for_each(|updates| host.apply_updates(&updates, &mut applied));
         }
-        host.messages.close(&mut host.data.state.view, push, tally.seed);
-        !applied.tally.has_skipped
+        host.messages.close(&mut host.data.state.view, push, cx.seed);
+        !applied.cx.has_skipped
     }
 }

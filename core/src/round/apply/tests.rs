@@ -22,9 +22,9 @@ fn first_update(id: &[u8]) -> Vec<u8> {
 fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
     let body = first_update(id);
     let updates = Delta::decode(&body).expect("a valid encoding").last().expect("one participant");
-    let mut tally = Tally::default();
-    let outcome = apply(state, &updates, &mut tally);
-    (tally.is_news, outcome == Outcome::Complete)
+    let mut cx = Context::default();
+    let outcome = apply(state, &updates, &mut cx);
+    (cx.is_news, outcome == Outcome::Complete)
 }
 
 fn state(id: &[u8]) -> State {

@@ -1,0 +1,57 @@
+//! What a round knows about one received message.
+
+use crate::maps::log::checksum::Checksum;
+use crate::round::policy::Policy;
+use crate::round::resume::{Position, Progress};
+use crate::round::sweep::Sweep;
+use crate::wire::short::ShortId;
+
+/// Goes with a message through its steps. Each step fills in its fields, and the last one, *learn*,
+/// stores what must outlast the message.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Context {
+    // From the step *apply*.
+    /// The sender of the message.
+    pub(crate) peer: ShortId,
+    /// The seed for the random choices in the answer, which cannot advance the host's generator.
+    /// It also tells this message from those that other threads handle.
+    pub(crate) seed: u64,
+    /// A copy of the host's sweep, which the answer advances.
+    pub(crate) sweep: Sweep,
+    /// Whether the message advanced any copy.
+    pub(crate) is_news: bool,
+    /// Whether some updates were new, but could not be applied.
+    pub(crate) has_skipped: bool,
+    /// The number of attempts to discard a partially received update, to free memory for the
+    /// fragments in this message.
+    pub(crate) discarded_partials: usize,
+
+    // From the step *answer*. They stay unset for a push, and for a sender with this host's id.
+    pub(crate) policy: Policy,
+    /// The budget for the answer, before any limit on amplification.
+    pub(crate) budget: usize,
+    /// The generation and version of the peer's copy of this host's map.
+    pub(crate) own: Option<(u64, u64)>,
+    /// The estimated number of generations and versions that differed between the two hosts.
+    pub(crate) differences: Option<usize>,
+    /// Whether the message is a Syn that has shown all differences.
+    pub(crate) is_complete_syn: bool,
+    /// Whether the peer may lack further updates than those that the answer selects from.
+    pub(crate) may_lack_more: bool,
+    /// Whether to start another round immediately.
+    pub(crate) again: bool,
+
+    // From the same step, if it writes a message.
+    /// Whether the peer will reply to the answer.
+    pub(crate) asks: bool,
+    /// The position from which the answer requests the remaining updates.
+    pub(crate) asked: Option<Position>,
+    /// Whether some updates did not fit into the answer.
+    pub(crate) has_omitted: bool,
+    /// The state of the round, if it resumes after the omitted updates.
+    pub(crate) progress: Option<Progress>,
+    /// The version and checksum of this host's own map. Set if the answer contains any updates.
+    pub(crate) sent: Option<(u64, Option<Checksum>)>,
+    /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
+    pub(crate) room_needed: usize,
+}
