@@ -39,6 +39,7 @@ use crate::gossiper::seeds::Seeds;
 use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::host::ignored::Reason;
+use crate::host::protocol::take_steps;
 use crate::maps::copy::Replica;
 use crate::round::terms::Terms;
 use crate::state::view::View;
@@ -300,9 +301,7 @@ impl Gossiper {
             self.fit_answer(&mut terms, &message, sender);
         }
 
-        let applied = host.apply(&message);
-        let answer = host.view().answer(&message, applied, &terms);
-        host.learn(&message, &answer);
+        let Ok(answer) = take_steps(host, &message, &terms);
         if peer == host.view().own_short() {
             // A seed is this host under another name, or a twin.
             self.calls
@@ -524,8 +523,7 @@ impl Gossiper {
                     Extensions { padded_len, call, ages, ..Extensions::default() },
                 )
             } else if attempt.is_round {
-                let opening = host.begin(&terms);
-                host.view().syn(&opening, &terms)
+                host.build_syn(&terms)
             } else {
                 signal(&mut host.data, &terms, attempt.section)
             };

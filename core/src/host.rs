@@ -5,7 +5,7 @@
 
 pub(crate) mod ignored;
 mod parts;
-mod protocol;
+pub(crate) mod protocol;
 pub(crate) mod refused;
 pub(crate) mod steps;
 mod unheard;

@@ -31,6 +31,7 @@ use crate::wire::short::ShortId;
 pub use crate::control::Control;
 pub use crate::data::outbox::Source;
 pub use crate::gossiper::audits::Confirmation;
+pub use crate::host::protocol::{Access, take_steps};
 pub use crate::round::lack::Lack;
 pub use crate::shared::write::SharedWrite;
 pub use crate::stream::fanout::Fanout;

@@ -176,14 +176,11 @@ impl Stream {
     /// Returns up to `max` bytes to write to the connection. The result is empty if there is
     /// nothing to send now.
     pub fn transmit(&mut self, host: &mut Host, max: usize) -> Vec<u8> {
-        let transmitted = self.transmit_with(max, |terms| {
+        let Ok(bytes) = self.transmit_with(max, |terms| {
             let terms = host.view().stream_terms(terms);
-            let opening = host.begin(&terms);
-            Ok::<_, Infallible>(host.view().syn(&opening, &terms))
+            Ok::<_, Infallible>(host.build_syn(&terms))
         });
-        match transmitted {
-            Ok(bytes) => bytes,
-        }
+        bytes
     }
 
     /// Like [`transmit`](Stream::transmit), but calls `begin` to build the Syn when a round starts.

@@ -6,11 +6,13 @@
 
 use std::time::Duration;
 
-use plasmid_core::wire::Message;
+use plasmid_core::internal::{Access, take_steps};
+use plasmid_core::wire::{Message, ParticipantDelta};
 use plasmid_core::{Answer, Terms, View};
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::lock::Lock;
 
 /// The maximum message size for the fast path. Also the approximate number of update bytes that are
 /// applied before the lock is released.
@@ -112,12 +114,19 @@ impl Host {
 
     /// Starts a round and returns its Syn.
     pub(crate) fn build_syn(&self, terms: &Terms) -> Result<Vec<u8>, Error> {
-        let (opening, view, syn) = self.lock().write(|host| {
-            let (opening, view) = (host.begin(terms), view_for_message(host));
-            let syn = if view.is_none() { host.view().syn(&opening, terms) } else { Vec::new() };
-            (opening, view, syn)
+        let mut syn = Vec::new();
+        let (opening, view) = self.lock().write(|host| {
+            let opening = host.begin(terms);
+            let view = view_for_message(host);
+            if view.is_none() {
+                syn = host.view().syn(&opening, terms);
+            }
+            (opening, view)
         })?;
-        Ok(view.map_or(syn, |view| view.syn(&opening, terms)))
+        if let Some(view) = view {
+            syn = view.syn(&opening, terms);
+        }
+        Ok(syn)
     }
 
     /// Handles a message, and counts it if it is refused. Calls `on_decoded` if it is valid.
@@ -135,7 +144,7 @@ impl Host {
         answer
     }
 
-    /// Runs the four steps for one message: decode, apply, answer, learn.
+    /// Decodes a message, and chooses how its steps take the lock.
     fn handle_message(
         &self,
         bytes: &[u8],
@@ -146,42 +155,63 @@ impl Host {
         let bytes = terms.unpack(bytes)?;
         let message = terms.decode(&bytes)?;
         on_decoded(&message);
-        if bytes.len() <= SMALL_MESSAGE_BYTES && terms.is_push(&message) {
-            return lock.write(|host| {
-                let applied = host.apply(&message);
-                let answer = host.view().answer(&message, applied, &terms);
-                host.learn(&message, &answer);
-                answer
-            });
+        let is_push = terms.is_push(&message);
+        if is_push && bytes.len() <= SMALL_MESSAGE_BYTES {
+            let Ok(answer) = lock.write(|host| take_steps(host, &message, &terms))?;
+            return Ok(answer);
         }
-        let mut applied = lock.write(|host| host.prepare(&message))?;
+        let answer = take_steps(&mut BriefLocks { lock, is_push }, &message, &terms)?;
+        self.wake_waiters();
+        self.report_lost_writes();
+        lock.yield_if_contended();
+        Ok(answer)
+    }
+}
+
+/// Takes the lock anew for each step, and for every few updates. So a large message does not block
+/// other threads for long.
+struct BriefLocks<'a> {
+    lock: &'a Lock,
+    /// A push gets no answer, so it is not worth a clone of the view.
+    is_push: bool,
+}
+
+impl Access for BriefLocks<'_> {
+    type Error = Error;
+
+    fn write<R>(&mut self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
+        self.lock.write(work)
+    }
+
+    fn write_each(
+        &mut self,
+        message: &Message<'_>,
+        mut work: impl FnMut(&mut plasmid_core::Host, &ParticipantDelta<'_>),
+    ) -> Result<(), Error> {
         let mut updates = message.updates().peekable();
         while updates.peek().is_some() {
-            // Release the lock after every few participants, so that a large message does not block
-            // other threads for long.
-            lock.write(|host| {
+            self.lock.write(|host| {
                 let mut len = 0;
                 while len < SMALL_MESSAGE_BYTES
                     && let Some(next) = updates.peek_mut()
                     && let Some(next) = next.split_first(MAX_PART_BYTES).or_else(|| updates.next())
                 {
-                    host.apply_updates(&next, &mut applied);
+                    work(host, &next);
                     len += next.entries.byte_len();
                 }
             })?;
         }
-        let answer_from = |view: &View| view.answer(&message, applied, &terms);
-        let view = lock.read(|host| view_for_message(host).filter(|_| !terms.is_push(&message)))?;
-        lock.yield_if_contended();
-        let answer = match view {
-            Some(view) => answer_from(&view),
-            None => lock.read(|host| answer_from(host.view()))?,
-        };
-        lock.write(|host| host.learn(&message, &answer))?;
-        self.wake_waiters();
-        self.report_lost_writes();
-        lock.yield_if_contended();
-        Ok(answer)
+        Ok(())
+    }
+
+    fn read<R>(&self, work: impl FnOnce(&View) -> R) -> Result<R, Error> {
+        let view =
+            self.lock.read(|host| if self.is_push { None } else { view_for_message(host) })?;
+        self.lock.yield_if_contended();
+        match view {
+            Some(view) => Ok(work(&view)),
+            None => self.lock.read(|host| work(host.view())),
+        }
     }
 }
 

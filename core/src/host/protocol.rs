@@ -7,9 +7,9 @@
 //!     | -- Ack     updates for the responder ---------------------------------> |
 //! ```
 //!
-//! A host handles every message in four steps: **decode, apply, answer, learn**. Only apply and
-//! learn change the host, so only they need a lock if threads share it. The answer can be built
-//! from a clone of the [`View`].
+//! A host handles every message in four steps: **decode, apply, answer, learn**. Decoding needs no
+//! host, so each caller does that first, and can then look at the message. [`take_steps`] runs the
+//! other three, for every transport.
 //!
 //! The steps themselves are in [`round`]. What a message means to the other parts of the host is in
 //! [`parts`].
@@ -18,6 +18,7 @@
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
+use core::convert::Infallible;
 
 use crate::data::Data;
 use crate::error::Error;
@@ -30,6 +31,64 @@ use crate::state::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::Message;
 
+/// Takes a [decoded](Terms::decode) message through the steps apply, answer and learn.
+///
+/// # Errors
+///
+/// Only those of the access to the host.
+#[inline]
+pub fn take_steps<A: Access>(
+    access: &mut A,
+    message: &Message<'_>,
+    terms: &Terms,
+) -> Result<Answer, A::Error> {
+    let mut applied = access.write(|host| host.prepare(message))?;
+    access.write_each(message, |host, updates| host.apply_updates(updates, &mut applied))?;
+    let answer = access.read(|view| view.answer(message, applied, terms))?;
+    access.write(|host| host.learn(message, &answer))?;
+    Ok(answer)
+}
+
+/// How the steps get at a host: directly, or through a lock that is free between them.
+pub trait Access {
+    /// Why the host is out of reach.
+    type Error;
+
+    /// Lets `work` change the host.
+    fn write<R>(&mut self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Self::Error>;
+
+    /// Gives `work` all updates of `message`, in their order.
+    fn write_each(
+        &mut self,
+        message: &Message<'_>,
+        work: impl FnMut(&mut Host, &ParticipantDelta<'_>),
+    ) -> Result<(), Self::Error>;
+
+    /// Lets `work` read the host's view, or a clone of it.
+    fn read<R>(&self, work: impl FnOnce(&View) -> R) -> Result<R, Self::Error>;
+}
+
+impl Access for Host {
+    type Error = Infallible;
+
+    fn write<R>(&mut self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Infallible> {
+        Ok(work(self))
+    }
+
+    fn write_each(
+        &mut self,
+        message: &Message<'_>,
+        mut work: impl FnMut(&mut Host, &ParticipantDelta<'_>),
+    ) -> Result<(), Infallible> {
+        message.updates().for_each(|updates| work(self, &updates));
+        Ok(())
+    }
+
+    fn read<R>(&self, work: impl FnOnce(&View) -> R) -> Result<R, Infallible> {
+        Ok(work(self.view()))
+    }
+}
+
 impl Host {
     /// Starts a round and returns its Syn, which has at most `budget` bytes. The host keeps no
     /// state for the round, so losing the Syn is harmless.
@@ -40,8 +99,12 @@ impl Host {
     /// [secrets](crate::Config::secrets).
     pub fn initiate(&mut self, budget: usize) -> Result<Vec<u8>, Error> {
         let terms = self.view().syn_terms(budget)?;
-        let opening = self.begin(&terms);
-        Ok(self.view().syn(&opening, &terms))
+        Ok(self.build_syn(&terms))
+    }
+
+    pub(crate) fn build_syn(&mut self, terms: &Terms) -> Vec<u8> {
+        let opening = self.begin(terms);
+        self.view().syn(&opening, terms)
     }
 
     /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
@@ -66,22 +129,18 @@ impl Host {
         self.respond(message, terms)
     }
 
-    /// Handles a message, and updates the counters of refused messages on an error.
-    pub(crate) fn respond(&mut self, bytes: &[u8], terms: Terms) -> Result<Answer, Error> {
-        if terms.is_read_only() {
-            return self.take_steps(bytes, terms);
+    /// Handles a message. Counts it if it is refused, unless its sender may only read.
+    fn respond(&mut self, bytes: &[u8], mut terms: Terms) -> Result<Answer, Error> {
+        let result = terms.unpack(bytes).and_then(|bytes| {
+            let Ok(answer) = take_steps(self, &terms.decode(&bytes)?, &terms);
+            Ok(answer)
+        });
+        if !terms.is_read_only()
+            && let Err(error) = &result
+        {
+            self.note_refused(error);
         }
-        self.take_steps(bytes, terms).inspect_err(|error| self.note_refused(error))
-    }
-
-    /// Runs the four steps: decode, apply, answer, learn.
-    fn take_steps(&mut self, bytes: &[u8], mut terms: Terms) -> Result<Answer, Error> {
-        let bytes = terms.unpack(bytes)?;
-        let message = terms.decode(&bytes)?;
-        let applied = self.apply(&message);
-        let answer = self.view().answer(&message, applied, &terms);
-        self.learn(&message, &answer);
-        Ok(answer)
+        result
     }
 
     /// Handles a message on a stream.
