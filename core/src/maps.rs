@@ -20,6 +20,7 @@ pub(crate) mod log;
 pub(crate) mod merge;
 pub(crate) mod own;
 pub(crate) mod participant;
+pub(crate) mod perishable;
 pub(crate) mod senders;
 pub(crate) mod sent;
 pub(crate) mod silence;

@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 use core::mem;
 
 use crate::maps::log::scan::Quota;
+use crate::maps::perishable::Label;
 use crate::round::compare::Missing;
 use crate::round::describe::MAX_LINE_LEN;
 use crate::round::put::Fit;
@@ -145,7 +146,10 @@ impl Audit {
         if !matches!(self.question, Question::Offer { is_whole: false, .. }) {
             self.question = Question::Offer { short: wanted.short, is_whole };
         }
-        (out, Ages::of(missing.iter().filter_map(Missing::put_age).cloned().collect()))
+        (
+            out,
+            Ages::of(missing.iter().filter_map(Missing::sent_label).map(Label::to_line).collect()),
+        )
     }
 
     /// Returns the map or key that the member has refused, if it has.

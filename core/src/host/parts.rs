@@ -10,10 +10,11 @@ use crate::host::ignored::Reason;
 use crate::host::steps::{Answer, Applied, Opening};
 use crate::host::unheard::Unheard;
 use crate::maps::event::Event;
+use crate::maps::perishable::Cutoff;
 use crate::round::compare::Comparison;
 use crate::round::context::Context;
 use crate::round::flow::Flow;
-use crate::round::grant::{Backlog, Grant};
+use crate::round::grant::Grant;
 use crate::round::lack::Lack;
 use crate::round::terms::{Pushes, Terms};
 use crate::round::{Plan, Standing};
@@ -195,10 +196,7 @@ pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms
         oldest_expiring: if keeps_all { (0, 0) } else { applied.oldest_recent },
         // Writes that the peer refuses would otherwise fill every message.
         shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id()),
-        backlog: applied
-            .facts
-            .backlog()
-            .map(|(age_us, own_version)| Backlog { age_us, own_version }),
+        cutoff: applied.facts.backlog().map(|(age_us, own_version)| Cutoff { age_us, own_version }),
     }
 }
 
@@ -266,7 +264,7 @@ pub(super) fn extend_answer<'a>(
         // What a host holds that is about to end is not safe.
         *lacks = view.own().is_running().then(|| count.unwrap_or(u16::MAX));
     }
-    let has_lines = found.missing.iter().any(|missing| missing.age.is_some());
+    let has_lines = found.missing.iter().any(|missing| missing.label.is_some());
     out.ages = applied.facts.section(view, Some(message.sender.short), has_lines, applied.cx.seed);
     answer.has_all_shared = is_syn && found.lacks_no_shared_key();
     if terms.is_read_only() {

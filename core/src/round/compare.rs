@@ -1,7 +1,6 @@
 //! Compares the local copies with the peer's digest, sketch or want, to find the updates that each
 //! of the two hosts lacks (paper, §3.2).
 
-use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::cell::Cell;
@@ -10,6 +9,7 @@ use core::iter::Peekable;
 
 use crate::maps::catch_up::Sendable;
 use crate::maps::copy::Replica;
+use crate::maps::perishable::Label;
 use crate::round::decide::{Payload, PeerCopy, can_help, decide, is_in_sync};
 use crate::round::sample::Sample;
 use crate::shared::key::SharedKey;
@@ -17,7 +17,6 @@ use crate::sketch::difference;
 use crate::sketch::peel::{Difference, peel};
 use crate::state::held::Held;
 use crate::state::view::View;
-use crate::wire::ages::AgeLine;
 use crate::wire::bounds::{EVICTED, MAX_GENERATION};
 use crate::wire::digest::{Digest, DigestLine};
 use crate::wire::lines::{CatchUpLine, FragmentLine, Lines};
@@ -79,14 +78,14 @@ pub(crate) struct Missing<'a> {
     /// The version of an update that the peer has partially received, and the bytes received so
     /// far.
     pub(crate) partial: Option<(u64, u64)>,
-    /// The line that must go with the updates. It counts towards their size.
-    pub(crate) age: Option<Box<AgeLine>>,
+    /// Set if some of the updates are perishable. It counts towards their size.
+    pub(crate) label: Option<Label>,
     /// Whether some of the updates are in the message.
     pub(super) is_put: Cell<bool>,
 }
 
 impl<'a> Missing<'a> {
-    /// With a view, the updates get the line that tells the ages of their messages.
+    /// Without a view, the updates get no label.
     pub(crate) fn new<'v>(
         view: impl Into<Option<&'v View>>,
         short: ShortId,
@@ -98,13 +97,12 @@ impl<'a> Missing<'a> {
             Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
             Payload::HeaderOnly(_) => u64::MAX,
         };
-        let age = view
-            .into()
-            .filter(|_| !copy.is_key())
-            .and_then(|it| it.age_line(short, from))
-            .map(Box::new);
-        let (updates, is_put) = (copy.sendable_after(from), Cell::new(false));
-        Missing { short, copy, payload, updates, partial, age, is_put }
+        let label = match view.into() {
+            Some(view) if !copy.is_key() => Label::new(&view.copies, &view.env, short, from),
+            _ => None,
+        };
+        let updates = copy.sendable_after(from);
+        Missing { short, copy, payload, updates, partial, label, is_put: Cell::new(false) }
     }
 
     /// Returns the updates that one line of a want asks for, if the host can send any.

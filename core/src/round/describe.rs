@@ -8,6 +8,7 @@ use fastrand::Rng;
 use crate::config::{Digests, millis};
 use crate::ground::membership::Status;
 use crate::maps::copy::Replica;
+use crate::maps::perishable;
 use crate::random;
 use crate::round::compare::{Coverage, Wanted};
 use crate::sketch::round_up_size;
@@ -90,27 +91,24 @@ pub(crate) fn describe(
 
 /// Appends the section `acked` for the copy of the receiver's map.
 pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
-    let (copy, sender) =
-        peer.map_or((None, None), |it| (view.copies.at(it), view.copies.message_sender(it)));
+    let Some(peer) = peer else { return };
+    let Some(copy) = view.copies.at(peer) else { return };
     // Send `acked` even for an empty copy that is catching up. Without it, the owner could not
     // detect that the copy is waiting for a forged compaction.
-    let should_ack = |copy: &&Replica| copy.max_version > 0 || copy.catch_up().is_some();
-    let copy = copy.filter(should_ack);
-    if let Some(copy) = copy.filter(|_| out.remaining() >= ACKED_LEN) {
-        let version = copy.max_version;
-        let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
-        // A forged `Leave` would block this copy for the rest of the generation. The maximum
-        // horizon makes an owner that has not left notice this and start a new generation.
-        // While a member may need its messages, a new node must take another id.
-        let is_free = copy.status == Status::Left && !sender.is_some_and(|it| it.is_needed);
-        let horizon = if is_free { MAX_VERSION } else { copy.horizon };
-        let horizon = if has_space { horizon.max(version) } else { version };
-        // An earlier release counts its slots in the checksum.
-        let is_comparable = sender.is_none_or(|sender| sender.tells_ages);
-        let (generation, checksum) =
-            (copy.generation, if is_comparable { copy.checksum() } else { 0 });
-        out.acked(Acked { generation, version, checksum, horizon });
+    if copy.max_version == 0 && copy.catch_up().is_none() || out.remaining() < ACKED_LEN {
+        return;
     }
+    let version = copy.max_version;
+    let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
+    // A forged `Leave` would block this copy for the rest of the generation. The maximum horizon
+    // makes an owner that has not left notice this and start a new generation. That must wait
+    // while members still fetch updates of the old one.
+    let is_free = copy.status == Status::Left && !perishable::are_awaited(&view.copies, peer);
+    let horizon = if is_free { MAX_VERSION } else { copy.horizon };
+    let horizon = if has_space { horizon.max(version) } else { version };
+    let checksum =
+        if perishable::are_in_checksum(&view.copies, peer) { 0 } else { copy.checksum() };
+    out.acked(Acked { generation: copy.generation, version, checksum, horizon });
 }
 
 /// The part of a message that asks the peer for updates.

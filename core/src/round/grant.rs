@@ -5,19 +5,15 @@ use alloc::vec::Vec;
 use crate::ground::membership::Status;
 use crate::maps::catch_up::Sendable;
 use crate::maps::log::subject::Subject;
+use crate::maps::perishable::Cutoff;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::state::held::Held;
 use crate::state::view::View;
-use crate::wire::ages::Omitted;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
-use crate::wire::reserved::{changes_message_key, stamp_of};
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
-
-/// A peer gets this many bytes of each map's backlog anyway. It may be the only way to other hosts.
-const MAX_CARRIED_BYTES: usize = 4096;
 
 /// Which of the updates that a peer lacks an answer may have.
 #[derive(Debug)]
@@ -30,16 +26,8 @@ pub(crate) struct Grant {
     pub(crate) oldest_expiring: (u64, ShortId),
     /// Whether shared keys go first if not all updates fit.
     pub(crate) shared_first: bool,
-    pub(crate) backlog: Option<Backlog>,
-}
-
-/// The slots that a peer does not get.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Backlog {
-    /// They are older than this.
-    pub(crate) age_us: u64,
-    /// In the host's own map, they have at most this version.
-    pub(crate) own_version: u64,
+    /// If set, the peer gets no old perishable updates.
+    pub(crate) cutoff: Option<Cutoff>,
 }
 
 impl Grant {
@@ -58,7 +46,7 @@ impl Grant {
         is_recent && (!self.only_own_writes || is_own())
     }
 
-    /// Cuts the updates of each map down to the scope, or omits the backlog. `excerpts` keeps the
+    /// Cuts the updates of each map down to the scope, or to the cutoff. `excerpts` keeps the
     /// bytes.
     pub(super) fn cut<'a>(
         &self,
@@ -67,12 +55,17 @@ impl Grant {
         excerpts: &'a mut Vec<Option<Vec<u8>>>,
         budget: usize,
     ) {
-        if self.scope.is_none() && self.backlog.is_none() {
+        if self.scope.is_none() && self.cutoff.is_none() {
             return;
         }
         excerpts.extend(missing.iter_mut().map(|missing| {
-            let scoped = self.scope.as_ref().and_then(|it| excerpt(missing, view, it, budget));
-            scoped.or_else(|| without_backlog(missing, view, self.backlog?, budget))
+            if let Some(scope) = &self.scope
+                && let Some(entries) = excerpt(missing, view, scope, budget)
+            {
+                return Some(entries);
+            }
+            let label = missing.label.as_mut()?;
+            Some(join(label.cut(&view.copies, missing.updates.clone(), self.cutoff?)?, budget))
         }));
         for (missing, excerpt) in missing.iter_mut().zip(excerpts) {
             excerpt.iter().for_each(|entries| missing.updates = Sendable::of(entries));
@@ -107,30 +100,6 @@ fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> 
             Some(join(newest.into_iter().flatten(), budget))
         }
     }
-}
-
-/// Like [`excerpt`], for all but the backlog. The line of the updates then says what they omit.
-fn without_backlog(
-    missing: &mut Missing<'_>,
-    view: &View,
-    backlog: Backlog,
-    budget: usize,
-) -> Option<Vec<u8>> {
-    let line = missing.age.as_deref_mut()?;
-    let highest = if missing.short == view.own_short() { backlog.own_version } else { u64::MAX };
-    let age_us = backlog.age_us + 1000 * line.clock.lag_ms;
-    // An earlier release would take a copy without its slots for corrupt.
-    let origin =
-        view.copies.message_sender(missing.short).filter(|it| it.origin != missing.short)?.origin;
-    let slots = missing.updates.clone().filter_map(|it| Some((stamp_of(&it)?, it)));
-    let old = slots.take_while(|it| it.1.version <= highest && line.clock.age_us(it.0) >= age_us);
-    let mut len = 0;
-    let last = old.inspect(|(_, entry)| len += entry.bytes.len()).last();
-    let (stamp, Entry { version, .. }) = last.filter(|_| len > MAX_CARRIED_BYTES)?;
-    let skipped = Omitted { origin, stamp, version };
-    line.omitted = line.omitted.filter(|it| it.version > version).or(Some(skipped));
-    let is_needed = |entry: &Entry<'_>| entry.version > version || !changes_message_key(entry);
-    Some(join(missing.updates.clone().filter(is_needed), budget))
 }
 
 fn join<'a>(mut entries: impl Iterator<Item = Entry<'a>>, budget: usize) -> Vec<u8> {

@@ -6,6 +6,7 @@
 
 use alloc::vec::Vec;
 
+use crate::maps::perishable::is_perishable;
 use crate::round::compare::Missing;
 use crate::round::context::Context;
 use crate::round::decide::{Payload, PeerCopy, decide};
@@ -13,7 +14,6 @@ use crate::state::held::Held;
 use crate::state::pins::Pin;
 use crate::state::view::View;
 use crate::wire::message::Message;
-use crate::wire::reserved::changes_message_key;
 use crate::wire::short::ShortId;
 
 /// The number of pins that one answer can make. Each can cost a copy of a map.
@@ -33,14 +33,6 @@ pub(crate) fn serve<'a>(
     // What fits into one message is better than any former state.
     for missing in missing.iter_mut().filter(|missing| missing.len() > budget / 2) {
         let pin = view.pins.get(peer, missing.short);
-        // A pin would keep expired messages, and the keys behind them would wait.
-        let is_message = || {
-            missing.is_backlog()
-                && missing
-                    .updates
-                    .first()
-                    .is_some_and(|it| changes_message_key(&it) || it.bytes.len() <= budget / 2)
-        };
         let is_replaced = missing.partial.is_some() && !missing.has_partial();
         if let Some((pin, former)) =
             pin.and_then(|pin| Some((pin, rest(view, pin.held(), missing, message)?)))
@@ -49,7 +41,7 @@ pub(crate) fn serve<'a>(
             *missing = former;
             kept.push(pin.clone());
         } else if (pin.is_some() || is_replaced && view.pins.has_room())
-            && !is_message()
+            && is_worth_a_pin(missing, budget)
             && new_pins.next().is_some()
         {
             kept.push(Pin::new(peer, missing.short, missing.copy));
@@ -57,6 +49,16 @@ pub(crate) fn serve<'a>(
     }
     kept.iter_mut().for_each(|pin| pin.used_ms = view.env.elapsed_ms);
     kept
+}
+
+/// A pin would keep perishable updates beyond their time, and the updates behind them would wait.
+/// So a map with such updates gets one only for a large and lasting update that comes first.
+fn is_worth_a_pin(missing: &Missing<'_>, budget: usize) -> bool {
+    !missing.is_perishable()
+        || missing
+            .updates
+            .first()
+            .is_none_or(|next| !is_perishable(&next) && next.bytes.len() > budget / 2)
 }
 
 /// Stores the pins that an answer has `used`. After a complete comparison, `peer` needs no others.

@@ -3,21 +3,17 @@
 use alloc::vec::Vec;
 
 use crate::maps::log::scan::Quota;
+use crate::maps::perishable::{self, Label};
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::state::held::Head;
-use crate::wire::ages::AgeLine;
 use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
-use crate::wire::reserved::changes_message_key;
 use crate::wire::varint;
 
 /// An upper bound on the size of a participant delta without its id, entries and keep list.
 const HEAD_LEN: usize = 64;
-
-/// The number of updates that show whether a map has a backlog of messages.
-const LOOK_AHEAD: usize = 64;
 
 /// The keep list in a participant delta.
 #[derive(Debug, Default)]
@@ -51,22 +47,21 @@ impl<'a> Missing<'a> {
 
     /// An upper bound on the size of the participant delta without updates.
     fn head_len(&self) -> usize {
-        HEAD_LEN + self.copy.head().id.len() + self.age_len()
+        HEAD_LEN + self.copy.head().id.len() + self.label_len()
     }
 
-    fn age_len(&self) -> usize {
-        self.age.as_deref().map_or(0, AgeLine::len)
+    fn label_len(&self) -> usize {
+        self.label.as_ref().map_or(0, Label::len)
     }
 
-    /// Whether messages between members come soon among the updates. Those of others go first.
-    pub(super) fn is_backlog(&self) -> bool {
-        self.age.is_some()
-            && self.updates.clone().take(LOOK_AHEAD).any(|it| changes_message_key(&it))
+    /// Whether [perishable] updates come soon among these. Other maps then go first.
+    pub(super) fn is_perishable(&self) -> bool {
+        self.label.is_some() && perishable::come_soon(&self.updates)
     }
 
-    /// Returns the line that the message needs for the updates that were put into it.
-    pub(crate) fn put_age(&self) -> Option<&AgeLine> {
-        self.age.as_deref().filter(|_| self.is_put.get())
+    /// Returns the label, if any of the updates were put into the message.
+    pub(crate) fn sent_label(&self) -> Option<&Label> {
+        if self.is_put.get() { self.label.as_ref() } else { None }
     }
 
     /// A tighter upper bound than [`head_len`](Missing::head_len). Breadth order uses it, because
@@ -79,7 +74,7 @@ impl<'a> Missing<'a> {
         let to = max_version.max(from);
         let numbers = [generation, from, to, gc_version, to.max(horizon), to.max(horizon)];
         // 7 = 2 bytes for the id's length + 4 for the entries' length + 1 for the flags.
-        numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7 + self.age_len()
+        numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7 + self.label_len()
     }
 
     /// An upper bound on the size of the participant delta with all updates, but no keep list.
@@ -120,7 +115,7 @@ impl<'a> Missing<'a> {
             return fit;
         }
         self.is_put.set(true);
-        space.bytes -= out.len() - start + self.age_len();
+        space.bytes -= out.len() - start + self.label_len();
         space.entries -= entries;
         fit
     }
@@ -161,7 +156,7 @@ impl<'a> Missing<'a> {
         // written if any updates are omitted.
         let header_end = out.len();
         trailer(all).put(out);
-        let used = out.len() - start + varint::len(horizon) + self.age_len();
+        let used = out.len() - start + varint::len(horizon) + self.label_len();
         out.truncate(header_end);
         let bytes = space.bytes.checked_sub(used).and_then(varint::max_body_len)?;
         let prefix = self.updates.prefix(Quota { bytes, ..space });
@@ -212,7 +207,7 @@ impl<'a> Missing<'a> {
         out.truncate(start);
         // `head` was measured with a one-byte fragment. The real length prefix can be up to three
         // bytes longer.
-        let len = space.saturating_sub(head + 3 + self.age_len()).min(entry.bytes.len() - offset);
+        let len = space.saturating_sub(head + 3 + self.label_len()).min(entry.bytes.len() - offset);
         if len > 0 {
             self.is_put.set(true);
             self.put_fragment(out, &entry, offset, len);

@@ -10,6 +10,7 @@ use fastrand::Rng;
 
 use crate::config::Ordering;
 use crate::maps::log::scan::Quota;
+use crate::maps::perishable::Label;
 use crate::random;
 use crate::round::compare::Missing;
 use crate::round::put::{EncodedKeepList, Fit};
@@ -103,13 +104,13 @@ pub(crate) fn select(
 fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     random::shuffle(rng, missing);
     if order.ordering == Ordering::Depth {
-        // Messages go last in half of the datagrams, so neither they nor the keys starve.
-        let are_keys_first = missing.iter().any(Missing::is_backlog) && rng.bool();
+        // Perishable updates go last in half of the datagrams, so neither kind starves.
+        let are_others_first = missing.iter().any(Missing::is_perishable) && rng.bool();
         // The sort is stable, so ties stay shuffled.
         missing.sort_by_cached_key(|missing| {
             (
                 order.rank(missing),
-                (are_keys_first && missing.is_backlog()).then(|| missing.len()),
+                (are_others_first && missing.is_perishable()).then(|| missing.len()),
                 Reverse(missing.updates.remaining()),
             )
         });
@@ -144,8 +145,8 @@ fn datagram(
         Ordering::Breadth => breadth(out, missing, order, rng, free),
     };
     if let Some(fragmented) = fragmented {
-        let ages: usize = missing.iter().filter_map(Missing::put_age).map(|it| it.len()).sum();
-        fragmented.put_next_fragment(out, space - (out.len() - start) - ages);
+        let labels: usize = missing.iter().filter_map(Missing::sent_label).map(Label::len).sum();
+        fragmented.put_next_fragment(out, space - (out.len() - start) - labels);
     }
 
     let mut omitted = Omitted::default();
@@ -186,7 +187,7 @@ fn stream(
         Reverse(match order.ordering {
             _ if order.is_first(missing) => usize::MAX,
             Ordering::Breadth => 0,
-            Ordering::Depth if missing.is_backlog() => 0,
+            Ordering::Depth if missing.is_perishable() => 0,
             Ordering::Depth if progress.truncated == Some(missing.short) => usize::MAX - 1,
             Ordering::Depth => missing.updates.max_remaining(),
         })

@@ -49,8 +49,8 @@ pub struct StreamTerms {
     pub(crate) offer: Features,
     /// The maximum sizes of a message that this end sends, and of one that it accepts.
     pub(crate) message_bytes: (usize, usize),
-    /// The space in a message for the maps that have messages between members.
-    pub(crate) backlog_bytes: usize,
+    /// The space in a message for the maps that have perishable updates.
+    pub(crate) perishable_bytes: usize,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
     /// The state of the round, if the previous message of this end omitted updates.
@@ -74,7 +74,7 @@ impl StreamTerms {
         pushes: Pushes::Off,
         offer: Features { accepts_pushes: false, gives_receipts: false, is_read_only: false },
         message_bytes: (0, 0),
-        backlog_bytes: usize::MAX,
+        perishable_bytes: usize::MAX,
         asked: None,
         progress: None,
         is_pull: false,

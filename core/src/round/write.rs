@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
+use crate::maps::perishable::Label;
 use crate::round::compare::Missing;
 use crate::round::context::Context;
 use crate::round::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Request, describe};
@@ -58,8 +59,8 @@ pub(super) fn write(
     if kind == Kind::Syn && terms.stream.is_pull {
         out.pull();
     }
-    if missing.iter().any(|missing| missing.age.is_some()) {
-        extensions.ages.get_or_insert_default();
+    if missing.iter().any(|missing| missing.label.is_some()) {
+        Label::reserve(extensions);
     }
     let space = out.remaining() - More::LEN - extensions.required_len();
     let reserved =
@@ -84,7 +85,8 @@ pub(super) fn write(
     let description = if has_more { out.split_off(start) } else { Vec::new() };
 
     let start = out.len();
-    let bytes = (space - description.len()).min(delta_limit(&missing, terms.stream.backlog_bytes));
+    let bytes =
+        (space - description.len()).min(delta_limit(&missing, terms.stream.perishable_bytes));
     let delta_budget = DeltaBudget { bytes, max_delta };
     let order = Order {
         ordering: view.env.config.ordering,
@@ -92,9 +94,7 @@ pub(super) fn write(
         start: extensions.swept.map(|it| it.first),
     };
     let omitted = select(&mut out, &mut missing, order, rng, delta_budget, progress);
-    if let Some(ages) = &mut extensions.ages {
-        ages.lines.splice(..0, missing.iter().filter_map(Missing::put_age).cloned());
-    }
+    Label::attach(extensions, missing.iter().filter_map(Missing::sent_label));
     let has_updates = out.len() > start;
     if let Some((Swept { first, next }, rank)) = extensions.swept.as_mut().zip(omitted.rank) {
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));
@@ -131,12 +131,12 @@ fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) ->
     all.min(space / 2).max(next.unwrap_or(0))
 }
 
-/// Returns the size of a delta with all other updates and `max` bytes of backlogs, if it has any.
+/// Limits a delta that has perishable updates to `max` bytes, plus the size of the other updates.
 fn delta_limit(missing: &[Missing<'_>], max: usize) -> usize {
-    if max == usize::MAX || !missing.iter().any(Missing::is_backlog) {
+    if max == usize::MAX || !missing.iter().any(Missing::is_perishable) {
         return usize::MAX;
     }
-    let others = missing.iter().filter(|it| !it.is_backlog());
+    let others = missing.iter().filter(|it| !it.is_perishable());
     others.map(Missing::len).fold(max, usize::saturating_add)
 }
 

@@ -23,7 +23,6 @@ use crate::shared::view::{SharedRef, SharedView};
 use crate::sketch::FullSketch;
 use crate::state::held::Held;
 use crate::state::pins::Pins;
-use crate::wire::ages::AgeLine;
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
 use crate::wire::scope::Scope;
@@ -189,15 +188,6 @@ impl View {
     /// The moment now. Without a time source, that of the last tick.
     pub(crate) fn moment(&self) -> Moment {
         self.copies.senders.moment(&self.env)
-    }
-
-    /// Returns the line that tells a peer the age of the messages among a participant's updates
-    /// after the version `from`. `None` if there are none.
-    #[inline]
-    pub(crate) fn age_line(&self, short: ShortId, from: u64) -> Option<AgeLine> {
-        let sender = self.copies.message_sender(short).filter(|sender| from < sender.stamped)?;
-        let omitted = sender.omitted.filter(|omitted| from < omitted.version);
-        Some(AgeLine { short, clock: sender.clock.read(self.moment()), omitted, gone: Vec::new() })
     }
 
     /// Whether the host asks its peers for all keys. If not, its copies lack entries, so it must

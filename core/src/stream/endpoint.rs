@@ -112,7 +112,10 @@ impl Endpoint {
                 ..self.pusher.as_ref().map(|pusher| pusher.offer).unwrap_or_default()
             },
             message_bytes: self.message_bytes(),
-            backlog_bytes: self.pusher.as_ref().map_or(usize::MAX, |pusher| pusher.backlog_bytes),
+            perishable_bytes: self
+                .pusher
+                .as_ref()
+                .map_or(usize::MAX, |pusher| pusher.backlog_bytes),
             asked: self.asked,
             progress: self.progress,
             is_pull: self.is_pull,

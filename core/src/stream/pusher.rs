@@ -13,6 +13,7 @@ use crate::control::{Control, Controls, ReceivedPush};
 use crate::data::Data;
 use crate::data::outbox::{Item, Outbox, Source};
 use crate::maps::log::scan::Quota;
+use crate::maps::perishable::Label;
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::round::describe::put_acked;
@@ -448,8 +449,8 @@ impl Pusher {
                 )
                 .is_err())
         {
-            if left.insert(own) {
-                view.age_line(own, sent.own.1).ok_or(NeedsRound)?;
+            if left.insert(own) && !Label::is_needed(&view.copies, own, sent.own.1) {
+                return Err(NeedsRound);
             }
             (sent.own, *needs_round) = (view.own().reached(), true);
         }
@@ -469,9 +470,11 @@ impl Pusher {
                 return Ok(sent);
             }
             let item = outbox.since(sent.outbox).and_then(|mut items| items.next());
-            left.insert(
-                item.and_then(|it| view.age_line(it.short, it.version)).ok_or(NeedsRound)?.short,
-            );
+            let Item { short, version, .. } = item.ok_or(NeedsRound)?;
+            if !Label::is_needed(&view.copies, short, version) {
+                return Err(NeedsRound);
+            }
+            left.insert(short);
         }
     }
 }
@@ -498,7 +501,11 @@ pub(crate) fn put_own(
         *held = from;
     }
     let fit = missing.put(out, &mut free);
-    ages.into_iter().for_each(|ages| ages.extend(missing.put_age().cloned()));
+    if let Some(ages) = ages
+        && let Some(label) = missing.sent_label()
+    {
+        ages.push(label.to_line());
+    }
     *sent = match fit {
         Fit::All => own.reached(),
         // After a missed compaction, only the peer can tell how much of the keep list it needs.
@@ -537,7 +544,9 @@ pub(crate) fn put_outbox(
                 written.insert(short, version);
                 Missing::after(view, short, copy, version).is_none_or(|missing| {
                     let fits = missing.put(out, &mut free) == Fit::All;
-                    ages.extend(missing.put_age().filter(|_| fits).cloned());
+                    if fits && let Some(label) = missing.sent_label() {
+                        ages.push(label.to_line());
+                    }
                     fits
                 })
             }
