@@ -3,8 +3,11 @@
 pub(crate) mod outbox;
 
 use alloc::boxed::Box;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::time::Duration;
 
+use crate::config::Config;
 use crate::data::outbox::{Item, Outbox, Source};
 use crate::error::{Error, Limit};
 use crate::ground::clock::Clock;
@@ -14,10 +17,12 @@ use crate::maps::copy::Replica;
 use crate::maps::own::{OwnSink, OwnWriter};
 use crate::records::queue::Queue;
 use crate::round::flow::Flow;
+use crate::seal::Secret;
 use crate::shared::key::SharedKey;
 use crate::shared::view::SharedRef;
 use crate::shared::writer::{SharedSink, SharedWriter};
 use crate::state::State;
+use crate::state::view::View;
 use crate::wire::short::ShortId;
 
 /// Both kinds of maps, and the parts that follow their writes.
@@ -46,6 +51,31 @@ impl Data {
         }
     }
 
+    /// Handles the values that have expired since the last tick, because a node's clock keeps
+    /// running. Returns the time by which it has judged the shared keys.
+    pub(crate) fn expire_between_ticks(&mut self) -> u64 {
+        let shared_ms = self.state.shared_mut().keys.report_expiries();
+        debug_assert!(!self.state.has_events(), "a call has not passed its events on");
+        let View { env, copies, .. } = &self.state.view;
+        if copies.deadlines(env).is_some()
+            && let Some(clock) = env.current_clock()
+        {
+            self.writer().delete_expired(clock.now_ms);
+        }
+        shared_ms
+    }
+
+    pub(crate) fn set_secrets(&mut self, secrets: Vec<Secret>) -> Result<(), Error> {
+        if secrets.is_empty() {
+            return Err(Error::NoSecret);
+        }
+        let env = &mut self.state.view.env;
+        let config = Config { secrets, accept_unsealed: false, ..Config::clone(&env.config) };
+        config.validate()?;
+        env.config = Arc::new(config);
+        Ok(())
+    }
+
     /// Returns the writer of the host's own map.
     #[inline]
     pub(crate) fn writer(&mut self) -> OwnWriter<'_, Sinks> {
@@ -68,7 +98,7 @@ impl Data {
         self.write_shared(|writer| writer.set(key, value, ttl))
     }
 
-    /// Makes a shared write. Messages give way if it finds no room.
+    /// Makes a shared write. If the state is full, this drops stored messages to make room.
     #[inline]
     pub(crate) fn write_shared(
         &mut self,
@@ -92,6 +122,16 @@ pub(crate) struct Sinks {
     /// `None` while flow control is off.
     pub(crate) flow: Option<Box<Flow>>,
     pub(crate) outbox: Outbox,
+}
+
+impl Sinks {
+    pub(crate) fn set_writes_per_minute(&mut self, desired: u64) {
+        if desired == 0 {
+            self.flow = None;
+        } else {
+            self.flow.get_or_insert_default().writes_per_minute = desired;
+        }
+    }
 }
 
 impl Sink for Sinks {

@@ -88,7 +88,7 @@ pub use gossiper::config::{GossiperConfig, MAX_ADDRESS_BYTES};
 pub use ground::membership::MemberState;
 pub use ground::membership::Status;
 pub use host::Host;
-pub use host::refused::RefusedMessages;
+pub use host::ignored::RefusedMessages;
 pub use host::steps::{Answer, Applied, Opening};
 pub use maps::log::subject::Update;
 pub use maps::participant::Participant;

@@ -1,4 +1,4 @@
-//! The warnings of a host that learns nothing from a peer, although no call fails.
+//! Counts the messages that a host refuses, and warns of those that it ignores without an error.
 
 use alloc::format;
 use alloc::string::String;
@@ -21,19 +21,19 @@ pub(crate) enum Reason {
 
 #[derive(Debug, Default)]
 pub(crate) struct Ignored {
-    tally: Occurrences,
+    occurrences: Occurrences,
     last: Option<Reason>,
 }
 
 impl Ignored {
     pub(crate) const fn add(&mut self, reason: Reason) {
-        self.tally.count += 1;
+        self.occurrences.count += 1;
         self.last = Some(reason);
     }
 
     /// Returns a warning about the last message, at most once a minute.
     pub(crate) fn take_warning(&mut self, view: &View) -> Option<String> {
-        self.tally.take(view.env.elapsed_ms)?;
+        self.occurrences.take(view.env.elapsed_ms)?;
         let wall = Duration::from_millis(view.env.clock.map_or(0, |clock| clock.wall_ms));
         Some(match self.last? {
             Reason::Clock if view.is_too_early(wall) => {
@@ -53,5 +53,37 @@ impl Ignored {
                     .into()
             }
         })
+    }
+}
+
+/// The number of messages that a host has refused, by reason.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RefusedMessages {
+    /// Damaged or forged messages: [`Error::Malformed`].
+    pub malformed: u64,
+    /// Messages of another cluster: [`Error::Foreign`].
+    pub foreign: u64,
+    /// Messages that were too large: [`Error::Limit`].
+    pub too_large: u64,
+    /// Messages that were not sealed, at a host with secrets: [`Error::Unsealed`].
+    pub unsealed: u64,
+    /// Messages that were sealed with a secret that is not in the keyring:
+    /// [`Error::UnknownSecret`].
+    pub unknown_secret: u64,
+}
+
+impl RefusedMessages {
+    /// Counts a message that was refused with this error.
+    pub(crate) fn count(&mut self, error: &Error) {
+        let count = match error {
+            Error::Malformed(_) => &mut self.malformed,
+            Error::Foreign => &mut self.foreign,
+            Error::Limit { .. } => &mut self.too_large,
+            Error::Unsealed => &mut self.unsealed,
+            Error::UnknownSecret => &mut self.unknown_secret,
+            _ => return,
+        };
+        *count += 1;
     }
 }
