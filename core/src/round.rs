@@ -18,7 +18,6 @@ mod compression;
 pub(crate) mod context;
 pub(crate) mod decide;
 pub(crate) mod describe;
-pub(crate) mod excess;
 pub(crate) mod flow;
 pub(crate) mod grant;
 pub(crate) mod lack;
@@ -34,8 +33,11 @@ pub(crate) mod sweep;
 pub(crate) mod terms;
 mod write;
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
+use core::fmt;
 
+use crate::error::Limit;
 use crate::ground::outcome::Outcome;
 use crate::maps::event::Event;
 use crate::maps::identity::Identity;
@@ -44,7 +46,6 @@ use crate::round::compare::{Comparison, Missing};
 use crate::round::context::Context;
 use crate::round::decide::Payload;
 use crate::round::describe::Request;
-use crate::round::excess::Excess;
 use crate::round::grant::Grant;
 use crate::round::sample::Sample;
 use crate::round::sizing::Sizing;
@@ -70,6 +71,7 @@ const MAX_SYN_DELTA_LEN: usize = 4096;
 #[derive(Debug)]
 pub(crate) struct Plan {
     request: Request,
+    /// Whether the Syn asks where the next digest of a [`Sweep`] should start.
     sweeps: bool,
     /// The version of this host's own map that the peer is known to have. The Syn includes the
     /// later updates, so that a change arrives with the first message.
@@ -83,7 +85,7 @@ pub(crate) struct Plan {
 pub(crate) enum Standing {
     /// It has this host's id, or an impossible generation.
     Doubtful,
-    /// It is about to end, so what it holds does not count.
+    /// It keeps nothing and exits soon, so what it holds does not count.
     Passing,
     Member,
 }
@@ -169,9 +171,11 @@ pub(crate) fn syn(
 fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
     let copy = view.own();
     // If `held` is below `gc_version`, the peer would also need a keep list.
-    let is_simple = (copy.gc_version..copy.max_version).contains(&held);
-    let (short, payload) = (view.own_short(), Payload::Updates(held));
-    let missing = is_simple.then(|| Missing::new(view, short, Held::Map(copy), payload, None))?;
+    if !(copy.gc_version..copy.max_version).contains(&held) {
+        return None;
+    }
+    let missing =
+        Missing::new(view, view.own_short(), Held::Map(copy), Payload::Updates(held), None);
     (missing.len() <= MAX_SYN_DELTA_LEN).then_some(missing)
 }
 
@@ -286,5 +290,26 @@ fn note_signs_of_life(
             identity.note_twin_alive(own, generation, age_ms);
         }
         own.copies.note_alive(short, generation, age_ms, (version > 0).then_some(version));
+    }
+}
+
+/// A limit of this host, and the participant or shared key whose update has exceeded it.
+#[derive(Debug)]
+pub(crate) struct Excess {
+    pub(crate) limit: Limit,
+    id: Box<[u8]>,
+    is_shared: bool,
+}
+
+impl fmt::Display for Excess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let what = if self.is_shared { "the shared key" } else { "keys of the member" };
+        write!(
+            f,
+            "this host lacks {what} '{}', because of its limit {}: raise that limit, and give all \
+             hosts the same limits",
+            self.id.escape_ascii(),
+            self.limit.name(),
+        )
     }
 }

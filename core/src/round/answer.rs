@@ -77,7 +77,7 @@ pub(crate) fn answer(
     // An answer with a truncated delta makes the peer start another round. If this host started one
     // too, the number of rounds would double each time.
     if cx.sent.is_some() && cx.has_omitted {
-        cx.sweep.yield_turn();
+        cx.sweep.leave_to_peer();
         cx.again = false;
     }
     Some(bytes)
@@ -140,15 +140,19 @@ fn start_of_rest(
 ) -> Position {
     // A message has only one request, so this one replaces the want. It must therefore start no
     // later than the first wanted participant.
-    let first = match request {
+    let mut first = match request {
         Request::Want(wanted) => wanted.first().map(|wanted| wanted.line.short),
         _ => None,
     };
     // Some peers ignore the `more` section of a SynAck that has a digest. So that digest must
     // also cover the updates that may be omitted.
-    let offered = missing.iter().map(|missing| missing.short).min();
-    let first = first.into_iter().chain(offered.filter(|_| message.kind == Kind::Syn)).min();
-    first.filter(|first| *first < rest.short).map_or(rest, Position::start)
+    if message.kind == Kind::Syn {
+        first = missing.iter().map(|missing| missing.short).chain(first).min();
+    }
+    match first {
+        Some(first) if first < rest.short => Position::start(first),
+        _ => rest,
+    }
 }
 
 /// Whether the peer expects an answer, or this host has news for it.

@@ -32,27 +32,46 @@ pub(super) fn apply(
         return outcome;
     }
     // After the first news in a message, the progress of the other participants does not matter.
-    let before = (!cx.is_news).then(|| progress(state, short));
+    let before = if cx.is_news { None } else { extent(state, short) };
     let outcome = apply_with_retries(state, updates, short, cx);
-    cx.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
-        // A partial update counts as progress only if it grew. It is dropped if the reassembled
-        // update is refused, and that must not count.
-        (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
-        (before, now) => before.is_none() && now.is_some(),
-    });
+    if !cx.is_news
+        && let Some(now) = extent(state, short)
+    {
+        cx.is_news = before.is_none_or(|before| now.is_news_after(&before));
+    }
     outcome
 }
 
-/// `(((generation, version), checked_to), the progress of a partial update)`
-type Progress = (((u64, u64), u64), Option<PartialProgress>);
+/// How much of one map or shared key the host has.
+struct Extent {
+    /// The generation and the version.
+    reached: (u64, u64),
+    /// After a missed compaction, the version up to which the copy was checked for deleted keys.
+    checked_to: u64,
+    partial: Option<PartialProgress>,
+}
 
-fn progress(state: &State, short: ShortId) -> Option<Progress> {
-    let (reached, catch_up, partial) = match state.held(short)? {
-        Held::Map(copy) => (copy.reached(), copy.catch_up(), copy.extras.partial.as_deref()),
-        key => (key.reached(), None, state.partial(short)),
+impl Extent {
+    /// A partial update counts only if it grew. It is dropped if the reassembled update is refused,
+    /// and that must not count.
+    fn is_news_after(&self, before: &Extent) -> bool {
+        self.reached != before.reached
+            || self.checked_to != before.checked_to
+            || self.partial > before.partial
+    }
+}
+
+fn extent(state: &State, short: ShortId) -> Option<Extent> {
+    let held = state.held(short)?;
+    let (catch_up, partial) = match held {
+        Held::Map(copy) => (copy.catch_up(), copy.extras.partial.as_deref()),
+        Held::Key(_) => (None, state.partial(short)),
     };
-    let checked_to = catch_up.map_or(0, |catch_up| catch_up.checked_to);
-    Some(((reached, checked_to), partial.map(PartialUpdate::progress)))
+    Some(Extent {
+        reached: held.reached(),
+        checked_to: catch_up.map_or(0, |catch_up| catch_up.checked_to),
+        partial: partial.map(PartialUpdate::progress),
+    })
 }
 
 /// The maximum number of partially received updates that one message can displace. An honest

@@ -49,7 +49,7 @@ pub(crate) struct Summary {
     /// If set, [`Comparison::missing`] is complete only for short ids below this one. It can be
     /// lower than `until`, because [`Sample`] limits the number of copies that are compared.
     pub(crate) missing_until: Option<ShortId>,
-    /// In a sweep, the short ids that were compared.
+    /// In a [sweep](super::sweep), the short ids that were compared.
     pub(crate) swept: Option<Swept>,
 }
 
@@ -175,7 +175,9 @@ impl<'a> Comparison<'a> {
         } else if let Some(want) = message.want {
             comparer.want(want);
         }
-        comparer.outdated(message);
+        if message.kind == Kind::SynAck {
+            comparer.outdated(message);
+        }
         comparer.found
     }
 
@@ -264,7 +266,7 @@ impl<'a> Comparer<'a, '_> {
         };
         // The peer's partial update cannot be continued if it belongs to an older generation.
         let is_older = theirs.reached.is_some_and(|theirs| theirs.0 < copy.generation);
-        let partial = theirs.partial.filter(|_| !is_older);
+        let partial = if is_older { None } else { theirs.partial };
         self.found.missing.push(Missing::new(self.view, short, Held::Map(copy), payload, partial));
     }
 
@@ -280,7 +282,9 @@ impl<'a> Comparer<'a, '_> {
         let mut own = range.contains(view.own_short()).then_some((view.generation(), 0));
         let mut compare = |short, copy, line: Option<DigestLine>| {
             let reached = line.map(|line| (line.generation, line.max_version));
-            own = if short == view.own_short() { reached.or(own) } else { own };
+            if short == view.own_short() && reached.is_some() {
+                own = reached;
+            }
             self.participant(short, copy, reached, distance);
         };
         while let Some(line) = lines.next_if(|line| distance(line.short) < distance(part.first)) {
@@ -335,13 +339,14 @@ impl<'a> Comparer<'a, '_> {
         for short in shorts {
             let by = ahead.next_if(|ahead| ahead.short == short).unwrap_or_default();
             let copy = view.held(short);
-            let Ok(reached) = add_difference(copy, by) else {
+            let Ok(mut reached) = add_difference(copy, by) else {
                 is_complete = false;
                 continue;
             };
             // Sketches omit participants at version 0, but the sender always has its own map.
-            let is_sender = short == self.peer;
-            let reached = reached.or(is_sender.then_some((sender_generation, 0)));
+            if reached.is_none() && short == self.peer {
+                reached = Some((sender_generation, 0));
+            }
             if short == view.own_short() {
                 self.found.summary.own = reached.or(Some((view.generation(), 0)));
             }
@@ -385,9 +390,8 @@ impl<'a> Comparer<'a, '_> {
     /// records that the peer lacks the newer generation.
     fn outdated(&mut self, message: &Message<'_>) {
         let view = self.view;
-        let delta = message.delta.filter(|_| message.kind == Kind::SynAck);
-        let participants = delta.iter().flat_map(|delta| delta.participants());
-        let outdated: Vec<_> = participants
+        let outdated: Vec<_> = message
+            .updates()
             .filter(|updates| !updates.is_shared)
             .filter_map(|updates| Some((view.copy(updates.id)?, updates)))
             .filter(|(copy, updates)| copy.generation > updates.generation)

@@ -144,7 +144,7 @@ mod tests {
         let mut behind = copy();
         behind.set_catch_up(Some(check(40, 0, 30)));
 
-        let table: [(&str, Replica, PeerCopy, Option<Payload>); 24] = [
+        let table = [
             // The peer has no copy.
             ("all updates", copy(), none, Some(Payload::Updates(0))),
             ("the eviction", evicted(), none, Some(Payload::HeaderOnly(EVICTED))),

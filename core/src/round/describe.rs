@@ -70,16 +70,21 @@ pub(crate) fn describe(
 ) {
     let space = out.remaining();
     let heard_len = if view.env.clock.is_some() { MAX_HEARD_LEN + 2 } else { 0 };
-    let status_len = heard_len + peer.map_or(0, |_| ACKED_LEN);
+    let status_len = heard_len + if peer.is_some() { ACKED_LEN } else { 0 };
     let request_space =
         if space < MIN_REQUEST_LEN + status_len { space } else { space - status_len };
     if let Some(lines) = request.sections(view, rng, request_space, resumes) {
         out.request(lines.kind, &lines.body, &lines.catch_up, &lines.fragments);
     }
-    let copy = peer.and_then(|(peer, _)| Some((peer, view.copies.at(peer)?)));
     // If the local copy has a newer generation than the peer itself, another process uses the
     // peer's id. The peer needs to know whether that process is still alive.
-    let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
+    let mut twin = None;
+    if let Some((short, generation)) = peer
+        && let Some(copy) = view.copies.at(short)
+        && generation < copy.generation
+    {
+        twin = Some((short, copy));
+    }
     out.heard(|out, space| heard(view, twin, rng, out, space));
     put_acked(out, view, peer.map(|peer| peer.0));
     if let Some(refusal) = view.shared.refusals().recent(view.id(), view.env.now_ms().unwrap_or(0))
@@ -216,7 +221,10 @@ fn sketch(
     {
         return Some(digest);
     }
-    let (_, cells) = view.sketch(size).filter(|_| view.env.config.digests != Digests::Plain)?;
+    if view.env.config.digests == Digests::Plain {
+        return None;
+    }
+    let (_, cells) = view.sketch(size)?;
     let mut lines = RequestSections::new(RequestKind::Sketch, space);
     let cells = |out: &mut Vec<u8>| cells.iter().for_each(|cell| cell.put(out));
     let fits = lines.add(None, cells)
@@ -267,8 +275,11 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
     let mut before = digest::LineCodec::start(range);
     let mut end = None;
     for (short, copy) in view.in_range(range) {
-        let unfinished = || view.summary.unfinished.contains(&short).then_some((0, 0));
-        let Some((generation, max_version)) = copy.line().or_else(unfinished) else { continue };
+        let (generation, max_version) = match copy.line() {
+            Some(line) => line,
+            None if view.summary.unfinished.contains(&short) => (0, 0),
+            None => continue,
+        };
         let mut next = before;
         let line = DigestLine { short, generation, max_version };
         if !lines.add(Some((short, view)), |out| next.put(out, &line)) {
@@ -291,7 +302,9 @@ fn want(view: &View, wanted: &[Wanted], rng: &mut Rng, space: usize) -> RequestS
             let copy = wanted.is_held.then_some((wanted.line.short, view));
             let mut next = before;
             let fits = lines.add(copy, |out| next.put(out, &wanted.line));
-            before = if fits { next } else { before };
+            if fits {
+                before = next;
+            }
             fits
         };
         let count = wanted.iter().take_while(fits).count();
@@ -330,10 +343,12 @@ impl RequestSections {
     /// Rolls back and returns `false` if the result does not fit.
     fn add(&mut self, copy: Option<(ShortId, &View)>, line: impl FnOnce(&mut Vec<u8>)) -> bool {
         let RequestSections { body, catch_up, fragments, space, .. } = self;
-        let before = (body.len(), catch_up.len(), fragments.len());
+        let body_len = body.len();
+        let catch_up_len = catch_up.len();
+        let fragments_len = fragments.len();
         line(body);
-        if let Some((short, view)) =
-            copy.filter(|(short, view)| view.summary.unfinished.contains(short))
+        if let Some((short, view)) = copy
+            && view.summary.unfinished.contains(&short)
         {
             if let Some(progress) = view.copies.at(short).and_then(Replica::catch_up) {
                 CatchUpLine { short, catch_up: progress }.put(catch_up);
@@ -345,9 +360,9 @@ impl RequestSections {
         }
         let fits = HEADS_LEN + body.len() + catch_up.len() + fragments.len() <= *space;
         if !fits {
-            body.truncate(before.0);
-            catch_up.truncate(before.1);
-            fragments.truncate(before.2);
+            body.truncate(body_len);
+            catch_up.truncate(catch_up_len);
+            fragments.truncate(fragments_len);
         }
         fits
     }
@@ -390,7 +405,9 @@ fn heard(
         Some(line(short, copy, now.saturating_sub(at).saturating_add(step), version))
     });
     let own = line(view.own_short(), view.own(), 0, view.own().max_version);
-    let (mut lines, mut len, mut body) = (Vec::new(), 0, Vec::new());
+    let mut lines = Vec::new();
+    let mut len = 0;
+    let mut body = Vec::new();
     for line in core::iter::once(own).chain(others) {
         body.clear();
         line.put(&mut body);

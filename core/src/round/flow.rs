@@ -65,13 +65,14 @@ pub(crate) struct Flow {
 
 impl Flow {
     pub(crate) fn rates(&self) -> Rates {
-        // A host that writes little must not hoard. All could then start at once, and far too fast.
+        // Ask for little more than is used. Otherwise idle hosts would collect high rates, and
+        // could all start to use them at once.
         let even_share = self.even_share.unwrap_or(FIRST_RATE);
         let needed = self.bucket.need(self.pace()).saturating_add(even_share);
         Rates { desired: self.wish().min(needed), allowed: self.allowed }
     }
 
-    /// The rate of the program's option.
+    /// The rate that `writes_per_minute` amounts to.
     fn wish(&self) -> u64 {
         let size = self.write_size.unwrap_or(u64::MAX);
         (self.writes_per_minute.saturating_mul(size) / 60_000).clamp(1, MAX_RATE)
@@ -158,7 +159,7 @@ impl Flow {
         } else if count == STREAK && allowed <= desired {
             allowed += allowed.max(even_share).div_ceil(INCREASE);
         }
-        // No round has tested a rate that nobody uses.
+        // An unused rate causes no overflow, so that does not show it to be safe.
         self.allowed = allowed.min(2 * desired).min(MAX_RATE);
     }
 }

@@ -68,7 +68,9 @@ impl Grant {
             Some(join(label.cut(&view.copies, missing.updates.clone(), self.cutoff?)?, budget))
         }));
         for (missing, excerpt) in missing.iter_mut().zip(excerpts) {
-            excerpt.iter().for_each(|entries| missing.updates = Sendable::of(entries));
+            if let Some(entries) = excerpt {
+                missing.updates = Sendable::of(entries);
+            }
         }
     }
 }
@@ -80,7 +82,10 @@ impl Grant {
 /// rest.
 fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> Option<Vec<u8>> {
     let Held::Map(copy) = missing.copy else { return None };
-    let first = missing.updates.first().filter(|_| copy.status == Status::Present)?.version;
+    if copy.status != Status::Present {
+        return None;
+    }
+    let first = missing.updates.first()?.version;
     match scope {
         Scope::Prefix(prefix) if prefix.is_empty() => None,
         Scope::Prefix(_) => {

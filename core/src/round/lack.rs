@@ -21,7 +21,8 @@ pub struct Lack {
 
 impl Lack {
     pub(crate) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
-        // A peer whose clock is behind ignores a stub for a while. It has lost nothing by that.
+        // A stub is a write without its value. A peer whose clock is behind ignores it for a
+        // while, and loses nothing by that.
         if copy.write().is_some_and(|write| write.is_stub()) {
             return None;
         }

@@ -1,8 +1,8 @@
 //! Lets a large value arrive that is rewritten faster than its fragments travel.
 //!
-//! A peer that asks for the rest of a replaced value gets the current state [pinned](Pin). The host
-//! answers from that state until the peer has all of it. To the peer, the host then looks like one
-//! that is behind, so all rules of a round still hold.
+//! A [*pin*](Pin) is a snapshot of one map or shared key, kept for one peer. The host makes one
+//! when the peer asks for the rest of a replaced value, and answers from it until the peer has all
+//! of it. To the peer, the host then looks like one that is behind, so all rules of a round hold.
 
 use alloc::vec::Vec;
 
@@ -29,21 +29,22 @@ pub(crate) fn serve<'a>(
 ) -> Vec<Pin> {
     let peer = message.sender.short;
     let mut kept = Vec::new();
-    let mut new_pins = 0..MAX_NEW_PINS;
+    let mut new_pins = 0;
     // What fits into one message is better than any former state.
     for missing in missing.iter_mut().filter(|missing| missing.len() > budget / 2) {
         let pin = view.pins.get(peer, missing.short);
         let is_replaced = missing.partial.is_some() && !missing.has_partial();
-        if let Some((pin, former)) =
-            pin.and_then(|pin| Some((pin, rest(view, pin.held(), missing, message)?)))
+        if let Some(pin) = pin
+            && let Some(former) = rest(view, pin.held(), missing, message)
         {
             cx.may_lack_more |= former.copy.reached() != missing.copy.reached();
             *missing = former;
             kept.push(pin.clone());
         } else if (pin.is_some() || is_replaced && view.pins.has_room())
             && is_worth_a_pin(missing, budget)
-            && new_pins.next().is_some()
+            && new_pins < MAX_NEW_PINS
         {
+            new_pins += 1;
             kept.push(Pin::new(peer, missing.short, missing.copy));
         }
     }
@@ -79,9 +80,11 @@ fn rest<'a>(
     let (Payload::Updates(from) | Payload::WithKeepList { from, .. }) = now.payload else {
         return None;
     };
-    let (short, partial, (generation, _)) = (now.short, now.partial, now.copy.reached());
+    let Missing { short, partial, .. } = *now;
+    let (generation, _) = now.copy.reached();
     let payload = match pinned {
-        Held::Key(key) => (partial?.0 == key.version).then_some(now.payload)?,
+        Held::Key(key) if partial.is_some_and(|(version, _)| version == key.version) => now.payload,
+        Held::Key(_) => return None,
         // A peer that has nothing of this generation can as well start with the current state.
         Held::Map(copy) if copy.generation != generation || from == 0 && partial.is_none() => {
             return None;

@@ -36,9 +36,10 @@ impl Progress {
     /// Returns the progress after the peer's `message`, by which `in_sync` copies are in sync.
     /// `before` is the progress after the previous message of the round, if that omitted updates.
     pub(crate) fn after(message: &Message<'_>, before: Option<Self>, in_sync: usize) -> Self {
-        let digest = message.digest.filter(|_| message.kind != Kind::Syn);
-        let (asked, digest_len) =
-            digest.map_or((0, 0), |digest| (digest.range.first, digest.len()));
+        let (asked, digest_len) = match message.digest {
+            Some(digest) if message.kind != Kind::Syn => (digest.range.first, digest.len()),
+            _ => (0, 0),
+        };
         Progress { asked, digest_len, ..before.unwrap_or(Progress { in_sync, ..Self::default() }) }
     }
 

@@ -54,12 +54,10 @@ impl Sample {
         {
             return range;
         }
-        // The subrange starts at a random copy, so that none is starved. A sweep ensures that
-        // itself.
-        let first = (!is_sweep)
-            .then(|| self.random(view))
-            .filter(|it| range.contains(*it))
-            .unwrap_or(range.first);
+        // The subrange starts at a random copy, so that none is starved. A sweep goes through all
+        // copies anyway.
+        let first = if is_sweep { range.first } else { self.random(view) };
+        let first = if range.contains(first) { first } else { range.first };
         let end = view.in_range(Range { first, ..range }).nth(max_copies);
         Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
     }

@@ -51,7 +51,7 @@ pub(crate) struct Order {
     /// Whether shared keys go first. Each has only one update, so it would otherwise wait behind
     /// all participants with more missing updates.
     pub(crate) shared_first: bool,
-    /// In a sweep, they go in the order of their short ids, from this one on.
+    /// In a [sweep](super::sweep), they go in the order of their short ids, from this one on.
     pub(crate) start: Option<ShortId>,
 }
 
@@ -177,7 +177,8 @@ fn stream(
     missing.sort_by_key(|missing| missing.short);
     let sizes = missing.iter().map(|missing| (missing.len(), missing.updates.max_remaining()));
     let has_choice = missing.len() > 1 && !fit_together(sizes, free);
-    let Some(lead) = has_choice.then(|| progress.lead(missing)).flatten() else {
+    let lead = if has_choice { progress.lead(missing) } else { None };
+    let Some(lead) = lead else {
         return in_sequence(out, missing.iter(), free);
     };
     // Ties stay in short id order, and depth order finishes a truncated participant first. Both

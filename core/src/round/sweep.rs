@@ -36,6 +36,7 @@ const MIN_LAP: usize = 4;
 /// The smallest sketch of a sweep.
 const MIN_CELLS: usize = 48;
 
+/// A pass over all short ids in ascending order, with one partial digest in each round.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Sweep {
     phase: Phase,
@@ -43,10 +44,12 @@ pub(crate) struct Sweep {
     next: ShortId,
     /// The size of the last sketch.
     cells: usize,
-    /// The peer of the last round, and whether the next one waits for its Ack.
-    peer: (ShortId, bool),
-    /// The recent further rounds that have brought nothing. Hosts can differ for good, and must not
-    /// sweep all the time.
+    /// The peer of the last round.
+    peer: ShortId,
+    /// Whether the next round starts when that peer's Ack arrives.
+    awaits_ack: bool,
+    /// The number of recent extra rounds without news. It ends a sweep between two hosts whose
+    /// differences no round can remove.
     wasted: usize,
     /// Whether the last round has shown that the host lacks further updates.
     is_behind: bool,
@@ -74,8 +77,10 @@ impl Sweep {
         usual: Request,
     ) -> (Request, bool) {
         let (largest, lap) = (largest_sketch(view, budget), lap(view, budget));
-        self.peer.1 = false;
-        self.phase = if self.phase == Phase::Sample { Phase::Idle } else { self.phase };
+        self.awaits_ack = false;
+        if self.phase == Phase::Sample {
+            self.phase = Phase::Idle;
+        }
         self.cells = match (self.phase, &usual) {
             (Phase::Digest(_), _) => return (Request::Sweep(self.next), true),
             (Phase::Sketch, _) => (2 * self.cells).max(MIN_CELLS).min(largest),
@@ -100,9 +105,13 @@ impl Sweep {
         let (peer, is_bulk) = (message.sender.short, found.is_news && message.more.is_some());
         self.is_behind = is_bulk || self.is_behind && message.kind != Kind::SynAck;
         if message.kind != Kind::SynAck {
-            let is_of_round = message.kind == Kind::Ack && self.peer.0 == peer;
-            self.wasted = self.wasted.saturating_sub(2 * usize::from(is_of_round && found.is_news));
-            return is_of_round && mem::take(&mut self.peer.1) && !found.has_skipped;
+            if message.kind != Kind::Ack || self.peer != peer {
+                return false;
+            }
+            if found.is_news {
+                self.wasted = self.wasted.saturating_sub(2);
+            }
+            return mem::take(&mut self.awaits_ack) && !found.has_skipped;
         }
         let (largest, swept) = (largest_sketch(view, found.budget), Extensions::swept(message));
         self.phase = match (self.phase, swept, found.coverage) {
@@ -127,23 +136,29 @@ impl Sweep {
             _ => Phase::Sketch,
         };
         if let Some(Swept { first, next }) = swept {
-            // The sweep stays at a value in fragments, but only for a while.
-            let stays = found.is_news && matches!(self.phase, Phase::Digest(1..)) && first < next;
-            let partial =
-                stays.then(|| view.summary.unfinished.range(first..next).next()).flatten();
-            self.next = partial.copied().unwrap_or(next);
+            self.next = next;
+            // Go back to a copy that is still incomplete, but only until the next sketch is due.
+            if found.is_news
+                && matches!(self.phase, Phase::Digest(1..))
+                && first < next
+                && let Some(unfinished) = view.summary.unfinished.range(first..next).next()
+            {
+                self.next = *unfinished;
+            }
         }
         let is_futile = !found.is_news && self.wasted > lap(view, found.budget) + SPARE_ROUNDS;
         if is_futile || found.has_skipped {
             // Each further round then causes at most one more.
             (self.phase, self.wasted) = (Phase::Idle, self.wasted - usize::from(is_futile));
-            self.peer = (peer, false);
+            self.peer = peer;
+            self.awaits_ack = false;
             return false;
         }
         self.is_behind = true;
         self.wasted = if is_bulk { 0 } else { self.wasted + usize::from(!found.is_news) };
-        self.peer = (peer, found.has_request && !is_bulk);
-        !self.peer.1
+        self.peer = peer;
+        self.awaits_ack = found.has_request && !is_bulk;
+        !self.awaits_ack
     }
 
     /// Ends the sweep, after an answer that shows no further differences.
@@ -151,14 +166,14 @@ impl Sweep {
         match mem::take(&mut self.phase) {
             // A peer of an earlier release does not say where to go on.
             Phase::Digest(_) => self.next = Rng::with_seed(self.next).u64(..) & !(STEP - 1),
-            Phase::Sketch if self.peer.0 == peer => self.wasted = 0,
+            Phase::Sketch if self.peer == peer => self.wasted = 0,
             _ => self.wasted = self.wasted.saturating_sub(1),
         }
     }
 
     /// Leaves the next round to the peer, which lacks updates too.
-    pub(super) const fn yield_turn(&mut self) {
-        self.peer.1 = false;
+    pub(super) const fn leave_to_peer(&mut self) {
+        self.awaits_ack = false;
     }
 }
 
