@@ -9,7 +9,10 @@
 //! | [`audits`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
 //!
-//! This file passes their results on. All times are milliseconds in which the gossiper has run.
+//! A *call* is a round or a ping that is repeated until it is answered. A *ticket* is a number for
+//! the state of the host at one moment, which a member is asked to confirm.
+//!
+//! This file connects the parts. All times are milliseconds in which the gossiper has run.
 
 pub(crate) mod audits;
 mod calls;
@@ -258,7 +261,9 @@ impl Gossiper {
         if ticket != self.asking.0 || self.now >= self.asking.1 {
             self.asking = (ticket, self.now + self.pace.retry_ms());
             for callee in self.members.pick(&mut self.rng, count, is_open) {
-                callee.member.into_iter().for_each(|member| self.audits.begin(member, ticket));
+                if let Some(member) = callee.member {
+                    self.audits.begin(member, ticket);
+                }
                 self.call(callee, Purpose::Audit);
             }
         }
@@ -303,11 +308,10 @@ impl Gossiper {
 
         let Ok(answer) = take_steps(host, &message, &terms);
         if peer == host.view().own_short() {
-            // A seed is this host under another name, or a twin.
-            self.calls
-                .on_own_call(section)
-                .into_iter()
-                .for_each(|it| self.seeds.on_answer(&it, peer, self.now));
+            // The called address leads to this host itself, or to another process with its id.
+            if let Some(address) = self.calls.on_own_call(section) {
+                self.seeds.on_answer(&address, peer, self.now);
+            }
             return Ok(());
         }
 
@@ -319,16 +323,20 @@ impl Gossiper {
             }
             _ => {}
         }
-        // A push tells that it lacks updates with `more`, or shows that earlier ones are lost.
+        // After a push, the host is behind if that omits updates, or if some cannot be applied.
         let is_push = message.kind == Kind::Ack && message.heard.is_none();
         let is_behind =
             answer.again || is_push && (message.more.is_some() || answer.cx.has_skipped);
         let can_confirm = message.kind == Kind::Ack && host.view().own().is_running();
         let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
-        let reply = answer.message.or_else(|| {
-            let pong = self.on_signal(host, section?, lacks)?;
-            self.outlet.has_room_for_pong().then(|| signal(&mut host.data, &terms, pong))
-        });
+        let mut reply = answer.message;
+        if reply.is_none()
+            && let Some(section) = section
+            && let Some(pong) = self.on_signal(host, section, lacks)
+            && self.outlet.has_room_for_pong()
+        {
+            reply = Some(signal(&mut host.data, &terms, pong));
+        }
         if is_behind && !self.calls.is_pulling() {
             self.pull(peer, sender, call.map(|call| call.address), reply.is_some());
         }
@@ -339,12 +347,14 @@ impl Gossiper {
                 Segment::cut(&long, token, self.pace.budget)
                     .for_each(|it| self.outlet.add(sender, it));
             }
-            (reply, _) => reply.into_iter().for_each(|reply| self.outlet.add(sender, reply)),
+            (Some(reply), _) => self.outlet.add(sender, reply),
+            (None, _) => {}
         }
         Ok(())
     }
 
-    /// Handles the section of a message that needs no answer of a round. Returns its own answer.
+    /// Handles the section `call` of a message that the round does not answer, such as a ping.
+    /// Returns the section to send back.
     fn on_signal(
         &mut self,
         host: &mut Host,
@@ -388,8 +398,8 @@ impl Gossiper {
                 window.min(self.outlet.spare_datagrams()) * (self.pace.budget - Segment::HEAD_LEN);
             let len = len.min(terms.message_bytes as usize).saturating_sub(terms.config.seal_len());
             terms.budget = len.max(terms.full_budget);
-        } else if let Some(callee) =
-            self.members.callee(message.sender.short).filter(|_| window > 1)
+        } else if window > 1
+            && let Some(callee) = self.members.callee(message.sender.short)
         {
             // The sender's address could be forged, so it must answer first.
             self.call(callee, Purpose::Ping);
@@ -400,13 +410,17 @@ impl Gossiper {
     /// has just answered.
     fn pull(&mut self, peer: ShortId, sender: &[u8], called: Option<Vec<u8>>, has_replied: bool) {
         let stranger = |address| Callee::stranger(address, &self.pace);
-        let called = called.filter(|it| self.calls.has_answered(sender) || self.seeds.has(it));
-        let member = self.members.callee(peer);
-        let called = called.filter(|called| member.as_ref().is_none_or(|it| it.address != *called));
-        if let Some(callee) = called.map(stranger).or(member) {
+        let mut callee = self.members.callee(peer);
+        if let Some(called) = called
+            && (self.calls.has_answered(sender) || self.seeds.has(&called))
+            && callee.as_ref().is_none_or(|member| member.address != called)
+        {
+            callee = Some(stranger(called));
+        }
+        if let Some(callee) = callee {
             self.call(callee, Purpose::Pull);
         } else if !has_replied {
-            // An unknown address gets one datagram for each of its own.
+            // The address could be forged, so send it at most one datagram for each that came.
             self.call(stranger(sender.to_vec()), Purpose::Once);
         }
     }
@@ -424,7 +438,9 @@ impl Gossiper {
             }
             _ => {}
         }
-        if let Some(callee) = self.members.callee(peer).filter(|_| self.audits.has(peer)) {
+        if self.audits.has(peer)
+            && let Some(callee) = self.members.callee(peer)
+        {
             self.call(callee, Purpose::Audit);
         }
     }
@@ -436,8 +452,10 @@ impl Gossiper {
         let (now, is_round_due) = (self.now, self.now >= self.next_round);
         let silent = self.calls.take_silent(now);
         let mut doubted = self.members.follow(host, now, is_round_due || !silent.is_empty());
-        for (short, since, is_check) in silent {
-            doubted.extend(self.members.on_silence(host, short, since, is_check));
+        for call in silent {
+            if let Some(callee) = self.members.on_silence(host, call) {
+                doubted.push((callee, Purpose::Check));
+            }
         }
         self.audits.retain(|member| self.calls.is_auditing(member));
         self.calls.retain_checks(|short, since| self.members.is_doubted_since(short, since));
@@ -458,7 +476,7 @@ impl Gossiper {
         self.push(&mut host.data);
         self.send_calls(host);
 
-        let calls = self.calls.due().filter(|_| self.outlet.has_room_for_call());
+        let calls = if self.outlet.has_room_for_call() { self.calls.due() } else { None };
         let later = [self.members.due(host), self.pushes.due(&host.data), Some(self.asking.1)];
         let later = later.into_iter().flatten().filter(|at| *at > now);
         self.due = later.chain(calls).fold(self.next_round, u64::min);
@@ -470,15 +488,15 @@ impl Gossiper {
         // The first interval is random, so that hosts which start together do not stay in step.
         let len = if self.next_round == 0 { self.rng.u64(1..=interval_ms) } else { interval_ms };
         self.next_round = (self.next_round + len).max(self.now + len.div_ceil(2));
-        let turn = self.wall_ms.unwrap_or(0) / interval_ms;
-        let mut callees = Vec::from_iter(self.members.in_turn(view.own_short(), turn));
-        // Where few links work, the member in turn is seldom behind one of them.
+        let interval = self.wall_ms.unwrap_or(0) / interval_ms;
+        let mut callees = Vec::from_iter(self.members.for_interval(view.own_short(), interval));
+        // Some members do not answer, and this one may be among them. So call two more.
         if self.calls.has_overdue() {
             callees.extend(self.members.pick(&mut self.rng, 2, |_| true));
         }
         callees.into_iter().for_each(|callee| self.call(callee, Purpose::Round));
 
-        if turn.is_multiple_of(LOST_EVERY) || self.members.live_count() == 0 {
+        if interval.is_multiple_of(LOST_EVERY) || self.members.live_count() == 0 {
             let is_live = |short| short == view.own_short() || self.members.is_live(short);
             let seed = self.seeds.next_lost(is_live).map(|seed| Callee::stranger(seed, &self.pace));
             let failed = self.members.any_failed(&mut self.rng).or_else(|| {
@@ -497,7 +515,8 @@ impl Gossiper {
         };
         // With this many, a push misses some host of the cluster in about one of twenty cases.
         let fanout = (self.members.live_count() + 1).ilog2() as usize + 2;
-        // A member that sees a successor before the departure must take that for a crash.
+        // Tell all members of a departure. One that first sees the next process with this id
+        // would conclude that this one has crashed.
         let fanout = if push.is_departure { usize::MAX } else { fanout };
         let fanout = fanout.min(self.outlet.spare_bytes() / 2 / push.message.len());
         for callee in self.members.pick(&mut self.rng, fanout, |short| Some(short) != push.source) {
@@ -511,8 +530,9 @@ impl Gossiper {
             && let Ok(mut terms) = host.view().syn_terms(self.pace.budget)
         {
             terms.call = Some(attempt.section);
-            let question = |member| self.audits.question(member, host.view(), terms.budget);
-            let datagram = if let Some((out, ages)) = attempt.audited.and_then(question) {
+            let datagram = if let Some(member) = attempt.audited
+                && let Some((out, ages)) = self.audits.question(member, host.view(), terms.budget)
+            {
                 let own = host.data.state.own();
                 host.data.state.own_map.sent.add(own.max_version, own.log.checksum());
                 let (call, padded_len) = (terms.call, terms.padded_len(true));
@@ -535,13 +555,16 @@ impl Gossiper {
                 }
             }
             // Members often fail together, and the rounds alone would take long to reach them all.
-            let others = attempt.overdue.map(|short| self.members.on_overdue(short, self.now));
-            others.into_iter().flatten().for_each(|callee| self.call(callee, Purpose::Ping));
+            if let Some(short) = attempt.overdue {
+                for callee in self.members.on_overdue(short, self.now) {
+                    self.call(callee, Purpose::Ping);
+                }
+            }
         }
     }
 }
 
-/// Stands for all that a host has written. It can still write shared keys after it has left.
+/// The ticket of a host that has left. It changes if the host still writes shared keys.
 fn farewell_ticket(host: &Host) -> u64 {
     FAREWELL | keyed_hash(host.generation(), host.shared_write_count(), b"")
 }

@@ -50,10 +50,11 @@ enum Question {
     Round,
     /// A digest with so many of the open lines.
     Page(usize),
-    /// The updates of one line that does not get on. The answer says whether they were refused.
+    /// Updates that the member keeps asking for. The answer says whether it has refused them.
     Offer { short: ShortId, is_whole: bool },
 }
 
+/// The questions to one member, until it has confirmed each *line*: the version of a map or key.
 #[derive(Debug, Default)]
 struct Audit {
     ticket: u64,
@@ -108,7 +109,10 @@ impl Audits {
         let mut audit = self.0.remove(&peer.short)?;
         // A member that is leaving or overloaded gives no count. A new process may have nothing.
         let CallSection::Answer { lacks, .. } = Extensions::call(answer)? else { return None };
-        let lacks = lacks.filter(|_| *audit.process.get_or_insert(peer.nonce) == peer.nonce)?;
+        let lacks = lacks?;
+        if *audit.process.get_or_insert(peer.nonce) != peer.nonce {
+            return None;
+        }
         let wanted = Vec::from_iter(answer.want.iter().flat_map(|want| want.lines()));
         let refuses = audit.advance(view, lacks.into(), wanted).filter(|it| is_own(view, *it));
         if refuses.is_none() && (audit.next.is_some() || !audit.open.is_empty()) {

@@ -1,5 +1,5 @@
-//! The calls that wait for an answer. A gossiper that does not answer a Syn gets pings. Only the
-//! answer to one of those shows that the Syn or its answer is lost, and does not wait in a queue.
+//! The calls that wait for an answer. A peer that does not answer a Syn gets pings. If it answers
+//! one of those, the Syn or its answer is lost, and not merely delayed.
 //!
 //! Each attempt has a token: the call's random number plus the time since its start. So an answer
 //! proves that its sender is alive now, and gives the round-trip time. A replay proves nothing.
@@ -27,7 +27,7 @@ const OVERDUE: u32 = 6;
 /// A check asks this many other members in turn.
 const WITNESSES: u32 = 3;
 
-/// Strangers and waits cannot start further calls while this many are open.
+/// The limit on open calls, for each purpose that peers or the program can cause at will.
 const MAX_OPTIONAL_CALLS: usize = 64;
 
 /// The number of addresses that are remembered as having answered.
@@ -57,13 +57,14 @@ pub(super) enum Purpose {
     Seed,
     /// A round with a peer that has more updates. Its answer can have several datagrams.
     Pull,
-    /// A question of an [audit](super::audits).
+    /// A question of an [audit](super::audits): does the member hold all that this host has?
     Audit,
     /// A round that is not repeated.
     Once,
     /// Only a sign of life.
     Ping,
-    /// The last chance of a member in doubt. Most doubts are refuted before the first attempt.
+    /// The last call to a suspected member before it counts as failed. It starts late, because
+    /// most members refute the suspicion by themselves.
     Check,
 }
 
@@ -103,6 +104,13 @@ impl Call {
     }
 }
 
+/// A call to a member whose time is over.
+pub(super) struct Unanswered {
+    pub(super) member: ShortId,
+    pub(super) since: u64,
+    pub(super) is_check: bool,
+}
+
 /// A datagram that a call needs now.
 pub(super) struct Attempt {
     pub(super) address: Vec<u8>,
@@ -121,7 +129,7 @@ pub(super) struct Attempt {
 pub(super) struct Calls {
     pace: Pace,
     open: Vec<Call>,
-    /// The calls whose time is over. Behind a long queue, only they get answers.
+    /// The calls whose time is over. On a congested link, their answers can still arrive.
     over: Vec<Call>,
     /// The mean round-trip time and its mean deviation, in eighths of a millisecond.
     trip: Option<(u64, u64)>,
@@ -156,7 +164,7 @@ impl Calls {
         // An audit has one question at a time, even if its member moves.
         let is_same =
             |it: &Call| it.member == member && (it.address == address || purpose == Purpose::Audit);
-        // A further call would only add to the queue in which the answer may be.
+        // The answer may be delayed by congestion, which a further call would make worse.
         let is_late = |it: &Call| it.member == member && it.address == address && it.attempts > 2;
         let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping);
         if can_wait && self.open.iter().any(is_late)
@@ -229,23 +237,28 @@ impl Calls {
         if is_round {
             (call.segments, call.has_last_segment) = ((token, BTreeMap::new()), false);
         }
-        Some(Attempt {
+        let mut attempt = Attempt {
             address: call.address.clone(),
             section: CallSection::Ask { token, window: if is_pull { self.window } else { 1 } },
             is_round,
-            audited: call.member.filter(|_| call.purpose == Purpose::Audit),
-            probe: call.member.filter(|_| call.purpose == Purpose::Check && !is_round).map(
-                |member| {
-                    (
-                        CallSection::Probe { token, member },
-                        call.token ^ u64::from(call.attempts % WITNESSES),
-                    )
-                },
-            ),
-            overdue: call
-                .member
-                .filter(|_| call.attempts == OVERDUE && call.purpose != Purpose::Check),
-        })
+            audited: None,
+            probe: None,
+            overdue: None,
+        };
+        if call.purpose == Purpose::Audit {
+            attempt.audited = call.member;
+        }
+        if call.purpose != Purpose::Check && call.attempts == OVERDUE {
+            attempt.overdue = call.member;
+        }
+        if call.purpose == Purpose::Check
+            && !is_round
+            && let Some(member) = call.member
+        {
+            let seed = call.token ^ u64::from(call.attempts % WITNESSES);
+            attempt.probe = Some((CallSection::Probe { token, member }, seed));
+        }
+        Some(attempt)
     }
 
     /// Adds a segment. Returns the message once it is whole.
@@ -292,7 +305,11 @@ impl Calls {
                 && token.map_or_else(|| call.address == sender, |it| call.age_of(it, now).is_some())
         };
         let take = |calls: &mut Vec<Call>| Some(calls.swap_remove(calls.iter().position(is_it)?));
-        let call = take(&mut self.open).or_else(|| token.and_then(|_| take(&mut self.over)))?;
+        let call = match take(&mut self.open) {
+            Some(call) => call,
+            None if token.is_some() => take(&mut self.over)?,
+            None => return None,
+        };
         if let Some(trip) = token.and_then(|token| call.age_of(token, now)).map(|ms| 8 * ms) {
             let (mean, deviation) = self.trip.unwrap_or((trip, trip / 4));
             self.trip = Some(((7 * mean + trip) / 8, (3 * deviation + mean.abs_diff(trip)) / 4));
@@ -325,7 +342,8 @@ impl Calls {
     pub(super) fn on_witness(&self, token: u64, age_ms: u64, now: u64) -> Option<ShortId> {
         let is_it =
             |call: &&Call| call.purpose == Purpose::Check && call.age_of(token, now).is_some();
-        self.open.iter().find(is_it).filter(|call| age_ms < token.wrapping_sub(call.token))?.member
+        let call = self.open.iter().find(is_it)?;
+        if age_ms < token.wrapping_sub(call.token) { call.member } else { None }
     }
 
     /// Ends a call to a stranger that has reached this very host. Returns its address.
@@ -336,9 +354,8 @@ impl Calls {
         Some(self.open.swap_remove(at).address)
     }
 
-    /// Ends the calls whose time is over. Returns their members, each with the start of its call
-    /// and whether that was a check.
-    pub(super) fn take_silent(&mut self, now: u64) -> Vec<(ShortId, u64, bool)> {
+    /// Ends the calls whose time is over. Returns those that went to members.
+    pub(super) fn take_silent(&mut self, now: u64) -> Vec<Unanswered> {
         let is_over = |call: &mut Call| {
             let needed = if call.purpose == Purpose::Once { 1 } else { MIN_ATTEMPTS };
             call.due.max(call.deadline) <= now && call.attempts >= needed
@@ -347,7 +364,8 @@ impl Calls {
         let mut silent = Vec::new();
         for call in self.open.extract_if(.., is_over) {
             let Some(member) = call.member else { continue };
-            silent.push((member, call.started, call.purpose == Purpose::Check));
+            let is_check = call.purpose == Purpose::Check;
+            silent.push(Unanswered { member, since: call.started, is_check });
             self.over.push(Call { purpose: Purpose::Ping, segments: Default::default(), ..call });
         }
         silent

@@ -12,7 +12,7 @@ use core::mem;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::{Callee, Purpose};
+use crate::gossiper::calls::{Callee, Purpose, Unanswered};
 use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, tag_of};
 use crate::gossiper::config::Pace;
 use crate::ground::membership::{MemberState, Status};
@@ -54,13 +54,12 @@ struct Member {
 
 impl Member {
     const fn new(card: Card, tag: Tag, known_since: u64) -> Self {
-        let (health, heard_at) = (Health::Alive, None);
         Member {
             card,
             tag,
-            health,
+            health: Health::Alive,
             known_since,
-            heard_at,
+            heard_at: None,
             answered_at: None,
             is_unreachable: false,
             spared_until: 0,
@@ -88,18 +87,25 @@ pub(super) struct Members {
     own: Card,
     /// The card that the host has, and its generation.
     published: Option<(Card, u64)>,
-    /// The host's counts of all changes and of those of members, at the last look.
+    /// The host's counts of all changes and of those of members, when it last read the cards.
     seen: Option<(u64, u64)>,
-    /// The earliest time of the next look. In a large cluster, a look takes long.
+    /// The earliest time to read them again. In a large cluster, that takes long.
     next_look: u64,
 }
 
 impl Members {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: Pace) -> Self {
         let own = Card { address, timeout_ms: pace.timeout_ms, doubts: Vec::new() };
-        let (all, live, lost, doubts) = Default::default();
-        let mut members =
-            Members { all, live, lost, doubts, own, published: None, seen: None, next_look: 0 };
+        let mut members = Members {
+            all: BTreeMap::new(),
+            live: Vec::new(),
+            lost: Vec::new(),
+            doubts: BTreeSet::new(),
+            own,
+            published: None,
+            seen: None,
+            next_look: 0,
+        };
         members.publish(host);
         // These members come from a file, and may have ended long ago.
         let view = host.view();
@@ -172,17 +178,24 @@ impl Members {
         let members = view.copies.others().filter_map(|(short, copy)| {
             while known.next_if(|(other, _)| *other < short).is_some() {}
             let old = known.next_if(|(other, _)| *other == short).map(|(_, old)| old);
-            let tag = (copy.status == Status::Present).then(|| tag_of(copy))?;
+            if copy.status != Status::Present {
+                return None;
+            }
+            let tag = tag_of(copy);
             if old.as_ref().is_some_and(|old| old.tag == tag) {
                 return Some((short, old?));
             }
-            // The card can come after other updates.
-            let former = || {
-                let card = old.as_ref().map(|it| &it.card);
-                card.filter(|it| is_arriving(copy) && !it.address.is_empty()).cloned()
+            let card = match (card_of(view, copy), &old) {
+                (Some(card), _) => card,
+                // The card can come after other updates.
+                (None, Some(old)) if is_arriving(copy) && !old.card.address.is_empty() => {
+                    old.card.clone()
+                }
+                (None, _) => return None,
             };
-            let card = card_of(view, copy).or_else(former)?;
-            unproven.extend((copy.extras.member_state != MemberState::Alive).then_some(short));
+            if copy.extras.member_state != MemberState::Alive {
+                unproven.push(short);
+            }
             let is_unreachable = old.as_ref().is_some_and(|old| {
                 old.is_unreachable
                     && old.health != Health::Failed
@@ -253,10 +266,13 @@ impl Members {
     pub(super) fn on_sign_of_life(&mut self, host: &mut Host, short: ShortId, now: u64) {
         let Some(member) = self.all.get_mut(&short) else { return };
         member.heard_at = Some(now);
-        if member.health != Health::Alive
-            && mem::replace(&mut member.health, Health::Cleared) == Health::Failed
-        {
-            self.list_live();
+        match member.health {
+            Health::Alive | Health::Cleared => {}
+            Health::Doubted => member.health = Health::Cleared,
+            Health::Failed => {
+                member.health = Health::Cleared;
+                self.list_live();
+            }
         }
         mark(host, short, MemberState::Alive);
     }
@@ -264,9 +280,9 @@ impl Members {
     /// Records that a member is overdue. Returns the next members, to find out whether they are
     /// too.
     pub(super) fn on_overdue(&mut self, short: ShortId, now: u64) -> Vec<Callee> {
-        let member = self.all.get_mut(&short);
-        if member.is_none_or(|member| mem::replace(&mut member.is_unreachable, true)) {
-            return Vec::new();
+        match self.all.get_mut(&short) {
+            Some(member) if !member.is_unreachable => member.is_unreachable = true,
+            _ => return Vec::new(),
         }
         let (before, after) = self.live.split_at(self.live.partition_point(|other| *other < short));
         let others = after.iter().chain(before).filter_map(|short| {
@@ -280,22 +296,20 @@ impl Members {
         others.take(SPREAD).collect()
     }
 
-    /// Records that a call has had no answer `since` a time. Returns the check that this needs.
-    pub(super) fn on_silence(
-        &mut self,
-        host: &mut Host,
-        short: ShortId,
-        since: u64,
-        is_check: bool,
-    ) -> Option<(Callee, Purpose)> {
-        let member = self.all.get_mut(&short).filter(|member| member.heard_at <= Some(since))?;
+    /// Records that a call has had no answer. Returns the member, if it now needs a check.
+    pub(super) fn on_silence(&mut self, host: &mut Host, call: Unanswered) -> Option<Callee> {
+        let Unanswered { member: short, since, is_check } = call;
+        let member = self.all.get_mut(&short)?;
+        if member.heard_at > Some(since) {
+            return None;
+        }
         let (tag, callee) = (member.tag, member.callee(short));
         match member.health {
             Health::Alive | Health::Cleared if !is_check => {
                 member.health = Health::Doubted;
                 self.make_room_for_doubt();
                 self.add_doubt(tag);
-                return Some((callee, Purpose::Check));
+                return Some(callee);
             }
             Health::Doubted if is_check => {
                 member.health = Health::Failed;
@@ -304,7 +318,8 @@ impl Members {
                 self.lost.insert(0, callee.address);
                 self.list_live();
             }
-            // The first doubter may have left. New hosts need a doubt, and so does a return.
+            // The host that published the doubt may have left. New hosts must still see it, and so
+            // must the member, to refute it when it returns.
             Health::Failed => self.add_doubt(tag),
             Health::Alive | Health::Cleared | Health::Doubted => {}
         }
@@ -337,7 +352,7 @@ impl Members {
         Some(self.all.get(&short)?.callee(short))
     }
 
-    /// Returns a member that this host is not calling in vain anyway.
+    /// Returns a member, unless it is in doubt or has failed.
     pub(super) fn undoubted(&self, short: ShortId) -> Option<Callee> {
         let is_undoubted = |it: &&Member| matches!(it.health, Health::Alive | Health::Cleared);
         Some(self.all.get(&short).filter(is_undoubted)?.callee(short))
@@ -355,11 +370,11 @@ impl Members {
         self.live.is_empty() && self.due(host).is_none()
     }
 
-    /// Returns the member for the round of an interval. In each `turn`, all hosts go the same
+    /// Returns the member for the round of an interval. In each one, all hosts go the same
     /// random number of places along the ring of members. So each member gets one call if the
     /// clocks agree.
-    pub(super) fn in_turn(&self, own: ShortId, turn: u64) -> Option<Callee> {
-        let places = keyed_hash(turn, 0, b"").checked_rem(self.live.len() as u64)? as usize;
+    pub(super) fn for_interval(&self, own: ShortId, interval: u64) -> Option<Callee> {
+        let places = keyed_hash(interval, 0, b"").checked_rem(self.live.len() as u64)? as usize;
         self.callee(
             self.live[(self.live.partition_point(|it| *it < own) + places) % self.live.len()],
         )
@@ -373,7 +388,9 @@ impl Members {
         count: usize,
         is_wanted: impl Fn(ShortId) -> bool,
     ) -> Vec<Callee> {
-        let (mut rest, mut picked, mut unreachable) = (self.live.clone(), Vec::new(), None);
+        let mut rest = self.live.clone();
+        let mut picked = Vec::new();
+        let mut unreachable = None;
         while picked.len() < count && !rest.is_empty() {
             let short = rest.swap_remove(random::below(rng, rest.len()));
             match &self.all[&short] {
@@ -382,8 +399,11 @@ impl Members {
                 member => picked.push(member.callee(short)),
             }
         }
-        picked
-            .extend(unreachable.filter(|_| picked.is_empty()).and_then(|short| self.callee(short)));
+        if picked.is_empty()
+            && let Some(short) = unreachable
+        {
+            picked.push(self.all[&short].callee(short));
+        }
         picked
     }
 
@@ -396,7 +416,10 @@ impl Members {
     }
 
     pub(super) fn any_failed(&self, rng: &mut Rng) -> Option<Callee> {
-        let count = Some(self.all.len() - self.live.len()).filter(|count| *count > 0)?;
+        let count = self.all.len() - self.live.len();
+        if count == 0 {
+            return None;
+        }
         let mut failed = self.all.iter().filter(|(_, member)| member.health == Health::Failed);
         failed.nth(random::below(rng, count)).map(|(short, member)| member.callee(*short))
     }

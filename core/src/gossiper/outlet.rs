@@ -21,7 +21,7 @@ pub(super) struct Outlet {
     bytes_per_second: u64,
     /// The bytes that may leave at once: those of half an interval.
     burst: usize,
-    /// The sent bytes that the time has not paid for yet, in thousandths.
+    /// The level of a leaky bucket, in thousandths of a byte. Sending fills it, and time drains it.
     debt: u64,
 }
 
@@ -73,12 +73,18 @@ impl Outlet {
 
     /// The time until the next datagram may leave, if there is one.
     pub(super) fn wait_ms(&self) -> Option<u64> {
+        if self.queue.is_empty() {
+            return None;
+        }
         let excess = self.debt.saturating_sub(self.burst as u64 * 1000);
-        self.queue.front().map(|_| excess.div_ceil(self.bytes_per_second.max(1)))
+        Some(excess.div_ceil(self.bytes_per_second.max(1)))
     }
 
     pub(super) fn take(&mut self) -> Option<(Vec<u8>, Vec<u8>)> {
-        let (address, datagram) = (self.wait_ms()? == 0).then(|| self.queue.pop_front())??;
+        if self.wait_ms()? > 0 {
+            return None;
+        }
+        let (address, datagram) = self.queue.pop_front()?;
         self.queued_bytes -= datagram.len();
         if self.bytes_per_second > 0 {
             self.debt += datagram.len() as u64 * 1000;

@@ -53,7 +53,8 @@ impl Pushes {
         self.has_news(data).then_some(self.due)
     }
 
-    /// Builds the next push, if one is due. A host that `is_behind` invites nobody to a round.
+    /// Builds the next push, if one is due. A host that `is_behind` sends no incomplete push,
+    /// because that makes its receivers start rounds with it.
     pub(super) fn next(
         &mut self,
         data: &mut Data,
@@ -61,8 +62,12 @@ impl Pushes {
         now: u64,
         is_behind: bool,
     ) -> Option<News> {
-        let terms = (self.due(data)? <= now).then(|| data.state.syn_terms(pace.budget).ok())??;
-        let (view, outbox, end) = (&data.state.view, &data.sinks.outbox, Mark::of(data));
+        if self.due(data)? > now {
+            return None;
+        }
+        let terms = data.state.syn_terms(pace.budget).ok()?;
+        let (view, outbox) = (&data.state.view, &data.sinks.outbox);
+        let end = Mark::of(data);
         let mut from = mem::replace(&mut self.sent, end);
         let is_departure = from.own != end.own && !view.own().is_running();
         let mut sources = outbox.since(from.outbox).into_iter().flatten().map(|it| it.source.host);

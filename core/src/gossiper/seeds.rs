@@ -19,12 +19,12 @@ pub(super) struct Seeds {
     /// The number of seeds that have had their first call.
     tried: usize,
     /// The seed that was last tried again.
-    turn: usize,
+    retried: usize,
 }
 
 impl Seeds {
     pub(super) fn new(own: &[u8]) -> Self {
-        Seeds { own: own.into(), all: Vec::new(), tried: 0, turn: 0 }
+        Seeds { own: own.into(), all: Vec::new(), tried: 0, retried: 0 }
     }
 
     pub(super) fn add(&mut self, address: &[u8]) -> Result<(), Error> {
@@ -67,8 +67,8 @@ impl Seeds {
 
     /// Returns the next seed that is not known to be a live member. Rounds reach the others anyway.
     pub(super) fn next_lost(&mut self, is_live: impl Fn(ShortId) -> bool) -> Option<Vec<u8>> {
-        let mut turns = (1..=self.all.len()).map(|step| (self.turn + step) % self.all.len());
-        self.turn = turns.find(|turn| !self.all[*turn].1.is_some_and(|(host, _)| is_live(host)))?;
-        Some(self.all[self.turn].0.clone())
+        let mut order = (1..=self.all.len()).map(|step| (self.retried + step) % self.all.len());
+        self.retried = order.find(|at| !self.all[*at].1.is_some_and(|(host, _)| is_live(host)))?;
+        Some(self.all[self.retried].0.clone())
     }
 }
