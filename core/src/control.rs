@@ -19,7 +19,7 @@ pub enum Control {
     /// Asks the peer to relay changes between the sender and all hosts other than these. `None`
     /// withdraws the request.
     Relay(Option<Vec<ShortId>>),
-    /// Says where the sender stands in the layout.
+    /// Tells the sender's place in the topology of connections between nodes.
     Notice(Notice),
     /// Asks whether the peer holds all changes so far.
     Question(Question),

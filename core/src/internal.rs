@@ -72,7 +72,7 @@ impl Host {
         self.messages.posted()
     }
 
-    /// Whether no peer that is still present has acknowledged that version.
+    /// Whether no peer that is still present has acknowledged the last message.
     pub fn has_unacked_messages(&self) -> bool {
         self.last_message() > 0 && self.acked_by(self.last_message()) == 0
     }
@@ -82,7 +82,7 @@ impl Host {
         self.messages.mark(&mut self.data, Stage::Closing);
     }
 
-    /// Records that all live members have confirmed that. The next node can then take this id.
+    /// Records that all live members have the last message, so a new node can take this id.
     pub fn note_messages_delivered(&mut self) {
         self.messages.note_delivered();
     }
@@ -107,14 +107,14 @@ impl Host {
         self.hand_over();
     }
 
-    /// Makes this process continue the shares of a slot, which a random number names. It must have
-    /// the adds of that slot, and no other running process may have the slot.
+    /// Makes this process add to totals under the identity `slot`, which outlasts processes. It
+    /// must have the earlier adds of that slot, and no other running process may have the slot.
     pub const fn set_slot(&mut self, slot: u64) {
         self.totals.set_slot(slot);
     }
 
-    /// Makes this process continue the shares of the earlier ones that had this number. Its file
-    /// must be as the last of them has left it.
+    /// Like `set_slot`, for a *lineage*: the processes that have used one state file in a row. The
+    /// file must be as the last of them has left it.
     pub const fn set_lineage(&mut self, lineage: u64) {
         self.totals.set_lineage(lineage);
     }
@@ -212,7 +212,9 @@ impl Host {
     /// Returns the new warnings about shared keys.
     pub fn take_warnings(&mut self) -> Vec<String> {
         let mut warnings = self.data.state.shared_map.take_warnings(self.data.state.view.shared());
-        warnings.extend(self.totals.take_warning(&self.data.state));
+        if let Some(warning) = self.totals.take_warning(&self.data.state) {
+            warnings.push(warning);
+        }
         warnings
     }
 
@@ -260,7 +262,9 @@ impl Host {
     ///
     /// [`Error::UnknownParticipant`] and [`Error::OwnParticipant`].
     pub fn evict_as_visitor(&mut self, participant: &[u8]) -> Result<(), Error> {
-        visitors::evict(&mut self.data, participant).inspect(|()| self.pass_on())
+        visitors::evict(&mut self.data, participant)?;
+        self.pass_on();
+        Ok(())
     }
 }
 
@@ -300,7 +304,9 @@ impl View {
     /// Returns the milliseconds until the value of a shared key expires. The inner `None` is for a
     /// value without a TTL.
     pub fn shared_ttl_ms(&self, key: &[u8]) -> Option<Option<u64>> {
-        let end_ms = self.get_shared(key).and(self.shared_write(key))?.end_ms;
+        // A deleted or expired key has a write, but no value.
+        self.get_shared(key)?;
+        let end_ms = self.shared_write(key)?.end_ms;
         Some(end_ms.map(|end_ms| end_ms.saturating_sub(self.shared().now_ms())))
     }
 

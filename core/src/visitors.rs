@@ -33,16 +33,19 @@ pub(crate) fn is_visiting(view: &View) -> bool {
 
 /// Returns the keys to which the sender of a message limits its request.
 pub(crate) fn scope(message: &Message<'_>, terms: &Terms) -> Option<Scope> {
-    // A prefix costs a pass over all keys, which a follower must not be able to demand.
+    // A prefix costs a pass over all keys, which an untrusted peer must not be able to demand.
     let may_ask =
         terms.policy.allows_scope && !terms.is_read_only() && has_prefix(message.sender.id);
-    may_ask.then(|| Extensions::scope(message))?
+    if may_ask { Extensions::scope(message) } else { None }
 }
 
 /// Returns the section `time` for the answer to a Syn on a stream, if its sender is a visitor.
 pub(crate) fn time(view: &View, sender: &[u8], permanent_keys: u64) -> Option<Time> {
-    let wall_ms = has_prefix(sender).then(|| view.env.current_clock())??.wall_ms;
-    Some(Time { wall_ms, permanent_keys: view.peer_scope.as_ref().map(|_| permanent_keys) })
+    if !has_prefix(sender) {
+        return None;
+    }
+    let wall_ms = view.env.current_clock()?.wall_ms;
+    Some(Time { wall_ms, permanent_keys: view.peer_scope.is_some().then_some(permanent_keys) })
 }
 
 /// Evicts another participant without a change of the host's own map.

@@ -162,13 +162,13 @@ fn report_advance(state: &mut State, short: ShortId, before: Option<(u64, u64)>)
 fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Reason> {
     let must_answer =
         message.kind == Kind::Syn && answer.cx.policy.limits_amplification && answer.cx.budget > 0;
-    // A node reports a wrong clock among its problems.
-    let clock = view
-        .env
-        .clock
-        .filter(|_| !view.env.is_node() && view.env.is_too_far_ahead(message.sender.generation));
     let has_map = || message.updates().any(|updates| !updates.is_shared && updates.to > 0);
-    if clock.is_some_and(|clock| clock.wall_ms < FIRST_REAL_MS || has_map()) {
+    // A node has a warning of its own for a wrong clock.
+    if !view.env.is_node()
+        && let Some(clock) = view.env.clock
+        && view.env.is_too_far_ahead(message.sender.generation)
+        && (clock.wall_ms < FIRST_REAL_MS || has_map())
+    {
         Some(Reason::Clock)
     } else {
         (must_answer && answer.message.is_none()).then_some(Reason::Unpadded)
@@ -260,9 +260,9 @@ pub(super) fn extend_answer<'a>(
         out.unheard = Unheard::in_datagram(view, &mut found.missing, terms.budget);
     }
     if let Some(CallSection::Answer { lacks, .. }) = &mut out.call {
-        let count = found.wants.len().try_into().ok().filter(|_| found.is_complete());
-        // What a host holds that is about to end is not safe.
-        *lacks = view.own().is_running().then(|| count.unwrap_or(u16::MAX));
+        let count = if found.is_complete() { found.wants.len() } else { usize::MAX };
+        // A host that is about to stop confirms nothing, because its copies end with it.
+        *lacks = view.own().is_running().then_some(count.try_into().unwrap_or(u16::MAX));
     }
     let has_lines = found.missing.iter().any(|missing| missing.label.is_some());
     out.ages = applied.facts.section(view, Some(message.sender.short), has_lines, applied.cx.seed);
@@ -275,7 +275,7 @@ pub(super) fn extend_answer<'a>(
     answer.suspects = revivals::suspects(lacked, applied.suspect_below);
     out.objections = view.shared.ledger().objections_for(message.sender.short);
     if is_syn && !visitors::has_prefix(message.sender.id) {
-        // The grant of a visitor has removed some of the keys that the peer lacks.
+        // A visitor sends only its own writes, so `missing` is not all that the peer lacks.
         let is_all = found.is_complete() && !visitors::is_visiting(view);
         let lacked = is_all.then(|| found.missing.iter().filter_map(|missing| missing.copy.key()));
         out.ledger =

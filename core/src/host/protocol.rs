@@ -216,7 +216,7 @@ impl Host {
     /// Step 4 of handling a message: records signs of life and acknowledgements, and reacts to an
     /// id conflict or to the eviction of this host.
     pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
-        // The host believes nothing that a follower says. It notes only what it has sent.
+        // The peer of a read-only exchange is not trusted. The host notes only what it has sent.
         if !answer.is_for_follower {
             let sender = self.after_message(message, answer);
             let Data { state, sinks } = &mut self.data;

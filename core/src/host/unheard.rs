@@ -1,5 +1,5 @@
-//! The members that nodes know only from a file, and those that gossipers do not show as alive. A
-//! host that learns of one from a peer must not take it for alive.
+//! An *unheard* member is one whose map a host has, but which it does not know to be alive. The map
+//! may come from a file, for example. A peer that gets the map must not take the member for alive.
 
 use alloc::vec::Vec;
 
@@ -35,7 +35,9 @@ impl Unheard {
         let (mut unheard, max) = (Vec::new(), budget / BUDGET_PER_MEMBER);
         missing.retain(|missing| {
             let is_unheard = missing.numbers() > 1 && view.is_unheard(&missing.copy);
-            unheard.extend(is_unheard.then_some(missing.short));
+            if is_unheard {
+                unheard.push(missing.short);
+            }
             !is_unheard || unheard.len() <= max
         });
         unheard.truncate(max);

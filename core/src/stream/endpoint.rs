@@ -142,7 +142,9 @@ impl Endpoint {
 
     pub(super) fn start_round(&mut self, syn: Vec<u8>) {
         (self.asked, self.expected) = (None, Some(Kind::SynAck));
-        self.pusher.iter_mut().for_each(Pusher::on_round_started);
+        if let Some(pusher) = &mut self.pusher {
+            pusher.on_round_started();
+        }
         self.queue(syn);
     }
 
@@ -157,9 +159,10 @@ impl Endpoint {
     #[inline]
     pub(crate) fn push(&mut self, data: &mut Data, wants: impl Fn(Source) -> bool) {
         let (terms, is_responder) = (self.terms(None), self.first_kind.is_some());
-        let Some(pusher) = self.pusher.as_mut().filter(|_| self.error.is_none()) else {
+        let Some(pusher) = &mut self.pusher else { return };
+        if self.error.is_some() {
             return;
-        };
+        }
         pusher.observe(data);
         if self.outbound.is_empty()
             && let Some(push) = pusher.next(data, terms, is_responder, &wants)
@@ -221,7 +224,7 @@ impl Endpoint {
         }
         // Accept a message only after the previous answer was transmitted. Otherwise a peer that
         // never reads could make the outbound queue grow without bound.
-        let expected = self.expected.filter(|_| self.has_answered());
+        let expected = if self.has_answered() { self.expected } else { None };
         let terms = self.terms(expected);
         if expected.is_none() && terms.pushes != Pushes::Agreed {
             return Err(OUT_OF_TURN);
@@ -257,8 +260,10 @@ impl Endpoint {
             self.expected = Some(Kind::Ack);
         } else {
             self.completed_rounds += 1;
-            self.pusher.iter_mut().for_each(Pusher::on_round_completed);
-            self.expected = self.first_kind.filter(|_| self.rounds == Rounds::Many);
+            if let Some(pusher) = &mut self.pusher {
+                pusher.on_round_completed();
+            }
+            self.expected = if self.rounds == Rounds::Many { self.first_kind } else { None };
         }
         Ok(())
     }

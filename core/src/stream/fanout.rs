@@ -66,10 +66,10 @@ impl Fanout {
     #[inline]
     pub fn choose_subject(&mut self, host: &Host) -> Option<u64> {
         self.pusher.own_from = self.pusher.is_sole_rewrite(&host.data).then_some(self.run_from);
-        let run = self.pusher.own_from.map(|from| host.generation().rotate_left(32) ^ from);
-        run.or_else(|| {
-            self.pusher.sole_item(&host.data).filter(|it| host.view().copies.at(*it).is_none())
-        })
+        if let Some(from) = self.pusher.own_from {
+            return Some(host.generation().rotate_left(32) ^ from);
+        }
+        self.pusher.sole_item(&host.data).filter(|it| host.view().copies.at(*it).is_none())
     }
 
     /// Whether changes are left for another push.

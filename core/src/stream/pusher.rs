@@ -2,8 +2,8 @@
 //!
 //! A complete round shows that the peer has everything up to a [`Mark`]. Each push carries the
 //! changes after the mark, and advances it. If a push cannot carry them, the end asks for a round,
-//! and pushes nothing until that round has given it a new mark. A backlog of messages must not hold
-//! up keys like that. So the pushes then leave only its map to the round.
+//! and pushes nothing until that round has given it a new mark. The exception is a map with many
+//! messages between members: only that map waits for the round, and other changes are still pushed.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -248,7 +248,9 @@ impl Pusher {
 
     /// Passes over all changes so far, except those of the host's own map.
     pub(crate) fn skip_outbox(&mut self, data: &Data) {
-        self.sent.iter_mut().for_each(|sent| sent.outbox = data.sinks.outbox.end());
+        if let Some(sent) = &mut self.sent {
+            sent.outbox = data.sinks.outbox.end();
+        }
     }
 
     /// Returns the shared key or the copy, if one change of it is all that is left to push.
@@ -293,13 +295,17 @@ impl Pusher {
 
     /// Lets the next push carry the host's own map from its start.
     pub(crate) fn repeat_own(&mut self) {
-        self.sent.iter_mut().for_each(|sent| sent.own.1 = 0);
+        if let Some(sent) = &mut self.sent {
+            sent.own.1 = 0;
+        }
     }
 
     /// Lets the pushes carry a new generation from its start, in place of a round.
     pub(crate) fn follow_generation(&mut self, data: &Data) {
         let start = (data.state.own().generation, 0);
-        self.sent.iter_mut().for_each(|sent| sent.own = sent.own.max(start));
+        if let Some(sent) = &mut self.sent {
+            sent.own = sent.own.max(start);
+        }
     }
 
     /// Records the host's current state. Every round that starts later covers it.
@@ -328,7 +334,9 @@ impl Pusher {
             self.peer_relay.clone_from(&relay);
             self.incoming.add(Control::Relay(relay));
         }
-        while let Some(control) = controls.take(|_| self.has_receipts()) {
+        while self.has_receipts()
+            && let Some(control) = controls.take(|_| true)
+        {
             self.incoming.add(control);
         }
     }
@@ -366,14 +374,17 @@ impl Pusher {
         }
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         let mut lines = Vec::new();
-        if let Some(sent) = self.sent.filter(|_| has_changes) {
+        if has_changes && let Some(sent) = self.sent {
             let put = |out: &mut Vec<u8>, _| self.put_changes(out, &mut lines, data, sent, wants);
             self.sent = out.delta(usize::MAX, 200, put).ok();
             self.needs_round |= self.sent.is_none();
         }
         let has_updates = out.len() > start;
         let is_complete = !self.is_behind(data);
-        let (mut relay, mut notice, mut question, mut receipt) = (None, None, None, None);
+        let mut relay = None;
+        let mut notice = None;
+        let mut question = None;
+        let mut receipt = None;
         let is_due = |it: &Control| is_complete || !matches!(it, Control::Question(_));
         while let Some(control) = self.outgoing.take(is_due) {
             match control {
@@ -397,23 +408,23 @@ impl Pusher {
         if receipt.is_some() {
             put_acked(&mut out, view, stream.peer);
         }
-        let extensions = Extensions {
+        let mut extensions = Extensions {
             push: Some(&push),
-            question: question.as_ref().and_then(|question| Some((question, view.cell()?))),
             receipt: receipt.as_ref(),
-            ledger: question
-                .as_ref()
-                .and_then(|_| data.state.shared_map.own_span(data.state.view.shared())),
             notice: notice.as_ref(),
             scope: view.own_scope.as_ref(),
-            ages: Ages::of(lines).map(|ages| Ages {
-                acquaintance_ms: stream
-                    .peer
-                    .map_or(0, |it| data.state.own_map.acks.acquaintance_ms(&view.copies, it)),
-                ..ages
-            }),
+            ages: Ages::of(lines),
             ..Extensions::default()
         };
+        if let Some(question) = &question {
+            extensions.question = view.cell().map(|cell| (question, cell));
+            extensions.ledger = data.state.shared_map.own_span(view.shared());
+        }
+        if let Some(ages) = &mut extensions.ages
+            && let Some(peer) = stream.peer
+        {
+            ages.acquaintance_ms = data.state.own_map.acks.acquaintance_ms(&view.copies, peer);
+        }
         extensions.put(&mut out);
         if has_updates {
             let own = data.state.own();
@@ -431,28 +442,21 @@ impl Pusher {
         mut sent: Mark,
         wants: impl Fn(Source) -> bool,
     ) -> Result<Mark, NeedsRound> {
-        let (view, outbox, own) = (&data.state.view, &data.sinks.outbox, data.state.own_short());
+        let (view, outbox) = (&data.state.view, &data.sinks.outbox);
+        let own = view.own_short();
         let Pusher { left_to_round: left, needs_round, own_from, quota, aged_at, .. } = self;
-        // The peer's reading of a node's clock runs on by itself, so one for each tick is enough.
+        // The peer extrapolates a node's clock, so the ages of messages are needed once a tick.
         let tick = (view.generation(), view.copies.senders.ticked.uptime_us);
-        let needs_age = *aged_at != Some(tick);
-        if wants(Source::own(own))
-            && sent.own != view.own().reached()
-            && (left.contains(&own)
-                || put_own(
-                    out,
-                    needs_age.then_some(&mut *ages),
-                    view,
-                    &mut sent.own,
-                    *own_from,
-                    *quota,
-                )
-                .is_err())
-        {
-            if left.insert(own) && !Label::is_needed(&view.copies, own, sent.own.1) {
-                return Err(NeedsRound);
+        if wants(Source::own(own)) && sent.own != view.own().reached() {
+            let ages = if *aged_at == Some(tick) { None } else { Some(&mut *ages) };
+            if left.contains(&own)
+                || put_own(out, ages, view, &mut sent.own, *own_from, *quota).is_err()
+            {
+                if left.insert(own) && !Label::is_needed(&view.copies, own, sent.own.1) {
+                    return Err(NeedsRound);
+                }
+                (sent.own, *needs_round) = (view.own().reached(), true);
             }
-            (sent.own, *needs_round) = (view.own().reached(), true);
         }
         if !ages.is_empty()
             && view.env.is_node()
@@ -530,13 +534,14 @@ pub(crate) fn put_outbox(
     let mut written = BTreeMap::new();
     for item @ Item { short, version, .. } in outbox.since(*position).ok_or(NeedsRound)? {
         let before = out.len();
-        let fits = match wants(&item).then(|| view.held(short)).flatten() {
+        let held = if wants(&item) { view.held(short) } else { None };
+        let fits = match held {
             None => true,
             // Only the first fragments of the key have arrived.
             Some(Held::Key(key)) if key.version == 0 => true,
             // If the key was written again, a later item stands for it.
             Some(Held::Key(key)) => key.version != version || put_shared(out, &key, &mut free),
-            // Only a round can tell the peer that nobody has heard this member.
+            // Only a round can tell the peer that this member is not known to be alive.
             Some(copy) if view.is_unheard(&copy) => true,
             // An earlier item covers this one, unless a new generation has restarted the versions.
             Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,
@@ -570,5 +575,7 @@ fn put_shared(out: &mut Vec<u8>, key: &SharedKey<'_>, free: &mut Quota) -> bool 
     varint::put_bytes(out, entry);
     Trailer { is_shared: true, ..Trailer::bare(key.version) }.put(out);
     let rest = free.bytes.checked_sub(out.len() - start).zip(free.entries.checked_sub(1));
-    rest.map(|(bytes, entries)| *free = Quota { bytes, entries }).is_some()
+    let Some((bytes, entries)) = rest else { return false };
+    *free = Quota { bytes, entries };
+    true
 }
