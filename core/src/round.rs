@@ -155,13 +155,8 @@ pub(crate) fn syn(
         request: plan.request.clone(),
     };
     extensions.sweeps = plan.sweeps;
-    write::write(
-        view,
-        draft,
-        extensions,
-        terms,
-        &mut Context { seed: plan.seed, ..Context::default() },
-    )
+    let mut cx = Context { seed: plan.seed, ..Context::default() };
+    write::write(view, draft, extensions, terms, &mut cx)
 }
 
 /// Returns this host's own updates after version `held`, to be sent in a Syn.

@@ -150,10 +150,8 @@ impl Audit {
         if !matches!(self.question, Question::Offer { is_whole: false, .. }) {
             self.question = Question::Offer { short: wanted.short, is_whole };
         }
-        (
-            out,
-            Ages::of(missing.iter().filter_map(Missing::sent_label).map(Label::to_line).collect()),
-        )
+        let lines = missing.iter().filter_map(Missing::sent_label).map(Label::to_line);
+        (out, Ages::of(lines.collect()))
     }
 
     /// Returns the map or key that the member has refused, if it has.
