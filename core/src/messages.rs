@@ -32,7 +32,7 @@ use crate::error::Error;
 use crate::ground::clock::Step;
 use crate::ground::membership::{MemberState, Status};
 use crate::maps::event::Event;
-use crate::messages::arrivals::{OpenSections, Told};
+use crate::messages::arrivals::{AgeReport, OpenSections};
 use crate::messages::contact::Contact;
 use crate::messages::delivery::Delivery;
 use crate::messages::envelope::{Content, KEPT_MS, KEPT_RANGE_MS, Stage};
@@ -276,18 +276,22 @@ impl Messages {
 
     /// Returns what the open gossip message `number` reports about the messages in `updates`.
     #[inline]
-    pub(crate) fn told(
+    pub(crate) fn age_report(
         &self,
         view: &View,
         updates: &ParticipantDelta<'_>,
         number: u64,
-    ) -> Option<Told> {
-        self.open.told(view, updates, number)
+    ) -> Option<AgeReport> {
+        self.open.age_report(view, updates, number)
     }
 
     /// Whether the host should rather get these updates from another peer, because they omit
     /// messages that it needs.
-    pub(crate) fn waits(&mut self, short: ShortId, Told { arrival, omitted }: Told) -> bool {
+    pub(crate) fn waits(
+        &mut self,
+        short: ShortId,
+        AgeReport { arrival, omitted }: AgeReport,
+    ) -> bool {
         let Some(omitted) = omitted else { return false };
         let now_us = arrival.now.uptime_us;
         let is_needed = arrival.clock.age_us(omitted.stamp) <= now_us.min(1000 * self.kept_ms());
@@ -304,7 +308,7 @@ impl Messages {
         &mut self,
         data: &mut Data,
         event: &Event,
-        (peer, report): (Option<ShortId>, Option<Told>),
+        (peer, report): (Option<ShortId>, Option<AgeReport>),
         is_searching: bool,
     ) {
         let view = &mut data.state.view;

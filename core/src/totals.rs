@@ -139,7 +139,7 @@ impl Totals {
             // A new peer must get all records in its first round, and only packs carry them.
             Event::Stranger => {
                 if !self.pace.is_busy(&data.state) && !visitors::has_prefix(data.state.id()) {
-                    self.pack_strays(data);
+                    self.pack_orphans(data);
                 }
             }
             Event::BrokenOff { .. } | Event::Returned | Event::Removed { .. } => {}
@@ -186,7 +186,7 @@ impl Totals {
     }
 
     /// Writes the records that are in no pack, without waiting for the upkeep.
-    pub(crate) fn pack_strays(&mut self, data: &mut Data) {
+    pub(crate) fn pack_orphans(&mut self, data: &mut Data) {
         let orphans = self.store.index.records.orphans();
         if !orphans.is_empty() && !data.state.env.is_untimed() {
             let _ = self.store.adopt(data, self.pack_slot(data), orphans);

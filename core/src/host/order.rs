@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::ground::clock::Step;
 use crate::ground::membership::Status;
 use crate::host::Host;
-use crate::messages::arrivals::Told;
+use crate::messages::arrivals::AgeReport;
 use crate::messages::envelope::Stage;
 use crate::wire::short::ShortId;
 
@@ -22,7 +22,7 @@ impl Host {
         }
     }
 
-    pub(super) fn pass_on_waiting(&mut self, source: (Option<ShortId>, Option<Told>)) {
+    pub(super) fn pass_on_waiting(&mut self, source: (Option<ShortId>, Option<AgeReport>)) {
         for event in mem::take(&mut self.data.state.events.waiting) {
             self.messages.on_event(&mut self.data, &event, source, self.is_searching);
             self.totals.on_event(&mut self.data, &event);
@@ -99,7 +99,7 @@ impl Host {
     /// totals that no shared key holds yet.
     pub(crate) fn hand_over(&mut self) {
         self.messages.mark(&mut self.data, Stage::Running);
-        self.totals.pack_strays(&mut self.data);
+        self.totals.pack_orphans(&mut self.data);
         self.pass_on();
     }
 

@@ -76,14 +76,14 @@ impl Host {
         let Data { state, sinks } = &mut self.data;
         let Applied { cx, source, .. } = applied;
         // What the sender says about the messages among the updates, if there are any.
-        let told = self.messages.told(state, updates, cx.seed);
+        let report = self.messages.age_report(state, updates, cx.seed);
         // Most updates need neither this hash nor this lookup.
         let mut before = None;
-        if told.is_some() || source.is_some() {
+        if report.is_some() || source.is_some() {
             let short = updates.short(state.env.cluster);
             if short != cx.peer
-                && let Some(told) = told
-                && self.messages.waits(short, told)
+                && let Some(report) = report
+                && self.messages.waits(short, report)
             {
                 cx.has_skipped = true;
                 return;
@@ -104,13 +104,13 @@ impl Host {
             state.copies_mut().mark(updates.id, MemberState::Suspect);
         }
         self.learned += state.journal.changes() - changes;
-        if told.is_some()
+        if report.is_some()
             && let Some((short, reached)) = before
         {
             report_advance(state, short, reached);
         }
         if state.has_events() {
-            self.pass_on_waiting((Some(cx.peer), told));
+            self.pass_on_waiting((Some(cx.peer), report));
         }
         self.pass_on();
     }

@@ -18,7 +18,7 @@ const MAX_OPEN: usize = 64;
 /// What a peer reports with the updates of one participant: how old the messages in them are, and
 /// which ones it has left out.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Told {
+pub(crate) struct AgeReport {
     pub(super) arrival: Arrival,
     pub(super) omitted: Option<Omitted>,
 }
@@ -38,19 +38,19 @@ impl OpenSections {
     }
 
     #[inline]
-    pub(super) fn told(
+    pub(super) fn age_report(
         &self,
         view: &View,
         updates: &ParticipantDelta<'_>,
         number: u64,
-    ) -> Option<Told> {
+    ) -> Option<AgeReport> {
         let (_, Ages { acquaintance_ms, lines, .. }) = self.0.iter().find(|it| it.0 == number)?;
         let short = updates.short(view.env.cluster);
         let at = lines.partition_point(|line| line.short < short);
         let (line, now) = (lines.get(at).filter(|line| line.short == short)?, view.moment());
         let clock = if view.env.is_node() { now.after_pause(line.clock) } else { line.clock };
         let arrival = Arrival { now, clock, acquaintance_ms: *acquaintance_ms };
-        Some(Told { arrival, omitted: line.omitted })
+        Some(AgeReport { arrival, omitted: line.omitted })
     }
 
     #[inline]
