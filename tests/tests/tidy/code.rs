@@ -85,15 +85,15 @@ fn the_parts_of_the_core_extend_neither_the_host_nor_its_state() {
     let mut files = core_sources();
     files.retain(|file| !file.name.contains("/deprecated/"));
     let homes = [
-        ("impl Host ", "host host/protocol host/parts internal stream persist/snapshot"),
-        ("impl State ", "state"),
-        ("impl Data ", "data"),
+        ("impl Host ", "host/ internal.rs stream.rs persist/snapshot.rs"),
+        ("impl State ", "state.rs"),
+        ("impl Data ", "data.rs"),
         // A field cannot stand in another file than its struct.
-        ("#[doc(hidden)]", "internal lib config"),
+        ("#[doc(hidden)]", "internal.rs lib.rs config.rs"),
     ];
     for (start, names) in homes {
         check(&files, &format!("this belongs in one of: {names}"), |file, line| {
-            let is_home = |name| file.name == format!("core/src/{name}.rs");
+            let is_home = |name| file.name.starts_with(&format!("core/src/{name}"));
             line.trim_start().starts_with(start) && !names.split(' ').any(is_home)
         });
     }

@@ -1,18 +1,22 @@
-//! Checks that the imports of a crate form no cycle, and that the core keeps its layers.
+//! Checks that neither files nor folders import in a cycle, and that the core keeps its layers.
 //!
 //! A module can import the modules below it. If two modules need each other, they are one idea, or
 //! one of them is in the wrong place.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 
 use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{Attribute, Item, UseTree};
 
-use crate::tidy::files::sources;
+use crate::tidy::files::{File, root, sources};
 
 /// The names from the root of a crate to a module or an item.
 type Path = Vec<String>;
+
+/// The files or folders that each one imports.
+type Imports<'a> = BTreeMap<&'a str, BTreeSet<&'a str>>;
 
 /// Collects the paths that the code of one file names, without its unit tests.
 struct Names {
@@ -109,7 +113,7 @@ impl Visit<'_> for Names {
 }
 
 /// Returns the other files that each file imports. A file is its name below `src/`, and its text.
-fn imports<'a>(files: &[(&'a str, &str)]) -> BTreeMap<&'a str, BTreeSet<&'a str>> {
+fn imports<'a>(files: &[(&'a str, &str)]) -> Imports<'a> {
     let module = |name: &str| -> Path {
         match name {
             "lib.rs" | "main.rs" => Path::new(),
@@ -128,9 +132,8 @@ fn imports<'a>(files: &[(&'a str, &str)]) -> BTreeMap<&'a str, BTreeSet<&'a str>
     files.iter().map(imports_of).collect()
 }
 
-/// Returns a shortest cycle through each file that is on one, as in `a.rs -> b.rs -> a.rs`.
-fn cycles(files: &[(&str, &str)]) -> Vec<String> {
-    let imports = imports(files);
+/// Returns a shortest cycle through each file or folder that is on one, as in `a -> b -> a`.
+fn cycles(imports: &Imports<'_>) -> Vec<String> {
     let cycle_through = |start: &str| {
         let (mut seen, mut routes) = (BTreeSet::new(), vec![vec![start]]);
         while !routes.is_empty() {
@@ -149,54 +152,90 @@ fn cycles(files: &[(&str, &str)]) -> Vec<String> {
     imports.keys().filter_map(|start| cycle_through(start)).collect()
 }
 
+/// Returns the imports between sibling folders, at any depth. The folder `a` has `a.rs` and `a/`.
+fn between_folders<'a>(files: &Imports<'a>) -> Imports<'a> {
+    let folders = |file: &'a str| file.match_indices(['/', '.']).map(|(end, _)| &file[..end]);
+    let mut found = Imports::new();
+    for (file, used) in files {
+        for other in used {
+            if let Some((from, to)) = folders(file).zip(folders(other)).find(|(a, b)| a != b) {
+                found.entry(from).or_default().insert(to);
+                found.entry(to).or_default();
+            }
+        }
+    }
+    found
+}
+
+fn imports_below<'a>(root: &str, sources: &'a [File]) -> Imports<'a> {
+    let below = |file: &'a File| Some((file.name.strip_prefix(root)?, file.text.as_str()));
+    let files: Vec<_> = sources.iter().filter_map(below).collect();
+    assert!(files.len() > 10, "{root} has only {} files", files.len());
+    imports(&files)
+}
+
+/// Unit tests and the simulation may use the layers above the code that they test.
+fn without_tests(mut files: Imports<'_>) -> Imports<'_> {
+    files.retain(|file, _| !file.ends_with("tests.rs") && !file.starts_with("node/simulation"));
+    files
+}
+
 #[test]
 fn imports_form_no_cycles() {
     let (sources, mut found) = (sources(), Vec::new());
     for root in ["core/src/", "plasmid/src/", "ffi/src/", "python/src/", "js/src/", "cli/src/"] {
-        let files: Vec<_> = sources
-            .iter()
-            .filter_map(|file| Some((file.name.strip_prefix(root)?, file.text.as_str())))
-            .collect();
-        assert!(files.len() > 10, "{root} has only {} files", files.len());
-        found.extend(cycles(&files).iter().map(|cycle| format!("{root}: {cycle}")));
+        let files = imports_below(root, &sources);
+        let mut all = cycles(&files);
+        all.extend(cycles(&between_folders(&without_tests(files))));
+        found.extend(all.iter().map(|cycle| format!("{root}: {cycle}")));
     }
     assert!(found.is_empty(), "these imports form cycles:\n{}", found.join("\n"));
 }
 
-/// Each row has some folders of the core, and the folders and files that they must not import.
-const LAYERS: [(&str, &str); 6] = [
-    (
-        "wire",
-        "state maps shared round stream feed persist messages totals visitors data host gossiper",
-    ),
-    ("state maps shared", "round stream persist messages totals visitors data host gossiper"),
-    ("round", "stream feed persist messages totals visitors data host gossiper"),
-    ("feed messages", "round stream persist totals host gossiper"),
-    ("feed totals", "round stream persist messages host gossiper"),
-    ("host data", "gossiper"),
-];
+/// Returns the row of each module of the core in the table of ARCHITECTURE.md.
+fn rows(page: &str) -> BTreeMap<&str, usize> {
+    let table = page.lines().skip_while(|line| !line.starts_with("| In `core/src/` |"));
+    let mut rows = BTreeMap::new();
+    for (row, line) in table.skip(2).take_while(|line| !line.is_empty()).enumerate() {
+        let cell = line.split('|').nth(1).expect("a row has cells");
+        rows.extend(cell.split('`').skip(1).step_by(2).map(|name| (name, row)));
+    }
+    rows
+}
 
 #[test]
-fn rounds_and_maps_know_no_feature_and_features_know_no_round() {
+fn each_folder_of_the_core_imports_only_those_below_it() {
     let sources = sources();
-    let files: Vec<_> = sources
-        .iter()
-        .filter_map(|file| Some((file.name.strip_prefix("core/src/")?, file.text.as_str())))
-        .collect();
-    let is_in = |folders: &str, file: &str| {
-        folders.split(' ').any(|folder| file.split(['/', '.']).next() == Some(folder))
-    };
-    let (imports, mut wrong) = (imports(&files), Vec::new());
-    for (folders, banned) in LAYERS {
-        for folder in folders.split(' ').chain(banned.split(' ')) {
-            assert!(imports.keys().any(|file| is_in(folder, file)), "there is no {folder}");
-        }
-        for (file, used) in imports.iter().filter(|(file, _)| is_in(folders, file)) {
-            let used = used.iter().filter(|other| is_in(banned, other));
-            wrong.extend(used.map(|other| format!("{file} imports {other}")));
+    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("the page exists");
+    let rows = rows(&page);
+    let mut folders = between_folders(&without_tests(imports_below("core/src/", &sources)));
+    folders.retain(|folder, _| !folder.contains('/') && *folder != "lib");
+    assert_eq!(
+        Vec::from_iter(rows.keys()),
+        Vec::from_iter(folders.keys()),
+        "the table is outdated"
+    );
+    for (folder, used) in &folders {
+        for other in used {
+            assert!(rows[folder] < rows[other], "{folder} imports {other}, which is not below it");
         }
     }
-    assert!(wrong.is_empty(), "let the host pass this on:\n{}", wrong.join("\n"));
+    for feature in ["feed", "messages", "totals"] {
+        for other in ["round", "records", "control"] {
+            assert!(
+                !folders[feature].contains(other),
+                "let the host connect {feature} and {other}"
+            );
+        }
+    }
+}
+
+#[test]
+fn folders_can_form_a_cycle_although_their_files_do_not() {
+    let (up, down) = (("x/a/one.rs", "use crate::x::b::B;"), ("x/b/two.rs", "use crate::x::a::A;"));
+    let files = imports(&[("x/a.rs", ""), ("x/b.rs", ""), up, down]);
+    assert_eq!(cycles(&files), [""; 0]);
+    assert_eq!(cycles(&between_folders(&files)), ["x/a -> x/b -> x/a", "x/b -> x/a -> x/b"]);
 }
 
 #[test]
@@ -213,7 +252,7 @@ fn every_way_to_name_a_module_counts() {
     ];
     for parent in ["use crate::a::b::B;", "mod b;\npub use b::B;", "fn f() { self::b::g() }"] {
         for child in child_imports_parent {
-            let found = cycles(&[("a.rs", parent), ("a/b.rs", child), ("c.rs", "")]);
+            let found = cycles(&imports(&[("a.rs", parent), ("a/b.rs", child), ("c.rs", "")]));
             assert_eq!(found, ["a.rs -> a/b.rs -> a.rs", "a/b.rs -> a.rs -> a/b.rs"], "{child}");
         }
     }
@@ -225,5 +264,5 @@ fn tests_comments_and_visibilities_import_nothing() {
         pub(in crate::a) fn f() -> &'static str { \"crate::a::A\" }
         #[cfg(test)]
         mod tests { use crate::a::A; }";
-    assert_eq!(cycles(&[("a.rs", "use b::f;"), ("a/b.rs", child)]), [""; 0]);
+    assert_eq!(cycles(&imports(&[("a.rs", "use b::f;"), ("a/b.rs", child)])), [""; 0]);
 }
