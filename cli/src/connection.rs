@@ -140,9 +140,7 @@ fn respond(
         let nearest_ms = time_ms.min(now_ms()).max(started_ms);
         round.clock_ahead_ms = Some(time_ms as i64 - nearest_ms as i64);
     }
-    let applied = host.apply(&message);
-    let answer = host.view().answer(&message, applied, &terms);
-    host.learn(&message, &answer);
+    let Ok(answer) = core::internal::take_steps(host, &message, &terms);
     Ok(answer)
 }
 
