@@ -5,7 +5,7 @@ use crate::error::{Error, Limit};
 /// The result of applying the updates of one participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The updates were applied, or contained nothing new.
+    /// The host does not need the updates again: it has applied them, or has no use for them.
     Complete,
     /// Some updates are new but cannot be applied.
     Skipped,

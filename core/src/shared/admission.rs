@@ -56,9 +56,9 @@ pub(super) struct Contest {
 /// How the new write fares against the held one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rank {
-    /// It is newer.
+    /// It is newer than a held write.
     Wins,
-    /// It is not newer, but there is no held write, or none that counts against it.
+    /// It is the key's first write here, or the held write does not count against it.
     Unopposed,
     Loses,
 }
@@ -85,29 +85,30 @@ pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
     }
 }
 
-/// Whether hosts still gossip the new write. Of the deletes and of the keys with a TTL, they gossip
-/// only a fixed number.
+/// Where the new write has a place. Hosts gossip only a fixed number of deletes, and of keys with a
+/// TTL. An old one can fall outside of that number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Age {
-    /// They do. That always holds for a value without a TTL.
+pub(super) enum Room {
+    /// In the gossip. That always holds for a value without a TTL.
     Gossiped,
-    /// They do not, and the write is a delete or has expired.
-    Over,
-    /// They do not, although the value is live. The host has room to keep it for its own readers.
-    Displaced,
-    /// Likewise, without that room.
-    Crowded,
+    /// Not in the gossip, but the value is live, and the host can keep it for its own readers.
+    LocalOnly,
+    /// The value is live, but the host has too many of those already.
+    Nowhere,
+    /// Not in the gossip, and the write needs no other place: it is a delete, or has expired.
+    Ended,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// Store the write, with the [mark](Trust::mark) of its trust.
     Store,
-    /// Keep the held write.
-    Ignore,
+    /// Keep the held write. Totals still get the losing one, because they merge its records.
+    KeepHeld,
     /// Drop the write, and note in the ledger that a write of that time is forgotten.
     Forget,
-    /// Likewise. The readers of the change feed miss a live value, so they must start over.
+    /// Likewise, for a live value. If the host lacks the key, the readers of the change feed have
+    /// missed it, and start over.
     ForgetLive,
     /// Drop the write, and tell the peer that it is dead.
     Object,
@@ -123,20 +124,20 @@ pub(super) fn verdict(
     source: Source,
     trust: Trust,
     rank: Rank,
-    age: Age,
+    room: Room,
     exceeds: Option<Limit>,
 ) -> Verdict {
-    use Age::{Crowded, Displaced, Over};
     use Rank::{Loses, Unopposed};
+    use Room::{Ended, LocalOnly, Nowhere};
     use Source::{File, Peer};
     use Trust::{Ahead, Dead, Sound};
 
-    match (rank, source, trust, age, exceeds) {
-        (Loses, ..) => Verdict::Ignore,
-        // A write that wins is stored at any age, because it must remove the older value.
-        (Unopposed, _, Sound, Over, _) => Verdict::Forget,
-        (Unopposed, Peer, Sound, Displaced | Crowded, _) => Verdict::ForgetLive,
-        (Unopposed, File, Sound, Crowded, _) => Verdict::Forget,
+    match (rank, source, trust, room, exceeds) {
+        (Loses, ..) => Verdict::KeepHeld,
+        // A write that wins is stored even without room, because it must remove the older value.
+        (Unopposed, _, Sound, Ended, _) => Verdict::Forget,
+        (Unopposed, Peer, Sound, LocalOnly | Nowhere, _) => Verdict::ForgetLive,
+        (Unopposed, File, Sound, Nowhere, _) => Verdict::Forget,
         (_, File, ..) => Verdict::Store,
         (_, Peer, Dead, ..) => Verdict::Object,
         (_, Peer, _, _, Some(limit)) => Verdict::RefuseLimit(limit),

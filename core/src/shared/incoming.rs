@@ -1,10 +1,14 @@
 //! Takes in the shared writes of peers and files. [`admit`] gathers the facts about a write, gets
 //! the verdict from [`admission`], and carries it out.
+//!
+//! Three cases end before a verdict, and the peer then offers the write again: its short id belongs
+//! to something else, it would [replace a protected write](protects_future_write), or a
+//! [fragment](apply_fragment) already shows that it must be refused.
 
 use crate::error::{Error, Limit};
 use crate::ground::fragments;
 use crate::ground::outcome::Outcome;
-use crate::shared::admission::{self, Age, Contest, Rank, Source, Trust, Verdict};
+use crate::shared::admission::{self, Contest, Rank, Room, Source, Trust, Verdict};
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::keys::Keys;
 use crate::shared::losses::Overruled;
@@ -96,9 +100,9 @@ pub(super) fn admit(
         Some(held) => admission::rank(source, trust, contest(keys, new, &write, held)),
         None => Rank::Unopposed,
     };
-    let age = age(keys, short, new.version, &write);
+    let room = room(keys, short, new.version, &write);
 
-    match admission::verdict(source, trust, rank, age, exceeds) {
+    match admission::verdict(source, trust, rank, room, exceeds) {
         Verdict::Store => {
             if source == Source::Peer {
                 if let Some(held) = held
@@ -117,7 +121,7 @@ pub(super) fn admit(
                 });
             }
         }
-        Verdict::Ignore => {
+        Verdict::KeepHeld => {
             let is_repeat = held.is_some_and(|held| held.bytes == new.bytes);
             // A durable host admits its own write when it is saved. It can have lost meanwhile.
             if source == Source::File
@@ -179,10 +183,15 @@ fn objection(
         return None;
     }
     match held {
+        // The host holds this value or a later one, and knows that even that is dead.
         Some(held) if held.is_set_aside() && version <= held.version => {
             Some(Objection { key, version, span: (version, version) })
         }
-        Some(held) if held.version == version || held.withheld == Some(Withheld::Ahead) => None,
+        // The ledger proves only a value dead that the host lacks.
+        Some(held) if held.version == version => None,
+        // The write that has replaced it may never take effect.
+        Some(held) if held.withheld == Some(Withheld::Ahead) => None,
+        // Nothing newer is forgotten. So if the value was replaced, it loses to the held write.
         _ if version >= ledger.forgotten => None,
         _ => ledger.judge(key, keys.env().short(write.writer), version),
     }
@@ -207,15 +216,15 @@ fn contest(
     }
 }
 
-fn age(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>) -> Age {
+fn room(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>) -> Room {
     if keys.remembered().would_keep(short, Retention::new(version, write, None)) {
-        Age::Gossiped
+        Room::Gossiped
     } else if write.value.is_none() || write.end_ms <= keys.read().now_ms() {
-        Age::Over
+        Room::Ended
     } else if keys.remembered().would_withhold(short, write.end_ms) {
-        Age::Displaced
+        Room::LocalOnly
     } else {
-        Age::Crowded
+        Room::Nowhere
     }
 }
 

@@ -32,8 +32,8 @@ const RANKS: &str = "
     Equal       File    Dead        Dead            *              *        *         Loses";
 
 const VERDICTS: &str = "
-    rank            source  trust       age                 exceeds  result
-    Loses           *       *           *                   *        Ignore
+    rank            source  trust       room                exceeds  result
+    Loses           *       *           *                   *        KeepHeld
     Wins|Unopposed  Peer    Dead        *                   *        Object
     Wins|Unopposed  Peer    Ahead       *                   false    RefuseAhead
     Wins|Unopposed  Peer    Ahead       *                   true     RefuseLimit(ValueBytes)
@@ -41,12 +41,12 @@ const VERDICTS: &str = "
     Wins            Peer    Sound       *                   true     RefuseLimit(ValueBytes)
     Unopposed       Peer    Sound       Gossiped            false    Store
     Unopposed       Peer    Sound       Gossiped            true     RefuseLimit(ValueBytes)
-    Unopposed       Peer    Sound       Over                *        Forget
-    Unopposed       Peer    Sound       Displaced|Crowded   *        ForgetLive
+    Unopposed       Peer    Sound       Ended               *        Forget
+    Unopposed       Peer    Sound       LocalOnly|Nowhere   *        ForgetLive
     Wins            File    *           *                   *        Store
     Unopposed       File    Ahead|Dead  *                   *        Store
-    Unopposed       File    Sound       Gossiped|Displaced  *        Store
-    Unopposed       File    Sound       Over|Crowded        *        Forget";
+    Unopposed       File    Sound       Gossiped|LocalOnly  *        Store
+    Unopposed       File    Sound       Ended|Nowhere       *        Forget";
 
 /// Returns the results of all rows that match a case. Exactly one row must.
 fn results<'a>(table: &'a str, case: &str) -> Vec<&'a str> {
@@ -90,11 +90,11 @@ fn every_contest_has_the_rank_of_its_row() {
 fn every_write_has_the_verdict_of_its_row() {
     for (source, trust) in sources_and_trusts() {
         for rank in [Rank::Wins, Rank::Unopposed, Rank::Loses] {
-            for age in [Age::Gossiped, Age::Over, Age::Displaced, Age::Crowded] {
+            for room in [Room::Gossiped, Room::Ended, Room::LocalOnly, Room::Nowhere] {
                 for exceeds in [None, Some(Limit::ValueBytes)] {
                     let case =
-                        format!("{rank:?} {source:?} {trust:?} {age:?} {}", exceeds.is_some());
-                    let found = format!("{:?}", verdict(source, trust, rank, age, exceeds));
+                        format!("{rank:?} {source:?} {trust:?} {room:?} {}", exceeds.is_some());
+                    let found = format!("{:?}", verdict(source, trust, rank, room, exceeds));
                     assert_eq!(results(VERDICTS, &case), [found], "{case}");
                 }
             }
