@@ -5,9 +5,9 @@
 //! is *covered* if a chain of these lines leads from this node to it. Dead members need no line.
 //!
 //! 1. A member is under *suspicion* while no chain covers it, or while a card *reports* it. A
-//!    watcher reports a member that it has lost. The member *answers* with a new incarnation on its
-//!    card. If it is too slow, a watcher that still hears it *vouches* for it, and the report is
-//!    withdrawn.
+//!    watcher reports a member that it has lost. The member *refutes* that with a new incarnation
+//!    on its card. If it is too slow, a watcher that still hears it *vouches* for it, and the
+//!    report is withdrawn.
 //! 2. Programs never see a suspicion. It is only a reason to *probe*: each node starts a round with
 //!    the member itself, and believes its own connection over any report.
 //! 3. The member has *failed* when the suspicion has lasted for its time to answer, and this node's
@@ -18,9 +18,11 @@
 //!    it.
 //! 5. A new node takes over the suspicions and verdicts of its first peers. One that returns treats
 //!    their verdicts like closed connections.
-//! 6. A member that is known only from a file is *suspect*, until a chain covers it or it fails.
+//! 6. A member that is known only from a file has the state `suspect`, until a chain covers it or
+//!    it fails. That state has nothing to do with a suspicion.
 //!
-//! Only a member that receives can answer a ping or a report. One that only sends is not alive.
+//! Only a member that receives can answer a ping or refute a report. One that only sends is not
+//! alive.
 //!
 //! To follow a failure through the code, start at [`Liveness::judge`]. [`watch`] finds a lost
 //! member, [`suspicions`] opens a [`suspicion`] and ends it when its time is up, and [`verdicts`]
@@ -136,7 +138,7 @@ impl Liveness {
     fn is_wanted(&self, member: Tag) -> bool {
         self.suspicions.get(member).is_some_and(|suspicion| !suspicion.is_heard())
             || self.verdicts.get(member).is_some_and(|verdict| !verdict.is_returning())
-            || self.verdicts.witnesses().contains(&member)
+            || self.verdicts.pinged().contains(&member)
             || self.watch.waits_for(member)
     }
 
@@ -230,7 +232,7 @@ impl Liveness {
     /// The peers from which this node wants signs of life.
     pub(super) fn interests(&self, roster: &Roster) -> impl Iterator<Item = Interest> {
         let interest = |&peer| Interest { peer, interval: times::DAMPING_STEP, takes_pings: false };
-        self.verdicts.witnesses().iter().map(interest).chain(self.watch.interests(roster))
+        self.verdicts.pinged().iter().map(interest).chain(self.watch.interests(roster))
     }
 
     /// Reports the watched members that are lost.
@@ -256,6 +258,7 @@ impl Liveness {
     ) -> Vec<(usize, MemberState)> {
         let Context { roster, now, .. } = *cx;
         let mut deadline = Deadline::after(cx.now);
+        // First the failed members, which can return. Here, the reports on all cards count.
         let reports = Reports::new(roster, |_| true);
         self.take_over(&reports, cx);
         self.losses.follow(roster, now);
@@ -271,6 +274,7 @@ impl Liveness {
             return changes;
         }
 
+        // Then the other members, which can fail. Only the reports of covered members count.
         let is_urgent = self.losses.has_recent_kill(now) || self.verdicts.is_healing(now);
         let mut chain = self.watch.choose((&facts, &self.suspicions), is_urgent, &mut deadline, cx);
         // The members behind a returning one must not fail during its damping. Failed members on
@@ -287,7 +291,7 @@ impl Liveness {
         } else {
             self.suspicions.review((&facts, &chain), self.watch.is_empty(), &mut deadline, cx)
         };
-        self.answer(roster);
+        self.refute(roster);
         self.counts.refuted += found.refuted;
         self.counts.verdicts += found.failed.len() as u64;
         if found.has_new_refusal {
@@ -304,7 +308,7 @@ impl Liveness {
     /// Begins a new incarnation if a card asks for it. The last one must be on the published card,
     /// or they would pile up while the disk is full. A node that hears nobody may be deaf, and
     /// stays silent.
-    fn answer(&mut self, roster: &Roster) {
+    fn refute(&mut self, roster: &Roster) {
         let own =
             roster.own().filter(|own| own.card.liveness.incarnation == Some(self.incarnation));
         let hears = Vec::from_iter(self.watch.members());

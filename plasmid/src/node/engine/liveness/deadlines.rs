@@ -11,13 +11,16 @@
 //! | 5 | uncovered | refused | refused, and confirmed | six round trips, from 0.05 s to 0.6 s |
 //! | 6 | uncovered | refused | refused | as in row 5, but the suspicion lasts at least 0.6 s |
 //! | 7 | covered | refused | refused | 0.6 s |
-//! | 8 | covered | closed or refused | not accepted | 2 s, unless it runs an earlier release |
+//! | 8 | covered | closed or refused | not accepted | 2 s from the close, if it refutes reports |
 //! | 9 | covered | any | any | the time for silence, but at least 7.5 s |
 //!
 //! The *time for silence* is the member's `failure_timeout`, minus the time for which its watcher
 //! has already waited for a ping's answer. That is 7.5 s by default. It counts from the start of
-//! the suspicion, and the other times count from the start of their stage. A later stage never
-//! gives an uncovered member more time than an earlier one has left.
+//! the suspicion, and the other times count from the sign that has begun their stage. Except in row
+//! 7, they do not run while a proxy holds a call open. A later stage never gives an uncovered
+//! member more time than an earlier one has left.
+//!
+//! These times keep the promises in "Member states" of `docs/reference/lifecycle.md`.
 //!
 //! A covered member can fail too, because a watcher that is frozen, or has a full disk, keeps
 //! listing a dead member on its card.
@@ -90,7 +93,8 @@ pub(super) struct Case {
     pub(super) limit: Duration,
     /// The member's `failure_timeout`, if it is not the default.
     pub(super) timeout: Option<Duration>,
-    pub(super) is_earlier_release: bool,
+    /// Whether the member refutes reports. Earlier releases and hosts without a node do not.
+    pub(super) takes_part: bool,
 }
 
 /// The end of the member's time to answer.
@@ -129,7 +133,7 @@ pub(super) fn deadline(case: Case) -> Duration {
         }
         // Row 8.
         (Covered, Closed { closed_at } | Refused { closed_at, .. }, call)
-            if call != Call::Accepted && !case.is_earlier_release =>
+            if call != Call::Accepted && case.takes_part =>
         {
             closed_at.max(case.held_until) + times::AFTER_CLOSED
         }
@@ -159,7 +163,7 @@ mod tests {
             held_until: ms(0),
             limit: Duration::MAX,
             timeout: None,
-            is_earlier_release: false,
+            takes_part: true,
         }
     }
 
@@ -188,7 +192,7 @@ mod tests {
             (Case { timeout: Some(ms(2000)), ..uncovered }, [1500, 800, 600, 320]),
             (Case { timeout: Some(ms(2000)), ..covered }, [7500, 2100, 800, 800]),
             (Case { timeout: Some(ms(30_000)), ..covered }, [27_500, 2100, 800, 800]),
-            (Case { is_earlier_release: true, ..covered }, [7500, 7500, 800, 800]),
+            (Case { takes_part: false, ..covered }, [7500, 7500, 800, 800]),
         ] {
             let deadlines = calls.map(|call| deadline(Case { call, ..case }));
             assert_eq!(deadlines, expected.map(ms), "{case:?}");

@@ -105,10 +105,10 @@ impl Suspicion {
             && self.coverage_at + times::adoption(member.timeout()) <= now
     }
 
-    /// Whether the member's last answer, to a closed connection, has come too late to count.
-    pub(super) fn is_answer_stale(&self, member: &Member, now: Duration) -> bool {
-        let is_answer = member.previous_incarnation() == Some(self.incarnation);
-        is_answer && self.stage != Stage::Silent && self.is_long_silence(now)
+    /// Whether the member has refuted the report of a closed connection, but too late to count.
+    pub(super) fn is_refutation_stale(&self, member: &Member, now: Duration) -> bool {
+        let is_refuted = member.previous_incarnation() == Some(self.incarnation);
+        is_refuted && self.stage != Stage::Silent && self.is_long_silence(now)
     }
 
     /// Whether nobody has heard the member for longer than a watcher would wait.
@@ -151,7 +151,7 @@ impl Suspicion {
             held_until: evidence.trouble.held_until,
             limit: self.limit,
             timeout: evidence.member.timeout(),
-            is_earlier_release: !evidence.member.takes_part(),
+            takes_part: evidence.member.takes_part(),
         });
         !was_refused && self.stage.is_refused()
     }
@@ -252,6 +252,8 @@ impl Suspicion {
         } else if evidence.has_recent_kill && !evidence.is_covered && !self.is_heard {
             self.since + times::URGENT_STAGGER.mul_f64(1.5 + self.spread)
         } else {
+            // Probe 15 to 50 % into the window. That leaves time for a refutation by gossip before
+            // the probe, and at least half of the window for the answer to it.
             let window = self.ends_at.saturating_sub(stage_at).min(3 * times::MAX_PATIENCE);
             let end = if evidence.is_covered { stage_at + window } else { self.ends_at };
             end - window.mul_f64(0.85 - self.spread * 0.35)

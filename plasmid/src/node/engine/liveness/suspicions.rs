@@ -21,7 +21,8 @@ const MAX_PROBES: usize = 192;
 /// The result of a review.
 #[derive(Default)]
 pub(super) struct Findings<'a> {
-    /// The members that have failed, each with this node's report.
+    /// The members that have failed, each with the cause that this node's card goes on reporting.
+    /// That is `None` if this node has not reported the member itself.
     pub(super) failed: Vec<(&'a Member, Option<Cause>)>,
     /// The members to probe now.
     pub(super) probes: Vec<Tag>,
@@ -107,26 +108,29 @@ impl Suspicions {
         let fetching = BTreeSet::from_iter(starting.map(|it| it.position.machine()));
         for member in roster.up() {
             let machine = member.position.machine();
-            let is_presumed = member.card.phase == Phase::Starting && fetching.contains(&machine)
-                || !member.takes_part()
-                    && now < member.heard_at.max(cx.health.local().resumed_at) + silence;
+            let is_fetching = member.card.phase == Phase::Starting && fetching.contains(&machine);
+            // A member that takes no part can lack a watcher, so any recent sign of life counts.
+            let is_recent = !member.takes_part()
+                && now < member.heard_at.max(cx.health.local().resumed_at) + silence;
             let (is_covered, reported) = (chain.covers(member), facts.reports.about(member));
             let is_vouched = vouched.contains(&member.incarnation);
             let mut suspicion = before.remove(&member.tag);
             if let Some(it) = &mut suspicion {
-                // A machine that gets only small packets can still answer. That proves nothing.
-                if it.is_answer_stale(member, now) && hears_only_its_machine(member, roster) {
+                // A machine that gets only small packets can still refute. That proves nothing.
+                if it.is_refutation_stale(member, now) && hears_only_its_machine(member, roster) {
                     it.incarnation = member.incarnation;
                 }
                 if is_vouched {
                     it.report = None;
                 }
             }
-            let is_clear = (is_covered || is_presumed) && reported.is_none();
-            let ended = suspicion.take_if(|it| {
-                it.incarnation != member.incarnation || is_clear && it.report.is_none()
-            });
-            found.refuted += u64::from(ended.is_some_and(|it| it.was_reported));
+            let is_clear = (is_covered || is_fetching || is_recent) && reported.is_none();
+            if let Some(it) = &suspicion
+                && (it.incarnation != member.incarnation || (is_clear && it.report.is_none()))
+            {
+                found.refuted += u64::from(it.was_reported);
+                suspicion = None;
+            }
             let mut suspicion = match suspicion {
                 Some(suspicion) => suspicion,
                 None if is_clear => continue,

@@ -70,27 +70,33 @@ impl Transfer {
         let mut chain = Chain::new(roster);
         chain.extend(cx.peers().map(|it| it.tag), Member::is_up);
         let witnesses = WITNESSES.min(roster.up_count().saturating_sub(1)).max(1);
-        let is_believed = !is_settled || self.is_new;
-        let taken = Vec::from_iter(roster.up().filter_map(|member| {
-            let is_lost = is_believed && reports.lost_lines(member) >= witnesses;
+        // A newcomer believes its peers. A node that returns has opinions of its own.
+        let is_newcomer = !is_settled || self.is_new;
+        let mut taken = Vec::new();
+        for member in roster.up() {
             let deadline = match self.deadlines.remove(&member.incarnation) {
                 Some(deadline) => deadline,
-                None if is_lost => now,
-                None => return None,
+                None if is_newcomer && reports.lost_lines(member) >= witnesses => now,
+                None => continue,
             };
-            let heard_at = cx.health.record(member.tag).heard_at;
-            let is_covered = chain.covers(member) && reports.about(member) < Some(Cause::Closed);
-            match (is_believed, deadline <= now) {
-                _ if heard_at.is_some_and(|at| now < at + MAX_PATIENCE) => None,
-                (false, true) => Some((member, Taken::Loss)),
-                _ if is_covered => None,
-                (true, true) => Some((member, Taken::Verdict)),
-                (true, false) => Some((member, Taken::Suspicion(deadline))),
-                (false, false) => {
-                    Some((member, Taken::Suspicion(deadline.max(now + AFTER_CLOSED))))
-                }
+            if cx.health.record(member.tag).heard_at.is_some_and(|at| now < at + MAX_PATIENCE) {
+                continue;
             }
-        }));
+            let has_failed = deadline <= now;
+            let opinion = if has_failed && !is_newcomer {
+                // This only makes the node probe the member, so it is safe even for a covered one.
+                Taken::Loss
+            } else if chain.covers(member) && reports.about(member) < Some(Cause::Closed) {
+                continue;
+            } else if has_failed {
+                Taken::Verdict
+            } else if is_newcomer {
+                Taken::Suspicion(deadline)
+            } else {
+                Taken::Suspicion(deadline.max(now + AFTER_CLOSED))
+            };
+            taken.push((member, opinion));
+        }
         // Only a node that is not settled can still get many cards.
         if is_settled && (self.is_new || self.expires_at <= now) {
             *self = Transfer::default();

@@ -1,4 +1,8 @@
 //! The failed members, and what this node's card says about them.
+//!
+//! A *card* is the text that each node gossips about itself. A *report* on it says that the node
+//! has lost a member. A member is *covered* if the cards show a chain of nodes that hear each other
+//! from here to it. A *proof* is the time of a peer's last answer to a ping, with that peer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -38,8 +42,8 @@ pub(super) struct Verdict {
 pub(super) struct Verdicts {
     all: BTreeMap<Tag, Verdict>,
     healing_until: Duration,
-    /// The peers whose answers would bring members back.
-    witnesses: BTreeSet<Tag>,
+    /// The peers whose answers to pings would bring members back.
+    pinged: BTreeSet<Tag>,
 }
 
 impl Verdicts {
@@ -59,8 +63,8 @@ impl Verdicts {
         all.into_iter()
     }
 
-    pub(super) const fn witnesses(&self) -> &BTreeSet<Tag> {
-        &self.witnesses
+    pub(super) const fn pinged(&self) -> &BTreeSet<Tag> {
+        &self.pinged
     }
 
     /// Whether a member has just come back. Other nodes wait for a chain to it.
@@ -100,11 +104,11 @@ impl Verdicts {
             !member.card.is_stopped && !self.get(member.tag).is_some_and(is_reported)
         });
         let proof = |tag: Tag, since| Some((facts.proof(tag, since, cx)?, tag));
-        let first_link = watched.iter().filter_map(|tag| proof(*tag, Duration::ZERO)).max();
+        let latest_proof = watched.iter().filter_map(|tag| proof(*tag, Duration::ZERO)).max();
         // The answers of a sibling say nothing about the network. They count only for a node that
         // leaves the network to its siblings.
         let remote = cx.peers().filter(|it| chain.covers(it) && !it.is_sibling);
-        let remote_link = remote.filter_map(|it| proof(it.tag, Duration::ZERO)).max();
+        let remote_proof = remote.filter_map(|it| proof(it.tag, Duration::ZERO)).max();
         let has_remote_link = cx.links.iter().any(|link| match link.peer() {
             Some(id) => roster.with_id(id).is_some_and(|it| !it.is_sibling),
             None => link.is_outbound() && !link.ends.is_local(),
@@ -121,46 +125,64 @@ impl Verdicts {
             if member.card.is_stopped || verdict.follow(member, direct.is_some(), now) {
                 return false;
             }
-            // A frozen node's card can still list a dead member as heard, which would revive it. So
-            // the report then stays until some watcher has heard the member again.
-            if verdict.report.is_some() {
-                let is_over = match is_covered {
-                    true => vouched.contains(&member.incarnation),
-                    false => deadline.is_due(verdict.at + times::REPORT),
-                };
-                if is_over {
-                    verdict.report = None;
-                }
+            verdict.expire_report(is_covered, vouched.contains(&member.incarnation), deadline);
+            if !has_earlier {
+                verdict.is_listed = false;
+            } else if !verdict.is_listed && reports.lost_lines(member) < WITNESSES {
+                verdict.is_listed = deadline.is_due(verdict.list_at + delay);
             }
-            let lines = reports.lost_lines(member);
-            verdict.is_listed = has_earlier
-                && (verdict.is_listed
-                    || lines < WITNESSES && deadline.is_due(verdict.list_at + delay));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
-            let link = if member.is_sibling || !uses_network { first_link } else { remote_link };
-            let path = if is_covered && !verdict.is_asked { link.or(direct) } else { direct };
-            let Some((heard_at, peer)) = path else {
-                verdict.damping = None;
-                return true;
-            };
-            let damping = verdict.damping.get_or_insert_with(|| Damping::new(peer, now));
-            damping.peer = peer;
-            deadline.is_due(heard_at + patience);
-            let is_back = damping.on_heard(heard_at, patience);
+            let indirect =
+                if member.is_sibling || !uses_network { latest_proof } else { remote_proof };
+            let path = if is_covered && !verdict.is_asked { indirect.or(direct) } else { direct };
+            let is_back = verdict.advance_damping(path, patience, now, deadline);
             if is_back {
                 self.healing_until = now + times::adoption(member.timeout());
             }
             !is_back
         });
-        self.witnesses =
-            self.all.values().filter_map(|it| Some(it.damping.as_ref()?.peer)).collect();
+        self.pinged = self.all.values().filter_map(|it| Some(it.damping.as_ref()?.peer)).collect();
     }
 }
 
 impl Verdict {
     pub(super) const fn is_returning(&self) -> bool {
         self.damping.is_some()
+    }
+
+    /// Withdraws this node's report when it has done its job. A frozen node's card can still list a
+    /// dead member as heard, which would revive it. So the report of a covered member stays until
+    /// some node vouches that it has heard the member again.
+    fn expire_report(&mut self, is_covered: bool, is_vouched: bool, deadline: &mut Deadline) {
+        if self.report.is_none() {
+            return;
+        }
+        let is_over =
+            if is_covered { is_vouched } else { deadline.is_due(self.at + times::REPORT) };
+        if is_over {
+            self.report = None;
+        }
+    }
+
+    /// Counts the latest proof that leads to the member. Without one, the count starts again.
+    /// Returns whether the member is back.
+    fn advance_damping(
+        &mut self,
+        proof: Option<(Duration, Tag)>,
+        patience: Duration,
+        now: Duration,
+        deadline: &mut Deadline,
+    ) -> bool {
+        let Some((heard_at, peer)) = proof else {
+            self.damping = None;
+            return false;
+        };
+        let damping = self.damping.get_or_insert_with(|| Damping::new(peer, now));
+        damping.peer = peer;
+        // This only asks for another review, at the time when the proof gets too old.
+        deadline.is_due(heard_at + patience);
+        damping.on_heard(heard_at, patience)
     }
 
     /// Follows the member's card. Returns whether the member is back without damping, because it is
