@@ -86,8 +86,8 @@ impl Room {
 #[derive(Debug)]
 pub(crate) struct Totals {
     store: Store,
-    /// The slot that the host's node has chosen. [`Totals::slot`] decides whether it is used.
-    slot: Option<u64>,
+    /// The slot that the host's node has chosen, from its data directory or its port.
+    node_slot: Option<u64>,
     /// A random number that the successive processes of a state file share, as long as each finds
     /// the file as the last one has left it. A copy or a restored backup gets another number.
     lineage: Option<u64>,
@@ -103,7 +103,7 @@ impl Totals {
     pub(crate) fn new(view: &View) -> Self {
         Totals {
             store: Store::new(view),
-            slot: None,
+            node_slot: None,
             lineage: None,
             pace: Pace::default(),
             old_keys: Default::default(),
@@ -194,7 +194,7 @@ impl Totals {
     }
 
     pub(crate) const fn set_slot(&mut self, slot: u64) {
-        self.slot = Some(slot);
+        self.node_slot = Some(slot);
     }
 
     pub(crate) const fn set_lineage(&mut self, lineage: u64) {
@@ -411,12 +411,12 @@ impl Totals {
     ///   because peers can get several adds before the node's data directory has them.
     /// * A relaxed file can lose adds in a crash. The host then starts a new generation, so the
     ///   file's slot depends on the generation.
-    fn slot(&self, data: &Data) -> Option<u64> {
+    fn continued_slot(&self, data: &Data) -> Option<u64> {
         let of_file = |generation| Some(keyed_hash(generation, self.lineage?, data.state.id()));
         match data.sinks.storage() {
             Storage::Full => of_file(0),
-            Storage::Relaxed => self.slot.or_else(|| of_file(data.state.generation())),
-            Storage::None | Storage::Closed => self.slot,
+            Storage::Relaxed => self.node_slot.or_else(|| of_file(data.state.generation())),
+            Storage::None | Storage::Closed => self.node_slot,
         }
     }
 
@@ -431,18 +431,22 @@ impl Totals {
         let is_alone = data.sinks.storage() != Storage::None
             && members(data).next().is_none()
             && !has_heard(data, is_searching);
-        Writer { slot: slot_number(self.slot(data).unwrap_or(nonce)) ^ u64::from(is_alone), nonce }
+        Writer {
+            slot: slot_number(self.continued_slot(data).unwrap_or(nonce)) ^ u64::from(is_alone),
+            nonce,
+        }
     }
 
     /// Returns the slot in the keys of the packs that this process writes. A process that continues
     /// no slot derives it from its id, so that restarts reuse keys. It does so only once it holds
     /// data of others, because it could otherwise overwrite packs that it has not seen.
     fn pack_slot(&self, data: &Data) -> u64 {
-        let has_heard = data.state.count() > 1
+        let has_foreign_data = data.state.count() > 1
             || data.state.shared_map.counts().changes > data.state.shared_map.counts().writes;
-        let of_id =
-            || keyed_hash(if has_heard { 0 } else { data.state.env.nonce }, 0, data.state.id());
-        slot_number(self.slot(data).unwrap_or_else(of_id))
+        let of_id = || {
+            keyed_hash(if has_foreign_data { 0 } else { data.state.env.nonce }, 0, data.state.id())
+        };
+        slot_number(self.continued_slot(data).unwrap_or_else(of_id))
     }
 
     /// A new total must leave room for the further shares of the existing ones.
@@ -454,7 +458,7 @@ impl Totals {
 
 /// Whether no member can have adds of this slot that the host lacks. Only then may a share replace
 /// the earlier ones. A state file does not show a rollback of its whole volume, so a host that has
-/// one must be in contact with its members.
+/// one must be in contact with its members, if it knows any.
 fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
     let is_in_reach =
         |it: &Replica| matches!(it.extras.member_state, MemberState::Alive | MemberState::Stopped);

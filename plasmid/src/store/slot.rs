@@ -5,9 +5,19 @@
 //! that slot. Otherwise its shares would replace newer ones that only peers have. A new slot is
 //! always safe, but costs one more share in each total that it adds to.
 //!
-//! A process keeps a [`Note`] with its slot and its last write in a small *note file*: the lock
-//! file of a state file (`lineage.rs`), or a data directory's `*.slot` (`data_dir/slot_file.rs`).
-//! Both ask [`Note::may_continue`]. The next process takes a new slot at any of these signs:
+//! A process keeps a [`Note`] with its slot and its last write in a small *note file*. The first
+//! kind of storage that it has gives its slot:
+//!
+//! | Storage | Note file | Code |
+//! |---|---|---|
+//! | a synced state file | its lock file | `lineage.rs` |
+//! | a data directory | `*.slot` | `data_dir/slot_file.rs` |
+//! | a relaxed state file | its lock file | `lineage.rs` |
+//!
+//! A node without storage has no note, and this module does not decide for it. It continues the
+//! slot of its port while its machine's other nodes keep the adds (`Membership::follow_founder`).
+//!
+//! With a note, [`Note::may_continue`] decides. A process takes a new slot at any of these signs:
 //!
 //! | Sign | What may have happened |
 //! |---|---|
@@ -25,9 +35,7 @@
 //! note names that file. So no backup of a final note fits the files of a later process, and a
 //! `chown` or `chmod` is no sign. After a kill, nothing tells these from a restore in place.
 //!
-//! A rollback of a whole volume can leave no sign. If a process has both kinds of storage, it uses
-//! the slot of its state file, unless that is relaxed. A node with neither has no note, and takes
-//! its slot from its port.
+//! A rollback of a whole volume can leave no sign.
 
 use std::io::{self, Read as _};
 use std::ops::RangeInclusive;
@@ -52,7 +60,7 @@ pub(super) struct Note {
     /// A random number, which names the slot.
     pub(super) slot: u64,
     pub(super) last_write: LastWrite,
-    /// Whether the process has ended, with all its writes on the disk.
+    /// Whether the process will write no more, so that `last_write` is its very last.
     pub(super) is_closed: bool,
     written_ms: u64,
     /// The result of [`origin`] for the file of the note.

@@ -375,7 +375,7 @@ fn a_host_notices_a_backup_that_has_overwritten_its_file() {
 }
 
 #[test]
-fn a_kill_keeps_the_lineage_even_during_a_rewrite_but_a_restored_lock_file_does_not() {
+fn an_unfinished_rewrite_keeps_the_lineage_but_a_restored_lock_file_does_not() {
     let dir = TempDir::new("killed");
     let run = |steps: usize| {
         let mut disk = FileDisk::open(&dir.file()).expect("the file is free");
