@@ -58,7 +58,7 @@ const TICK_MS: u64 = 1000;
 /// A seed or a failed member is tried in one of this many rounds.
 const LOST_EVERY: u64 = 5;
 
-/// By default, a host keeps its messages for at least this many intervals.
+/// By default, a host keeps the program's broadcasts for at least this many intervals.
 const KEPT_ROUNDS: u64 = 20;
 
 /// The number of members that a host which has left tells at a time.

@@ -664,7 +664,8 @@ impl CopiesMut<'_> {
             self.change(short, |copy, _, _| {
                 copy.extras
                     .change(|extras| extras.first_generation = Some(former.first_generation()));
-                // Readers that had not reached the end of the former copy get the whole map again.
+                // The new copy lacks the tombstones of the former one. So a reader that had not
+                // reached the end of that must get the whole map again.
                 copy.forget_deletes(former.max_version);
             });
         }

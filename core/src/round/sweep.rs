@@ -185,7 +185,7 @@ pub(super) struct Found {
     pub(super) has_skipped: bool,
     /// Whether the host's answer asks for updates.
     pub(super) has_request: bool,
-    /// The budget of its messages, without the seal.
+    /// The bytes that a message of this round may have, before it is encrypted.
     pub(super) budget: usize,
 }
 

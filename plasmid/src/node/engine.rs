@@ -193,7 +193,8 @@ macro_rules! needs {
 }
 
 impl Engine {
-    /// Creates the engine, and publishes the first card of its node. This can wait for the disk.
+    /// Creates the engine, and writes the first *card*: the text that tells peers where this node
+    /// is. A durable host stores that, so this one call can wait for the disk.
     pub(crate) fn new(host: Host, setup: Setup, now: Now) -> Result<Self, Error> {
         let Setup { purpose, port, mut rng, .. } = setup;
         let host = host.without_pulls();

@@ -84,7 +84,8 @@ impl Subscription {
             return Ok(greeting);
         }
         loop {
-            // Requests go before new pushes, which a busy publisher would never run out of.
+            // The core's stream only returns bytes that are queued, and the outer `transmit` builds
+            // new pushes. That comes last, or a busy publisher would never get to a request.
             let queued = self.exchange.exchange.transmit(MAX_CHUNK_BYTES);
             if !queued.is_empty() {
                 return Ok(queued);

@@ -138,7 +138,7 @@ impl Layout {
         self.routes.peers.iter().filter_map(|peer| self.carrier(*peer))
     }
 
-    /// The connections with the targets that read the ring, with the relay first.
+    /// The connections with the peers that get pushes through the ring, with the relay first.
     pub(super) fn ring_readers(&self) -> impl Iterator<Item = LinkId> {
         self.routes.readers().filter_map(|peer| self.carrier(peer))
     }

@@ -187,7 +187,8 @@ pub(crate) fn stat(file: &File) -> io::Result<Stat> {
     Ok(Stat::portable(&file.metadata()?))
 }
 
-/// Only a handle tells the identity. One without access is in the way of no other.
+/// Windows tells the identity only of an open file. A handle without access rights causes no
+/// sharing violation in other processes.
 pub(crate) fn stat_at(path: &Path) -> io::Result<Stat> {
     let mut options = for_directories();
     #[cfg(windows)]
