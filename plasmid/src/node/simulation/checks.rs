@@ -58,7 +58,10 @@ impl Cluster {
 
     /// Deals the machines out to `count` zones.
     pub(super) fn set_zones(&mut self, count: usize) {
-        for node in self.nodes.iter_mut().filter(|_| count > 1) {
+        if count <= 1 {
+            return;
+        }
+        for node in &mut self.nodes {
             self.network.machines[node.machine].zone = node.machine % count;
             node.place.zone = Some(format!("zone-{}", node.machine % count));
         }

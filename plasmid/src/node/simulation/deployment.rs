@@ -199,7 +199,11 @@ impl Deployment {
         loop {
             waiting.retain(|at| {
                 let is_ready = self.cluster.answer(*at).is_some();
-                self.check(self.missing_flag(*at).filter(|_| is_ready));
+                // The program also reads before it is ready, which pulls from the ring.
+                let missing = self.missing_flag(*at);
+                if is_ready {
+                    self.check(missing);
+                }
                 !is_ready
             });
             let Some(at) = waiting.first() else { return };
@@ -216,7 +220,9 @@ impl Deployment {
         nodes.iter().for_each(|at| self.cluster.stop(*at));
         for at in nodes {
             let (_, mut warnings) = self.cluster.ending(*at, start);
-            self.check(warnings.pop().filter(|_| !self.has_fault));
+            if !self.has_fault {
+                self.check(warnings.pop());
+            }
         }
         self.cluster.network.records = Some(self.pods());
     }

@@ -365,7 +365,10 @@ impl Cluster {
         let mut hasher = DefaultHasher::new();
         (self.record.fingerprint, self.now, bytes.len(), bytes.last_chunk::<4>()).hash(&mut hasher);
         self.record.fingerprint = hasher.finish();
-        let Some(to) = self.receiver(socket).filter(|_| self.record.is_following) else { return };
+        if !self.record.is_following {
+            return;
+        }
+        let Some(to) = self.receiver(socket) else { return };
         let parts = bytes.windows(MARKER.len() + 8).filter(|part| part[0] == MARKER[0]);
         for time in parts.filter_map(|part| part.strip_prefix(MARKER)) {
             self.record.copies += 1;
@@ -380,7 +383,11 @@ impl Cluster {
         let Some(process) = &mut node.process else { return };
         let page = process.host.changes(process.cursor.as_deref(), usize::MAX, Filter::default());
         let page = page.expect("an open host");
-        for change in page.iter().filter(|_| process.cursor.is_some()) {
+        if process.cursor.is_none() {
+            process.cursor = Some(page.cursor);
+            return;
+        }
+        for change in page.iter() {
             match change {
                 Change::Fail(origin) => {
                     self.record.failed.insert(origin.participant.into());

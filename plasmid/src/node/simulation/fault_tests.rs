@@ -98,7 +98,12 @@ fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
             }
             // All connection attempts of this node time out, so it alone reaches no other node.
             cluster.network.machines[29].lag = 4 * SECOND;
-            let victims: Vec<usize> = sick.clone().filter(|_| cluster.rng.bool()).collect();
+            let mut victims = Vec::new();
+            for at in sick.clone() {
+                if cluster.rng.bool() {
+                    victims.push(at);
+                }
+            }
             cluster.pause_each(&victims);
             cluster.advance(10 * SECOND);
         }

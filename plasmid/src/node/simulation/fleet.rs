@@ -54,7 +54,9 @@ impl Fleet {
             machine.is_behind_nat = rng.u8(..100) < nat;
         }
         for node in &mut cluster.nodes {
-            node.port = node.port.filter(|_| node.machine < servers || rng.u8(..100) >= deaf);
+            if node.machine >= servers && rng.u8(..100) < deaf {
+                node.port = None;
+            }
             node.max_inbound = node.max_inbound.max(2 * size);
             let seconds = [2, 5, 10, 30][rng.usize(..4)];
             node.failure_timeout = has_timeouts.then(|| Duration::from_secs(seconds));
@@ -308,10 +310,11 @@ impl Fleet {
         let known = self.cluster.record.accusations.len();
         self.expect_steady(machine, time);
         // Resets look like the end of a process, until the member answers.
-        let first = self.cluster.record.accusations.get(known).filter(|_| cut == Cut::Drop);
-        self.check(first.map(|(time, at, id)| {
-            format!("node {at} has reported {} at {time:?}", id.escape_ascii())
-        }));
+        if cut == Cut::Drop
+            && let Some((time, at, id)) = self.cluster.record.accusations.get(known)
+        {
+            self.check(Some(format!("node {at} has reported {} at {time:?}", id.escape_ascii())));
+        }
     }
 
     fn lose_packets(&mut self) {
@@ -330,10 +333,12 @@ impl Fleet {
         self.pass(time);
         let mut seen = BTreeMap::new();
         for (time, at, id) in &self.cluster.record.accusations[known..] {
-            let first = seen.insert((at, id), time).filter(|_| !members.contains(at));
-            self.check(first.map(|first| {
-                format!("node {at} has reported {} at {first:?} and {time:?}", id.escape_ascii())
-            }));
+            if !members.contains(at)
+                && let Some(first) = seen.insert((at, id), time)
+            {
+                let id = id.escape_ascii();
+                self.check(Some(format!("node {at} has reported {id} at {first:?} and {time:?}")));
+            }
         }
         let is_due = !members.is_empty() && time > 10 * SECOND;
         let lacks = self

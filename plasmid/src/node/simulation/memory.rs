@@ -79,8 +79,11 @@ impl Cluster {
         if self.is_listening(writer) && siblings.is_some_and(|it| it.request_wakeup()) {
             self.rouse(writer);
         }
-        let number = self.ring(writer).map(|it| it.0).filter(|_| !bells.is_empty());
-        for at in self.on_machine(self.nodes[writer].machine).filter(|_| number.is_some()) {
+        let number = self.ring(writer).map(|it| it.0);
+        if bells.is_empty() || number.is_none() {
+            return;
+        }
+        for at in self.on_machine(self.nodes[writer].machine) {
             let hears = bells.contains(&Bell::Alarm) || at != writer && self.is_listening(at);
             if hears && self.ring(at).map(|it| it.0) == number {
                 self.rouse(at);

@@ -184,8 +184,10 @@ impl Chat {
     }
 
     fn step(&mut self, cluster: &mut Cluster, at: usize) {
-        let awake = cluster.nodes[at].process.as_ref().filter(|it| it.paused_until <= cluster.now);
-        let Some(process) = awake.filter(|_| cluster.answer(at).is_some()) else { return };
+        let Some(process) = &cluster.nodes[at].process else { return };
+        if cluster.now < process.paused_until || cluster.answer(at).is_none() {
+            return;
+        }
         let (host, process, first) = (process.host.clone(), process.number, self.sent.len());
         if self.listeners.get(&at).is_none_or(|it| it.process != process) {
             let reader = subscribe(cluster, at);

@@ -67,7 +67,9 @@ impl Oracle for SharedKeys {
         let (keys, kind) = (host.shared(), cluster.rng.u8(..5));
         let known = keys.entries().expect("an open host").into_keys();
         let known = Vec::from_iter(known.filter(|key| self.0.contains(key)));
-        if let Some(old) = cluster.rng.choice(known).filter(|_| kind < 3) {
+        if let Some(old) = cluster.rng.choice(known)
+            && kind < 3
+        {
             let ended = match kind {
                 0 => keys.set_expiring(&old, "last", SECOND).map(Some),
                 _ => keys.delete(&old),
@@ -76,8 +78,10 @@ impl Oracle for SharedKeys {
             self.0.remove(&old);
         }
         // After this purge, no node remembers the delete.
-        for number in (0..=REMEMBERED).filter(|_| kind == 2) {
-            expect_write(keys.delete(format!("{new}/{number}")));
+        if kind == 2 {
+            for number in 0..=REMEMBERED {
+                expect_write(keys.delete(format!("{new}/{number}")));
+            }
         }
         expect_write(keys.set(&new, "on"));
         self.0.insert(new.into());

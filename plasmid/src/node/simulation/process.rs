@@ -139,7 +139,7 @@ impl Node {
             place: self.place.clone(),
             port: self.port,
             can_borrow: self.can_borrow,
-            named_port: self.port.filter(|_| !self.can_borrow),
+            named_port: if self.can_borrow { None } else { self.port },
             seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),

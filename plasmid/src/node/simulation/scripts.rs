@@ -94,7 +94,9 @@ impl Deployment {
         }
         let (time, mut warnings) = self.cluster.ending(at, start);
         self.check((time > 10 * SECOND).then(|| format!("closing has taken {time:?}")));
-        self.check(warnings.last().filter(|_| !self.has_fault).cloned());
+        if !self.has_fault {
+            self.check(warnings.last().cloned());
+        }
         // The machine is gone with the script, so nothing that it has sent arrives later.
         self.cluster.power_off(at);
         let is_held = self.cluster.running().into_iter().any(|at| self.cluster.has_flag(at, &flag));

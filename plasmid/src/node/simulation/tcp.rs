@@ -90,10 +90,12 @@ impl Cluster {
             return;
         }
         let process = server.and_then(|at| Some((at, self.nodes[at].process.as_ref()?.number)));
-        let process = process.filter(|_| !self.network.rejects(from, to));
         let port = 32_768 + (at * 1000 + id) as u16 % 32_768;
         let ends = Ends { local: (self.network.local_ip(from, remote.ip()), port).into(), remote };
-        let task = process.map_or(Task::Refused(id), |server| Task::Connected(id, ends, server));
+        let task = match process {
+            Some(server) if !self.network.rejects(from, to) => Task::Connected(id, ends, server),
+            _ => Task::Refused(id),
+        };
         self.schedule_task(time, at, task);
     }
 
@@ -243,7 +245,7 @@ impl Cluster {
         sender.backoff = RETRANSMIT_TIMEOUT;
         let (_, segment) = sender.segments.pop_front()?;
         let next = sender.segments.front().map(|(arrival, _)| arrival.saturating_sub(self.now));
-        let unblocked = sender.id.filter(|_| sender.is_blocked && !sender.is_full());
+        let unblocked = if sender.is_blocked && !sender.is_full() { sender.id } else { None };
         sender.is_blocked &= unblocked.is_none();
         let is_wanted = process.is_some() && (id.is_some() || matches!(segment, Segment::Open(_)));
         let is_reset = !is_wanted && sender.id.is_some() && receiver.segments.is_empty();
