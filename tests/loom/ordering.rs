@@ -78,7 +78,9 @@ fn a_writer_that_is_overtaken_damages_no_newer_record() {
 /// Writes, and rings as a node does. A writer that dies rings nothing.
 fn write_and_ring(ring: &Ring<Arc<[AtomicU64]>>, bell: &AtomicU64, dies: bool) {
     ring.write(b"a");
-    if let Some(requests) = ring.requests().filter(|_| !dies) {
+    if let Some(requests) = ring.requests()
+        && !dies
+    {
         bell.fetch_add(1, Relaxed);
         ring.on_woken(requests);
     }

@@ -68,7 +68,10 @@ pub fn run_all(default_runs: u64, minimums: &[(&str, f64)], run: impl Fn(u64) ->
     }
     let counts = counts.into_inner().expect("not poisoned");
     println!("RUNS={runs} SEED={first}: {counts:?}");
-    for (situation, minimum) in minimums.iter().filter(|_| runs >= default_runs) {
+    if runs < default_runs {
+        return;
+    }
+    for (situation, minimum) in minimums {
         let count = counts.get(situation).copied().unwrap_or(0);
         assert!(count as f64 >= minimum * runs as f64, "only {count} {situation} in {runs} runs");
     }

@@ -196,7 +196,7 @@ fn only_a_round_confirms_a_pushed_write() {
             let (writer, reader) = (host("writer"), host("reader"));
             let mut link = Link::new(&writer, &reader, writer_initiates);
             let version = write(&writer, is_shared).expect("within the limits");
-            let version = Some(version).filter(|_| !is_shared);
+            let version = if is_shared { None } else { Some(version) };
             let waiting = writer.begin_wait_seen(version, Some(1)).expect("a pipe");
             assert!(if is_lost { !link.transmit(true).is_empty() } else { link.send(true) });
             reader.set("k", "v").expect("within the limits");

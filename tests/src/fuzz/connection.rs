@@ -57,7 +57,9 @@ impl Connection {
             End::Initiator(stream) => stream.enable_push(host),
             End::Responder(exchange) => exchange.enable_push(host),
         }
-        self.pusher().filter(|_| has_receipts).into_iter().for_each(|it| it.offer_receipts(false));
+        if has_receipts && let Some(pusher) = self.pusher() {
+            pusher.offer_receipts(false);
+        }
     }
 
     fn pusher(&mut self) -> Option<&mut Pusher> {
@@ -154,7 +156,9 @@ impl Connection {
                 (_, Kind::Syn) if is_initiator && self.due.is_none() => self.asked = 0,
                 (before, kind) => panic!("the host has sent {kind:?} after {before:?}"),
             }
-            if let Some(digest) = message.digest.filter(|_| message.kind == Kind::Ack) {
+            if message.kind == Kind::Ack
+                && let Some(digest) = message.digest
+            {
                 let first = digest.range().map_or(0, |range| range.0);
                 assert!(self.asked <= first, "the host asks from {}, then {first}", self.asked);
                 self.asked = first;

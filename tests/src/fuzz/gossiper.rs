@@ -78,7 +78,9 @@ fn forge(pick: &mut Choices, net: &Network<Member>) -> Vec<Vec<u8>> {
         return vec![bytes];
     }
     let token_of = |it: &Datagram| {
-        Message::decode(&it.bytes).ok().filter(|_| it.from == 0)?;
+        if it.from != 0 || Message::decode(&it.bytes).is_err() {
+            return None;
+        }
         Some(sections(&it.bytes).get(&tag::CALL)?.strip_prefix(&[0])?[..8].to_vec())
     };
     let token = recent().find_map(token_of).unwrap_or(vec![0; 8]);

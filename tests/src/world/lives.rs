@@ -114,9 +114,11 @@ pub fn settle(world: &mut World, _: usize) {
         gossipers::converge(world);
     }
     // The upkeep of totals waits for up to 26 seconds before it repairs anything.
-    for _ in (0..10).filter(|_| has_totals) {
-        world.all_rounds(BUDGET);
-        world.advance(4_000);
+    if has_totals {
+        for _ in 0..10 {
+            world.all_rounds(BUDGET);
+            world.advance(4_000);
+        }
     }
     for pass in 1.. {
         world.all().for_each(|at| detect_failures(world, at));

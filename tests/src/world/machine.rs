@@ -144,7 +144,7 @@ impl World {
         if let Some(step) = spec.generation_step {
             spec.generation = spec.generation.max(host.read(Host::generation)) + step;
         }
-        let snapshot = snapshot.clone().filter(|_| source == Source::Snapshot);
+        let snapshot = if source == Source::Snapshot { snapshot.clone() } else { None };
         let (spec, disk) = (spec.clone(), disk.clone());
         self.start(&spec, &disk, snapshot)
     }

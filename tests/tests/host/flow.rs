@@ -47,7 +47,9 @@ fn check_overload(hosts: usize, budget: usize, sizes: Sizes, prepare: fn(&mut Ex
             let capacity =
                 2000.0 * budget as f64 / (size * (hosts - 1)) as f64 / all.period_ms as f64;
             all.members.iter_mut().for_each(|it| it.rate = load * capacity);
-            all.members.iter_mut().filter(|_| is_on).for_each(|it| it.desire(it.rate));
+            if is_on {
+                all.members.iter_mut().for_each(|it| it.desire(it.rate));
+            }
             observe(&mut all)
         });
     let (fairness, gain) = (jain(&paced.1), mean(&paced.1) / mean(&calm.1));

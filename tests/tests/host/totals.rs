@@ -657,8 +657,9 @@ fn a_newcomer_gets_all_that_the_survivors_have_counted() {
         let new = totals(&newcomer("new", first, 300), NAMES);
         assert!(hosts.iter().all(|host| totals(host, NAMES) == new), "seed {seed}");
         for (name, total) in new.into_iter().enumerate() {
-            let seen = counted.iter().map(|it| it[name]).max().filter(|_| seed % 2 == 0);
-            assert!((seen.unwrap_or(added[name])..=added[name]).contains(&total), "seed {seed}");
+            let seen = counted.iter().map(|it| it[name]).max().expect("four hosts");
+            let least = if seed % 2 == 0 { seen } else { added[name] };
+            assert!((least..=added[name]).contains(&total), "seed {seed}");
         }
     }
 }

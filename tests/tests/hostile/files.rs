@@ -95,7 +95,7 @@ fn a_damaged_cursor_is_refused_or_harmless(runs: u64) {
             corpus.clear();
         }
         let limit = pick.usize(1..10);
-        let last = corpus.last().filter(|_| pick.bool()).cloned();
+        let last = if !corpus.is_empty() && pick.bool() { corpus.last().cloned() } else { None };
         let page = host.changes(last.as_deref(), limit, Filter::default());
         corpus.push(page.cursor);
         let _ = host.receive(&grammar::message(&mut pick, &host), 0);

@@ -19,7 +19,9 @@ fn host(at: usize, config: Config) -> Host {
 /// Starts a round at one host, and further ones while `again` is set. Returns their number.
 fn rounds(hosts: [&mut Host; 2], most: usize) -> usize {
     let (mut next, mut count) = (Some(0), 0);
-    while let Some(mut at) = next.take().filter(|_| count < most) {
+    while count < most
+        && let Some(mut at) = next.take()
+    {
         let mut message = hosts[at].initiate(1200).ok();
         while let Some(bytes) = message {
             at = 1 - at;

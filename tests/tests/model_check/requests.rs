@@ -106,7 +106,7 @@ impl Request {
         let reached = if form == Form::Sketch { copy.numbers() } else { copy.reached() };
         let owner = if host == 0 { copy.generation } else { 0 };
         let is_described = form == Form::Digest || rules.has(Guard::CatchUpsAreDescribed);
-        let catch_up = copy.catch_up.filter(|_| is_described);
+        let catch_up = if is_described { copy.catch_up } else { None };
         let fragment = if rules.has(Guard::FragmentsAreDescribed) { copy.fragment } else { 0 };
         Request { form, reached, catch_up, fragment, owner }
     }
@@ -190,7 +190,10 @@ fn wanted_from(copy: &Replica, from: u8, is_owner: bool, rules: Rules) -> Option
 /// Returns the want that `host` sends to a peer with the copy `theirs`, if any. The owner never
 /// sends one, because it accepts no updates of its own map.
 pub(crate) fn want(host: u8, copy: &Replica, theirs: &PeerCopy, rules: Rules) -> Option<Request> {
-    let reached = theirs.reached.filter(|_| host > 0)?;
+    if host == 0 {
+        return None;
+    }
+    let reached = theirs.reached?;
     let is_same = copy.generation > 0 && reached.0 == copy.generation;
     let can_check =
         |mine: CatchUp| is_same && reached.1 >= mine.compacted_to && theirs.catch_up.is_none();
@@ -218,5 +221,8 @@ pub(crate) fn proven(
     rules: Rules,
 ) -> (u8, u8) {
     let is_certain = reading.is_whole() || rules.lacks(Guard::PartialReadingProvesNothing);
-    theirs.reached.filter(|_| request.form != Form::Want && is_certain).unwrap_or_default()
+    match theirs.reached {
+        Some(reached) if request.form != Form::Want && is_certain => reached,
+        _ => (0, 0),
+    }
 }

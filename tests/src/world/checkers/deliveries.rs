@@ -299,7 +299,9 @@ impl Deliveries {
     }
 
     fn check_no_loss(&self, at: usize, lost: Option<&usize>) {
-        if let Some(number) = lost.filter(|_| self.rules.contains(&DeliveryRule::LossesAreGaps)) {
+        if self.rules.contains(&DeliveryRule::LossesAreGaps)
+            && let Some(number) = lost
+        {
             panic!("{at} has lost message {number} without a gap");
         }
     }

@@ -113,7 +113,9 @@ impl Checker for Totals {
             }
             _ => {}
         }
-        if let Some(&clock_ms) = self.clocks.get(&at).filter(|_| event.may_change_state()) {
+        if event.may_change_state()
+            && let Some(&clock_ms) = self.clocks.get(&at)
+        {
             let moment =
                 Moment { world, at, clock_ms, newest_ms: self.newest_ms, rules: &self.rules };
             self.names.iter_mut().for_each(|(name, total)| total.observe(name, moment, event));
@@ -223,7 +225,9 @@ impl Total {
             let extra = known.value & !self.history.all();
             assert!(extra == 0, "{at} counts {extra:#x} beyond the true adds of {name}");
         }
-        if let Some(end_ms) = known.end_ms.filter(|_| rules.contains(&TotalRule::Ends)) {
+        if rules.contains(&TotalRule::Ends)
+            && let Some(end_ms) = known.end_ms
+        {
             assert!(self.history.has_end(end_ms), "{at} has invented an end of {name}");
             let late = known.value & self.history.ended(end_ms - 1);
             assert!(late == 0, "{at} counts the adds {late:#x} of {name} beyond their end");
@@ -243,7 +247,8 @@ impl Total {
 
     fn on_restart(&mut self, at: usize, is_stored: bool) {
         self.history.clears().iter_mut().for_each(|clear| _ = clear.known_at.remove(&at));
-        if let Some(old) = self.processes.remove(&at).filter(|_| is_stored) {
+        let old = self.processes.remove(&at);
+        if is_stored && let Some(old) = old {
             self.processes
                 .insert(at, Knowledge { counted: old.own, cleared: old.own_cleared, ..old });
         }

@@ -90,9 +90,11 @@ impl Run {
             32 => self.sides = [false, rng.bool(), rng.bool(), rng.bool()],
             33..35 => self.backups[at] = rng.choice(self.disks[at].forms(host)),
             35..38 => {
-                let current = || rng.choice(self.disks[at].forms(host));
-                let stored = self.backups[at].clone().filter(|_| at > 0).or_else(current);
-                *host = time.restore(&id, &stored.expect("three forms"), self.behind_ms[at]);
+                let stored = match &self.backups[at] {
+                    Some(backup) if at > 0 => backup.clone(),
+                    _ => rng.choice(self.disks[at].forms(host)).expect("three forms"),
+                };
+                *host = time.restore(&id, &stored, self.behind_ms[at]);
                 self.disks[at] = Disk::new(host);
             }
             38..40 => {

@@ -90,9 +90,10 @@ impl Host {
 
     /// Returns the earliest timestamp at which `write` would stay on its list, whatever its key.
     fn earliest_time(&self, write: Write, rules: Rules) -> u8 {
-        let Some(list) = write.list(rules).filter(|_| rules.has(Rule::WritesAreRemembered)) else {
+        if rules.lacks(Rule::WritesAreRemembered) {
             return 0;
-        };
+        }
+        let Some(list) = write.list(rules) else { return 0 };
         let mut times = Vec::from_iter(self.writes_on(list, rules).map(|held| held.time));
         times.sort_unstable();
         times.iter().rev().nth(self.remembered - 1).map_or(0, |oldest| oldest + 1)
@@ -106,7 +107,10 @@ impl Host {
             Clock::Unset(_) => false,
         };
         let held = self.held[key as usize].filter(|held| held.kind == Kind::Set && is_trusted);
-        held.filter(|_| !self.shows(held)).map(|held| Write { kind: Kind::Stub, ..held })
+        if self.shows(held) {
+            return None;
+        }
+        held.map(|held| Write { kind: Kind::Stub, ..held })
     }
 
     /// Returns whether this is the stub of a value that is live by this host's clock.
@@ -159,10 +163,10 @@ impl Host {
     /// Returns false if the list of `write` is full of newer writes, which would displace it at
     /// once.
     pub(crate) fn would_remember(&self, write: Write, rules: Rules) -> bool {
-        let Some(list) = write.list(rules).filter(|_| rules.has(Rule::ForgottenIsSkipped)) else {
-            return true;
-        };
-        self.has_place(write, list, rules)
+        match write.list(rules) {
+            Some(list) if rules.has(Rule::ForgottenIsSkipped) => self.has_place(write, list, rules),
+            _ => true,
+        }
     }
 
     /// Returns whether `write` ranks high enough on its list.

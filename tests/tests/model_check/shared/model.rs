@@ -33,9 +33,9 @@ impl Model for Shared<'_> {
 
     fn actions(&self, state: &State, into: &mut Vec<Action>) {
         let Counts { sets, leases, sessions, frees, deletes, jumps, restarts } = state.counts;
-        let has_free_slot = state.writes.contains(&None);
+        let writable_keys = if state.writes.contains(&None) { self.config.keys } else { 0 };
         for (at, host) in (0..self.config.clocks.len() as u8).zip(&state.hosts) {
-            for key in (0..self.config.keys).filter(|_| has_free_slot) {
+            for key in 0..writable_keys {
                 let newest = host.newest(key, self.rules);
                 let shows = host.shows(newest);
                 let has_ended = newest.is_some_and(|newest| newest.kind == Kind::Set) && !shows;
