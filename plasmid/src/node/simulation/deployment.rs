@@ -17,8 +17,8 @@ use crate::sys::fake_disk::FakeDisk;
 
 pub(super) const MACHINES: usize = 6;
 
-/// The places for processes on each machine. The workers leave room for a reload and a script.
-pub(super) const SLOTS: usize = 4;
+/// The most processes on each machine. The workers leave room for a reload and a script.
+pub(super) const PER_MACHINE: usize = 4;
 
 /// The longest time in which the workers of a pod must become ready, despite all faults.
 pub(super) const READY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -48,9 +48,9 @@ pub(super) struct Deployment {
 impl Deployment {
     /// Starts up to three pods at once.
     pub(super) fn new(seed: u64) -> Self {
-        let mut cluster = Cluster::switched_off(MACHINES, SLOTS, seed);
+        let mut cluster = Cluster::switched_off(MACHINES, PER_MACHINE, seed);
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = REMEMBERED);
-        let (workers, pods) = (cluster.rng.usize(1..SLOTS), cluster.rng.usize(1..=3));
+        let (workers, pods) = (cluster.rng.usize(1..PER_MACHINE), cluster.rng.usize(1..=3));
         let steps = vec![format!("SEED={seed}, {pods} pods with {workers} workers")];
         let (flags, deleted) = (Vec::new(), Vec::new());
         let mut deployment =
@@ -139,7 +139,7 @@ impl Deployment {
     }
 
     pub(super) fn processes(&self, pod: usize) -> Vec<usize> {
-        self.cluster.running().into_iter().filter(|at| at / SLOTS == pod).collect()
+        self.cluster.running().into_iter().filter(|at| at / PER_MACHINE == pod).collect()
     }
 
     fn pods(&self) -> Vec<usize> {
@@ -165,13 +165,13 @@ impl Deployment {
         prepare: impl FnOnce(&mut Node),
     ) -> usize {
         let is_free = |at: &usize| self.cluster.host(*at).is_none();
-        let at = (pod * SLOTS..(pod + 1) * SLOTS).find(is_free).expect("a free slot");
+        let at = (pod * PER_MACHINE..(pod + 1) * PER_MACHINE).find(is_free).expect("a free port");
         let id = format!("process-{}", self.cluster.rng.u32(..));
         let node = &mut self.cluster.nodes[at];
         (node.id, node.has_default_id, node.purpose) = (id.into(), false, Purpose::Member);
         (node.dir, node.config.limits.value_bytes) = (None, VALUE_BYTES as u64);
         node.seeds = vec![Seed::Name("seeds".into(), FIRST_PORT)];
-        node.port = listens.then_some(FIRST_PORT + (at % SLOTS) as u16);
+        node.port = listens.then_some(FIRST_PORT + (at % PER_MACHINE) as u16);
         prepare(node);
         self.cluster.start(at);
         self.cluster.network.records = Some(self.pods());
@@ -187,7 +187,7 @@ impl Deployment {
 
     pub(super) fn boot(&mut self, pod: usize) {
         self.cluster.network.renumber(pod);
-        self.cluster.nodes[pod * SLOTS..][..SLOTS]
+        self.cluster.nodes[pod * PER_MACHINE..][..PER_MACHINE]
             .iter_mut()
             .for_each(|one| one.is_powered_off = false);
     }

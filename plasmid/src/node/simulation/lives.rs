@@ -11,8 +11,8 @@ use crate::sys::fake_disk::{FakeDisk, Manners};
 
 const MACHINES: usize = 3;
 
-/// The places for processes on each machine. The first ones have workers, and the others scripts.
-const SLOTS: usize = 5;
+/// The most processes on each machine. The first ones are workers, and the others scripts.
+const PER_MACHINE: usize = 5;
 const WORKERS: usize = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,7 +82,7 @@ pub(super) enum Storage {
 }
 
 fn workers(machines: Range<usize>) -> Vec<usize> {
-    machines.flat_map(|machine| machine * SLOTS..machine * SLOTS + WORKERS).collect()
+    machines.flat_map(|machine| machine * PER_MACHINE..machine * PER_MACHINE + WORKERS).collect()
 }
 
 /// Returns a disk for each machine. They have the manners of different platforms.
@@ -99,15 +99,16 @@ pub(super) struct Service<O> {
 
 impl<O: Oracle + Default> Service<O> {
     pub(super) fn new(storage: Storage, seed: u64) -> Self {
-        let mut cluster = Cluster::switched_off(MACHINES, SLOTS, seed);
+        let mut cluster = Cluster::switched_off(MACHINES, PER_MACHINE, seed);
         cluster.network.records = Some(vec![0]);
         let disks = new_disks(seed);
         let has_ring = cluster.rng.u8(..4) > 0;
         for (at, node) in cluster.nodes.iter_mut().enumerate() {
             (node.config.remembered, node.place.shares_memory) = (REMEMBERED, has_ring);
             node.place.directory = (storage == Storage::Directory && has_ring).then_some(1);
-            node.dir = (storage == Storage::Directory).then(|| disks[at / SLOTS].clone());
-            node.disk = (storage == Storage::Files && at % SLOTS < WORKERS).then(FakeDisk::default);
+            node.dir = (storage == Storage::Directory).then(|| disks[at / PER_MACHINE].clone());
+            node.disk =
+                (storage == Storage::Files && at % PER_MACHINE < WORKERS).then(FakeDisk::default);
         }
         let mut service = Service { cluster, oracle: O::default() };
         service.recover().expect("a new service has no problem");
@@ -137,7 +138,8 @@ impl<O: Oracle + Default> Service<O> {
                 self.close(&[0]);
             }
             Life::ScriptsStartAtOnce => {
-                let scripts = Vec::from_iter((0..MACHINES * SLOTS).filter(|at| !all.contains(at)));
+                let scripts =
+                    Vec::from_iter((0..MACHINES * PER_MACHINE).filter(|at| !all.contains(at)));
                 self.start(&scripts);
                 self.work(&scripts, 0);
                 self.close(&scripts);
@@ -192,7 +194,7 @@ impl<O: Oracle + Default> Service<O> {
                 let disks = new_disks(self.cluster.rng.u64(..1000));
                 disks[0].restore(self.cluster.rng.choice(&files).expect("a file"));
                 for (at, node) in self.cluster.nodes.iter_mut().enumerate() {
-                    node.dir = Some(disks[at / SLOTS].clone());
+                    node.dir = Some(disks[at / PER_MACHINE].clone());
                 }
             }
             Life::PowerFails => {

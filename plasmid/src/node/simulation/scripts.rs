@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::node::engine::Purpose;
 use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::deployment::{
-    Deployment, MACHINES, READY_TIMEOUT, REMEMBERED, SLOTS, VALUE_BYTES,
+    Deployment, MACHINES, PER_MACHINE, READY_TIMEOUT, REMEMBERED, VALUE_BYTES,
 };
 use crate::node::simulation::process::expect_write;
 use crate::sys::fake_disk::FakeDisk;
@@ -139,7 +139,8 @@ impl Deployment {
     /// Gives the workers a seed that never answers. They stay ready, also for a newcomer.
     pub(super) fn join_silent_seed(&mut self) {
         let (machine, workers) = (self.free_machine(), self.cluster.running());
-        (machine * SLOTS..(machine + 1) * SLOTS).for_each(|at| self.cluster.power_off(at));
+        (machine * PER_MACHINE..(machine + 1) * PER_MACHINE)
+            .for_each(|at| self.cluster.power_off(at));
         workers.iter().for_each(|at| self.cluster.join(*at, machine));
         for pause in [SECOND / 10_000, SECOND] {
             self.cluster.advance(pause);
