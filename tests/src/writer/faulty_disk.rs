@@ -1,4 +1,4 @@
-//! Disks with deliberate durability bugs, which prove that the crash tests can detect data loss.
+//! Disks with deliberate durability bugs, which prove that the tests can detect data loss.
 
 use std::io;
 

@@ -1,9 +1,7 @@
 //! Threads that share a host with a file.
 
 use std::io;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use plasmid::{Config, Disk, DurableState, Error, Host};
@@ -13,12 +11,12 @@ use plasmid_tests::kit::process;
 
 use crate::durable::common::{in_memory, meet, open, open_relaxed};
 
-/// A disk that waits in each sync until the test lets it continue.
+/// A disk that waits in each sync until the test lets it continue, and panics if it never does.
 #[derive(Debug)]
 struct BlockingDisk {
     disk: SimDisk,
     started: Sender<()>,
-    resumed: Arc<Mutex<Receiver<()>>>,
+    resumed: Receiver<()>,
 }
 
 impl Disk for BlockingDisk {
@@ -37,8 +35,7 @@ impl Disk for BlockingDisk {
     fn sync(&mut self) -> io::Result<()> {
         // The receiver is gone at the end of the test.
         let _ = self.started.send(());
-        let resumed = self.resumed.lock().expect("no thread has panicked");
-        let _ = resumed.recv_timeout(Duration::from_secs(60));
+        self.resumed.recv_timeout(Duration::from_secs(60)).expect("the test allows the sync");
         self.disk.sync()
     }
 
@@ -57,8 +54,7 @@ impl Disk for BlockingDisk {
 fn one_sync_stores_the_changes_of_many_threads() {
     let (started, started_syncs) = channel();
     let (resume, resumed) = channel();
-    let disk =
-        BlockingDisk { disk: SimDisk::default(), started, resumed: Arc::new(Mutex::new(resumed)) };
+    let disk = BlockingDisk { disk: SimDisk::default(), started, resumed };
     // Opening the file takes two syncs.
     for _ in 0..2 {
         resume.send(()).expect("a disk");
@@ -124,45 +120,18 @@ fn a_panic_in_a_change_leaves_the_file_intact() {
     assert_eq!(open(&disk, 2).get("k"), Ok(Some(b"1".to_vec())));
 }
 
-/// A disk that panics in each sync while its flag is set.
-#[derive(Debug)]
-struct PanickingDisk(SimDisk, Arc<AtomicBool>);
-
-impl Disk for PanickingDisk {
-    fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
-        self.0.read()
-    }
-
-    fn create(&mut self) -> io::Result<()> {
-        self.0.create()
-    }
-
-    fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        self.0.write(at, bytes)
-    }
-
-    fn sync(&mut self) -> io::Result<()> {
-        assert!(!self.1.load(Ordering::Relaxed), "an intentional panic");
-        self.0.sync()
-    }
-
-    fn replace(&mut self) -> io::Result<()> {
-        self.0.replace()
-    }
-
-    fn sync_place(&mut self) -> io::Result<()> {
-        self.0.sync_place()
-    }
-}
-
 /// If the thread that writes the file panics, the other writers must not block forever.
 #[test]
 fn a_panic_of_the_disk_ends_all_writes() {
-    let (disk, switch) = (SimDisk::default(), Arc::new(AtomicBool::new(false)));
-    let state = DurableState::on(PanickingDisk(disk.clone(), Arc::clone(&switch)));
+    let disk = SimDisk::default();
+    let (resume, resumed) = channel();
+    // Opening the file takes two syncs, and a write takes one. The fourth one panics.
+    (0..3).for_each(|_| resume.send(()).expect("a disk"));
+    drop(resume);
+    let state =
+        DurableState::on(BlockingDisk { disk: disk.clone(), started: channel().0, resumed });
     let host = Host::open("a", Config::default(), state).expect("the file opens");
     host.set("k", "1").expect("the disk works");
-    switch.store(true, Ordering::Relaxed);
     let set = |n: u8| {
         let host = host.clone();
         std::thread::spawn(move || host.set([n], "v"))
