@@ -40,6 +40,12 @@ def test_examples_and_tests_pass(release):
     assert sum(map(int, re.findall(r"(\d+) passed", printed))) == expected > 0
 
 
+def test_a_released_suite_calls_the_deprecated_names():
+    """Today's tests leave that to 5af267ac. See "Adding a release" in README.md."""
+    name = "plasmid/tests/library/deprecated.rs"
+    assert any((release.source / name).exists() for release in SUITE_RELEASES)
+
+
 @each_release
 def test_semver_checks_find_no_break(release, description):
     if not shutil.which("cargo-semver-checks"):
