@@ -204,15 +204,3 @@ fn a_node_that_resumes_takes_over_the_time_that_a_member_has_left() {
         assert_eq!(cluster.ghost(&[1]), None);
     }
 }
-
-#[test]
-fn all_workers_of_a_machine_are_noticed_when_they_are_killed_together() {
-    for (is_behind_nat, limit) in [(false, SECOND), (true, 3 * SECOND)] {
-        let mut cluster = Cluster::new(16, 8, 1);
-        cluster.network.machines[1].is_behind_nat = is_behind_nat;
-        let (mut cluster, dead) = (cluster.settle(), Vec::from_iter(8..16));
-        dead.iter().for_each(|at| cluster.exit(*at));
-        cluster.advance(limit);
-        assert_eq!(cluster.ghost(&dead), None);
-    }
-}

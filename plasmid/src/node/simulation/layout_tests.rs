@@ -1,10 +1,8 @@
-//! Tests of clusters whose nodes are not all alike: behind NAT, on shared machines, or with slow
-//! DNS and wrong clocks.
-
-use plasmid_core::MemberState;
+//! Tests of clusters whose nodes are not all alike: behind NAT, or with slow DNS and wrong
+//! clocks.
 
 use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
-use crate::node::simulation::cluster::{Happening, SEEDS};
+use crate::node::simulation::cluster::SEEDS;
 use crate::node::simulation::tcp::Cluster;
 
 /// Lets each node write, and checks that all nodes get all writes and stay alive.
@@ -30,15 +28,6 @@ fn nodes_behind_nat_are_full_members() {
 }
 
 #[test]
-fn nodes_that_do_not_listen_are_full_members() {
-    for count in [6, 40] {
-        let mut cluster = Cluster::new(count, 1, 1);
-        cluster.nodes[1..].iter_mut().for_each(|node| node.port = None);
-        check_healthy(&mut cluster.settle());
-    }
-}
-
-#[test]
 fn a_full_listener_names_the_problem_and_its_clients_stay_members() {
     let mut cluster = Cluster::new(22, 1, 1);
     cluster.nodes[2..].iter_mut().for_each(|node| node.port = None);
@@ -47,13 +36,6 @@ fn a_full_listener_names_the_problem_and_its_clients_stay_members() {
     check_healthy(&mut cluster);
     let is_full = |at| cluster.mailbox(at).status(|it| it.problems.incidents.contains_key("full"));
     assert_eq!([0, 1].map(is_full), [true, false]);
-}
-
-#[test]
-fn nodes_that_share_machines_form_one_cluster() {
-    for per_machine in [2, 5, 20] {
-        check_healthy(&mut Cluster::new(20, per_machine, 1).settle());
-    }
 }
 
 #[test]
@@ -84,15 +66,4 @@ fn a_node_that_has_left_keeps_running_without_a_new_card() {
     cluster.advance(30 * SECOND);
     let view = cluster.host(2).expect("a running node").view().expect("an open host");
     assert_eq!(view.participant(b"node-0").map(|node| node.status().name()), Some("left"));
-}
-
-#[test]
-fn a_closed_node_with_a_file_is_stopped_until_it_returns() {
-    let mut cluster = converged_cluster(4, 1);
-    cluster.stop(3);
-    cluster.advance(10 * SECOND);
-    assert_eq!(cluster.member_state(0, 3), Some(MemberState::Stopped));
-    cluster.schedule(SECOND, 3, Happening::Start);
-    cluster.advance(5 * SECOND);
-    assert_eq!(cluster.member_state(0, 3), Some(MemberState::Alive));
 }

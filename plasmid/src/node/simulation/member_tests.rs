@@ -6,7 +6,6 @@ use std::time::Duration;
 use plasmid_core::{MemberState, View};
 
 use crate::node::simulation::checks::{SECOND, converged_cluster, with_seeds};
-use crate::node::simulation::cluster::SEEDS;
 use crate::node::simulation::tcp::Cluster;
 
 const KILLED: Duration = Duration::from_secs(3);
@@ -19,24 +18,6 @@ fn check_known(cluster: &mut Cluster, dead: &[usize], limit: Duration) {
     assert_eq!(cluster.ghost(dead), None, "{} nodes, {} dead", cluster.nodes.len(), dead.len());
     let is_dead = |id: &Vec<u8>| dead.iter().any(|at| cluster.nodes[*at].id == *id);
     assert!(cluster.record.failed.iter().all(is_dead), "{:?}", cluster.record.failed);
-}
-
-#[test]
-fn any_number_of_killed_processes_is_noticed() {
-    for (count, survivors) in [(2, 1), (12, 1), (42, 2), (50, 25)] {
-        let (mut cluster, dead) = (converged_cluster(count, 1), Vec::from_iter(survivors..count));
-        dead.iter().for_each(|at| cluster.exit(*at));
-        check_known(&mut cluster, &dead, KILLED);
-    }
-}
-
-#[test]
-fn any_number_of_vanished_machines_is_noticed() {
-    for (count, survivors) in [(2, 1), (10, 1), (50, 49), (42, 2), (30, 15)] {
-        let (mut cluster, dead) = (converged_cluster(count, 1), Vec::from_iter(survivors..count));
-        dead.iter().for_each(|at| cluster.power_off(*at));
-        check_known(&mut cluster, &dead, VANISHED);
-    }
 }
 
 #[test]
@@ -159,24 +140,6 @@ fn a_node_counts_its_refutations_and_its_time_without_a_round() {
 }
 
 #[test]
-fn members_that_cannot_be_connected_to_are_noticed_too() {
-    with_seeds(2, |seed| {
-        let mut cluster = Cluster::new(12, 1, seed);
-        for at in SEEDS..12 {
-            match seed % 2 {
-                0 => cluster.network.machines[at].is_behind_nat = true,
-                _ => cluster.nodes[at].port = None,
-            }
-        }
-        let mut cluster = cluster.settle();
-        (3..6).for_each(|at| cluster.exit(at));
-        check_known(&mut cluster, &[3, 4, 5], KILLED);
-        [7, 8].into_iter().for_each(|at| cluster.power_off(at));
-        check_known(&mut cluster, &[7, 8], VANISHED);
-    });
-}
-
-#[test]
 fn a_killed_process_is_noticed_whatever_happens_to_its_address() {
     let mut cluster = converged_cluster(8, 1);
     // The address of 7 stops answering, and that of 6 goes to a new member.
@@ -203,19 +166,6 @@ fn every_crash_of_a_crash_loop_is_noticed() {
             check_known(&mut cluster, &[at], KILLED);
         }
     }
-}
-
-#[test]
-fn a_new_node_knows_the_failed_members_when_it_has_joined() {
-    let mut cluster = converged_cluster(6, 1);
-    cluster.stop(4);
-    cluster.exit(5);
-    cluster.advance(KILLED);
-    cluster.start(4);
-    while !cluster.progress(4).is_joined {
-        cluster.advance(Duration::from_micros(100));
-    }
-    assert_eq!(cluster.member_state(4, 5), Some(MemberState::Failed));
 }
 
 #[test]
@@ -250,24 +200,6 @@ fn members_in_a_file_that_do_not_return_are_noticed() {
 /// The id that a running node has now.
 fn id_of(cluster: &Cluster, at: usize) -> Vec<u8> {
     cluster.host(at).expect("a running node").read(|host| host.id().to_vec()).expect("a host")
-}
-
-#[test]
-fn nodes_with_equal_default_ids_become_distinct_members() {
-    with_seeds(3, |seed| {
-        let mut cluster = Cluster::switched_off(5, 1, seed);
-        cluster.network.records = Some(vec![0]);
-        for at in 0..5 {
-            (cluster.nodes[at].id, cluster.nodes[at].has_default_id) = (b"app:7527".into(), true);
-            cluster.network.machines[at].is_behind_nat = at > 0 && seed % 3 == 0;
-            cluster.start(at);
-            let pause = Duration::from_millis(cluster.rng.u64(..1 << (seed % 4 * 4)));
-            cluster.advance(pause);
-        }
-        cluster.advance(20 * SECOND);
-        (0..5).for_each(|at| cluster.nodes[at].id = id_of(&cluster, at));
-        assert_eq!(cluster.problem(), None, "SEED={seed}");
-    });
 }
 
 #[test]
@@ -332,25 +264,6 @@ fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
             assert_eq!((cluster.member_state(0, at), keys(&after)), (state, keys(&before)));
         }
     }
-}
-
-#[test]
-fn a_new_process_with_the_default_id_of_a_failed_member_does_not_revive_it() {
-    with_seeds(2, |seed| {
-        let count = 2 + seed as usize % 4;
-        let (mut cluster, at) = (converged_cluster(count, seed), count - 1);
-        cluster.exit(at);
-        cluster.advance(KILLED);
-        (cluster.nodes[at].has_default_id, cluster.nodes[at].disk) = (true, None);
-        cluster.start(at);
-        for _ in 0..300 {
-            cluster.advance(SECOND / 100);
-            for survivor in 0..at {
-                let state = cluster.member_state(survivor, at);
-                assert_eq!(state, Some(MemberState::Failed), "SEED={seed}");
-            }
-        }
-    });
 }
 
 #[test]

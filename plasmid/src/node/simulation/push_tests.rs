@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::engine::io::Event;
 use crate::node::simulation::checks::{SECOND, has_converged};
 use crate::node::simulation::cluster::{Happening, SEEDS};
 use crate::node::simulation::tcp::Cluster;
@@ -76,24 +75,6 @@ fn nodes_that_cannot_be_connected_to_get_pushes_too() {
         cluster.network.machines[SEEDS..].iter_mut().for_each(|one| one.is_behind_nat = true);
     });
     check(&mut cluster, 100, 3, 3, 1.05);
-}
-
-#[test]
-fn nodes_that_do_not_listen_confirm_writes_at_once() {
-    let mut cluster = new_cluster(6, |cluster| {
-        cluster.nodes[SEEDS..].iter_mut().for_each(|node| node.port = None);
-    });
-    for _ in 0..10 {
-        cluster.write(0);
-        let host = cluster.host(0).expect("a running node");
-        let seen = host.begin_wait_seen(None, Some(5)).expect("an open host");
-        cluster.handle(0, Event::Woken);
-        cluster.perform_actions(0);
-        cluster.advance(20 * HOP);
-        assert!(seen.wait(Some(Duration::ZERO), false).expect("an open host"));
-        drop(seen);
-        cluster.advance(SECOND);
-    }
 }
 
 #[test]

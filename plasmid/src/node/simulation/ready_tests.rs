@@ -34,19 +34,6 @@ fn check_waits(cluster: &mut Cluster, nodes: &[usize], time: Duration) {
 }
 
 #[test]
-fn siblings_wait_for_a_slow_name_server_or_seed() {
-    for is_dns in [true, false] {
-        let mut cluster = with_old_node();
-        match is_dns {
-            true => cluster.network.lookup_time = 3 * SECOND,
-            false => cluster.pause(0, 3 * SECOND),
-        }
-        [2, 3].into_iter().for_each(|at| cluster.start(at));
-        check_waits(&mut cluster, &[2, 3], 3 * SECOND - SECOND / 10);
-    }
-}
-
-#[test]
 fn a_node_without_seeds_waits_for_a_sibling_that_has_some() {
     let mut cluster = with_old_node();
     cluster.network.lookup_time = 3 * SECOND;
@@ -102,21 +89,6 @@ fn a_lone_node_knows_at_once_that_nobody_has_any_state() {
 }
 
 #[test]
-fn a_fleet_that_starts_at_once_does_not_deadlock() {
-    with_seeds(5, |seed| {
-        let (machines, per_machine) = (1 + seed as usize % 5, 1 + seed as usize % 4);
-        let mut cluster = Cluster::switched_off(machines, per_machine, seed);
-        cluster.network.records = Some((0..machines).collect());
-        (0..cluster.nodes.len()).for_each(|at| cluster.start(at));
-        cluster.advance(SECOND);
-        for at in cluster.running() {
-            assert!(cluster.progress(at).is_settled, "SEED={seed}: {:?}", cluster.progress(at));
-        }
-        assert!(has_converged(&cluster), "SEED={seed}: {:?}", cluster.problem());
-    });
-}
-
-#[test]
 fn only_a_node_with_shared_keys_stops_waiting_for_a_silent_seed() {
     let mut cluster = with_old_node();
     cluster.power_off(0);
@@ -163,21 +135,6 @@ fn siblings_without_keys_are_no_answer_to_each_other() {
     [0, 1].into_iter().for_each(|at| cluster.start(at));
     cluster.advance(100 * SECOND);
     assert_eq!([cluster.answer(0), cluster.answer(1)], [None, None]);
-}
-
-#[test]
-fn a_node_with_saved_keys_is_ready_within_ten_seconds_and_stays_so() {
-    let mut cluster = with_silent_seed();
-    cluster.power_off(2);
-    cluster.nodes[0].disk = Some(FakeDisk::default());
-    cluster.start(0);
-    cluster.set_flag(0, "sale");
-    cluster.start(0);
-    cluster.advance(10 * SECOND);
-    assert_eq!(cluster.answer(0), Some(true));
-    cluster.set_flag(0, "sale");
-    cluster.advance(SECOND);
-    assert_eq!(cluster.answer(0), Some(true));
 }
 
 #[test]
