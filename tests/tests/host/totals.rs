@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plasmid_core::persist::{Checkpoint, Durability, Recovery, StoredCopies};
-use plasmid_core::{Config, Error, Host, Limit, Limits, MemberState, Process, persist};
+use plasmid_core::{Config, Error, Host, Limit, Limits, Process, persist};
 
 use plasmid_tests::values::{UPKEEP_END_MS, receive_write, share, share_key};
 
@@ -69,31 +69,6 @@ fn newcomer(id: &str, peer: &mut Host, second: u64) -> Host {
 fn limit(result: Result<i64, Error>) -> Limit {
     let Err(Error::Limit { limit, .. }) = result else { panic!("{result:?}") };
     limit
-}
-
-#[test]
-fn a_total_outlives_its_writer_for_survivors_and_newcomers() {
-    type End = fn(&mut Host, &mut Host);
-    let ends: [End; 4] = [
-        |a, b| {
-            a.leave().expect("a host that can write");
-            sync(a, b);
-        },
-        |_, b| b.mark(b"a", MemberState::Failed),
-        |_, b| assert!(b.evict(b"a").is_ok()),
-        |_, _| {},
-    ];
-    for (end, id) in ends.into_iter().flat_map(|end| [(end, "a"), (end, "c")]) {
-        let (mut a, mut b) = (host("a"), host("b"));
-        add(&mut a, 1);
-        add(&mut b, 10);
-        sync(&mut a, &mut b);
-        end(&mut a, &mut b);
-        let mut new = newcomer(id, &mut b, 0);
-        assert_eq!(add(&mut new, 100), 111);
-        sync(&mut new, &mut b);
-        assert_eq!(get(&b), 111);
-    }
 }
 
 /// Returns the key and the value of the first pack.
@@ -385,22 +360,6 @@ fn an_old_snapshot_takes_no_add_back_and_counts_none_twice() {
 }
 
 #[test]
-fn racing_first_adds_end_together_even_if_their_writers_have_gone() {
-    let [mut a, mut b, mut c] = ["a", "b", "c"].map(host);
-    add(&mut a, 1);
-    tick(&mut b, 30);
-    add(&mut b, 10);
-    for writer in [&mut a, &mut b] {
-        writer.leave().expect("a host that can write");
-        sync(writer, &mut c);
-    }
-    tick(&mut c, 59);
-    assert_eq!((get(&c), ttl(&c)), (11, Some(1)));
-    tick(&mut c, 60);
-    assert_eq!((get(&c), get(&newcomer("d", &mut c, 70))), (0, 0));
-}
-
-#[test]
 fn a_wrong_clock_neither_ends_nor_prolongs_the_next_total() {
     let [mut a, mut slow, mut fast] = ["a", "b", "c"].map(host);
     add(&mut slow, 1);
@@ -429,25 +388,6 @@ fn the_shares_of_others_return_when_a_clock_is_corrected() {
     assert_eq!(get(&b), 0);
     tick(&mut b, 1);
     assert_eq!(get(&b), 7);
-}
-
-#[test]
-fn a_clear_ends_all_shares_and_the_next_add_starts_a_new_total() {
-    let [mut a, mut b, mut c] = ["a", "b", "c"].map(host);
-    add(&mut a, 1);
-    add(&mut b, 10);
-    a.leave().expect("a host that can write");
-    sync(&mut a, &mut c);
-    sync(&mut b, &mut c);
-    c.clear_total(b"hits/", b"alice").expect("a host that can write");
-    c.leave().expect("a host that can write");
-    sync(&mut b, &mut c);
-    assert_eq!((get(&b), ttl(&b)), (0, None));
-    assert_eq!(b.add_to_total(b"hits/", b"alice", 100, Duration::from_secs(5)), Ok(100));
-    tick(&mut b, 5);
-    let mut new = newcomer("d", &mut a, 5);
-    sync(&mut new, &mut b);
-    assert_eq!((get(&b), get(&new)), (0, 0));
 }
 
 #[test]
@@ -529,13 +469,6 @@ fn recycle(agent: &mut Host, seconds: u64, ttl: Duration) -> Vec<usize> {
 fn the_state_stays_flat_through_an_hour_of_recycling() {
     let sizes = recycle(&mut host("agent"), 3_600, MINUTE);
     assert!(sizes[3] <= sizes[0] + sizes[0] / 20, "{sizes:?}");
-}
-
-#[test]
-fn the_packs_of_many_writers_of_a_long_total_are_merged() {
-    let mut agent = host("agent");
-    recycle(&mut agent, 400, HOUR);
-    assert!(agent.view().shared_len() <= 40, "{}", agent.view().shared_len());
 }
 
 fn add_to(host: &mut Host, name: usize, ttl: Duration) -> i64 {

@@ -137,31 +137,12 @@ fn delete_pack(world: &mut World, at: usize, end_ms: u64) {
 }
 
 #[test]
-fn the_state_does_not_grow_with_the_adds() {
-    let world = &mut hosts(2);
-    (0..30).for_each(|number| add_to(world, number % 2, "alice", DAY));
-    lives::settle(world, 0);
-}
-
-#[test]
 fn a_survivor_brings_the_adds_of_an_evicted_process_to_a_host_that_has_missed_them() {
     let world = &mut hosts(3);
     add_to(world, 0, "alice", DAY);
     lives::meet(world, 0, 2);
     lives::wipe_and_evict(world, 0);
     assert_eq!(world[1].total(b"hits/", b"alice"), Ok(0));
-    lives::settle(world, 0);
-}
-
-#[test]
-fn the_state_does_not_grow_with_restarts() {
-    let checker = Totals::new(TOTALS.rules);
-    let world = &mut cluster(checker, 2, |spec| spec.storage = Storage::Durable);
-    for _ in 0..30 {
-        add_to(world, 0, "alice", DAY);
-        lives::reboot(world, 0);
-        lives::meet(world, 0, 1);
-    }
     lives::settle(world, 0);
 }
 
@@ -190,16 +171,6 @@ fn the_state_does_not_grow_with_the_survivors() {
 }
 
 #[test]
-fn no_key_keeps_an_ended_total() {
-    let world = &mut hosts(2);
-    add_to(world, 0, "alice", MINUTE);
-    add_to(world, 0, "bob", DAY);
-    lives::replace(world, 0);
-    world.gossip_for(130);
-    lives::settle(world, 0);
-}
-
-#[test]
 fn the_feed_reports_the_end_of_the_shares_of_a_failed_member() {
     let (world, mut feed) = (&mut hosts(2), Reader::default());
     add_to(world, 0, "alice", MINUTE);
@@ -208,18 +179,6 @@ fn the_feed_reports_the_end_of_the_shares_of_a_failed_member() {
     feed.catch_up(&mut world[1], 100);
     (0..12).for_each(|_| world.advance(10_000));
     feed.catch_up(&mut world[1], 100);
-}
-
-#[test]
-fn a_clear_works_at_a_limit() {
-    let checker = Totals::new(TOTALS.rules);
-    let world = &mut cluster(checker, 4, |spec| spec.config.limits.keys_per_participant = 8);
-    let names = totals::NAMES;
-    for name in names {
-        world.all().for_each(|at| add_to(world, at, name, DAY));
-    }
-    lives::settle(world, 0);
-    names.into_iter().for_each(|name| world.call(0, Call::Clear(Some(name))));
 }
 
 #[test]
