@@ -2,10 +2,10 @@
 
 use std::thread;
 
-use plasmid::{Compression, Config, Error, Host, Mode, Rounds, ZSTD};
+use plasmid::{Config, Error, Host, Mode, Rounds, ZSTD};
 
-fn host(id: &str, compression: Option<Compression>) -> Host {
-    Host::new(id, Config { compression, ..Config::default() }).expect("a host")
+fn host(id: &str) -> Host {
+    Host::new(id, Config::default()).expect("a host")
 }
 
 fn datagram_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
@@ -17,26 +17,22 @@ fn datagram_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
     Ok(())
 }
 
-/// Runs one round on a stream. Returns the number of transmitted bytes.
-fn stream_round(initiator: &Host, responder: &Host) -> Result<usize, Error> {
+fn stream_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
     let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull)?;
     let mut exchange = responder.exchange(Rounds::One)?;
-    let mut transmitted = 0;
     while !(stream.is_finished() && exchange.is_finished()) {
         let bytes = stream.transmit(1000)?;
-        transmitted += bytes.len();
         exchange.receive(&bytes)?;
         let bytes = exchange.transmit(1000)?;
-        transmitted += bytes.len();
         stream.receive(&bytes)?;
     }
-    Ok(transmitted)
+    Ok(())
 }
 
 /// Every host is used by several threads at once. No call may fail, and the hosts must converge.
 #[test]
 fn threads_gossip_and_write_at_the_same_time() {
-    let hosts = ["a", "b", "c"].map(|id| host(id, None));
+    let hosts = ["a", "b", "c"].map(host);
     thread::scope(|scope| {
         for (at, host) in hosts.iter().enumerate() {
             let next = &hosts[(at + 1) % hosts.len()];
@@ -67,20 +63,6 @@ fn threads_gossip_and_write_at_the_same_time() {
             assert_eq!(entries.len(), 50);
             assert_eq!(entries, own.expect("the own participant").entries());
         }
-    }
-}
-
-/// Messages are compressed only if both ends enable compression.
-#[test]
-fn large_messages_on_streams_are_compressed() {
-    let value = b"state of a process ".repeat(1000);
-    for (ours, theirs) in [(Some(ZSTD), Some(ZSTD)), (Some(ZSTD), None), (None, Some(ZSTD))] {
-        let (a, b) = (host("a", ours), host("b", theirs));
-        b.set("k", &value).expect("within the limits");
-        let transmitted = stream_round(&a, &b).expect("a message");
-        assert_eq!(a.get_from("b", "k"), Ok(Some(value.clone())));
-        let is_compressed = ours.is_some() && theirs.is_some();
-        assert_eq!(transmitted < value.len() / 10, is_compressed, "{transmitted} bytes");
     }
 }
 

@@ -126,24 +126,6 @@ fn the_messages_of_a_member_that_has_left_spread_for_a_while_and_are_a_gap_after
     assert_eq!(read(e, readers[2]), ["gap a"]);
 }
 
-#[test]
-fn a_new_generation_or_id_repeats_no_message() {
-    let (mut a, mut b, reader) = pair();
-    post(&mut a, &["one"]);
-    sync(&mut a, &mut b, ALL);
-    a.renew().expect("a generation");
-    post(&mut a, &["two"]);
-    sync(&mut a, &mut b, ALL);
-    a = Host::restore(&a.snapshot(), process(1 << 20, 2), Config::default()).expect("a host");
-    post(&mut a, &["three"]);
-    sync(&mut a, &mut b, ALL);
-    assert_eq!(read(&mut b, reader), ["one", "gap a", "two", "gap a", "three"]);
-    a.rename(b"c").expect("a free id");
-    post(&mut a, &["four"]);
-    sync(&mut a, &mut b, ALL);
-    assert_eq!(read(&mut b, reader), ["gap c", "four"]);
-}
-
 /// Returns a host that starts at a second of [`wait`], with a wrong clock, and its reader.
 fn newcomer(id: &str, second: u64, skew: i64) -> (Host, ReaderId) {
     let mut host = kit::start(id, process(2 + second, 2), Config::default());
@@ -259,24 +241,6 @@ fn a_message_arrives_once_at_a_host_that_remembers_no_departure() {
     a.leave().expect("a member");
     [&mut a, &mut stale].into_iter().for_each(|host| sync(host, &mut b, ALL));
     assert_eq!(read(&mut b, reader), ["once"]);
-}
-
-#[test]
-fn a_restored_snapshot_hides_no_later_loss() {
-    let (mut a, mut b, reader) = pair();
-    post(&mut a, &["1"]);
-    let snapshot = a.snapshot();
-    post(&mut a, &["2", "3", "4"]);
-    sync(&mut a, &mut b, ALL);
-    a = Host::restore(&snapshot, process(1 << 20, 2), Config::default()).expect("a host");
-    wait(&mut a, 0..40);
-    sync(&mut a, &mut b, ALL);
-    read(&mut b, reader);
-    post(&mut a, &["lost"]);
-    wait(&mut a, 40..60);
-    post(&mut a, &["next"]);
-    sync(&mut a, &mut b, ALL);
-    assert_eq!(read(&mut b, reader), ["gap a", "next"]);
 }
 
 #[test]

@@ -62,20 +62,6 @@ fn assert_warns(host: &mut Host, part: &str) {
 }
 
 #[test]
-fn the_later_write_wins_between_two_ticks() {
-    let clock = Clock::at(NOW);
-    let mut b = node(&clock, b"b");
-    clock.set(NOW + 500);
-    let mut a = node(&clock, b"a");
-    set(&mut a, "earlier", None);
-    clock.set(NOW + 501);
-    set(&mut b, "later", None);
-    sync(&mut a, &mut b, 4096);
-    assert_eq!((flag(&a), flag(&b)), (Some("later"), Some("later")));
-    assert_eq!(a.take_warnings(), [""; 0]);
-}
-
-#[test]
 fn a_shared_ttl_runs_between_two_ticks() {
     let clock = Clock::at(NOW);
     let mut a = node(&clock, b"a");
@@ -242,19 +228,4 @@ fn a_delete_works_before_the_key_has_arrived() {
             assert_eq!(flag(&a), None);
         }
     }
-}
-
-#[test]
-fn polling_with_take_destroys_no_value_that_is_on_its_way() {
-    let clock = Clock::at(NOW);
-    let (mut a, mut b) = (node(&clock, b"a"), node(&clock, b"b"));
-    clock.set(NOW + 1);
-    set(&mut a, "on", None);
-    for now in NOW + 2..NOW + 5 {
-        clock.set(now);
-        assert_eq!(b.take_shared(b"flag"), Ok(None));
-    }
-    assert_eq!(b.shared_write_count(), 1);
-    sync(&mut a, &mut b, 4096);
-    assert_eq!(flag(&b), Some("on"));
 }

@@ -1,10 +1,8 @@
 //! Tests how much one round on a stream transfers. The initiator must receive all updates that the
 //! responder held at the start.
 
-use std::collections::BTreeMap;
-
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Digests, Host, Mode, Rounds, Status};
+use plasmid_core::{Config, Digests, Host, Mode, Rounds};
 use plasmid_tests::kit::{A, B, Link, fill, host, host_with, len, stream_round, teach};
 
 /// The limits of a message on a stream.
@@ -149,65 +147,4 @@ fn a_small_change_needs_only_one_message() {
         // The responder acknowledges the value in the next round.
         link.round();
     }
-}
-
-/// Returns the generation, eviction flag and version of each copy at `host`.
-fn reached(host: &Host) -> BTreeMap<Vec<u8>, (u64, bool, u64)> {
-    let reached = host.view().participants().into_iter().map(|participant| {
-        let is_evicted = participant.status() == Status::Evicted;
-        let reached = (participant.generation(), is_evicted, participant.max_version());
-        (participant.id().to_vec(), reached)
-    });
-    reached.collect()
-}
-
-/// Asserts that `to` has reached `held`, the state of `from` before the round.
-fn check_complete(to: &Host, from: &Host, held: &BTreeMap<Vec<u8>, (u64, bool, u64)>) {
-    let received = reached(to);
-    for (id, held) in held.iter().filter(|(id, held)| (held.1 || held.2 > 0) && **id != to.id()) {
-        let name = id.escape_ascii();
-        assert!(received.get(id).is_some_and(|received| received >= held), "{name}");
-        let (mine, theirs) = (to.participant(id), from.participant(id));
-        let (mine, theirs) = (mine.expect("it was received"), theirs.expect("it was held"));
-        if mine.max_version() == theirs.max_version() && mine.generation() == theirs.generation() {
-            assert_eq!(mine.entries(), theirs.entries(), "{name}");
-        }
-    }
-}
-
-/// Hosts write large and small values, delete, compact, leave, come back and evict each other.
-/// Every round between two of them is complete.
-#[test]
-fn every_round_of_a_random_fleet_is_complete() {
-    let mut long = 0;
-    for seed in 0..20 {
-        let mut rng = fastrand::Rng::with_seed(seed);
-        let mut hosts: Vec<Host> = (b'a'..b'h').map(|id| host([id])).collect();
-        for _ in 0..1_000 {
-            let at = rng.usize(..hosts.len());
-            let other = (at + rng.usize(1..hosts.len())) % hosts.len();
-            let [a, b] = hosts.get_disjoint_mut([at, other]).expect("two hosts");
-            let len = if rng.u8(..4) == 0 { 200_000 } else { 20 };
-            // After a host has left, it refuses some of these calls.
-            let _ = match rng.u8(..40) {
-                0..20 => a.set(&[rng.u8(..20)], &vec![rng.u8(..); rng.usize(..len)]),
-                20..25 => a.delete(&[rng.u8(..20)]),
-                25..27 => a.compact(None),
-                27 => a.evict(b.id()),
-                28 => a.leave(),
-                29 => a.renew(),
-                _ => {
-                    let mode = if rng.bool() { Mode::Pull } else { Mode::PushPull };
-                    let before = (reached(a), reached(b));
-                    long += usize::from(round(a, b, mode) > 4);
-                    check_complete(a, b, &before.1);
-                    if mode == Mode::PushPull {
-                        check_complete(b, a, &before.0);
-                    }
-                    Ok(0)
-                }
-            };
-        }
-    }
-    assert!(long > 100, "only {long} rounds had more than four messages");
 }

@@ -1,7 +1,6 @@
 //! Tests that a view is an immutable snapshot, which any thread can read.
 
 use std::collections::BTreeMap;
-use std::thread;
 use std::time::Duration;
 
 use plasmid_core::{Batch, Config, Host, Limits, LocalState, Participant, Process, View};
@@ -150,25 +149,4 @@ fn a_host_that_is_viewed_behaves_like_one_that_is_not() {
 fn a_view_can_be_used_by_every_thread() {
     const fn is_shared<T: Clone + Send + Sync>() {}
     const { is_shared::<View>() }
-}
-
-#[test]
-fn threads_read_views_while_the_host_writes() {
-    let mut host = host(0, 1);
-    thread::scope(|scope| {
-        for round in 0..20_u64 {
-            host.set(b"round", &round.to_be_bytes()).expect("a small value");
-            let view = host.view().clone();
-            scope.spawn(move || {
-                for _ in 0..10 {
-                    assert_eq!(view.get(b"round"), Some(&round.to_be_bytes()[..]));
-                    let len = view.participant(b"a").map(|own| own.len());
-                    assert_eq!(len, Some(if round == 0 { 1 } else { 101 }));
-                }
-            });
-            for key in 0..100_u8 {
-                host.set(&[key], &[0; 100]).expect("a small value");
-            }
-        }
-    });
 }

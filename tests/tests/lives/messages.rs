@@ -146,20 +146,6 @@ fn a_loss_after_a_gap_is_another_gap() {
 }
 
 #[test]
-fn a_reused_id_hides_no_loss_from_a_paused_reader() {
-    let world = &mut pair(LossesAreGaps);
-    lives::replace(world, 0);
-    messages::broadcast(world, 0);
-    steps::leave(world, 0);
-    lives::join(world, 0);
-    lives::meet(world, 0, 2);
-    (0..45).for_each(|_| world.advance(1_000));
-    lives::wipe(world, 0);
-    lives::meet(world, 0, 2);
-    lives::settle(world, 0);
-}
-
-#[test]
 fn a_restart_with_a_file_keeps_the_messages() {
     let checker = Deliveries::new(&[LossesAreGaps, NoGaps]);
     let world = &mut cluster(checker, 2, |spec| spec.storage = Storage::Durable);

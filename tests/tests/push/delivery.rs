@@ -1,6 +1,5 @@
 //! What pushes carry, and how they share a stream with rounds.
 
-use plasmid_core::wire::Message;
 use plasmid_core::{Batch, Config, Secret, Status};
 use plasmid_tests::craft::frames;
 use plasmid_tests::kit::{A, B, DIRECTIONS, Link, fill, host, pull, set, set_shared};
@@ -29,23 +28,6 @@ fn each_kind_of_write_takes_one_message() {
         link.assert_one_push(from);
     }
     assert_eq!((link.stream.rounds(), link.exchange.rounds()), (1, 1));
-}
-
-#[test]
-fn a_push_has_only_what_is_new() {
-    for (from, _) in DIRECTIONS {
-        let mut link = Link::agreed();
-        set(&mut link.hosts[from], "old", "v");
-        set_shared(&mut link.hosts[from], "old", "v");
-        link.assert_one_push(from);
-        set(&mut link.hosts[from], "new", "v");
-        (0..3).for_each(|n| set_shared(&mut link.hosts[from], "new", [n]));
-        let sent = link.send(from);
-        let message = Message::decode(&sent[0]).expect("a valid message");
-        let deltas: Vec<_> = message.updates().map(|delta| (delta.id, delta.from)).collect();
-        assert_eq!(deltas, [(link.hosts[from].id(), 1), (b"new", 0)]);
-        assert!(link.has_arrived(from));
-    }
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid::{Batch, Config, Error, Follower, Host, MemberState, Publisher, Secret};
+use plasmid::{Batch, Config, Error, Follower, Host, Publisher, Secret};
 
 use crate::following::helpers::{Tab, host, sync};
 
@@ -55,32 +55,6 @@ fn a_follower_receives_no_byte_that_is_not_published() -> Result<(), Error> {
     for hidden in [&b"private"[..], b"10.1.", b"10.4.", b"cluster", b"retracted", &secret[..8]] {
         assert!(!has(hidden), "{}", hidden.escape_ascii());
     }
-    Ok(())
-}
-
-#[test]
-fn the_own_keys_of_a_member_are_visible_while_it_runs() -> Result<(), Error> {
-    let (server, peer) = (host("server"), host("peer"));
-    peer.set("online/x", "yes")?;
-    sync(&server, &peer)?;
-    let mut publisher = Publisher::new(&server, "online/")?;
-    let mut tab = Tab::new(&publisher)?;
-    for (state, value) in [
-        (MemberState::Suspect, Some("yes")),
-        (MemberState::Failed, None),
-        (MemberState::Suspect, Some("yes")),
-        (MemberState::Stopped, None),
-        (MemberState::Alive, Some("yes")),
-    ] {
-        server.change(|server| server.mark(b"peer", state))?;
-        publisher.update()?;
-        tab.settle()?;
-        assert_eq!(tab.get("online/x"), value, "{state:?}");
-    }
-    peer.leave()?;
-    sync(&server, &peer)?;
-    publisher.update()?;
-    assert_eq!(tab.settle()?, ["online/x"]);
     Ok(())
 }
 
