@@ -10,15 +10,11 @@
 //! | forged message | test |
 //! |---|---|
 //! | from another process with this id | `forged_messages_of_a_twin_do_not_stop_a_host` |
-//! | a forged map | `a_forged_map_disappears_when_the_attack_stops` |
-//! | a forged update | `a_forged_update_is_replaced` |
 //! | a forged update with the next version | `a_forged_next_update_is_replaced` |
 //! | a false compaction | `a_false_compaction_does_not_block_copies` |
 //! | the same, before the first update | `a_false_compaction_does_not_block_empty_copies` |
 //! | a false horizon | `a_false_horizon_brings_no_deleted_key_back` |
 //! | a false departure | `a_false_departure_is_undone` |
-//! | invented participants | `invented_participants_do_not_displace_honest_ones` |
-//! | repeated evictions | `endless_forged_evictions_hide_no_map` |
 //! | the greatest generations | `the_greatest_generations_are_refused_without_a_clock` |
 //! | the greatest accepted generation | `the_greatest_accepted_generation_can_be_replaced` |
 //! | a forged acknowledgement | `a_forged_acknowledgement_does_not_prevent_convergence` |
@@ -34,7 +30,6 @@ mod collisions;
 mod compressed;
 mod copies;
 mod cost;
-mod crowd;
 mod files;
 mod fleet;
 mod fuzz;

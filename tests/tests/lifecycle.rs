@@ -1,5 +1,5 @@
 //! Behaviour that shows only over a long time: repeated restarts, processes with the same id,
-//! endless overwriting, lagging copies, silent participants, and values far larger than a datagram.
+//! endless overwriting, lagging copies, and values far larger than a datagram.
 //! The transcripts cover the same subjects with short examples.
 
 mod again;
@@ -7,7 +7,6 @@ mod catching_up;
 mod generations;
 mod large_values;
 mod long_lives;
-mod silence;
 mod twins;
 
 use std::collections::BTreeMap;

@@ -16,29 +16,6 @@ fn reached(fleet: &World) -> (u64, u64) {
     (own.generation(), own.max_version())
 }
 
-/// The forged update is ahead of the owner, so other hosts accept it at first.
-#[test]
-fn a_forged_update_is_replaced() {
-    let forge = |fleet: &mut World, generation: u64, version: u64| {
-        inject(
-            &mut fleet[1],
-            &updates(b"a", generation, 0, version, &set(version, b"k", b"forged")),
-        );
-    };
-    for ahead in [1, 2, 1000, LAST] {
-        let mut fleet = new_fleet(answering());
-        let (generation, version) = reached(&fleet);
-        forge(&mut fleet, generation, LAST.min(version + ahead));
-        fleet.gossip_for(10);
-        assert_eq!(correct_copies(&fleet, 0), 7, "{ahead} versions ahead");
-        let (generation, _) = reached(&fleet);
-        forge(&mut fleet, generation + ahead, 1);
-        fleet.gossip_for(10);
-        assert_eq!(correct_copies(&fleet, 0), 7, "{ahead} generations ahead");
-        fleet[0].set(b"new", b"v").expect("the victim can still write");
-    }
-}
-
 /// All hosts receive a forged value with the version of the owner's next write. So every copy has
 /// the correct version but the wrong content.
 #[test]

@@ -3,11 +3,8 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Error, Filter, Host, Status};
 use plasmid_tests::craft::{Craft, EVICTED, acked, answering, digest, set, tag, updates};
 use plasmid_tests::kit::{self, answering_host, cluster, gossip, inject, process, short};
-
-use crate::hostile::fleet::{correct_copies, new_fleet};
 
 /// Starts a message from another process with the victim's id.
 fn twin(generation: u64) -> Craft {
@@ -95,66 +92,4 @@ fn a_host_forgets_absurd_generations_when_it_gets_a_clock() {
     peer.tick(now);
     gossip(&mut victim, &mut peer, 1400);
     assert_eq!(peer.participant(b"a").and_then(|copy| copy.get(b"k")), Some(&b"v"[..]));
-}
-
-#[test]
-fn a_forged_map_disappears_when_the_attack_stops() {
-    let mut fleet = new_fleet(answering());
-    // The attacker sends two forged maps, each with a generation above the victim's.
-    for _ in 0..2 {
-        let generation = fleet[0].generation() + 1000;
-        inject(&mut fleet[1], &updates(b"a", generation, 0, 1, &set(1, b"k", b"forged")));
-        fleet.gossip_for(5);
-        fleet[0].set(b"new", b"v").expect("the victim can still write");
-    }
-    fleet.gossip_for(10);
-    assert_eq!(correct_copies(&fleet, 0), 7);
-
-    // With one forged map per second, the attacker takes over the id, and the victim yields.
-    for _ in 0..30 {
-        let generation = fleet[2].participant(b"a").expect("a known participant").generation();
-        inject(&mut fleet[2], &updates(b"a", generation + 1, 0, 1, &set(1, b"k", b"forged")));
-        fleet.gossip_for(1);
-    }
-    assert_eq!(fleet[0].set(b"new", b"w"), Err(Error::Conflict));
-    // The victim recovers automatically about a minute after the attack.
-    fleet.gossip_for(75);
-    fleet[0].set(b"new", b"w").expect("the attack is over");
-    fleet.gossip_for(10);
-    assert_eq!(correct_copies(&fleet, 0), 7);
-}
-
-#[test]
-fn endless_forged_evictions_hide_no_map() {
-    const SECONDS: u64 = 300;
-    let mut fleet = new_fleet(answering());
-    let idle = fleet.gossip_for(SECONDS);
-    let mut cursors: Vec<Vec<u8>> = Vec::new();
-    for host in fleet.hosts_mut() {
-        cursors.push(host.changes(None, 1000, Filter::default()).cursor);
-    }
-    let (mut sent, mut seen, mut reported) = (0, 0, 0);
-    for second in 0..SECONDS as usize {
-        let at = 1 + second % 7;
-        let generation = fleet[0].generation();
-        inject(&mut fleet[at], &updates(b"a", generation, 0, EVICTED, b""));
-        sent += fleet.gossip_for(1);
-        seen += correct_copies(&fleet, 0);
-        for (host, cursor) in fleet.hosts_mut().zip(&mut cursors) {
-            let changes = host.changes(Some(cursor), 1000, Filter::default());
-            reported += changes.list.len();
-            *cursor = changes.cursor;
-        }
-    }
-    println!("{seen} of {}, {reported} changes, {sent} bytes, idle {idle}", 7 * SECONDS);
-    assert_eq!(seen, 7 * SECONDS as usize, "a map was hidden from its readers");
-    assert_eq!(reported, 0, "the change feed reported a forged eviction");
-    assert!(sent < 2 * idle, "{sent} bytes, {idle} without the attack");
-
-    // A participant that is really dead disappears.
-    let dead = fleet.machines.remove(0).spec.id;
-    fleet[0].evict(&dead).expect("a known participant");
-    fleet.gossip_for(80);
-    let status = |host: &Host| host.participant(b"a").map(|copy| copy.status());
-    assert!(fleet.hosts().all(|host| status(host) == Some(Status::Evicted)));
 }

@@ -87,18 +87,6 @@ fn a_message_out_of_turn_ends_the_stream() {
     }
 }
 
-/// The initiator accepts no message before it has sent its Syn.
-#[test]
-fn an_answer_before_the_syn_ends_the_stream() {
-    let mut victim = answering_host("me");
-    for kind in 1..=3 {
-        let mut stream = victim.create_stream(Rounds::Many, Mode::PushPull);
-        let message = if kind == 1 { syn() } else { prefixed(&from(b"x", kind).finish()) };
-        let result = stream.receive(&mut victim, &[HELLO.to_vec(), message].concat());
-        assert_eq!(result, Err(Error::Malformed("a message arrived out of turn")));
-    }
-}
-
 /// A host refuses any Syn with its own id, but counts a conflict only if another process sent it.
 #[test]
 fn a_syn_with_the_id_of_the_host_ends_the_stream() {

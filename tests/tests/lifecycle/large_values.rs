@@ -1,10 +1,10 @@
 //! Values that are far larger than a datagram.
 
-use plasmid_core::{Config, Host, Limits};
+use plasmid_core::Host;
 use plasmid_tests::kit::value;
-use plasmid_tests::world::{Spec, World};
+use plasmid_tests::world::World;
 
-use crate::lifecycle::{DATAGRAM, join, world_of};
+use crate::lifecycle::{DATAGRAM, join};
 
 #[test]
 fn a_mebibyte_reaches_all_hosts_in_datagrams_and_delays_no_other_update() {
@@ -43,23 +43,4 @@ fn a_mebibyte_reaches_all_hosts_in_datagrams_and_delays_no_other_update() {
     assert!(slowest < 15, "an update of another host took {slowest} rounds");
     assert!(written as usize > rounds / 15);
     assert!(world.hosts().skip(1).all(|host| value(host, b"p0", b"value") == Some(&large)));
-}
-
-#[test]
-fn large_updates_that_exceed_the_fragment_limit_together_arrive_one_after_the_other() {
-    let limits = Limits { fragment_bytes: 6000, ..Limits::default() };
-    let (mut world, owners) = world_of(1, ["b", "c", "d"], Config::default());
-    let reader = world.add(Spec::new("a", Config { limits, ..Config::default() }));
-    for (owner, size) in owners.into_iter().zip([5000, 1, 5000]) {
-        world[owner].set(b"k", &vec![7; size]).expect("the value is within the limits");
-    }
-    world[reader].set(b"k", b"v").expect("the value is small");
-    for _ in 0..200 {
-        for owner in owners {
-            world.round(reader, owner, 1100);
-        }
-    }
-    for owner in owners {
-        assert_eq!(value(&world[reader], world[owner].id(), b"k"), world[owner].get(b"k"));
-    }
 }
