@@ -32,18 +32,6 @@ fn many_deaths_take_no_longer_than_one() {
 }
 
 #[test]
-fn each_member_has_its_own_failure_timeout() {
-    let mut net = cluster_with(1, 4, &Config::default(), |options| {
-        let seconds = if options.address == name(1) { 60 } else { 2 };
-        options.failure_timeout = Some(Duration::from_secs(seconds));
-    });
-    (1..3).for_each(|at| net.stop(at));
-    let first_ms = net.until(7_000, has_failed(2)).expect("a quick verdict");
-    let second_ms = net.until(65_000 - first_ms, has_failed(1)).expect("a late verdict");
-    assert!(first_ms + second_ms >= 60_000);
-}
-
-#[test]
 fn nobody_fails_at_30_percent_loss() {
     seeds(2, |seed| {
         let mut net = cluster(seed, [2, 12][seed as usize % 2]);

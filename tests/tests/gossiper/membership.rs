@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Config, GossiperConfig, Limits, Status};
-use plasmid_tests::datagrams::{Member, Network, Process as _, name, options};
+use plasmid_core::{Config, GossiperConfig};
+use plasmid_tests::datagrams::{Member, name, options};
 
 use super::{
     Cluster, VERDICT_MS, cluster, cluster_with, has_failed, is_alive, seeds, set, stay_alive,
@@ -79,55 +79,8 @@ fn leave(net: &mut Cluster, at: usize) -> Option<u64> {
 }
 
 #[test]
-fn a_script_that_has_left_has_handed_over_its_writes() {
-    seeds(6, |seed| {
-        let mut net = cluster(seed, 4);
-        net.loss = Box::new(|_, _| 0.3);
-        net.add(Member::new(4, net.now_ms, Config::default(), options(4)));
-        net.run(seed % 2 * 5_000);
-        for key in 0..200 {
-            net.processes[4].host.set_shared(&name(key), b"on", None).expect("a write");
-        }
-        leave(&mut net, 4).expect("a confirmation");
-        let has_left = |it: &Member| {
-            it.host.participant(&name(4)).is_some_and(|it| it.status() == Status::Left)
-        };
-        net.until(20_000, |it| has_left(it) && it.host.view().shared_len() == 200).expect("all");
-    });
-}
-
-#[test]
 fn the_last_member_can_leave() {
     let mut net = cluster(1, 2);
     assert!(leave(&mut net, 0).is_some_and(|ms| (20..100).contains(&ms)));
     assert_eq!(leave(&mut net, 1), Some(0));
-}
-
-#[test]
-fn a_member_confirms_a_state_only_if_it_holds_it() {
-    for (len, is_held) in [(10, true), (200, false)] {
-        let limits = Limits { value_bytes: 100, ..Limits::default() };
-        let mut net: Cluster = Network::new(1);
-        net.add(Member::new(0, net.now_ms, Config::default(), options(0)));
-        net.add(Member::new(1, net.now_ms, Config { limits, ..Config::default() }, options(1)));
-        net.run(5_000);
-        let (now_ms, [a, b]) = (net.now_ms, &mut net.processes[..]) else { panic!("two members") };
-        a.host.set_shared(b"flag", &vec![0; len], None).expect("a write");
-        // The push is lost.
-        a.transmit(now_ms);
-        let members = [a.host.view().short_id(&name(1))].into_iter().collect();
-        a.gossiper.as_mut().expect("a gossiper").confirm(7, 1, &members);
-        let mut tickets = Vec::new();
-        for _ in 0..5 {
-            a.transmit(now_ms).iter().for_each(|(_, datagram)| b.receive(datagram, 0, now_ms));
-            for (_, datagram) in b.transmit(now_ms) {
-                a.receive(&datagram, 1, now_ms);
-                let confirmation = a.gossiper.as_mut().and_then(|it| it.take_confirmation());
-                let confirmation = confirmation.filter(|it| it.refuses.is_none());
-                assert!(confirmation.is_none() || b.host.view().get_shared(b"flag").is_some());
-                tickets.extend(confirmation.map(|it| it.ticket));
-            }
-        }
-        assert_eq!(tickets, Vec::from_iter(is_held.then_some(7)));
-    }
 }
