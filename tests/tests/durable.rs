@@ -12,7 +12,6 @@ mod migration;
 mod power_cuts;
 mod real_files;
 mod restarts;
-mod rollbacks;
 mod shortages;
 mod space;
 mod threads;

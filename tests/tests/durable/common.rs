@@ -42,11 +42,6 @@ pub(crate) fn meet(initiator: &Host, responder: &Host, budget: usize) {
     }
 }
 
-/// Stores pending changes, such as a new generation after a conflict.
-pub(crate) fn store(host: &Host) {
-    host.change(|_| ()).expect("the disk works");
-}
-
 /// Returns the values of a participant.
 pub(crate) fn entries(host: &Host, id: &[u8]) -> Vec<Update> {
     let view = host.view().expect("a usable host");
@@ -64,10 +59,6 @@ pub(crate) fn reached(host: &Host, id: &[u8]) -> (u64, u64) {
     let view = host.view().expect("a usable host");
     let participant = view.participant(id);
     participant.map_or((0, 0), |participant| (participant.generation(), participant.max_version()))
-}
-
-pub(crate) fn conflicts(host: &Host) -> u64 {
-    host.read(plasmid_core::Host::conflicts).expect("a usable host")
 }
 
 /// Returns the sequence number in the file header, which grows whenever the file is replaced.

@@ -33,41 +33,6 @@ fn acked(host: &Host, peer: &[u8]) -> Option<u64> {
     host.read(|host| host.acked_version(peer)).expect("a usable host")
 }
 
-/// A copy that has missed a compaction removes the keys that the owner may have deleted. They must
-/// not come back from the file.
-#[test]
-fn deleted_keys_do_not_come_back() {
-    for budget in [512, 600, 700, 900, 1200] {
-        let disk = SimDisk::default();
-        let host = open(&disk, 1, 9);
-        let mut now = 1 << 40;
-        let writer = peer("w", 5);
-        for n in 1..=30 {
-            writer.set(format!("k{n}"), [7; 40]).expect("within the limits");
-        }
-        meet(&host, &writer, LARGE);
-        for n in 1..=10 {
-            writer.delete(format!("k{n}")).expect("within the limits");
-        }
-        writer
-            .change(|writer| writer.compact(None))
-            .expect("a usable host")
-            .expect("within the limits");
-        for n in 20..=29 {
-            writer.set(format!("k{n}"), [8; 90]).expect("within the limits");
-        }
-        while reached(&host, b"w") != reached(&writer, b"w") {
-            now += 6000;
-            tick(&host, now);
-            meet(&host, &writer, budget);
-        }
-        assert_eq!(entries(&host, b"w"), entries(&writer, b"w"));
-        host.close().expect("the disk works");
-        let host = open(&disk, 2, 9);
-        assert_eq!(entries(&host, b"w"), entries(&writer, b"w"), "budget {budget}");
-    }
-}
-
 /// The host forgets one of the participants that have left, because there are too many.
 #[test]
 fn a_forgotten_participant_stays_forgotten() {

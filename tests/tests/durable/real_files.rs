@@ -358,23 +358,6 @@ fn a_host_without_a_lineage_does_not_take_the_slot_of_a_data_directory() {
 }
 
 #[test]
-fn a_host_notices_a_backup_that_has_overwritten_its_file() {
-    let dir = TempDir::new("overwritten");
-    add(&dir.file());
-    let backup = fs::read(dir.file()).expect("a file");
-    add(&dir.file());
-    fs::write(dir.file(), backup).expect("room");
-    assert_eq!(add(&dir.file()), (2, 2));
-
-    // This backup has the same header as the newest file.
-    let running = open(&dir.file()).expect("the file opens");
-    let backup = fs::read(dir.file()).expect("a file");
-    drop(running);
-    fs::write(dir.file(), backup).expect("room");
-    assert_eq!(add(&dir.file()), (3, 3));
-}
-
-#[test]
 fn an_unfinished_rewrite_keeps_the_lineage_but_a_restored_lock_file_does_not() {
     let dir = TempDir::new("killed");
     let run = |steps: usize| {

@@ -228,18 +228,6 @@ fn only_the_write_that_met_the_shortage_appears_later() {
 }
 
 #[test]
-fn a_file_is_replaced_after_a_sync_that_lacked_space() {
-    let disk = ShortDisk::default();
-    let host = disk.open(false);
-    let (number, sync) = (file_number(&disk.disk), disk.plan().calls + 1);
-    disk.fail(sync..sync + 1);
-    host.set("k", "1").expect_err("the disk is full");
-    assert_eq!(disk.plan().failed, ["sync"]);
-    assert_eq!(host.set("k", "2"), Ok(2));
-    assert_eq!(file_number(&disk.disk), number + 1);
-}
-
-#[test]
 fn writes_go_on_while_no_new_file_can_be_created() {
     let disk = ShortDisk::default();
     let host = disk.open(false);
