@@ -11,5 +11,4 @@ pub(crate) mod inspect;
 mod keys_file;
 mod lineage;
 pub(crate) mod open_store;
-pub(crate) mod paths;
 mod slot;

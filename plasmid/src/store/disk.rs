@@ -7,8 +7,7 @@ use std::sync::Arc;
 
 use crate::error::{Error, FileError, InvalidOption};
 use crate::store::lineage::{Lineage, Sample};
-use crate::store::paths::{create_like, with_suffix};
-use crate::sys::file_system::{Access, File, FileSystem, Kind, Rights};
+use crate::sys::file_system::{Access, File, FileSystem, Kind, Rights, create_like, with_suffix};
 use crate::sys::files;
 use crate::sys::real_files::RealFiles;
 

@@ -84,7 +84,7 @@ pub(crate) trait OpenFile: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     fn stat(&self) -> io::Result<Stat>;
 
     /// A number that tells this file from all earlier and later ones with its identity, if the file
-    /// system has one. No program can set it.
+    /// system has one. No program can set it. Where identities are never reused, any number does.
     fn birth(&self) -> Option<u64>;
 
     /// Takes the [claim](FileSystem::claim) of a file that this process has just created.
@@ -189,5 +189,21 @@ impl Stat {
             modified: modified.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),
             changed: None,
         }
+    }
+}
+
+pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = OsString::from(path);
+    name.push(suffix);
+    name.into()
+}
+
+/// Creates an empty file at `path`, with the owner and the permissions of the file `model`, if that
+/// exists. The contents may be confidential, and its owner must still be able to read them.
+pub(crate) fn create_like(fs: &dyn FileSystem, path: &Path, model: &Path) -> io::Result<File> {
+    // A file that a crash has left can be read-only, or another user's.
+    match fs.remove(path) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => fs.create(path, Rights::Like(model)),
     }
 }

@@ -8,8 +8,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use crate::store::paths::{create_like, with_suffix};
-use crate::sys::file_system::FileSystem as _;
+use crate::sys::file_system::{FileSystem as _, create_like, with_suffix};
 use crate::sys::real_files::RealFiles;
 
 const SUFFIX: &str = ".peers";

@@ -9,8 +9,7 @@ use crate::error::Error;
 use crate::lock::Lock;
 use crate::store::data_dir::place::{DAMAGED, KEYS, Place, has_keys, io_error};
 use crate::store::keys_file::{Frames, has_empty_frame};
-use crate::store::paths::with_suffix;
-use crate::sys::file_system::{Access, File, FileSystem, Kind};
+use crate::sys::file_system::{Access, File, FileSystem, Kind, with_suffix};
 
 /// What a look at the other files has found.
 #[derive(Debug, Default)]

@@ -13,8 +13,7 @@ use crate::lock::Lock;
 use crate::store::data_dir::place::{KEYS, NEW, Place, has_keys};
 use crate::store::data_dir::space::{Space, may_stay};
 use crate::store::keys_file;
-use crate::store::paths::with_suffix;
-use crate::sys::file_system::OpenFile;
+use crate::sys::file_system::{OpenFile, with_suffix};
 use crate::sys::files;
 
 /// The limits that an append keeps.
