@@ -113,7 +113,12 @@ fn apply_with_retries(
                     return Outcome::Exceeds(Limit::Participants);
                 }
             }
-            Outcome::Exceeds(Limit::StateBytes) if state.copies_mut().shed() => {}
+            // Keys come first: the copies give up their older perishable updates.
+            Outcome::Exceeds(Limit::StateBytes) => {
+                if !state.copies_mut().shed() {
+                    return outcome;
+                }
+            }
             outcome => return outcome,
         }
     }

@@ -88,10 +88,11 @@ pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
 /// Where the new write has a place. Hosts gossip only a fixed number of deletes, and of keys with a
 /// TTL. An old one can fall outside of that number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Room {
+pub(super) enum Place {
     /// In the gossip. That always holds for a value without a TTL.
     Gossiped,
-    /// Not in the gossip, but the value is live, and the host can keep it for its own readers.
+    /// Not in the gossip, but the value is live, and the host can keep it for its own readers. It
+    /// does so only for a write from a file, or one that wins.
     LocalOnly,
     /// The value is live, but the host has too many of those already.
     Nowhere,
@@ -112,9 +113,10 @@ pub(super) enum Verdict {
     ForgetLive,
     /// Drop the write, and tell the peer that it is dead.
     Object,
-    /// Drop the write, because of this limit. The peer offers it again.
+    /// Drop the write, because of this limit. The peer offers it again. For `state_bytes`, the
+    /// callers first free expired values and old messages, and ask for another verdict.
     RefuseLimit(Limit),
-    /// Likewise, and tell the writer that its clock is ahead.
+    /// Drop the write, and tell the writer that its clock is ahead. The peer offers it again.
     RefuseAhead,
 }
 
@@ -124,17 +126,17 @@ pub(super) fn verdict(
     source: Source,
     trust: Trust,
     rank: Rank,
-    room: Room,
+    place: Place,
     exceeds: Option<Limit>,
 ) -> Verdict {
+    use Place::{Ended, LocalOnly, Nowhere};
     use Rank::{Loses, Unopposed};
-    use Room::{Ended, LocalOnly, Nowhere};
     use Source::{File, Peer};
     use Trust::{Ahead, Dead, Sound};
 
-    match (rank, source, trust, room, exceeds) {
+    match (rank, source, trust, place, exceeds) {
         (Loses, ..) => Verdict::KeepHeld,
-        // A write that wins is stored even without room, because it must remove the older value.
+        // Only an unopposed write is forgotten. One that wins must remove the older value.
         (Unopposed, _, Sound, Ended, _) => Verdict::Forget,
         (Unopposed, Peer, Sound, LocalOnly | Nowhere, _) => Verdict::ForgetLive,
         (Unopposed, File, Sound, Nowhere, _) => Verdict::Forget,

@@ -1,14 +1,14 @@
 //! Takes in the shared writes of peers and files. [`admit`] gathers the facts about a write, gets
 //! the verdict from [`admission`], and carries it out.
 //!
-//! Three cases end before a verdict, and the peer then offers the write again: its short id belongs
-//! to something else, it would [replace a protected write](protects_future_write), or a
-//! [fragment](apply_fragment) already shows that it must be refused.
+//! A write gets no verdict if it is invalid, if its short id belongs to something else, or if it
+//! would [replace a protected write](protects_future_write). One that comes in
+//! [fragments](apply_fragment) gets it when it is whole, unless it is given up before.
 
 use crate::error::{Error, Limit};
 use crate::ground::fragments;
 use crate::ground::outcome::Outcome;
-use crate::shared::admission::{self, Contest, Rank, Room, Source, Trust, Verdict};
+use crate::shared::admission::{self, Contest, Place, Rank, Source, Trust, Verdict};
 use crate::shared::key::{SharedKey, Withheld};
 use crate::shared::keys::Keys;
 use crate::shared::losses::Overruled;
@@ -38,7 +38,7 @@ pub(crate) fn apply(
     if protects_future_write(keys, short, peer) {
         Outcome::Skipped
     } else if let Some(entry) = updates.entries.clone().next() {
-        admit_with_room(keys, short, &SharedKey::of(updates.id, &entry), peer)
+        admit_freeing_expired(keys, short, &SharedKey::of(updates.id, &entry), peer)
     } else if let Some(fragment) = &updates.fragment {
         apply_fragment(keys, updates.id, short, fragment, peer)
     } else {
@@ -59,7 +59,7 @@ fn protects_future_write(keys: &Keys<'_>, short: ShortId, peer: ShortId) -> bool
 }
 
 /// Admits the write of a peer. A full host frees its expired values, and tries again.
-fn admit_with_room(
+fn admit_freeing_expired(
     keys: &mut Keys<'_>,
     short: ShortId,
     new: &SharedKey<'_>,
@@ -100,9 +100,9 @@ pub(super) fn admit(
         Some(held) => admission::rank(source, trust, contest(keys, new, &write, held)),
         None => Rank::Unopposed,
     };
-    let room = room(keys, short, new.version, &write);
+    let place = place(keys, short, new.version, &write);
 
-    match admission::verdict(source, trust, rank, room, exceeds) {
+    match admission::verdict(source, trust, rank, place, exceeds) {
         Verdict::Store => {
             if source == Source::Peer {
                 if let Some(held) = held
@@ -216,15 +216,15 @@ fn contest(
     }
 }
 
-fn room(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>) -> Room {
+fn place(keys: &Keys<'_>, short: ShortId, version: u64, write: &SharedValue<'_>) -> Place {
     if keys.remembered().would_keep(short, Retention::new(version, write, None)) {
-        Room::Gossiped
+        Place::Gossiped
     } else if write.value.is_none() || write.end_ms <= keys.read().now_ms() {
-        Room::Ended
+        Place::Ended
     } else if keys.remembered().would_withhold(short, write.end_ms) {
-        Room::LocalOnly
+        Place::LocalOnly
     } else {
-        Room::Nowhere
+        Place::Nowhere
     }
 }
 
@@ -301,7 +301,7 @@ fn apply_fragment(
                 && let Some(entry) = fragments::entry(fragment.version, bytes)
                 && SharedValue::of(&entry).is_some()
             {
-                admit_with_room(keys, short, &SharedKey::of(key, &entry), peer)
+                admit_freeing_expired(keys, short, &SharedKey::of(key, &entry), peer)
             } else {
                 Outcome::Skipped
             }

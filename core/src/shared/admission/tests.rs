@@ -32,7 +32,7 @@ const RANKS: &str = "
     Equal       File    Dead        Dead            *              *        *         Loses";
 
 const VERDICTS: &str = "
-    rank            source  trust       room                exceeds  result
+    rank            source  trust       place               exceeds  result
     Loses           *       *           *                   *        KeepHeld
     Wins|Unopposed  Peer    Dead        *                   *        Object
     Wins|Unopposed  Peer    Ahead       *                   false    RefuseAhead
@@ -90,11 +90,11 @@ fn every_contest_has_the_rank_of_its_row() {
 fn every_write_has_the_verdict_of_its_row() {
     for (source, trust) in sources_and_trusts() {
         for rank in [Rank::Wins, Rank::Unopposed, Rank::Loses] {
-            for room in [Room::Gossiped, Room::Ended, Room::LocalOnly, Room::Nowhere] {
+            for place in [Place::Gossiped, Place::Ended, Place::LocalOnly, Place::Nowhere] {
                 for exceeds in [None, Some(Limit::ValueBytes)] {
                     let case =
-                        format!("{rank:?} {source:?} {trust:?} {room:?} {}", exceeds.is_some());
-                    let found = format!("{:?}", verdict(source, trust, rank, room, exceeds));
+                        format!("{rank:?} {source:?} {trust:?} {place:?} {}", exceeds.is_some());
+                    let found = format!("{:?}", verdict(source, trust, rank, place, exceeds));
                     assert_eq!(results(VERDICTS, &case), [found], "{case}");
                 }
             }
