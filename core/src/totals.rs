@@ -431,10 +431,9 @@ impl Totals {
         let is_alone = data.sinks.storage() != Storage::None
             && members(data).next().is_none()
             && !has_heard(data, is_searching);
-        Writer {
-            slot: slot_number(self.continued_slot(data).unwrap_or(nonce)) ^ u64::from(is_alone),
-            nonce,
-        }
+        let first = slot_number(self.continued_slot(data).unwrap_or(nonce));
+        let second = first ^ 1;
+        Writer { slot: if is_alone { second } else { first }, nonce }
     }
 
     /// Returns the slot in the keys of the packs that this process writes. A process that continues

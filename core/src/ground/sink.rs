@@ -2,7 +2,7 @@
 
 use crate::ground::clock::Clock;
 
-/// How a host stores its writes.
+/// How a host stores its writes in a state file. A data directory does not count here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Storage {
     None,

@@ -77,7 +77,8 @@ impl Host {
         let Applied { cx, source, .. } = applied;
         // What the sender says about the messages among the updates, if there are any.
         let report = self.messages.age_report(state, updates, cx.seed);
-        // Most updates need neither this hash nor this lookup.
+        // How far the copy had got. Only updates that are passed on, or that have messages, need
+        // that. The others skip hashing the id and looking up the copy.
         let mut before = None;
         if report.is_some() || source.is_some() {
             let short = updates.short(state.env.cluster);

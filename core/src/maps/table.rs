@@ -70,7 +70,8 @@ impl<T: Clone> Table<T> {
     fn search(&self, short: ShortId) -> Option<(usize, usize)> {
         let chunk = self.chunk(short);
         let Chunk { first, rows } = self.chunks.get(chunk)?;
-        // A new host receives the rows in their order, so its last chunk ends early.
+        // The guess needs the end of the chunk's range. For the last chunk, that is its last row
+        // and not the greatest id, because a new host fills the table in ascending order.
         let end = self
             .chunks
             .get(chunk + 1)

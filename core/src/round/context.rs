@@ -16,7 +16,7 @@ pub(crate) struct Context {
     /// The seed for the random choices in the answer, which cannot advance the host's generator.
     /// It also tells this message from those that other threads handle.
     pub(crate) seed: u64,
-    /// A copy of the host's sweep, which the answer advances.
+    /// The host's position in its pass over all short ids. The answer advances it here.
     pub(crate) sweep: Sweep,
     /// Whether the message advanced any copy.
     pub(crate) is_news: bool,

@@ -98,8 +98,8 @@ pub(crate) fn describe(
 pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
     let Some(peer) = peer else { return };
     let Some(copy) = view.copies.at(peer) else { return };
-    // Send `acked` even for an empty copy that is catching up. Without it, the owner could not
-    // detect that the copy is waiting for a forged compaction.
+    // Send `acked` even for an empty copy that is catching up. The owner then compares the copy
+    // with its map, and notices if it waits for a compaction that never happened.
     if copy.max_version == 0 && copy.catch_up().is_none() || out.remaining() < ACKED_LEN {
         return;
     }

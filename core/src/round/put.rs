@@ -77,7 +77,8 @@ impl<'a> Missing<'a> {
         numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7 + self.label_len()
     }
 
-    /// An upper bound on the size of the participant delta with all updates, but no keep list.
+    /// An upper bound on the size of the participant delta with all updates. It omits the list of
+    /// kept versions, which only a peer gets that has missed a compaction.
     pub(crate) fn len(&self) -> usize {
         self.head_len() + self.updates.len()
     }

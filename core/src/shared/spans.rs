@@ -86,7 +86,7 @@ impl Spans {
         !self.is_within_writer(span) && held.is_none_or(|held| joined(held, *span) != held)
     }
 
-    /// Adds a span. The table can grow to twice its size until the next [`trim`](Spans::trim).
+    /// Adds a span. The table can grow to twice [`MAX_SPANS`] until the next [`trim`](Spans::trim).
     pub(crate) fn add(&mut self, mut span: Span) {
         if !self.lacks(&span) {
             return;

@@ -541,7 +541,7 @@ pub(crate) fn put_outbox(
             Some(Held::Key(key)) if key.version == 0 => true,
             // If the key was written again, a later item stands for it.
             Some(Held::Key(key)) => key.version != version || put_shared(out, &key, &mut free),
-            // Only a round can tell the peer that this member is not known to be alive.
+            // Leave this map to the next round. A push cannot say that its owner may be dead.
             Some(copy) if view.is_unheard(&copy) => true,
             // An earlier item covers this one, unless a new generation has restarted the versions.
             Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,

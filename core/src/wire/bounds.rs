@@ -18,7 +18,7 @@ pub(crate) const MAX_VERSION: u64 = (1 << 60) - 1;
 /// version, so an eviction compares as newer than any update of the same generation.
 pub(crate) const EVICTED: u64 = MAX_VERSION + 1;
 
-/// The maximum size of a message on a stream, in bytes. More data is split over several messages.
+/// The usual limit on the bytes of a message on a stream. More data takes several messages.
 pub(crate) const MAX_STREAM_MESSAGE: usize = 256 << 10;
 
 /// Likewise, between two nodes. It exceeds the bytes that TCP has under way by default.

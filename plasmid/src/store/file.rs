@@ -62,8 +62,8 @@ const FRAME_MAGIC: [u8; 4] = *b"\xf1log";
 
 const FRAME_HEADER_LEN: usize = 32;
 
-/// The maximum number of frames that may cover each byte after the last valid frame, on average.
-/// Stale frames can overlap after a power failure, but only a crafted file exceeds this limit.
+/// Recovery tries each offset after the last valid frame. If the frames there claim this many times
+/// the remaining bytes, the file is crafted, and checking them would take quadratic time.
 const MAX_OVERLAP: usize = 16;
 
 /// The file is extended with zeros in steps of this many bytes. Writes are a third faster if the

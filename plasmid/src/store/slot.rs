@@ -6,7 +6,7 @@
 //! always safe, but costs one more share in each total that it adds to.
 //!
 //! A process keeps a [`Note`] with its slot and its last write in a small *note file*. The first
-//! kind of storage that it has gives its slot:
+//! kind of storage that it has gives its slot (the core's `Totals::continued_slot`):
 //!
 //! | Storage | Note file | Code |
 //! |---|---|---|
@@ -14,7 +14,7 @@
 //! | a data directory | `*.slot` | `data_dir/slot_file.rs` |
 //! | a relaxed state file | its lock file | `lineage.rs` |
 //!
-//! A node without storage has no note, and this module does not decide for it. It continues the
+//! This module does not decide for a node without storage, which has no note. That continues the
 //! slot of its port while its machine's other nodes keep the adds (`Membership::follow_founder`).
 //!
 //! With a note, [`Note::may_continue`] decides. A process takes a new slot at any of these signs:

@@ -15,7 +15,7 @@
 //!    `failure_timeout`. A closed connection or a refused call shortens that to 2 s or less.
 //! 4. It is alive again after [flap damping](verdicts): a run of timely answers to pings. They come
 //!    from the member itself, or from a peer while a chain covers the member and no card reports
-//!    it.
+//!    it. A new process is back at once.
 //! 5. A new node takes over the suspicions and verdicts of its first peers. One that returns treats
 //!    their verdicts like closed connections.
 //! 6. A member that is known only from a file has the state `suspect`, until a chain covers it or

@@ -43,7 +43,8 @@ pub(super) const PROPAGATION: Duration = scale(PROMPT, 1, 2);
 /// A call fails after this long. TCP repeats a lost first packet after a second.
 pub(super) const CALL: Duration = scale(TICK, 2, 1);
 
-/// A probe fails after this long, which allows for one such repetition.
+/// A probe fails after this long, which allows for one such repetition. If its member has less
+/// than twice that to answer, the probe gets half of that time.
 pub(super) const PROBE: Duration = TICK.saturating_add(PROMPT);
 
 /// A connection is given up if an answer takes this long. Its member is then reported too.
@@ -86,8 +87,8 @@ pub(super) const AFTER_CLOSED: Duration = MIN_FAILURE_TIMEOUT;
 /// Likewise, if its address has refused the watcher.
 pub(super) const AFTER_REFUSED: Duration = scale(PROMPT, 3, 1);
 
-/// Likewise, if its address has refused both this node and another one. An answer through
-/// other nodes takes several round trips.
+/// Likewise, if its address has refused this node itself. An answer through other nodes takes
+/// several round trips.
 pub(super) fn after_own_refusal(round_trip: Duration) -> Duration {
     (6 * round_trip).clamp(PROMPT / 4, AFTER_REFUSED)
 }

@@ -18,7 +18,7 @@
 //! has already waited for a ping's answer. That is 7.5 s by default. It counts from the start of
 //! the suspicion, and the other times count from the sign that has begun their stage. Except in row
 //! 7, they do not run while a proxy holds a call open. A later stage never gives an uncovered
-//! member more time than an earlier one has left.
+//! member more time than an earlier one has left. All times start again when it loses its cover.
 //!
 //! These times keep the promises in "Member states" of `docs/reference/lifecycle.md`.
 //!

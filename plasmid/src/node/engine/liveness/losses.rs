@@ -203,9 +203,11 @@ impl Losses {
         let is_direct = ip.is_some_and(|ip| ip == address.ip() || ip.is_loopback());
         let is_direct = is_direct && blocked_since.is_none();
         trouble.is_accepted = false;
+        // The call counts as a failed probe, unless another address might reach the member.
         if member.is_up() && (is_direct || member.card.addresses.len() == 1) {
             trouble.refusal = Some((cx.now, if is_local { Duration::ZERO } else { time }));
         }
+        // It is a sign of a kill only if this address has worked, and no connection still does.
         if member.is_up() && is_direct && !has_timely_link(member.tag, cx) {
             trouble.note(Cause::Refused, cx.now);
             self.on_killed(cx.now);

@@ -64,8 +64,8 @@ impl Member {
         self.is_earlier_node() || self.card.place.has_earlier_ring
     }
 
-    /// The incarnation before the current one, which a report may have named. A new process starts
-    /// with a random one.
+    /// The incarnation before the current one. A member refutes a report of its loss by adding 1.
+    /// A new process starts with a random number, so it does not look like a refutation.
     pub(crate) fn previous_incarnation(&self) -> Option<Tag> {
         Some(self.tag.in_incarnation(self.card.liveness.incarnation?.wrapping_sub(1)))
     }
@@ -120,7 +120,7 @@ pub(crate) struct Roster {
     /// Likewise for the short ids and the positions.
     shorts: Vec<(ShortId, usize)>,
     ring: Vec<(Position, usize)>,
-    /// This node's short id, tag and position. A visitor has them too.
+    /// This node's short id, tag and position. Even a visitor has them, which is no member.
     short: ShortId,
     tag: Tag,
     position: Position,
