@@ -142,8 +142,9 @@ pub(super) fn verdict(
         (Unopposed, File, Sound, Nowhere, _) => Verdict::Forget,
         (_, File, ..) => Verdict::Store,
         (_, Peer, Dead, ..) => Verdict::Object,
-        (_, Peer, _, _, Some(limit)) => Verdict::RefuseLimit(limit),
-        (_, Peer, Ahead, _, None) => Verdict::RefuseAhead,
+        (_, Peer, Ahead, ..) => Verdict::RefuseAhead,
+        // This is the last reason to refuse, because the host drops other data to overcome it.
+        (_, Peer, Sound, _, Some(limit)) => Verdict::RefuseLimit(limit),
         (_, Peer, Sound, _, None) => Verdict::Store,
     }
 }

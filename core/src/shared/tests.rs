@@ -70,6 +70,15 @@ fn a_full_host_keeps_its_values_and_accepts_deletes() {
     assert_eq!((state.get_shared(KEY), state.shared_len()), (None, 1));
 }
 
+/// After `Exceeds`, the host would drop the messages of its peers, to make room for nothing.
+#[test]
+fn a_write_that_is_too_far_ahead_asks_for_no_room() {
+    let state = &mut empty(Limits { state_bytes: 300, ..Limits::default() });
+    state.view.env.set_clock(1000);
+    assert_eq!(write(state, KEY, 1 << 41, Some(&[7; 400])), Outcome::Skipped);
+    assert_eq!(state.shared.refusals().count, 1);
+}
+
 #[test]
 fn the_second_of_two_keys_with_one_short_id_is_skipped() {
     let state = &mut empty(Limits::default());

@@ -35,8 +35,7 @@ const VERDICTS: &str = "
     rank            source  trust       place               exceeds  result
     Loses           *       *           *                   *        KeepHeld
     Wins|Unopposed  Peer    Dead        *                   *        Object
-    Wins|Unopposed  Peer    Ahead       *                   false    RefuseAhead
-    Wins|Unopposed  Peer    Ahead       *                   true     RefuseLimit(ValueBytes)
+    Wins|Unopposed  Peer    Ahead       *                   *        RefuseAhead
     Wins            Peer    Sound       *                   false    Store
     Wins            Peer    Sound       *                   true     RefuseLimit(ValueBytes)
     Unopposed       Peer    Sound       Gossiped            false    Store
