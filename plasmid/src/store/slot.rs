@@ -12,10 +12,8 @@
 //! |---|---|---|
 //! | a synced state file | its lock file | `lineage.rs` |
 //! | a data directory | `*.slot` | `data_dir/slot_file.rs` |
+//! | the other nodes of its machine | none: the port names the slot | the node's `membership.rs` |
 //! | a relaxed state file | its lock file | `lineage.rs` |
-//!
-//! This module does not decide for a node without storage, which has no note. That continues the
-//! slot of its port while its machine's other nodes keep the adds (`Membership::follow_founder`).
 //!
 //! With a note, [`Note::may_continue`] decides. A process takes a new slot at any of these signs:
 //!
