@@ -19,13 +19,14 @@ use crate::messages::envelope::Stage;
 use crate::round::flow::Flow;
 use crate::round::terms::Terms;
 use crate::seal::Secret;
-use crate::shared::write::write_of;
+use crate::shared::key::SharedKey;
 use crate::state::view::View;
 use crate::stream::{Exchange, Stream};
 use crate::visitors;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::Message;
+use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
 pub use crate::control::Control;
@@ -33,7 +34,6 @@ pub use crate::data::outbox::Source;
 pub use crate::gossiper::audits::Confirmation;
 pub use crate::host::protocol::{Access, take_steps};
 pub use crate::round::lack::Lack;
-pub use crate::shared::write::SharedWrite;
 pub use crate::stream::fanout::Fanout;
 pub use crate::stream::pusher::Pusher;
 pub use crate::totals::Room;
@@ -470,4 +470,28 @@ impl Message<'_> {
     pub fn time_ms(&self) -> Option<u64> {
         Some(Extensions::time(self)?.wall_ms)
     }
+}
+
+/// The newest write of a shared key. It can be a delete, and its value can have expired.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SharedWrite<'a> {
+    /// The key.
+    pub key: &'a [u8],
+    /// The value, or `None` for a delete and for an expired value that the host has freed.
+    pub value: Option<&'a [u8]>,
+    /// The id of the host that made the write.
+    pub writer: &'a [u8],
+    /// The version of the write.
+    pub version: u64,
+    /// The time of the write, in milliseconds since 1970.
+    pub time_ms: u64,
+    /// The time at which the value expires, if it has a TTL.
+    pub end_ms: Option<u64>,
+}
+
+fn write_of(copy: SharedKey<'_>) -> Option<SharedWrite<'_>> {
+    let write @ SharedValue { writer, value, .. } = copy.write()?;
+    let (version, end_ms) = (copy.version, Some(write.expiry_ms()).filter(|end_ms| *end_ms > 0));
+    Some(SharedWrite { key: copy.key, value, writer, version, time_ms: time_of(version), end_ms })
 }

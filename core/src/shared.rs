@@ -29,7 +29,6 @@ mod stamp;
 mod stubs;
 mod tie_cache;
 pub(crate) mod view;
-pub(crate) mod write;
 pub(crate) mod writer;
 
 use alloc::format;
