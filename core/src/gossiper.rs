@@ -2,15 +2,17 @@
 //!
 //! | Part | Decides |
 //! |---|---|
-//! | [`members`] | who is where and who is alive, from the [cards](card) and from the answers |
+//! | [`members`] | who is where and who is alive, from answers and published metadata
+//! ([cards](card)) |
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`calls`] | when to repeat a call, and how many datagrams its answer may have |
-//! | [`pushes`] | when to pass news on without a round |
+//! | [`pushes`] | when to send new changes to members that have not asked for them |
 //! | [`audits`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
 //!
-//! A *call* is a round or a ping that is repeated until it is answered. A *ticket* is a number for
-//! the state of the host at one moment, which a member is asked to confirm.
+//! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
+//! a round or a ping that is repeated until it is answered. A *ticket* is a number for the state of
+//! the host at one moment, which a member is asked to confirm.
 //!
 //! This file connects the parts. All times are milliseconds in which the gossiper has run.
 
@@ -61,10 +63,10 @@ const LOST_EVERY: u64 = 5;
 /// By default, a host keeps the program's broadcasts for at least this many intervals.
 const KEPT_ROUNDS: u64 = 20;
 
-/// The number of members that a host which has left tells at a time.
+/// The number of members that a host asks at a time to confirm that it has left.
 const FAREWELLS: usize = 3;
 
-/// The tickets from this one on belong to a host that has left.
+/// Tickets with this bit ask a member to confirm the final state of a host that has left.
 const FAREWELL: u64 = 1 << 63;
 
 /// Finds the peers of a host, keeps it up to date, and notices which members have failed. The
@@ -108,12 +110,12 @@ pub struct Gossiper {
     /// The program's time at the last call.
     wall_ms: Option<u64>,
     now: u64,
-    /// The time at which some part has work.
+    /// The earliest time at which the gossiper has work to do.
     due: u64,
     next_round: u64,
     /// The last ticket for which members were asked, and the time at which to ask again.
     asking: (u64, u64),
-    /// The confirmation in the last datagram.
+    /// The confirmation of a ticket that the last received datagram has completed, if any.
     pub(crate) confirmation: Option<Confirmation>,
     /// The ticket with which a member has last confirmed this host's `Leave`.
     farewell: Option<u64>,
@@ -143,7 +145,8 @@ impl Gossiper {
         }
         Ok(Gossiper {
             pace,
-            // Processes with the same seed must not expect the same tokens.
+            // Mix in the nonce and the id, so that processes with the same random seed do not
+            // choose the same tokens. A token matches an answer with its call.
             rng: Rng::with_seed(
                 host.data.state.rng.u64(..) ^ short_id(host.view().env.nonce, host.id()),
             ),
@@ -237,11 +240,13 @@ impl Gossiper {
             && (self.farewell == Some(farewell_ticket(host)) || is_last)
     }
 
-    /// Whether the seeds may still bring members.
+    /// Whether the host may still discover members through its seed addresses.
     fn is_searching(&self, host: &Host) -> bool {
-        // The card of a seed can arrive long after its first answer.
+        // A seed counts as a member only once its card has arrived, which can be long after its
+        // first answer. So keep searching, unless that seed has stopped running.
         let has_ended = |short| host.view().copies.at(short).is_some_and(|copy| !copy.is_running());
-        // A host without a gossiper has no card, and confirms only this host's own map.
+        // A seed without a gossiper never sends a card. A leaving host stops waiting once that seed
+        // has acknowledged its map, unless it has shared writes, which such a seed cannot confirm.
         let has_all = |short| {
             host.data.state.own_map.acks.of(&host.view().copies, short)
                 == Some(host.view().own().max_version)
@@ -269,11 +274,11 @@ impl Gossiper {
         }
     }
 
-    /// Advances the time. A step of the clock or a pause of the process counts as a short time,
-    /// so the silence of members in that time is no evidence.
+    /// Advances the time. A jump of the clock or a pause of the process counts only as a short
+    /// time, so that it does not make the members seem to have failed.
     fn tick(&mut self, host: &mut Host, now: Duration) {
         let (wall_ms, before) = (millis(now), self.wall_ms);
-        // The times of several threads can arrive out of order.
+        // Ignore a time slightly before the last one: threads can pass their times out of order.
         if before.is_none_or(|before| !(wall_ms..wall_ms.saturating_add(TICK_MS)).contains(&before))
         {
             self.wall_ms = Some(wall_ms);
@@ -323,7 +328,7 @@ impl Gossiper {
             }
             _ => {}
         }
-        // After a push, the host is behind if that omits updates, or if some cannot be applied.
+        // A push leaves the host behind if the push omits updates, or if some cannot be applied.
         let is_push = message.kind == Kind::Ack && message.heard.is_none();
         let is_behind =
             answer.again || is_push && (message.more.is_some() || answer.cx.has_skipped);
@@ -365,7 +370,8 @@ impl Gossiper {
             CallSection::Ask { token, .. } => Some(CallSection::Answer { token, lacks }),
             CallSection::Answer { .. } => None,
             CallSection::Probe { token, member } => {
-                // The answer to the next probe has the result of this ping.
+                // The sender cannot reach `member`. Ping that member, and reply at once with the
+                // age of its last answer. The sender's next probe gets the ping's result.
                 self.call(self.members.undoubted(member)?, Purpose::Ping);
                 Some(CallSection::Witness {
                     token,
@@ -384,7 +390,7 @@ impl Gossiper {
     fn fit_answer(&mut self, terms: &mut Terms, message: &Message<'_>, sender: &[u8]) {
         let (token, window) = match Extensions::call(message) {
             Some(CallSection::Ask { token, window }) => (token, usize::from(window)),
-            // The section tells every SynAck of a gossiper from that of a plain host.
+            // Add the section to every SynAck, so the peer can tell that this host has a gossiper.
             _ if message.kind == Kind::Syn => (0, 1),
             _ => (0, 0),
         };
@@ -401,7 +407,7 @@ impl Gossiper {
         } else if window > 1
             && let Some(callee) = self.members.callee(message.sender.short)
         {
-            // The sender's address could be forged, so it must answer first.
+            // The address could be forged, so ping the sender before sending it long answers.
             self.call(callee, Purpose::Ping);
         }
     }
@@ -482,7 +488,7 @@ impl Gossiper {
         self.due = later.chain(calls).fold(self.next_round, u64::min);
     }
 
-    /// Starts the rounds of one interval. They are also the probes of the members.
+    /// Starts the rounds of one interval. They also test whether the called members are alive.
     fn start_rounds(&mut self, view: &View) {
         let Pace { interval_ms, .. } = self.pace;
         // The first interval is random, so that hosts which start together do not stay in step.
@@ -490,7 +496,7 @@ impl Gossiper {
         self.next_round = (self.next_round + len).max(self.now + len.div_ceil(2));
         let interval = self.wall_ms.unwrap_or(0) / interval_ms;
         let mut callees = Vec::from_iter(self.members.for_interval(view.own_short(), interval));
-        // Some members do not answer, and this one may be among them. So call two more.
+        // Some calls are unanswered, so the chosen member may be down too. Call two more.
         if self.calls.has_overdue() {
             callees.extend(self.members.pick(&mut self.rng, 2, |_| true));
         }
@@ -513,10 +519,10 @@ impl Gossiper {
         else {
             return;
         };
-        // With this many, a push misses some host of the cluster in about one of twenty cases.
+        // With this fanout, a change misses some host of the cluster in about one of twenty cases.
         let fanout = (self.members.live_count() + 1).ilog2() as usize + 2;
-        // Tell all members of a departure. One that first sees the next process with this id
-        // would conclude that this one has crashed.
+        // If this host leaves, tell all members. A member that first sees a later process with the
+        // same id would conclude that this process has crashed.
         let fanout = if push.is_departure { usize::MAX } else { fanout };
         let fanout = fanout.min(self.outlet.spare_bytes() / 2 / push.message.len());
         for callee in self.members.pick(&mut self.rng, fanout, |short| Some(short) != push.source) {
@@ -554,7 +560,8 @@ impl Gossiper {
                     self.outlet.add(&witness.address, signal(&mut host.data, &terms, probe));
                 }
             }
-            // Members often fail together, and the rounds alone would take long to reach them all.
+            // If a member is slow to answer, ping some others too. Members often fail together, and
+            // the rounds alone would take long to reach them all.
             if let Some(short) = attempt.overdue {
                 for callee in self.members.on_overdue(short, self.now) {
                     self.call(callee, Purpose::Ping);

@@ -1,8 +1,9 @@
 //! Finds out whether a member holds all that this host had at some moment.
 //!
-//! An *audit* begins with a round, which usually shows that the member lacks nothing, or which few
-//! maps and keys it lacks. If the two differ in too much, the audit goes through the whole state,
-//! a page at a time. The versions on a page stay fixed, so later writes cannot hold it up.
+//! An *audit* begins with an ordinary gossip round, which usually shows that the member lacks
+//! nothing, or which few maps and keys it lacks. If the hosts differ in too much, the audit goes
+//! through the whole state, a page of *lines* at a time. A line is the version of one map or key.
+//! The versions on a page stay fixed, so later writes cannot delay the audit.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -26,7 +27,7 @@ use crate::wire::want::WantLine;
 /// After this many lines, an audit tries another round. The two hosts may agree by then.
 const LINES_PER_ROUND: usize = 128;
 
-/// The space in a question for the head of its digest or delta, and for the sections after it.
+/// The bytes of a request that are reserved for section headers and for the optional sections.
 const RESERVED_LEN: usize = 48;
 
 /// A member has confirmed that it holds all that this host had when it asked with `ticket`.
@@ -39,7 +40,7 @@ pub struct Confirmation {
     pub generation: u64,
     /// The number that the host has passed to `Gossiper::confirm`.
     pub ticket: u64,
-    /// If set, the member refuses this shared key of the host, or the host's map.
+    /// The shared key or the map of this host that the member has refused to accept, if any.
     pub refuses: Option<ShortId>,
 }
 
@@ -48,13 +49,13 @@ pub struct Confirmation {
 enum Question {
     #[default]
     Round,
-    /// A digest with so many of the open lines.
+    /// A page that lists this many lines from the start of `Audit::open`.
     Page(usize),
     /// Updates that the member keeps asking for. The answer says whether it has refused them.
     Offer { short: ShortId, is_whole: bool },
 }
 
-/// The questions to one member, until it has confirmed each *line*: the version of a map or key.
+/// The progress of the audit of one member.
 #[derive(Debug, Default)]
 struct Audit {
     ticket: u64,
@@ -63,11 +64,11 @@ struct Audit {
     question: Question,
     /// The lines that the member has yet to confirm, in ascending order.
     open: Vec<DigestLine>,
-    /// The short id at which the lines after those begin. `None` if there are none.
+    /// The short id of the first map or key that has not been in `open` yet. `None` if all have.
     next: Option<ShortId>,
     /// What the member has asked for in its last answer to a page.
     wanted: Vec<WantLine>,
-    /// What it has asked for twice in a row.
+    /// What the member has asked for twice in a row. The audit sends these updates in an `Offer`.
     stuck: Vec<WantLine>,
 }
 
@@ -75,7 +76,7 @@ struct Audit {
 pub(super) struct Audits(BTreeMap<ShortId, Audit>);
 
 impl Audits {
-    /// Begins an audit, unless the member is in one. That ends first, however old its ticket is.
+    /// Begins an audit of a member. An audit that is already running goes on with its old ticket.
     pub(super) fn begin(&mut self, member: ShortId, ticket: u64) {
         self.0.entry(member).or_insert(Audit { ticket, next: Some(0), ..Audit::default() });
     }
@@ -107,7 +108,8 @@ impl Audits {
     pub(super) fn on_answer(&mut self, view: &View, answer: &Message<'_>) -> Option<Confirmation> {
         let peer = answer.sender;
         let mut audit = self.0.remove(&peer.short)?;
-        // A member that is leaving or overloaded gives no count. A new process may have nothing.
+        // Abandon the audit if the member does not say how much it lacks (it is leaving or
+        // overloaded), or if it has restarted and so may have lost what it had confirmed.
         let CallSection::Answer { lacks, .. } = Extensions::call(answer)? else { return None };
         let lacks = lacks?;
         if *audit.process.get_or_insert(peer.nonce) != peer.nonce {
@@ -146,7 +148,7 @@ impl Audit {
                 fit == Fit::All
             })
         });
-        // The answer to an earlier attempt can still come.
+        // An incomplete offer stays marked as such in a retry, because its answer can still come.
         if !matches!(self.question, Question::Offer { is_whole: false, .. }) {
             self.question = Question::Offer { short: wanted.short, is_whole };
         }

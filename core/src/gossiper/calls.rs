@@ -1,5 +1,6 @@
-//! The calls that wait for an answer. A peer that does not answer a Syn gets pings. If it answers
-//! one of those, the Syn or its answer is lost, and not merely delayed.
+//! The *calls* of a gossiper: requests that are repeated until they are answered. Each attempt is a
+//! ping or a Syn, which starts a round of gossip. A peer that does not answer a Syn gets pings. If
+//! it answers a ping, the Syn or its answer was lost, and not merely delayed.
 //!
 //! Each attempt has a token: the call's random number plus the time since its start. So an answer
 //! proves that its sender is alive now, and gives the round-trip time. A replay proves nothing.
@@ -18,13 +19,13 @@ use crate::wire::short::ShortId;
 /// million stays without an answer.
 const ATTEMPTS: u64 = 20;
 
-/// Silence is evidence only after this many attempts, even if the host could not send for long.
+/// A call times out only after this many attempts, even if the host could not send for long.
 const MIN_ATTEMPTS: u32 = 8;
 
-/// A member is *overdue* at this attempt.
+/// A member is *overdue* once a call to it has needed this many attempts.
 const OVERDUE: u32 = 6;
 
-/// A check asks this many other members in turn.
+/// The number of *witnesses*: other members that are asked in turn to ping a suspected member.
 const WITNESSES: u32 = 3;
 
 /// The limit on open calls, for each purpose that peers or the program can cause at will.
@@ -51,7 +52,7 @@ impl Callee {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// The round of an interval.
+    /// The regular round that the gossiper starts once per interval.
     Round,
     /// The first round with a seed.
     Seed,
@@ -61,7 +62,7 @@ pub(super) enum Purpose {
     Audit,
     /// A round that is not repeated.
     Once,
-    /// Only a sign of life.
+    /// Asks only for a sign of life.
     Ping,
     /// The last call to a suspected member before it counts as failed. It starts late, because
     /// most members refute the suspicion by themselves.
@@ -69,7 +70,8 @@ pub(super) enum Purpose {
 }
 
 impl Purpose {
-    /// The number of attempts that are a Syn. A host without a gossiper answers no ping.
+    /// How many attempts send a Syn before the call changes to pings. Some calls keep sending Syns,
+    /// because a host without a gossiper answers no ping.
     const fn rounds(self) -> u32 {
         match self {
             Purpose::Ping => 0,
@@ -92,7 +94,7 @@ pub(super) struct Call {
     /// The time of the next attempt.
     due: u64,
     attempts: u32,
-    /// The token of the last Syn, and the segments of its answer so far.
+    /// The token of the last Syn, and the segments (datagrams) of its answer that have arrived.
     segments: (u64, BTreeMap<u8, Vec<u8>>),
     has_last_segment: bool,
 }
@@ -104,7 +106,7 @@ impl Call {
     }
 }
 
-/// A call to a member whose time is over.
+/// A call to a member that has timed out.
 pub(super) struct Unanswered {
     pub(super) member: ShortId,
     pub(super) since: u64,
@@ -117,11 +119,11 @@ pub(super) struct Attempt {
     pub(super) section: CallSection,
     /// Whether it is a Syn, and not a ping.
     pub(super) is_round: bool,
-    /// The member, in an audit.
+    /// The called member, if the purpose is `Audit`.
     pub(super) audited: Option<ShortId>,
     /// The member, if it has just become overdue.
     pub(super) overdue: Option<ShortId>,
-    /// In a check, the question for another member, and a seed that picks this witness.
+    /// For a `Check`: the request to ping the member, and a random seed that picks the witness.
     pub(super) probe: Option<(CallSection, u64)>,
 }
 
@@ -133,7 +135,7 @@ pub(super) struct Calls {
     over: Vec<Call>,
     /// The mean round-trip time and its mean deviation, in eighths of a millisecond.
     trip: Option<(u64, u64)>,
-    /// The datagrams for the answer to a pull. They grow by one, and halve at a loss.
+    /// How many datagrams the answer to a `Pull` may have. Grows by one, and halves at a loss.
     window: u8,
     /// The addresses from which answers have come, newest first.
     answered: VecDeque<Vec<u8>>,
@@ -161,10 +163,10 @@ impl Calls {
     ) {
         let is_optional = matches!(purpose, Purpose::Once | Purpose::Pull | Purpose::Audit);
         let alike = || self.open.iter().filter(|it| it.purpose == purpose);
-        // An audit has one question at a time, even if its member moves.
+        // An audit has one question at a time, even if its member changes its address.
         let is_same =
             |it: &Call| it.member == member && (it.address == address || purpose == Purpose::Audit);
-        // The answer may be delayed by congestion, which a further call would make worse.
+        // Start no round or ping to a peer whose answer is late: it could worsen a congestion.
         let is_late = |it: &Call| it.member == member && it.address == address && it.attempts > 2;
         let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping);
         if can_wait && self.open.iter().any(is_late)
@@ -175,7 +177,7 @@ impl Calls {
         }
         let patience = timeout_ms / 2;
         let (due, deadline) = match purpose {
-            // The refutation may need a further round to arrive.
+            // Extend the deadline: the member's refutation may need another round to arrive.
             Purpose::Check => {
                 (now + patience / 2, now + patience + self.pace.interval_ms.min(1000) * 3 / 2)
             }
@@ -220,8 +222,8 @@ impl Calls {
         if is_pull && is_round && call.attempts > 1 {
             self.window = self.window.div_ceil(2);
         }
-        // A Syn can fetch much, so its repeats back off. Pings keep a steady pace, which a long
-        // queue slows down.
+        // The answer to a Syn can be large, so Syns back off exponentially. Pings keep a steady
+        // pace, but at most one per round-trip time.
         let ping_ms = (call.patience / ATTEMPTS).max(self.trip.map_or(1, |(mean, _)| 1 + mean / 8));
         call.due = match call.purpose {
             Purpose::Once => call.deadline.max(now + 1),
@@ -279,7 +281,7 @@ impl Calls {
             return None;
         }
         parts.insert(segment.index, segment.bytes.into());
-        // After the last segment, only reordered ones can come.
+        // After the last segment, only reordered ones can come, so retry sooner.
         *has_last_segment |= segment.index + 1 == segment.count;
         *due = now + if *has_last_segment { retry_ms / 4 } else { retry_ms };
         let is_whole = parts.len() == usize::from(segment.count);
@@ -295,7 +297,7 @@ impl Calls {
     ) -> Option<Call> {
         let token = match Extensions::call(message) {
             Some(CallSection::Answer { token, .. }) => Some(token),
-            // A host without a gossiper repeats no token.
+            // A host without a gossiper does not echo the token, so match its answer by address.
             None if message.kind == Kind::SynAck => None,
             _ => return None,
         };
@@ -319,13 +321,13 @@ impl Calls {
         }
         let is_lost = message.kind == Kind::Ack && token != Some(call.segments.0);
         if call.purpose == Purpose::Pull {
-            // A long queue would delay the answers that show the sender to be alive.
+            // A slow answer also halves the window: a backlog would delay the peer's signs of life.
             let is_slow = token.and_then(|token| call.age_of(token, now)) > Some(call.patience / 4);
             let (half, more) = (self.window.div_ceil(2), MAX_WINDOW.min(self.window + 1));
             self.window = if is_lost || is_slow { half } else { more };
         }
         if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
-            // The tokens go on, so no earlier answer fits the new call.
+            // Restart the call with a token above all used ones, so no earlier answer matches it.
             let token = call.token.wrapping_add(now - call.started + 1);
             let (address, timeout_ms) = (call.address.clone(), 2 * call.patience);
             self.start(
@@ -338,7 +340,7 @@ impl Calls {
         Some(call)
     }
 
-    /// Returns the member of a check, if it has answered a witness since the check began.
+    /// Returns the suspected member, if it has answered the witness since its `Check` began.
     pub(super) fn on_witness(&self, token: u64, age_ms: u64, now: u64) -> Option<ShortId> {
         let is_it =
             |call: &&Call| call.purpose == Purpose::Check && call.age_of(token, now).is_some();
@@ -346,7 +348,7 @@ impl Calls {
         if age_ms < token.wrapping_sub(call.token) { call.member } else { None }
     }
 
-    /// Ends a call to a stranger that has reached this very host. Returns its address.
+    /// Ends a call whose address has turned out to lead to this host itself. Returns the address.
     pub(super) fn on_own_call(&mut self, section: Option<CallSection>) -> Option<Vec<u8>> {
         let CallSection::Ask { token, .. } = section? else { return None };
         let at =
@@ -396,7 +398,7 @@ impl Calls {
         self.open.iter().any(|call| call.member.is_some() && call.attempts >= OVERDUE - 1)
     }
 
-    /// Whether a first round with a seed, or a pull, may still bring members.
+    /// Whether a first round with a seed, or a pull, is open and may still discover members.
     pub(super) fn is_searching(&self) -> bool {
         self.open.iter().any(|call| matches!(call.purpose, Purpose::Seed | Purpose::Pull))
     }

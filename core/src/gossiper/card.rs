@@ -1,4 +1,5 @@
-//! The card of a member that has a gossiper.
+//! The *card* of a member that has a gossiper: a short text that is gossiped with the member's map.
+//! It has the member's address, and a *doubt* for each other member that has not answered it.
 //!
 //! ```text
 //! gossiper <address in hexadecimal> <failure timeout in milliseconds>
@@ -15,7 +16,8 @@ use crate::wire::short::keyed_hash;
 /// This many doubts fit on a card beside the longest address.
 pub(super) const MAX_DOUBTS: usize = 200;
 
-/// Stands for one member in one generation and version. So any newer version refutes a doubt.
+/// A hash of a doubted member's id, generation and version. Any write by that member changes its
+/// tag, and so refutes the doubt.
 pub(super) type Tag = u64;
 
 pub(super) fn tag_of(copy: &Replica) -> Tag {
@@ -26,7 +28,7 @@ pub(super) fn tag_of(copy: &Replica) -> Tag {
 pub(super) struct Card {
     pub(super) address: Vec<u8>,
     pub(super) timeout_ms: u64,
-    /// The members that have not answered this one, oldest first.
+    /// The members that have not answered the owner of the card, oldest first.
     pub(super) doubts: Vec<Tag>,
 }
 

@@ -27,7 +27,7 @@ pub struct GossiperConfig {
     pub budget: usize,
     /// The time between two rounds that this member starts. Default: a second.
     pub interval: Duration,
-    /// The most that this member sends on average. Default: 0, which is no limit.
+    /// The limit on this member's average sending rate. Default: 0, which is no limit.
     pub bytes_per_second: u64,
     /// For how long this member can be silent before the others show it as failed. By default, that
     /// is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.

@@ -1,8 +1,9 @@
 //! The members that have a gossiper: their addresses, and who is alive. Suspicion works as in SWIM.
+//! Each member publishes its address and its doubts on its *card*, a text gossiped with its map.
 //!
 //! 1. A host that calls a member in vain for half of its failure timeout publishes a *doubt*.
 //! 2. The member refutes that with any newer version of its map.
-//! 3. Each host that sees the doubt *checks* the member for the other half, also through witnesses.
+//! 3. Each host that sees the doubt *checks* the member for the other half, also via other members.
 //! 4. The member has failed if there is neither an answer nor a newer version. Either revives it.
 
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -22,7 +23,7 @@ use crate::random;
 use crate::state::view::View;
 use crate::wire::short::{ShortId, keyed_hash};
 
-/// The number of further members that a host pings when one is overdue.
+/// The number of further members that a host pings when one is *overdue*: slow to answer a call.
 const SPREAD: usize = 8;
 
 const MAX_LOST: usize = 16;
@@ -31,7 +32,7 @@ const MAX_LOST: usize = 16;
 enum Health {
     Alive,
     Doubted,
-    /// The member has answered this host since the doubt about its version.
+    /// The member was doubted, but has since shown a sign of life without writing a new version.
     Cleared,
     Failed,
 }
@@ -48,7 +49,7 @@ struct Member {
     answered_at: Option<u64>,
     /// Whether a call has been overdue since its last answer.
     is_unreachable: bool,
-    /// The time before which it gets no ping because another member is overdue.
+    /// Until this time, `on_overdue` does not pick this member for another ping.
     spared_until: u64,
 }
 
@@ -80,16 +81,17 @@ pub(super) struct Members {
     all: BTreeMap<ShortId, Member>,
     /// The members that have not failed, in ascending order.
     live: Vec<ShortId>,
-    /// The addresses of the last members that have failed. A partition can outlast their eviction.
+    /// The addresses of the members that have failed most recently. They are kept for retries,
+    /// because a network partition can last until after these members are evicted.
     lost: Vec<Vec<u8>>,
     /// The doubts on all cards.
     doubts: BTreeSet<Tag>,
     own: Card,
-    /// The card that the host has, and its generation.
+    /// The card that this host has last published, and the host's generation at that time.
     published: Option<(Card, u64)>,
-    /// The host's counts of all changes and of those of members, when it last read the cards.
+    /// The host's `change_count` and `member_change_count` when the cards were last read.
     seen: Option<(u64, u64)>,
-    /// The earliest time to read them again. In a large cluster, that takes long.
+    /// The earliest time to read the cards again. Reading them is slow in a large cluster.
     next_look: u64,
 }
 
@@ -107,7 +109,7 @@ impl Members {
             next_look: 0,
         };
         members.publish(host);
-        // These members come from a file, and may have ended long ago.
+        // Members restored from a file may have ended long ago, so mark them as suspect.
         let view = host.view();
         let known = view
             .copies
@@ -140,7 +142,8 @@ impl Members {
         self.own.doubts.retain(|tag| self.all.values().any(|member| member.tag == *tag));
         let cards = self.all.values().map(|member| &member.card).chain([&self.own]);
         self.doubts = cards.flat_map(|card| &card.doubts).copied().collect();
-        // Only witnesses can check a member whose card has not arrived.
+        // Add doubted members whose cards have not arrived. Their addresses are unknown, so they
+        // can only be checked through other members.
         for (short, copy) in host.view().copies.others().filter(|(_, copy)| is_arriving(copy)) {
             if self.doubts.contains(&tag_of(copy)) && !self.all.contains_key(&short) {
                 self.meet(host.view(), short, &[], now);
@@ -149,7 +152,7 @@ impl Members {
         for (short, member) in &mut self.all {
             if member.health == Health::Alive && self.doubts.contains(&member.tag) {
                 member.health = Health::Doubted;
-                // This doubt is older than the host's knowledge of the member, perhaps by far.
+                // Mark a newly discovered member as suspect at once: the doubt may be very old.
                 if member.heard_at.is_none()
                     && now < member.known_since + member.card.timeout_ms / 2
                 {
@@ -159,7 +162,7 @@ impl Members {
             }
         }
         for (short, member) in unproven.into_iter().map(|short| (short, &self.all[&short])) {
-            // A version may be old, and have only arrived late.
+            // Ping the member, because a version that has only just arrived may still be old.
             calls.push((member.callee(short), Purpose::Ping));
             if member.heard_at.is_some() && member.health == Health::Alive {
                 mark(host, short, MemberState::Alive);
@@ -187,7 +190,7 @@ impl Members {
             }
             let card = match (card_of(view, copy), &old) {
                 (Some(card), _) => card,
-                // The card can come after other updates.
+                // Keep the old card while the map is still arriving: the new card can come last.
                 (None, Some(old)) if is_arriving(copy) && !old.card.address.is_empty() => {
                     old.card.clone()
                 }
@@ -223,7 +226,7 @@ impl Members {
         }
     }
 
-    /// Marks the new members that their source does not show as alive. They must answer first.
+    /// Marks new members as suspect if the sender of their maps does not know them to be alive.
     pub(super) fn on_unheard(&self, host: &mut Host, shorts: Vec<ShortId>) {
         for short in shorts.into_iter().filter(|short| !self.all.contains_key(short)) {
             if host.view().copies.at(short).is_some_and(|copy| card_of(host.view(), copy).is_some())
@@ -277,8 +280,7 @@ impl Members {
         mark(host, short, MemberState::Alive);
     }
 
-    /// Records that a member is overdue. Returns the next members, to find out whether they are
-    /// too.
+    /// Records that a member is overdue. Returns further members to ping, which may be down too.
     pub(super) fn on_overdue(&mut self, short: ShortId, now: u64) -> Vec<Callee> {
         match self.all.get_mut(&short) {
             Some(member) if !member.is_unreachable => member.is_unreachable = true,
@@ -318,8 +320,8 @@ impl Members {
                 self.lost.insert(0, callee.address);
                 self.list_live();
             }
-            // The host that published the doubt may have left. New hosts must still see it, and so
-            // must the member, to refute it when it returns.
+            // Publish the doubt again if no card has it, as its first publisher may have left. New
+            // hosts must still see the doubt, and so must the member, to refute it when it returns.
             Health::Failed => self.add_doubt(tag),
             Health::Alive | Health::Cleared | Health::Doubted => {}
         }
@@ -370,9 +372,9 @@ impl Members {
         self.live.is_empty() && self.due(host).is_none()
     }
 
-    /// Returns the member for the round of an interval. In each one, all hosts go the same
-    /// random number of places along the ring of members. So each member gets one call if the
-    /// clocks agree.
+    /// Returns the member to gossip with in an interval. All hosts derive the same offset from
+    /// `interval`, and go that far from their own position in the sorted, circular list of members.
+    /// So each member gets one call if the clocks agree.
     pub(super) fn for_interval(&self, own: ShortId, interval: u64) -> Option<Callee> {
         let places = keyed_hash(interval, 0, b"").checked_rem(self.live.len() as u64)? as usize;
         self.callee(

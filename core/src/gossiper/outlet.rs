@@ -1,7 +1,7 @@
-//! The datagrams that wait for the program, and the limit of bytes a second.
+//! The queue of datagrams that the program has yet to send, and the limit on the sending rate.
 //!
-//! When bytes get scarce, pushes stop first. Then answers shrink to one datagram, and then to a
-//! sign of life. The host's own calls wait for their turn.
+//! Near the limit, the gossiper first stops sending changes that no peer has asked for. Then its
+//! answers shrink to one datagram, and then to a sign of life. Its own requests are delayed.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -19,7 +19,7 @@ pub(super) struct Outlet {
     budget: usize,
     /// 0 is no limit.
     bytes_per_second: u64,
-    /// The bytes that may leave at once: those of half an interval.
+    /// The bytes that may be sent at once: as many as the rate allows in half a gossip interval.
     burst: usize,
     /// The level of a leaky bucket, in thousandths of a byte. Sending fills it, and time drains it.
     debt: u64,

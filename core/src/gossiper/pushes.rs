@@ -1,6 +1,7 @@
-//! Passes news on at once. A push is an Ack that nobody has asked for, and rounds repair its loss.
+//! Sends new changes to members at once. Such a *push* is an Ack message that nobody has asked for.
+//! If it is lost, the regular gossip rounds deliver the changes.
 //!
-//! Each host pushes each change once. Changes that come faster than the pace go out together. If
+//! Each host pushes each change once. Changes above the rate limit wait and go out together. If
 //! they do not fit into one datagram, the push only says `more`, and its receivers start a round.
 
 use alloc::vec::Vec;
@@ -15,25 +16,25 @@ use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
 use crate::wire::short::ShortId;
 
-/// The pushes of one interval have about this many budgets, before they are sent to several
-/// members.
+/// The rate limit for pushes, in full datagrams per gossip interval. A push counts once, however
+/// many members receive it.
 const BUDGETS_PER_INTERVAL: u64 = 2;
 
-/// The space in a push for its section `more`, and for the heads of its delta and its ages.
+/// The bytes of a push that are reserved for the section `more` and the other sections' headers.
 const RESERVED_LEN: usize = More::LEN + 6 + Ages::BARE_LEN;
 
 pub(super) struct News {
     pub(super) message: Vec<u8>,
-    /// The member that has brought all of it.
+    /// The member from which all of these changes came, if there is one. It needs no push.
     pub(super) source: Option<ShortId>,
-    /// Whether it has the `Leave` of this host.
+    /// Whether the push announces that this host has left.
     pub(super) is_departure: bool,
 }
 
 #[derive(Debug)]
 pub(super) struct Pushes {
     sent: Mark,
-    /// The time by which all pushes so far are within the pace.
+    /// The time at which all pushes so far would have been sent at exactly the rate limit.
     paid_at: u64,
     /// The earliest time of the next push.
     due: u64,
@@ -82,7 +83,7 @@ impl Pushes {
         };
         let mut ages = Vec::new();
         from.own = from.own.max((end.own.0, 0));
-        // Whatever does not fit leaves `from` behind the end.
+        // Writing advances `from`. If some changes do not fit, `from` does not reach `end`.
         out.delta(usize::MAX, 1, |out, _| {
             let _ = put_own(out, Some(&mut ages), view, &mut from.own, None, free(out, &[]));
             let free = free(out, &ages);

@@ -1,4 +1,4 @@
-//! The addresses at which the program expects members.
+//! The *seeds*: the addresses at which the program expects to find members.
 
 use alloc::vec::Vec;
 
@@ -18,7 +18,7 @@ pub(super) struct Seeds {
     all: Vec<(Vec<u8>, Option<Answer>)>,
     /// The number of seeds that have had their first call.
     tried: usize,
-    /// The seed that was last tried again.
+    /// The index of the seed that `next_lost` has returned last.
     retried: usize,
 }
 
@@ -65,7 +65,7 @@ impl Seeds {
         self.all.iter().filter_map(move |(_, last)| last.filter(|it| it.1 >= since)).map(|it| it.0)
     }
 
-    /// Returns the next seed that is not known to be a live member. Rounds reach the others anyway.
+    /// Returns the next seed to retry. Skips those of live members, which gossip reaches anyway.
     pub(super) fn next_lost(&mut self, is_live: impl Fn(ShortId) -> bool) -> Option<Vec<u8>> {
         let mut order = (1..=self.all.len()).map(|step| (self.retried + step) % self.all.len());
         self.retried = order.find(|at| !self.all[*at].1.is_some_and(|(host, _)| is_live(host)))?;
