@@ -45,7 +45,7 @@ impl Feed {
         Feed { instance_id, read_ahead: ReadAhead::default() }
     }
 
-    /// Returns the page after `cursor`. Shared keys count as expired by the time `shared_ms`.
+    /// Returns the page after `cursor`. The expiries of shared keys are compared with `shared_ms`.
     pub(crate) fn read<'a>(
         &'a mut self,
         state: &'a mut State,
@@ -72,11 +72,12 @@ impl Feed {
             Some(Cursor { from: Start::Position(position), .. }) if !journal.reaches(position) => {
                 Cursor::new(instance_id, Start::Stale(position), end)
             }
-            // A new pass goes up to the current end of the journal.
+            // Start a new series of pages, which covers all changes that are recorded so far.
             Some(cursor) if cursor.progress.is_none() => Cursor { to: end, ..cursor },
             Some(cursor) => cursor,
         };
-        // Later changes must not be merged into journal records that this cursor has passed.
+        // The journal merges successive changes of a map into one record. Make it start new records
+        // now, because the reader would miss a change in a record that its cursor has passed.
         state.journal.issue();
         let (lists, limit) = (&mut self.read_ahead, limit.max(1));
         let read = lists.positions(pass.ahead[0]);

@@ -21,7 +21,7 @@ const VERSION: u8 = 1;
 pub(crate) enum Start {
     /// The reader is new.
     Nothing,
-    /// The reader has seen all changes up to this journal position.
+    /// The reader has seen all changes up to this position in the journal, the host's change log.
     Position(u64),
     /// Like `Position`, but the journal has overflowed and dropped records that the reader has not
     /// seen. So changed copies are reported in full.
@@ -31,7 +31,8 @@ pub(crate) enum Start {
 /// The point within a pass at which the next page resumes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Progress {
-    /// The short id at which the page stopped. All lower short ids have been reported.
+    /// The short id (the hash that identifies a map or shared key) at which the page stopped. All
+    /// lower short ids have been reported.
     pub(crate) short: ShortId,
     /// The generation of the partly reported copy at `short`.
     pub(crate) generation: u64,
@@ -59,7 +60,8 @@ pub(crate) struct Cursor {
     pub(crate) to: u64,
     /// The progress of the pass. `None` if the pass is complete, or has not started.
     pub(crate) progress: Option<Progress>,
-    /// How far the previous pass has read beyond `from`, and this pass beyond `to`.
+    /// Refers to two lists of changes that were reported early and need no repeat: changes after
+    /// `from` that the previous pass has reported, and changes after `to` that this pass has.
     pub(crate) ahead: [ListId; 2],
 }
 

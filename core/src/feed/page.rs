@@ -1,4 +1,8 @@
 //! Fills one page of the change feed.
+//!
+//! A *copy* is this host's replica of one participant's map. The *journal* records which copies and
+//! shared keys have changed. A *pass* visits these once, in the order of their id hashes (short
+//! ids), and can span several pages.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -17,16 +21,16 @@ use crate::wire::entry::Entry;
 use crate::wire::reserved::is_reserved;
 use crate::wire::short::ShortId;
 
-/// The number of copies that one page examines for a reader that the journal has left behind.
+/// Limits the copies that a page scans if the journal has dropped records that the reader needs.
 const MAX_EXAMINED: usize = 1 << 14;
 
 /// The builder for one page of changes.
 pub(super) struct Page<'a, 'f> {
     pub(super) state: &'a State,
-    /// The time by which shared keys count as expired or not.
+    /// The time with which the expiries of shared keys are compared.
     pub(super) shared_ms: u64,
     pub(super) lists: &'a mut ReadAhead,
-    /// The maps that the previous pass has read beyond the start of this one.
+    /// How far the previous pass has reported each map that changed while that pass was running.
     pub(super) read: BTreeMap<ShortId, Position>,
     pub(super) pass: Cursor,
     pub(super) filter: Filter<'f>,
@@ -219,7 +223,8 @@ impl<'a> Page<'a, '_> {
             self.entry(copy, &entry, report.is_whole);
             at = entry.version;
         }
-        // A whole map omits deletes, so the next pass must see its newest entries again.
+        // If the copy has changed during this pass, tell the next pass to skip what was reported
+        // here. Do not do so after reporting a whole map, because that has omitted the deletes.
         let is_ahead =
             || self.state.copies.at(short).is_some_and(|copy| copy.changed_at > self.pass.to);
         if at > start && !report.is_whole && is_ahead() {

@@ -1,4 +1,5 @@
-//! Remembers how far a pass over the change feed has read beyond its end.
+//! Remembers which writes the change feed has reported early. The feed is read in *passes*, each of
+//! which covers the changes made before its first page.
 //!
 //! A pass with several pages also reports the writes that arrive between its pages, because a key
 //! that changes all the time would otherwise never appear. The next pass must not repeat them. A
