@@ -1,5 +1,5 @@
-//! What both kinds of maps stand on: one clock, one limit on their memory, and one order of their
-//! changes. Nothing here knows a map.
+//! What the two kinds of maps (the participants' own maps and the shared map) have in common: one
+//! clock, one memory limit, and one order of changes. Nothing here depends on either kind.
 
 pub(crate) mod clock;
 pub(crate) mod env;
@@ -32,17 +32,18 @@ pub(crate) struct Ground<'a> {
     pub(crate) other_kind: &'a dyn ShortIds,
 }
 
-/// Tells which short ids a map has in use.
+/// Tells which short ids (hashes of participant ids or of shared keys) a map has in use.
 pub(crate) trait ShortIds {
     fn contains(&self, short: ShortId) -> bool;
 }
 
-/// What a round must know about all participants and shared keys, without visiting each of them.
+/// A summary of all participants and shared keys, so that a gossip round need not visit each one.
 #[derive(Clone, Default)]
 pub(crate) struct Summary {
-    /// The sketch of everything except the host's own map. `None` until it is first needed.
+    /// The versions of everything except the host's own map, summed into a few cells for comparison
+    /// with a peer. `None` until it is first needed.
     pub(crate) full_sketch: Option<Arc<FullSketch>>,
-    /// Those that have a partly received update, or are catching up with a missed compaction.
+    /// The maps and keys with a partly received update, or in repair after a missed compaction.
     pub(crate) unfinished: Arc<BTreeSet<ShortId>>,
 }
 

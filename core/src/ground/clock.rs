@@ -1,5 +1,5 @@
-//! The host's monotonic clock, derived from the wall-clock times that the program supplies, and the
-//! function through which the host of a node learns the time between two ticks.
+//! The host's monotonic clock, derived from the wall-clock time that the program supplies at each
+//! *tick*. Also the optional function through which a host reads the time between two ticks.
 
 use alloc::sync::Arc;
 use core::panic::AssertUnwindSafe;
@@ -84,7 +84,7 @@ impl TimeSource {
 }
 
 impl Clone for TimeSource {
-    /// The clone of a view is a snapshot, so its time stands still.
+    /// Freezes the time, because a clone belongs to a snapshot of the host's state.
     fn clone(&self) -> Self {
         TimeSource::Stopped(self.wall())
     }

@@ -1,4 +1,8 @@
 //! The environment of the maps: the options of their host, and its time.
+//!
+//! The program sets the time with *ticks*. A *node* runs a host on the network, and also lets it
+//! read the time directly. A *generation* numbers a participant's starts, and has the start time in
+//! its upper bits.
 
 use alloc::sync::Arc;
 
@@ -43,7 +47,7 @@ impl Env {
         }
     }
 
-    /// The short id of a participant.
+    /// Returns the hash of a participant's id.
     pub(crate) fn short(&self, id: &[u8]) -> ShortId {
         short_id(self.cluster, id)
     }

@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 #[derive(Debug)]
 pub(crate) struct Events<E> {
     pub(crate) waiting: Vec<E>,
-    /// Whether some feature needs to hear of a key. So all other keys cost no event.
+    /// Whether some feature needs events for a key. Changes of other keys cause no event.
     pub(crate) is_watched: fn(&[u8]) -> bool,
 }
 

@@ -64,7 +64,7 @@ impl PartialUpdate {
         self.bytes.len()
     }
 
-    /// Rises with each step towards this update or a newer one, so another round is worth it.
+    /// A value that rises as the transfer advances. A rise shows that asking again is worthwhile.
     pub(crate) fn progress(&self) -> PartialProgress {
         let unrelated = self.unrelated.min(MAX_UNRELATED_FRAGMENTS);
         PartialProgress { version: self.version, len: self.len(), unrelated }
@@ -115,7 +115,8 @@ pub(crate) fn add(
         if let Some(partial) = partial {
             let partial = Arc::make_mut(partial);
             partial.unrelated = partial.unrelated.saturating_add(1);
-            // Another peer may just be ahead, but the sender will not continue this update.
+            // If this update's own sender has moved on to a newer one, it will never finish this
+            // one. A newer fragment from another peer shows only that that peer is ahead.
             let is_abandoned = partial.sender == sender && partial.version < version;
             if !is_abandoned && partial.unrelated < MAX_UNRELATED_FRAGMENTS {
                 return Reassembly::Ignored;

@@ -1,5 +1,5 @@
-//! The journal: the order in which copies changed at this host. It lets readers continue where they
-//! stopped.
+//! The journal: the order in which this host's *copies* (its replicas of the participants' maps)
+//! and shared keys changed. It lets readers of the change feed continue where they stopped.
 //!
 //! A cursor is a position in the journal. When a copy changes, the journal records the copy's
 //! previous state, but only for the first change since a cursor was last issued. So the journal
@@ -39,15 +39,16 @@ impl CopyState {
         if later.status.is_none() {
             *self = later;
         }
-        // The reader may have seen any of these member states, because its previous pass can have
-        // overlapped with these changes.
+        // Treat the member state as unknown. The reader may have seen either one, because the state
+        // can have changed while it was reading its previous pages.
         if later.member_state != self.member_state {
             self.member_state = None;
         }
     }
 }
 
-/// A short id and a [`CopyState`], bit-packed because there can be very many records.
+/// The hash of a copy's id (its short id) and a [`CopyState`], bit-packed because there can be very
+/// many records.
 #[derive(Clone, Copy, Debug)]
 struct JournalRow {
     short: ShortId,

@@ -7,7 +7,7 @@ pub enum MemberState {
     /// No failure of the participant has been reported.
     #[default]
     Alive,
-    /// The participant is doubtful. A node says so of a member that it knows only from a file.
+    /// The participant may not be running, for example because it is known only from a saved file.
     Suspect,
     /// The participant does not answer. Its process has probably ended.
     Failed,

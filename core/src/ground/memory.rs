@@ -30,9 +30,9 @@ const ROW_BYTES: usize = 19;
 const BLOCK_BYTES: usize = 400;
 const BATCHES_PER_BLOCK: usize = 6;
 
-/// The approximate memory of a copy without its entries, in bytes: the struct, and its records in
-/// the table, the journal and the list of peers. It counts towards `state_bytes`, so a peer cannot
-/// bypass that limit with many empty participants.
+/// The approximate memory of a copy of a participant's map without its entries, in bytes: the
+/// struct, and its records in the host's indexes. It counts towards the limit `state_bytes`, so a
+/// peer cannot bypass that limit with many empty participants.
 pub(crate) const COPY_COST: usize = 220;
 
 /// The approximate size of a stored copy in bytes, without its id and its entries.
@@ -43,7 +43,7 @@ pub(crate) const COPY_LEN: usize = 24;
 pub(crate) struct Cost {
     /// The bytes that count towards `state_bytes`.
     pub(crate) memory: usize,
-    /// The approximate number of bytes in a checkpoint.
+    /// The approximate number of bytes in a snapshot on disk.
     pub(crate) stored: usize,
 }
 

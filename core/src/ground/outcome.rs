@@ -1,4 +1,4 @@
-//! The result that both kinds of maps give for the updates of a peer.
+//! The result of applying a peer's updates to a participant's map or to the shared map.
 
 use crate::error::{Error, Limit};
 
@@ -9,7 +9,7 @@ pub(crate) enum Outcome {
     Complete,
     /// Some updates are new but cannot be applied.
     Skipped,
-    /// Likewise, because of this limit.
+    /// Some updates are new, but applying them would exceed this limit.
     Exceeds(Limit),
     /// The host has no capacity left for the fragment. Everything else was applied.
     FragmentLimit,

@@ -1,8 +1,9 @@
-//! The way by which the host's own writes reach the parts above the maps.
+//! The trait through which the maps report the host's own writes, for example to its store.
 
 use crate::ground::clock::Clock;
 
-/// How a host stores its writes in a state file. A data directory does not count here.
+/// How a host stores its writes in its own state file. This does not cover the data directory, in
+/// which the nodes of a machine keep the shared keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Storage {
     None,

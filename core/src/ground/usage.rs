@@ -1,4 +1,5 @@
-//! The memory that the copies, the shared keys and their partial updates use. They have one limit.
+//! Counts the memory of the copies of other participants' maps, of the shared keys, and of their
+//! *partial updates*: large updates of which only some fragments have arrived.
 
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
@@ -36,7 +37,7 @@ pub(crate) struct Usage {
 }
 
 impl Usage {
-    /// Subtracts a copy or a key that is about to change, and returns the rest.
+    /// Subtracts the size of a copy or key that is about to change. Returns the remaining usage.
     #[inline]
     pub(crate) fn subtract(&mut self, cost: Cost, partial: Option<&PartialUpdate>) -> OtherUsage {
         self.cost -= cost;
