@@ -47,12 +47,13 @@ pub struct Host {
     pub(crate) totals: Totals,
     unheard: Unheard,
     pub(crate) ignored: Ignored,
-    /// Whether the host's node or gossiper still looks for its first members.
+    /// Whether the networking layer is still looking for the first other members of the cluster.
     pub(crate) is_searching: bool,
     refused: RefusedMessages,
     /// The value of [`Host::learned_count`].
     learned: u64,
-    /// The highest number of permanent shared keys that a peer has reported to this visitor.
+    /// The highest count of shared keys without a TTL that a peer has reported. Peers report it
+    /// only to a host that fetches some keys without joining the cluster.
     pub(crate) reported_keys: Option<u64>,
 }
 

@@ -110,9 +110,9 @@ impl Host {
         self.data.state.copies.others().filter(|(_, copy)| copy.is_running()).count()
     }
 
-    /// The budget that the last answer would have needed to contain its largest update in full. 0
-    /// if no update was too large, or if there was no answer. An update that exceeds the budget is
-    /// still delivered, in fragments over several rounds.
+    /// The size limit (budget) that the last answer would have needed to contain its largest update
+    /// in full. 0 if no update was too large, or if there was no answer. An update that exceeds the
+    /// budget is still delivered, in fragments over several rounds.
     pub const fn room_needed(&self) -> usize {
         self.reconciler.room_needed()
     }
@@ -145,9 +145,9 @@ impl Host {
         self.data.sinks.set_writes_per_minute(desired);
     }
 
-    /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
-    /// the last [`tick`](Host::tick), and is zero without flow control. This is only advice: the
-    /// host refuses no write.
+    /// The time to wait before the next write, so that gossip over datagrams can keep up. It counts
+    /// from the last [`tick`](Host::tick), and is zero without flow control. This is only advice:
+    /// the host refuses no write.
     pub fn write_delay(&self) -> Duration {
         Duration::from_millis(self.data.sinks.flow.as_deref().map_or(0, Flow::delay_ms))
     }

@@ -61,7 +61,7 @@ impl Host {
     }
 
     /// A number that grows with every change that concerns a failure detector: another participant
-    /// joins, restarts, departs or writes its card, or one that is not marked as alive writes.
+    /// joins, restarts, departs or writes its metadata, or one not marked as alive writes.
     pub const fn member_change_count(&self) -> u64 {
         self.data.state.view.copies.member_changes().0
     }

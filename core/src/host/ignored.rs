@@ -13,7 +13,7 @@ use crate::state::view::View;
 pub(crate) enum Reason {
     /// The sender's generation is too far ahead of this host's clock.
     Clock,
-    /// A Syn was too short for any answer.
+    /// A request lacked padding, so any answer would have exceeded the limit on amplification.
     Unpadded,
     /// A gossiper has dropped a datagram.
     Invalid(Error),

@@ -1,4 +1,4 @@
-//! The methods for messages between members.
+//! The methods for the messages that programs broadcast or send to other members.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -11,7 +11,7 @@ use crate::messages::queues::ReaderId;
 
 impl Host {
     /// Sends a message to the readers of all members, including this host. It travels like a write,
-    /// so keep gossiping. The host keeps it for 20 seconds, among at most 110,000 with 16 MiB.
+    /// so keep gossiping. The host keeps it for 20 seconds, up to 110,000 messages and 16 MiB.
     ///
     /// ```
     /// # use plasmid_core::{Config, Host, Process};
@@ -55,8 +55,9 @@ impl Host {
         self.messages.unsubscribe(reader);
     }
 
-    /// Takes up to `limit` messages and gaps from a reader's queue. Those of one sender are in
-    /// order. While [`change_count`](Host::change_count) stays the same, there are no new ones.
+    /// Takes up to `limit` messages and gaps from a reader's queue. A *gap* reports that messages
+    /// may be missing. The messages of one sender are in order. While
+    /// [`change_count`](Host::change_count) stays the same, there are no new ones.
     pub fn take_messages(&mut self, reader: ReaderId, limit: usize) -> Vec<Message> {
         self.messages.take(reader, limit)
     }
@@ -64,8 +65,8 @@ impl Host {
     /// Sets for how long this host keeps its messages for peers that lack them. The default is 20
     /// seconds. A time below a second or above a week counts as that bound.
     ///
-    /// Give all hosts the same time, before they send. One that hears no peer for that long reports
-    /// a gap.
+    /// Give all hosts the same time, before they send. A host that hears no peer for that long
+    /// tells its readers that messages may be missing.
     pub fn keep_messages_for(&mut self, time: Duration) {
         self.messages.keep_for(millis(time));
     }

@@ -13,7 +13,7 @@ use crate::messages::envelope::Stage;
 use crate::wire::short::ShortId;
 
 impl Host {
-    /// Tells the parts above the maps what has happened. Each call that can cause an
+    /// Passes the maps' queued events to `messages` and `totals`. Each call that can cause an
     /// [event](crate::maps::event::Event) ends with this.
     #[inline]
     pub(crate) fn pass_on(&mut self) {
@@ -63,7 +63,7 @@ impl Host {
         self.data.writer().delete_expired(now_ms);
         self.pass_on();
 
-        // The features, which have now seen all events of the maps.
+        // Broadcasts and totals come next, because they must first see all events of the maps.
         self.messages.tick(&mut self.data, clock.wall_ms, step);
         if step == Step::Back {
             self.totals.index_all(&self.data);
@@ -95,8 +95,8 @@ impl Host {
         self.data.writer().leave()
     }
 
-    /// Writes what must outlast this process: which message is its last, and the records of
-    /// totals that no shared key holds yet.
+    /// Writes what must outlast this process: which of its broadcasts is the last, and the
+    /// contributions to totals (cluster-wide sums) that are not yet stored in a shared key.
     pub(crate) fn hand_over(&mut self) {
         self.messages.mark(&mut self.data, Stage::Running);
         self.totals.pack_orphans(&mut self.data);

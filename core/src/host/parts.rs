@@ -1,5 +1,9 @@
 //! Tells the other parts of a host about each step of the [protocol](super::protocol), and collects
 //! what they add to a message. A round needs none of this to reconcile two hosts.
+//!
+//! A *round* is the exchange Syn, SynAck, Ack. A *view* is the read-only state from which messages
+//! are built. A *push* delivers changes outside of a round. *Broadcasts* are the program's own
+//! messages, which travel as updates of their sender's map.
 
 use crate::control::ReceivedPush;
 use crate::data::Data;
@@ -30,11 +34,11 @@ use crate::wire::message::{Kind, Message, Sender};
 use crate::wire::push::Push;
 use crate::wire::short::ShortId;
 
-/// The time that a received message stands for, at a host without a clock.
+/// A host without a clock advances its running time by this much for each received message.
 const MESSAGE_MS: u64 = 500;
 
 impl Host {
-    /// Adds to the plan of a Syn what a view does not know.
+    /// Completes the plan of a Syn with the data that is in the host but not in its view.
     pub(super) fn opening(&mut self, plan: Plan, terms: &Terms) -> Opening {
         let Data { state, sinks } = &mut self.data;
         let objections = state.shared_mut().begin(terms.stream.peer);
@@ -48,14 +52,14 @@ impl Host {
         Opening { plan, objections, rates, facts: self.messages.facts(state) }
     }
 
-    /// Gives the parts the optional sections that they need before the updates.
+    /// Reads the optional sections of a message that must be handled before its updates.
     pub(super) fn read_extensions(&mut self, message: &Message<'_>) {
         self.data.state.shared_mut().prepare(&mut self.data.sinks, message);
         self.unheard.read(&self.data.state, message);
         self.pass_on();
     }
 
-    /// Adds to the context of a message what a view does not know.
+    /// Collects the data that the answer to a message needs, and that is not in the host's view.
     pub(super) fn applied(&mut self, cx: Context, message: &Message<'_>) -> Applied {
         let Data { state, sinks } = &self.data;
         let source = || Source { host: cx.peer, is_push: Extensions::has_push(message) };
@@ -75,10 +79,10 @@ impl Host {
     pub(super) fn apply_and_tell(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let Data { state, sinks } = &mut self.data;
         let Applied { cx, source, .. } = applied;
-        // What the sender says about the messages among the updates, if there are any.
+        // The ages of the broadcasts among the updates, and which ones the sender has omitted.
         let report = self.messages.age_report(state, updates, cx.seed);
-        // How far the copy had got. Only updates that are passed on, or that have messages, need
-        // that. The others skip hashing the id and looking up the copy.
+        // The copy's (generation, version) before the updates. It is needed only if they are
+        // forwarded or have broadcasts. Other updates skip hashing the id and looking up the copy.
         let mut before = None;
         if report.is_some() || source.is_some() {
             let short = updates.short(state.env.cluster);
@@ -116,7 +120,7 @@ impl Host {
         self.pass_on();
     }
 
-    /// Returns how far the host relies on the sender.
+    /// Updates the parts after a message was handled. Returns how much the host trusts the sender.
     pub(super) fn after_message(&mut self, message: &Message<'_>, answer: &Answer) -> Standing {
         if self.view().env.clock.is_none() {
             self.data.pass_time(MESSAGE_MS);
@@ -144,8 +148,8 @@ impl Host {
     }
 }
 
-/// Makes sure that an event reports a copy that has advanced from `before`. The map does so only
-/// for certain keys, and updates that omit all their messages have none of them.
+/// Adds an `Advanced` event if the copy has advanced from `before` and none is queued. The map adds
+/// one only for certain keys, so updates whose broadcasts were all omitted would cause none.
 fn report_advance(state: &mut State, short: ShortId, before: Option<(u64, u64)>) {
     let Some(copy) = state.copies.other(short) else { return };
     let is_reported = state.events.waiting.iter().any(|it| matches!(it, Event::Advanced { .. }));
@@ -164,7 +168,7 @@ fn why_ignored(view: &View, message: &Message<'_>, answer: &Answer) -> Option<Re
     let must_answer =
         message.kind == Kind::Syn && answer.cx.policy.limits_amplification && answer.cx.budget > 0;
     let has_map = || message.updates().any(|updates| !updates.is_shared && updates.to > 0);
-    // A node has a warning of its own for a wrong clock.
+    // If a node (the networking layer) runs this host, the node itself warns of a wrong clock.
     if !view.env.is_node()
         && let Some(clock) = view.env.clock
         && view.env.is_too_far_ahead(message.sender.generation)
@@ -189,13 +193,14 @@ fn standing(view: &View, sender: &Sender<'_>) -> Standing {
 /// Decides which updates the sender of a message may get.
 pub(super) fn grant(view: &View, message: &Message<'_>, applied: &Applied, terms: &Terms) -> Grant {
     let scope = visitors::scope(message, terms);
-    // Other peers keep only the keys with a TTL that were written last.
+    // Without `keeps_all`, the peer keeps only the newest keys with a TTL, so send no older ones.
     let keeps_all = scope.is_some() || Extensions::keeps_lasting(message);
     Grant {
         scope,
         only_own_writes: visitors::is_visiting(view),
         oldest_expiring: if keeps_all { (0, 0) } else { applied.oldest_recent },
-        // Writes that the peer refuses would otherwise fill every message.
+        // Shared keys go first, unless the peer refuses this host's shared writes. The refused
+        // writes would then fill every message.
         shared_first: message.refused.is_none_or(|refused| *refused.writer != *view.id()),
         cutoff: applied.facts.backlog().map(|(age_us, own_version)| Cutoff { age_us, own_version }),
     }
@@ -276,7 +281,8 @@ pub(super) fn extend_answer<'a>(
     answer.suspects = revivals::suspects(lacked, applied.suspect_below);
     out.objections = view.shared.ledger().objections_for(message.sender.short);
     if is_syn && !visitors::has_prefix(message.sender.id) {
-        // A visitor sends only its own writes, so `missing` is not all that the peer lacks.
+        // A visitor (a host that never joins the cluster) sends only its own writes. There,
+        // `missing` is not all that the peer lacks.
         let is_all = found.is_complete() && !visitors::is_visiting(view);
         let lacked = is_all.then(|| found.missing.iter().filter_map(|missing| missing.copy.key()));
         out.ledger =
@@ -292,7 +298,7 @@ pub(super) fn read_push(
     mut section: Push,
     answer: &mut Answer,
 ) {
-    // If it could not be applied, a round must repair that.
+    // If some updates of the push were skipped, ask for a round to fetch them again.
     section.asks_for_round |= answer.cx.has_skipped;
     let push = ReceivedPush::read(section, message, view);
     answer.has_all_shared = push.has_found_same_state();

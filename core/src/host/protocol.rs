@@ -35,7 +35,7 @@ use crate::wire::message::Message;
 ///
 /// # Errors
 ///
-/// Only those of the access to the host.
+/// Fails only if `access` cannot reach the host.
 #[inline]
 pub fn take_steps<A: Access>(
     access: &mut A,
@@ -49,7 +49,7 @@ pub fn take_steps<A: Access>(
     Ok(answer)
 }
 
-/// How the steps get at a host: directly, or through a lock that is free between them.
+/// How the steps access a host: directly, or through a lock that is released between the steps.
 pub trait Access {
     /// Why the host is out of reach.
     type Error;
@@ -107,8 +107,8 @@ impl Host {
         self.view().syn(&opening, terms)
     }
 
-    /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
-    /// whether to include the host's own new updates.
+    /// Starts a round by choosing the contents of its Syn: the form of the state summary and, on a
+    /// stream, whether to include the host's own new updates.
     pub fn begin(&mut self, terms: &Terms) -> Opening {
         let plan = self.reconciler.begin(&mut self.data.state, terms);
         self.opening(plan, terms)

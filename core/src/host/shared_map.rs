@@ -19,7 +19,7 @@ impl Host {
     /// Concurrent writes are ordered by the clocks of their hosts ([`tick`](Host::tick)). But a
     /// write always wins over the writes that its host has seen.
     ///
-    /// A key that holds [totals](Host::add_to_total) keeps its value and its version.
+    /// If the host stores [totals](Host::add_to_total) in the key, its value and version stay.
     ///
     /// ```
     /// # use plasmid_core::{Config, Host, Process};
@@ -56,9 +56,9 @@ impl Host {
     /// Deletes a shared key. Returns the version of this write, or `None` if the key has no value
     /// at this host.
     ///
-    /// The host of a node writes the delete in either case, because the value may not have arrived
-    /// yet. Any other host changes nothing if it returns `None`, unless it drops a value that it
-    /// has set aside.
+    /// A host that is run by a node writes the delete in either case, because the value may not
+    /// have arrived yet. Any other host changes nothing if it returns `None`, except that it drops
+    /// an old value that it was hiding because the cluster had deleted or replaced it.
     ///
     /// A key that holds [totals](Host::add_to_total) is only hidden from this host's readers,
     /// until it changes or the host restarts.

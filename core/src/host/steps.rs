@@ -15,8 +15,8 @@ use crate::wire::push::Features;
 use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
 
-/// The plan for a Syn. [`Host::begin`](crate::Host::begin) creates it, and
-/// [`View::syn`](crate::View::syn) builds the message from it.
+/// The plan for a Syn, the first message of a round. [`Host::begin`](crate::Host::begin) creates
+/// it, and [`View::syn`](crate::View::syn) builds the message from it.
 #[derive(Debug)]
 pub struct Opening {
     pub(super) plan: Plan,
@@ -29,15 +29,16 @@ pub struct Opening {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Applied {
     pub(crate) cx: Context,
-    /// The source for the outbox, if the host passes the changes on.
+    /// Where the changes came from. Set only if the host forwards them to other peers.
     pub(crate) source: Option<Source>,
-    /// The number of permanent shared keys, which a view does not know.
+    /// The number of shared keys with a value and no TTL.
     pub(crate) permanent_keys: u64,
-    /// The (version, short id) below which a key with a TTL stays only for its late expiry.
+    /// The (version, id hash) at which the most recently written shared keys with a TTL begin. The
+    /// host keeps an older key only if it is among those that expire last.
     pub(crate) oldest_recent: (u64, ShortId),
-    /// The version below which a value that the peer lacks may have been deleted.
+    /// A peer that lacks a shared value below this version may have forgotten the value's delete.
     pub(crate) suspect_below: u64,
-    /// The rates of the host before this message, if it has flow control.
+    /// The write rates of the host before this message, if it has flow control.
     pub(crate) rates: Option<Rates>,
     pub(crate) facts: Facts,
 }
@@ -54,21 +55,22 @@ pub struct Answer {
     pub(crate) cx: Context,
     /// The other host of the round. It is 0 for a push, and for a sender with this host's id.
     pub(crate) peer: ShortId,
-    /// The former states of maps and keys that the host must keep for the peer.
+    /// Snapshots of maps and keys that the host must keep while the peer is still fetching them.
     pub(crate) pins: Vec<Pin>,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
     /// Whether the received message arrived on a read-only exchange.
     pub(crate) is_for_follower: bool,
-    /// What the sender of the received message has announced.
+    /// The protocol features that the sender of the received message has announced.
     pub(crate) features: Features,
-    /// Whether the received message was the first to show a ledger that this host lacks.
+    /// Whether the received message brought the first ledger (the record of replaced shared values)
+    /// from any peer, and that ledger differs from this host's.
     pub(crate) is_first_ledger: bool,
     /// Whether the received message has shown that this host has all shared writes of the peer.
     pub(crate) has_all_shared: bool,
     /// The values that the peer lacks, and whose deletes it may have forgotten.
     pub(crate) suspects: Vec<revivals::Value>,
-    /// Set if the received message was a push.
+    /// Set if the received message was a push: changes that the peer has sent without a request.
     pub(crate) push: Option<ReceivedPush>,
     /// On a stream, the updates that the received message has shown the peer to lack.
     pub(crate) lacks: Vec<Lack>,

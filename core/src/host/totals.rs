@@ -1,4 +1,4 @@
-//! The methods for totals.
+//! The methods for *totals*: named sums to which all hosts can add, and which expire.
 
 use alloc::vec::Vec;
 use core::time::Duration;

@@ -11,7 +11,7 @@ use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 use crate::wire::unheard::MAX_UNHEARD;
 
-/// A datagram lists one member for this many of its bytes.
+/// A datagram may list one unheard member for each this many bytes of its maximum size.
 const BUDGET_PER_MEMBER: usize = 100;
 
 /// The section `unheard` of the message that is being applied.
@@ -19,14 +19,14 @@ const BUDGET_PER_MEMBER: usize = 100;
 pub(crate) struct Unheard(Vec<ShortId>);
 
 impl Unheard {
-    /// Returns the section for a message with these updates.
+    /// Lists the unheard members among the owners of the maps that the peer lacks.
     pub(crate) fn among(view: &View, missing: &[Missing<'_>]) -> Vec<ShortId> {
         let unheard = missing.iter().filter(|missing| view.is_unheard(&missing.copy));
         unheard.map(|missing| missing.short).take(MAX_UNHEARD).collect()
     }
 
-    /// Returns the section for an answer to a gossiper: the members that are new to it, and not
-    /// alive here. Those that do not fit into the section wait for a later round.
+    /// Lists the unheard members that are new to the peer, for an answer in a datagram. Members
+    /// that do not fit into the list are removed from `missing`, so their maps are sent later.
     pub(crate) fn in_datagram(
         view: &View,
         missing: &mut Vec<Missing<'_>>,
@@ -52,7 +52,7 @@ impl Unheard {
         }
     }
 
-    /// Whether these updates bring a process of which neither this host nor their sender has heard.
+    /// Whether the sender lists the owner of `updates` as unheard, and its generation is new here.
     pub(crate) fn is_new(&self, view: &View, updates: &ParticipantDelta<'_>) -> bool {
         !self.0.is_empty()
             && self.0.binary_search(&updates.short(view.env.cluster)).is_ok()
