@@ -18,7 +18,7 @@ struct Peer {
     /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
     /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
-    /// The uptime of this host at the first message of that process, and at the last one.
+    /// This host's uptime at the first and at the latest message from the peer's current process.
     met_us: u64,
     heard_us: u64,
 }
@@ -30,7 +30,7 @@ pub(crate) struct Acks {
 
 impl Acks {
     /// Records up to which version the sender of a message holds this host's map. `shown` is the
-    /// generation and version in its digest or sketch.
+    /// generation and version of that map in the sender's summary of its state.
     pub(crate) fn on_message(
         &mut self,
         copies: &Copies,
@@ -88,7 +88,7 @@ impl Acks {
         self.peers.get(&peer).map_or(0, |peer| peer.heard_us)
     }
 
-    /// The highest version that any peer but one has acknowledged, even one that has left.
+    /// The highest version that any peer except `but` has acknowledged. Departed peers count too.
     pub(crate) fn highest(&self, copies: &Copies, but: ShortId) -> u64 {
         let peers = self.peers.keys().filter(|peer| **peer != but);
         peers.filter_map(|peer| self.of(copies, *peer)).max().unwrap_or(0)

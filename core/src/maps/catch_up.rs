@@ -1,4 +1,5 @@
-//! Lets a copy catch up after it missed a compaction.
+//! Lets a copy of a participant's map catch up after it missed a compaction: the removal of
+//! replaced values and tombstones up to `gc_version`. A *delta* is the updates in one message.
 //!
 //! The sender's copy may be compacted beyond the version of the receiver's copy. Then the receiver
 //! may hold keys that the owner has deleted, and the tombstones of these keys are gone. Rebuilding

@@ -51,7 +51,7 @@ pub(crate) struct Copies {
     forgotten: u64,
     /// The value of `Host::member_change_count`.
     member_changes: u64,
-    /// Likewise for this host's own card, status and generation.
+    /// The number of changes of this host's own card (published metadata), status and generation.
     own_member_changes: u64,
     /// The generation of a received eviction of this host, until the host handles it.
     own_evicted: Option<u64>,
@@ -147,7 +147,7 @@ impl Copies {
         self.others.range(0, ShortId::MAX).map(|(short, copy)| (short, &**copy))
     }
 
-    /// Returns the record of a participant that has sent messages.
+    /// Returns the record of a participant whose program has broadcast or sent messages.
     #[inline]
     pub(crate) fn message_sender(&self, short: ShortId) -> Option<&Sender> {
         let Senders { own, others, .. } = &self.senders;
@@ -168,7 +168,7 @@ impl Copies {
         self.forgotten
     }
 
-    /// The number of changes that concern a failure detector: of other participants, and of this.
+    /// Counts the changes that concern a failure detector: (of other participants, of this host).
     pub(crate) const fn member_changes(&self) -> (u64, u64) {
         (self.member_changes, self.own_member_changes)
     }
@@ -207,7 +207,8 @@ impl ShortIds for Copies {
     }
 }
 
-/// Changes the [`Copies`]. Each change also updates the usage, the sketch and the journal.
+/// Changes the [`Copies`]. Each change also updates the memory usage, the sketch (the summary of
+/// versions for peers) and the journal (the record of changes for the change feed).
 pub(crate) struct CopiesMut<'a> {
     copies: &'a mut Copies,
     pub(super) events: &'a mut Events<Event>,
@@ -340,9 +341,9 @@ impl<'a> CopiesMut<'a> {
     }
 }
 
-// The entries that carry messages. A host may drop them from a copy, to make room for keys.
+// The entries that carry programs' messages. A host may drop them to make room for keys.
 impl CopiesMut<'_> {
-    /// Records that the copy of another participant has such an entry.
+    /// Records that the copy of another participant has an entry with a program's message.
     pub(super) fn note_message(&mut self, short: ShortId) {
         if !self.message_sender(short).is_some_and(|sender| sender.has_messages) {
             self.copies.senders.entry(short).has_messages = true;
@@ -353,8 +354,8 @@ impl CopiesMut<'_> {
         self.at(short).into_iter().flat_map(|copy| copy.log.after(0)).filter(changes_message_key)
     }
 
-    /// Drops the messages of a copy up to a version. The host tells its peers the last of them, so
-    /// that they notice the gap.
+    /// Drops the program's messages from a copy, up to a version. Records the last dropped one, so
+    /// that the host can tell its peers that messages are missing.
     pub(crate) fn drop_messages(&mut self, short: ShortId, up_to: u64) {
         let mut has_older = false;
         let mut has_newer = false;
@@ -411,7 +412,7 @@ impl CopiesMut<'_> {
         }
     }
 
-    /// Records that the copy of another participant has a new card.
+    /// Records that the copy of another participant has a new card (its published metadata).
     pub(super) const fn note_card(&mut self) {
         self.copies.member_changes += 1;
     }
@@ -429,7 +430,7 @@ impl CopiesMut<'_> {
             && copy.generation as u16 == generation
             && let Some(now) = self.env().now_ms()
             && let Some(evidence) = copy.evidence_with(now, age_ms, version)
-            // A write without a change would still copy the log while a snapshot has it.
+            // Skip unchanged evidence, because any write clones a copy that a snapshot shares.
             && copy.extras.evidence != Some(evidence)
         {
             self.set_evidence(short, evidence);
@@ -665,7 +666,7 @@ impl CopiesMut<'_> {
                 copy.extras
                     .change(|extras| extras.first_generation = Some(former.first_generation()));
                 // The new copy lacks the tombstones of the former one. So a reader that had not
-                // reached the end of that must get the whole map again.
+                // reached the end of the former copy must get the whole map again.
                 copy.forget_deletes(former.max_version);
             });
         }
