@@ -48,8 +48,8 @@ pub struct Config {
     pub compression: Option<Compression>,
     /// The secrets that the hosts of the cluster share. Default: none.
     ///
-    /// The host seals its messages with the first secret, and opens messages that were sealed with
-    /// any of them. It refuses all other messages, and never answers them.
+    /// The host seals (encrypts) its messages with the first secret, and opens messages that were
+    /// sealed with any of them. It refuses all other messages, and never answers them.
     /// [`Host::set_secrets`](crate::Host::set_secrets) changes the secrets while the host runs.
     pub secrets: Vec<Secret>,
     /// Whether a host with secrets also accepts messages that are not sealed. Its answers to them
@@ -60,16 +60,16 @@ pub struct Config {
     /// prevents amplification attacks, in which a forged sender address directs large answers at a
     /// victim. Default: `true`.
     ///
-    /// A message counts as a datagram if its budget is at most 65,535 bytes. With this option,
-    /// hosts pad each request (to a third of the budget at most) to allow a large enough answer,
-    /// and do not answer requests that are too short. So all hosts of a cluster must use the same
-    /// setting.
+    /// A message counts as a datagram if its size limit, the *budget*, is at most 65,535 bytes.
+    /// With this option, hosts pad each request (to a third of the budget at most) to allow a large
+    /// enough answer, and do not answer requests that are too short. So all hosts of a cluster must
+    /// use the same setting.
     pub pad_datagrams: bool,
     /// Whether the host compacts its own map automatically. Default: `true`.
     ///
     /// The host compacts when replaced values and tombstones use more than half of the map and more
-    /// than 4 KiB. It keeps those that a present peer has not acknowledged yet, unless the
-    /// removable data has grown to four times the live data.
+    /// than 4 KiB. It keeps the ones whose versions a present peer has not acknowledged yet, unless
+    /// the removable data has grown to four times the live data.
     pub auto_compact: bool,
     /// With `auto_compact`, the host also removes its tombstones when they are this old. `None`
     /// keeps them. Default: an hour.
@@ -162,11 +162,11 @@ pub enum Ordering {
 /// sketches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Digests {
-    /// As a digest or as a sketch, whichever is smaller. A sketch grows with the number of
-    /// differences, not with the number of participants.
+    /// As a digest or as a sketch, whichever is smaller. A sketch sums all versions into a few
+    /// cells. It grows with the number of differences, not with the number of participants.
     #[default]
     Smallest,
-    /// Always as a digest. It grows with the number of participants.
+    /// Always as a digest, which lists the version of each participant and grows with their number.
     Plain,
     /// As a sketch whenever one fits, even if a digest is smaller. For tests.
     Sketch,

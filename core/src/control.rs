@@ -1,4 +1,5 @@
-//! The control messages: what two nodes tell each other in a push, beside the changes.
+//! The control messages that two nodes exchange. They travel in a *push*: a message on a stream
+//! that delivers new changes at once, without a request.
 //!
 //! The core only carries them. A node decides when to send one, and what to do about it.
 
@@ -16,16 +17,17 @@ use crate::wire::short::ShortId;
 /// One control message. It replaces an earlier one of its kind that is still waiting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Control {
-    /// Asks the peer to relay changes between the sender and all hosts other than these. `None`
-    /// withdraws the request.
+    /// Asks the peer to forward changes between the sender and all hosts except the listed ones.
+    /// `None` withdraws the request.
     Relay(Option<Vec<ShortId>>),
     /// Tells the sender's place in the topology of connections between nodes.
     Notice(Notice),
     /// Asks whether the peer holds all changes so far.
     Question(Question),
-    /// Answers that.
+    /// Answers a `Question`.
     Receipt(Receipt),
-    /// The incarnations that have failed or are under suspicion, with their remaining milliseconds.
+    /// Tells a new node which members have failed or are suspected of it. Each pair has a number
+    /// that identifies one run of a member, and the milliseconds until it counts as failed.
     Suspicions(Vec<(u64, u64)>),
 }
 
@@ -49,7 +51,7 @@ impl Controls {
     }
 }
 
-/// All that a received push says beside its changes.
+/// The contents of a received push, apart from its changes.
 #[derive(Debug)]
 pub(crate) struct ReceivedPush {
     pub(crate) section: Push,

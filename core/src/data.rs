@@ -1,4 +1,4 @@
-//! All data that a host holds. Messages, totals, streams and stores build on it.
+//! All data that a host holds: the map of each participant, and the shared map that all may write.
 
 pub(crate) mod outbox;
 
@@ -25,7 +25,7 @@ use crate::state::State;
 use crate::state::view::View;
 use crate::wire::short::ShortId;
 
-/// Both kinds of maps, and the parts that follow their writes.
+/// The maps, and the components that must be notified of each write to them.
 #[derive(Debug)]
 pub(crate) struct Data {
     pub(crate) state: State,
@@ -42,7 +42,7 @@ impl Data {
         self.state.own_map.newest(&self.state.copies)
     }
 
-    /// Counts the time of a tick, or that of a message at a host without a clock.
+    /// Advances the running time at each tick, or at each received message if there is no clock.
     pub(crate) fn pass_time(&mut self, step_ms: u64) {
         self.state.view.env.elapsed_ms += step_ms;
         self.state.view.pins.expire(self.state.env.elapsed_ms);
@@ -51,8 +51,8 @@ impl Data {
         }
     }
 
-    /// Handles the values that have expired since the last tick, because a node's clock keeps
-    /// running. Returns the time by which it has judged the shared keys.
+    /// Handles the values that have expired since the last tick, at a host that can read the time
+    /// between ticks. Returns the time with which it has compared the expiries of shared keys.
     pub(crate) fn expire_between_ticks(&mut self) -> u64 {
         let shared_ms = self.state.shared_mut().keys.report_expiries();
         debug_assert!(!self.state.has_events(), "a call has not passed its events on");
@@ -98,7 +98,7 @@ impl Data {
         self.write_shared(|writer| writer.set(key, value, ttl))
     }
 
-    /// Makes a shared write. If the state is full, this drops stored messages to make room.
+    /// Writes a shared key. At the memory limit, drops other members' broadcasts and tries again.
     #[inline]
     pub(crate) fn write_shared(
         &mut self,
@@ -114,7 +114,7 @@ impl Data {
     }
 }
 
-/// The parts that hear of each write while the host makes it.
+/// The components that are notified of each write while the host makes it.
 #[derive(Debug, Default)]
 pub(crate) struct Sinks {
     /// The records on their way to the store. `None` if the host has none.

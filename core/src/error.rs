@@ -16,8 +16,8 @@ pub enum Error {
     /// The message or snapshot is well-formed, but belongs to another cluster. Check the cluster
     /// names.
     Foreign,
-    /// The message is not sealed, but this host has secrets. If the sender belongs to this cluster,
-    /// it needs them too.
+    /// The message is not sealed (encrypted), but this host has secrets. If the sender belongs to
+    /// this cluster, it needs them too.
     Unsealed,
     /// The message is sealed with a secret that this host does not have. If the sender belongs to
     /// this cluster, compare the secrets of both.
@@ -49,13 +49,13 @@ pub enum Error {
     UnknownParticipant,
     /// The host tried to evict itself. Use [`Host::leave`](crate::Host::leave) instead.
     OwnParticipant,
-    /// The budget is above 0, but too small for any message.
+    /// The budget (the maximum size of a message) is above 0, but too small for any message.
     BudgetTooSmall {
         /// The minimum budget: [`MIN_BUDGET`](crate::MIN_BUDGET), plus 33 bytes if the host has
         /// secrets.
         needed: usize,
     },
-    /// A total, or one process's share of it, does not fit into a signed 64-bit integer.
+    /// A total (a cluster-wide sum), or one process's share of it, does not fit into an `i64`.
     Overflow,
     /// A total needs the time, but this process has not called [`Host::tick`](crate::Host::tick).
     Untimed,
@@ -87,7 +87,7 @@ pub enum Limit {
     SharedKeys,
     /// [`Limits::change_records`](crate::Limits::change_records).
     ChangeRecords,
-    /// The length of a participant's card: at most 4,096 bytes. This limit is fixed.
+    /// The length of a participant's card (its metadata): at most 4,096 bytes. This limit is fixed.
     CardBytes,
     /// Generations are below 2⁶³.
     Generation,
@@ -96,15 +96,15 @@ pub enum Limit {
     Version,
     /// The TTL of a total is at least a millisecond.
     Ttl,
-    /// A host starts a total only while its totals are fewer than 7/8 of
+    /// A host creates a new total only while its number of totals is below 7/8 of
     /// [`Limits::keys_per_participant`](crate::Limits::keys_per_participant).
     Totals,
-    /// A host starts a total only while it has fewer than one share for each 512 bytes of
-    /// [`Limits::state_bytes`](crate::Limits::state_bytes).
+    /// A host creates a new total only while it holds fewer than one share (a process's part of a
+    /// total) for each 512 bytes of [`Limits::state_bytes`](crate::Limits::state_bytes).
     Shares,
     /// The length of an address of a [`Gossiper`](crate::Gossiper): 1 to 255 bytes.
     AddressBytes,
-    /// The number of seeds of a gossiper: at most 1,024.
+    /// The number of seed addresses of a gossiper: at most 1,024.
     Seeds,
     /// The interval of a gossiper's rounds: 10 ms to a day.
     Interval,
@@ -194,7 +194,7 @@ impl Limit {
     }
 }
 
-/// The rule that a truncated message breaks.
+/// The text of `Error::Malformed` for a truncated or damaged message.
 pub(crate) const BAD_CHECKSUM: &str = "the checksum does not match";
 
 pub(crate) const RESERVED_KEY: &str =

@@ -1,5 +1,9 @@
 //! All that only the crate `plasmid` needs: the hooks of a node, and the reads of its command.
 //!
+//! A *node* runs a host on the network. A *push* sends new changes to a peer without a request. A
+//! *total* is a cluster-wide sum, and a *share* is one process's part of it. A *visitor* is a host
+//! that never joins the cluster, such as the command-line tool.
+//!
 //! Programs should not use this module or its methods, so the documentation hides them.
 
 use alloc::collections::BTreeSet;
@@ -45,7 +49,8 @@ pub use crate::wire::scope::Scope;
 impl Host {
     // The life of a node.
 
-    /// Whether a host whose clock shows `now` would refuse all peers that are as new as itself.
+    /// Whether `now` is so long before this host's start that, with this clock, the host would
+    /// refuse its peers for having started too far in the future.
     pub fn is_too_early(&self, now: Duration) -> bool {
         self.view().is_too_early(now)
     }
@@ -62,37 +67,37 @@ impl Host {
         self.data.state.shared_map.on_node_started(self.data.state.view.shared());
     }
 
-    /// Whether the host keeps any message of its own, which a peer may still lack.
+    /// Whether the host keeps any broadcast of its own, which a peer may still lack.
     pub fn has_messages(&self) -> bool {
         self.messages.has_own()
     }
 
-    /// The version of the last message of this process, or 0.
+    /// The version of the map entry that carries the last broadcast of this process, or 0.
     pub const fn last_message(&self) -> u64 {
         self.messages.posted()
     }
 
-    /// Whether no peer that is still present has acknowledged the last message.
+    /// Whether no peer that is still present has acknowledged this host's last broadcast.
     pub fn has_unacked_messages(&self) -> bool {
         self.last_message() > 0 && self.acked_by(self.last_message()) == 0
     }
 
-    /// Tells the readers which message is the last before the host leaves.
+    /// Tells the peers which broadcast is this host's last, before the host leaves.
     pub fn end_messages(&mut self) {
         self.messages.mark(&mut self.data, Stage::Closing);
     }
 
-    /// Records that all live members have the last message, so a new node can take this id.
+    /// Records that all live members have the last broadcast, so a new node can take this id.
     pub fn note_messages_delivered(&mut self) {
         self.messages.note_delivered();
     }
 
-    /// Tells the readers that messages of a member may be missing.
+    /// Tells this host's subscribers that broadcasts of a member may be missing.
     pub fn report_gap(&mut self, member: &[u8]) {
         self.messages.report_gap(&self.data.state, member);
     }
 
-    /// Sets whether the host's node has yet to become ready.
+    /// Sets whether the host's node is still looking for its cluster.
     pub const fn set_searching(&mut self, is_searching: bool) {
         self.is_searching = is_searching;
     }
@@ -218,8 +223,8 @@ impl Host {
         warnings
     }
 
-    /// Returns only a warning about ignored peers, or about shared keys that may be wrong.
-    /// The program can see the other problems in the counters of a host without a node.
+    /// Returns a warning about ignored peers, or about shared keys that may be wrong. This is for a
+    /// host without a node, whose program can see all other problems in the host's counters.
     pub fn take_lost_writes(&mut self) -> Option<String> {
         let state = &mut self.data.state;
         let warning = self
@@ -229,7 +234,8 @@ impl Host {
         warning.or_else(|| self.totals.take_warning(state))
     }
 
-    /// Describes the shared keys that this host has set aside, if there are any.
+    /// Describes the shared values that are *set aside*, if any: old values that this host keeps
+    /// but hides, because the cluster has deleted or replaced them.
     pub fn set_aside_problem(&self) -> Option<String> {
         self.data.state.shared_map.set_aside_problem(self.data.state.view.shared())
     }
@@ -250,7 +256,7 @@ impl Host {
         self.data.state.view.own_scope = visitors::has_prefix(self.id()).then_some(scope);
     }
 
-    /// The number of permanent shared keys in the cluster, if a peer has followed the scope.
+    /// The cluster's number of shared keys without a TTL. Peers report it only after `set_scope`.
     pub const fn reported_keys(&self) -> Option<u64> {
         self.reported_keys
     }
@@ -337,7 +343,7 @@ impl Participant<'_> {
 
 #[doc(hidden)]
 impl Stream {
-    /// Makes this end talk without a seal, to a peer that has no secret. Its host must
+    /// Makes this end send unencrypted messages, to a peer that has no secret. Its host must
     /// [accept](crate::Config::accept_unsealed) the answers.
     pub const fn unseal(&mut self) {
         self.end.is_unsealed = true;
@@ -349,7 +355,7 @@ impl Stream {
     }
 
     /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
-    /// accepts. It leaves any need for a round in the [`Pusher`].
+    /// accepts. If a full round of gossip is needed, this only records that in the [`Pusher`].
     pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
         self.push_along(host, |source| wants(source.host));
     }
@@ -404,7 +410,7 @@ impl Terms {
 
 #[doc(hidden)]
 impl Answer {
-    /// The generation of this host's id in the digest or sketch of the received message.
+    /// The generation that the sender holds for this host's id, according to the received message.
     pub fn shown_generation(&self) -> Option<u64> {
         self.cx.own.map(|(generation, _)| generation)
     }
@@ -427,7 +433,7 @@ impl Secret {
 
 #[doc(hidden)]
 impl ParticipantDelta<'_> {
-    /// Takes off the first entries, with about `len` bytes. The two parts are like the deltas of
+    /// Splits off the first entries, with about `len` bytes. The two parts are like the deltas of
     /// two successive messages. Returns `None` if no entry would be left.
     #[inline]
     pub fn split_first(&mut self, len: usize) -> Option<Self> {

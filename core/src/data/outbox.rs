@@ -1,4 +1,5 @@
-//! The order in which a host's shared keys and copies have changed, for its pushes.
+//! Lists the changes of a host's shared keys and of its copies of other maps, in order. Streams
+//! read the list to *push* these changes: to send them to a peer without a request.
 //!
 //! The outbox holds no values, and all streams of a host share it. A slow stream therefore needs no
 //! memory. The host's own map is not listed, because its versions already give the order.
@@ -8,16 +9,16 @@ use alloc::collections::{BTreeSet, VecDeque};
 use crate::state::view::View;
 use crate::wire::short::ShortId;
 
-/// The maximum number of items. A stream that falls further behind continues with a round.
+/// The maximum number of items. A stream that lags further must compare all state with its peer.
 const MAX_ITEMS: usize = 1 << 16;
 
 /// Where a change has come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Source {
-    /// The host that has sent it, or this host for its own writes.
+    /// The host that has sent the change, or this host for its own writes.
     pub host: ShortId,
-    /// Whether a push has brought it.
+    /// Whether the change arrived in a push.
     pub is_push: bool,
 }
 
@@ -46,7 +47,7 @@ pub(crate) struct Outbox {
     pub(crate) is_used: bool,
     /// Whether changes that arrive from peers are recorded too.
     pub(crate) is_relaying: bool,
-    /// The peers whose changes are not recorded even then.
+    /// The peers whose changes are not recorded even if `is_relaying` is set.
     pub(crate) unrelayed: BTreeSet<ShortId>,
 }
 
@@ -67,7 +68,7 @@ impl Outbox {
         self.items.push_back(item);
     }
 
-    /// Lists a copy or a shared key, if it has changed since it had reached `before`.
+    /// Adds an item for a copy or a shared key, if its (generation, version) differs from `before`.
     pub(crate) fn add_if_changed(
         &mut self,
         view: &View,
