@@ -2,8 +2,7 @@
 //!
 //! | Part | Decides |
 //! |---|---|
-//! | [`members`] | who is where and who is alive, from answers and published metadata
-//! ([cards](card)) |
+//! | [`members`] | who is where and who is alive, from answers and gossiped [cards](card) |
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`calls`] | when to repeat a call, and how many datagrams its answer may have |
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
@@ -12,7 +11,8 @@
 //!
 //! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
 //! a round or a ping that is repeated until it is answered. A *ticket* is a number for the state of
-//! the host at one moment, which a member is asked to confirm.
+//! the host at one moment, which a member is asked to confirm. A *card* is the text in which a
+//! member publishes its address.
 //!
 //! This file connects the parts. All times are milliseconds in which the gossiper has run.
 
