@@ -1,7 +1,7 @@
 //! Random choices that are the same on every machine.
 //!
 //! The methods `usize`, `shuffle` and `choice` of [`Rng`] depend on the size of a pointer. With
-//! them, a seed would give other messages on a 32-bit machine.
+//! them, the same seed would give different results on a 32-bit machine.
 
 use fastrand::Rng;
 

@@ -1,4 +1,6 @@
-//! Scuttlebutt reconciliation (van Renesse et al., LADIS 2008). A round knows maps and versions.
+//! Scuttlebutt reconciliation (van Renesse et al., LADIS 2008). A *round* has three messages: Syn,
+//! SynAck and Ack. A *digest* lists the version of each map that a host holds. A *sketch* sums a
+//! digest into a few cells, from which a peer can compute the differences.
 //!
 //! The functions below stand in the order of a round:
 //!
@@ -71,7 +73,8 @@ const MAX_SYN_DELTA_LEN: usize = 4096;
 #[derive(Debug)]
 pub(crate) struct Plan {
     request: Request,
-    /// Whether the Syn asks where the next digest of a [`Sweep`] should start.
+    /// Whether the Syn is part of a [`Sweep`], a series of partial digests. It then asks the peer
+    /// where the next digest should start.
     sweeps: bool,
     /// The version of this host's own map that the peer is known to have. The Syn includes the
     /// later updates, so that a change arrives with the first message.
@@ -83,14 +86,14 @@ pub(crate) struct Plan {
 /// How far a host relies on the sender of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
-    /// It has this host's id, or an impossible generation.
+    /// The sender has this host's id, or an impossible generation.
     Doubtful,
-    /// It keeps nothing and exits soon, so what it holds does not count.
+    /// The sender keeps nothing and exits soon, so its acknowledgements are not recorded.
     Passing,
     Member,
 }
 
-/// What a host keeps between its rounds. It keeps nothing for a single round.
+/// The state that a host carries from round to round. A round in progress has no state here.
 #[derive(Debug)]
 pub(crate) struct Reconciler {
     sizing: Sizing,
@@ -124,7 +127,7 @@ impl Reconciler {
             state.view.track_full_sketch();
         }
         let mut held = None;
-        // On a stream with pushes, the peer already has the host's new updates.
+        // If the stream pushes each change at once, the peer already has the host's new updates.
         if !terms.stream.is_pull
             && terms.stream.pushes != Pushes::Agreed
             && let Some(peer) = terms.stream.peer
@@ -165,7 +168,7 @@ pub(crate) fn syn(
 /// `held`. The peer then requests any missing updates in its SynAck.
 fn own_updates(view: &View, held: u64) -> Option<Missing<'_>> {
     let copy = view.own();
-    // If `held` is below `gc_version`, the peer would also need a keep list.
+    // Below `gc_version`, the peer would also need a list of the versions that survived compaction.
     if !(copy.gc_version..copy.max_version).contains(&held) {
         return None;
     }
@@ -201,7 +204,8 @@ pub(crate) fn compare<'a>(
 }
 
 impl Reconciler {
-    /// Prepares for a received message. The answer only reads, so this builds all that it needs.
+    /// Builds the sketch and the checksums that the answer to `message` needs. The code that
+    /// answers cannot build them, because it has only read access to the state.
     pub(crate) fn prepare(&self, state: &mut State, message: &Message<'_>) -> Context {
         if needs_sketch(message) {
             state.view.track_full_sketch();

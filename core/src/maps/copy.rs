@@ -1,4 +1,4 @@
-//! One copy of a participant's state, and the limits on it.
+//! One copy of a participant's state, and the limits on it. The participant is the *owner*.
 
 use crate::config::Config;
 use crate::error::{Error, Limit};
@@ -39,7 +39,7 @@ pub(crate) struct Replica {
     pub(crate) horizon: u64,
     pub(crate) log: Log,
     pub(crate) extras: LazyExtras,
-    /// The journal position of the copy's latest record.
+    /// The position of the copy's latest record in the journal, the host's list of changed copies.
     pub(crate) changed_at: u64,
 }
 
@@ -68,8 +68,8 @@ impl Replica {
         (self.generation, version)
     }
 
-    /// The (generation, version) that the copy contributes to a sketch. A participant that has
-    /// never written contributes (0, 0), because it is not gossiped.
+    /// The (generation, version) that the copy adds to a sketch, the summary by which hosts compare
+    /// their copies. A participant that has never written adds (0, 0), because it is not gossiped.
     pub(crate) const fn numbers(&self) -> Numbers {
         let (generation, version) = self.reached();
         if version == 0 { (0, 0) } else { (generation, version) }
@@ -82,7 +82,7 @@ impl Replica {
         CopyState { generation, status: Some(status), version: max_version, member_state }
     }
 
-    /// Returns the evidence with one more sign of life, or `None` if the participant has departed.
+    /// Returns the participant's signs of life with one added, or `None` if it has departed.
     #[inline]
     pub(crate) fn evidence_with(
         &self,
@@ -114,13 +114,13 @@ impl Replica {
         }
     }
 
-    /// Whether this is the ordinary case: a present participant, with no catch-up and no suspects.
+    /// Whether the participant is present, and the copy is not recovering from a missed compaction.
     pub(crate) fn is_plain(&self) -> bool {
         self.status == Status::Present && self.extras.missed.is_none()
     }
 
     /// The oldest generation that the current map continues without a reset. Readers that last saw
-    /// that generation or a later one need no `Replace`.
+    /// that generation or a later one need not get the whole map again.
     pub(crate) fn first_generation(&self) -> u64 {
         self.extras.first_generation.unwrap_or(self.generation)
     }
@@ -139,8 +139,8 @@ impl Replica {
         }
     }
 
-    /// Records that the participant left or was evicted. Its generation and version are kept. The
-    /// reserved keys of one that has left stay too, because other hosts may still lack them.
+    /// Records that the participant left or was evicted, and drops its entries. After a leave, the
+    /// reserved keys, which carry the program's messages, stay for hosts that still lack them.
     pub(crate) fn depart(&mut self, status: Status, hasher: &KeyHasher) {
         if status == Status::Left && self.has_marker(hasher) {
             self.log.retain(hasher, |entry| reserved::set_by(entry).is_some());

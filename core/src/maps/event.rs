@@ -1,4 +1,4 @@
-//! What the participants' maps tell the features above them.
+//! Events of the participants' maps, for the features built on them, such as a program's messages.
 
 use alloc::sync::Arc;
 
@@ -16,7 +16,7 @@ pub(crate) enum Event {
     BrokenOff { short: ShortId, id: Id, was: MemberState },
     /// A participant that had failed runs after all.
     Returned,
-    /// A message has come from a process that the host has not met.
+    /// A gossip message has come from a process that the host has not met.
     Stranger,
     /// The updates of a copy are gone, because it was removed, evicted or replaced.
     Removed { short: ShortId, id: Id },

@@ -1,4 +1,4 @@
-//! The deadlines of the host's own values.
+//! The deadlines of the host's own values. A *tick* is a call that tells the host the time.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;

@@ -1,5 +1,5 @@
-//! The optional fields of a copy. They share one lazy allocation, which keeps each of the very many
-//! copies small.
+//! The optional fields of a host's copy of a participant's map. They share one lazy allocation,
+//! which keeps each of the very many copies small.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -40,8 +40,8 @@ pub(crate) struct Extras {
 /// The work that is left for a copy that missed a compaction.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MissedCompaction {
-    /// The progress of the catch-up. `None` once it has ended, and only the suspects remain to be
-    /// dropped.
+    /// The progress of the catch-up, which finds the entries whose deletes the copy has missed.
+    /// `None` once it has ended, and only `suspects` remain to be dropped.
     pub(crate) catch_up: Option<CatchUp>,
     /// The entries that the owner may have deleted.
     pub(crate) suspects: Suspects,

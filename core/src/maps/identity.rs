@@ -41,8 +41,8 @@ const MAX_ATTEMPTS: u32 = 3;
 const BAD_COPIES_BACKOFF_MS: u64 = SILENCE_MS / 2;
 
 /// The maximum number of earlier processes of one generation whose nonces the host remembers. A
-/// delayed message from an even earlier process looks like an id conflict, and causes a new
-/// generation.
+/// nonce is the random number that identifies a process in its messages. A delayed message from an
+/// even earlier process looks like an id conflict, and causes a new generation.
 const MAX_EARLIER_NONCES: usize = 16;
 
 /// The problem, if any, that a message reveals about the host's own participant.
@@ -130,7 +130,7 @@ impl Identity {
 // The detection of conflicts.
 impl Identity {
     /// Reacts to what a message shows about this host's own participant. `own` is the generation
-    /// and version in the sender's digest or sketch.
+    /// and version of the sender's copy of this host's map.
     pub(crate) fn on_message(
         &mut self,
         writer: &mut OwnWriter<'_, impl OwnSink>,
@@ -162,7 +162,7 @@ impl Identity {
     }
 
     /// Determines whether another process uses this host's id, or whether the host was evicted.
-    /// `own` is the generation and version of this host that the sender's digest or sketch shows.
+    /// `own` is the generation and version of the sender's copy of this host's map.
     ///
     /// A message never changes the host's own map.
     fn look_for_conflict(
@@ -391,9 +391,10 @@ fn has_bad_copy(writer: &OwnWriter<'_, impl OwnSink>, message: &Message<'_>) -> 
     let waits_for_compaction =
         catch_up.is_some_and(|line| line.catch_up.compacted_to > own.gc_version);
     let waits = copy.horizon > own.max_version || waits_for_compaction;
-    // A release without the section `ages` counts messages in the checksum, and this one does not.
+    // Earlier releases send no section `ages`. Their checksums include the keys that carry the
+    // program's messages, so they differ from this host's once it has sent such a message.
     let is_comparable = writer.copies.senders.own.is_none() || Extensions::has_ages(message);
-    // Hosts keep different parts of the reserved keys of a participant that has left.
+    // After this host has left, correct copies can differ: each peer keeps a different part.
     own.status == Status::Present && (waits || is_comparable && has_wrong_checksum(writer, copy))
 }
 

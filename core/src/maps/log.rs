@@ -1,7 +1,8 @@
 //! The log of one participant: its entries in version order, stored in wire format.
 //!
-//! So a delta is built by copying the tail of a log, and received entries are stored and forwarded
-//! without re-encoding. Generations and limits are handled outside of the log.
+//! So updates are sent by copying the tail of a log, and received entries are stored and forwarded
+//! without re-encoding. Generations and limits are handled outside of the log. A *card* is a small
+//! text that the participant publishes beside its keys.
 
 mod after;
 pub(crate) mod batches;
@@ -102,7 +103,7 @@ impl Log {
         self.counts.dead as usize
     }
 
-    /// Whether the log contains batches.
+    /// Whether the log contains batches: entries that change several keys.
     pub(crate) fn has_batches(&self) -> bool {
         !self.counts.batches.is_empty()
     }
@@ -245,7 +246,7 @@ impl Log {
         found
     }
 
-    /// All stored changes of keys in version order, without the messages.
+    /// All stored changes of keys in version order, except for the library's reserved keys.
     pub(crate) fn updates(&self) -> impl Iterator<Item = Update<'_>> {
         self.after(0).flat_map(Update::all).filter(|update| !is_reserved(update.key))
     }

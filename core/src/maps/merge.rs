@@ -1,6 +1,7 @@
-//! Applies a peer's updates to the copy of one participant (paper, §2: the merge).
+//! Applies a peer's updates to the copy of one participant (Scuttlebutt paper, §2: the merge).
 //!
-//! Updates of this host's own map are ignored, because only the owner writes a map.
+//! Updates of this host's own map are ignored, because only the owner writes a map. A copy that has
+//! missed a compaction runs a *catch-up*, to find the entries that the owner has removed.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -178,14 +179,14 @@ struct Target<'a> {
     found: &'a mut Found,
 }
 
-/// What the applied updates mean beyond their copy.
+/// What the applied updates contain that concerns other parts of the host.
 #[derive(Default)]
 struct Found {
-    /// The participants that they evict, and their generations.
+    /// The participants that the updates evict, and their generations.
     evicted: Vec<(Box<[u8]>, u64)>,
     has_card: bool,
     has_message: bool,
-    /// Whether they have a watched key or a `Leave`.
+    /// Whether the updates have a `Leave`, or a key whose changes must raise an event.
     is_watched: bool,
 }
 
@@ -278,13 +279,13 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Frees space for `entry` if necessary, and checks that it fits. A full copy first drops
-    /// its replaced values, then its suspects (entries that the owner has replaced or deleted,
-    /// according to a keep list).
+    /// Frees space for `entry` if necessary, and checks that it fits. A full copy first drops its
+    /// replaced values, then its *suspects*: the entries that a catch-up has found to be obsolete.
     fn make_space(&mut self, entry: &Entry<'_>) -> Result<(), Error> {
         let Target { copy, before, settings, others, .. } = self;
         let check = |copy: &Replica| {
-            // A message must not hold up the keys behind it. The host drops it once it is read.
+            // A program's message is exempt from `state_bytes`, or it would block later updates. A
+            // full host drops such messages once it has queued them for its readers.
             let free = if changes_message_key(entry) {
                 u64::MAX
             } else {
@@ -307,8 +308,8 @@ impl Target<'_> {
     /// fetch all of it again.
     fn check_early(&self, fragment: &Fragment<'_>) -> Result<(), Error> {
         if self.is_new {
-            // A new copy is removed again while it is empty. With a fragment in it, the program
-            // at least sees that the participant exists.
+            // Accept the fragment, because `apply` would remove a new copy that stays empty. This
+            // way, the program at least sees that the participant exists.
             return Ok(());
         }
         let Some((key, start)) = fragment.set() else { return Ok(()) };

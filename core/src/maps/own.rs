@@ -1,4 +1,4 @@
-//! Writes the host's own map. Every change is one entry with the next version (paper, §3.2).
+//! Writes the host's own map. Each change is an entry with the next version (Scuttlebutt, §3.2).
 //!
 //! A host with full durability keeps its own participant twice: the *written* copy, and the
 //! *visible* one that readers and peers see. A change goes into the written copy at once. It goes
@@ -88,12 +88,12 @@ impl OwnMap {
     }
 }
 
-/// Hears of each change of the host's own participant.
+/// Is notified of each change of the host's own participant, for example to store it.
 pub(crate) trait OwnSink: Sink {
     fn on_own_change(&mut self, change: &OwnChange<'_>);
 }
 
-/// The own map, with all that a write to it changes.
+/// The host's own map, with the other state that a write needs to change.
 pub(crate) struct OwnWriter<'a, S> {
     pub(crate) map: &'a mut OwnMap,
     pub(crate) copies: CopiesMut<'a>,
@@ -241,7 +241,7 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         Ok(version)
     }
 
-    /// Appends an entry that changes no key: a compaction, an eviction or a card. `put` receives
+    /// Appends an entry that changes no key, such as a compaction or an eviction. `put` receives
     /// the buffer and the next version, and encodes the entry. Returns that version.
     fn append_control(&mut self, put: impl FnOnce(&mut Vec<u8>, u64)) -> Result<u64, Error> {
         let version = self.next_version()?;
@@ -271,7 +271,7 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         Ok(())
     }
 
-    /// Applies a change that is no entry.
+    /// Applies a change other than a plain log entry, such as a deadline or a new generation.
     pub(super) fn change(&mut self, change: &OwnChange<'_>) {
         apply(change, &mut self.map.written, &mut self.copies, self.sink);
     }
@@ -385,8 +385,9 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         needed <= self.env().config.limits.participant_bytes && self.compact(None).is_ok()
     }
 
-    /// Rewrites the current values of the batches that block a compaction up to `up_to` as new
-    /// entries, so that the batches become removable.
+    /// Rewrites the current values of *blocking* batches as new entries, so that the batches become
+    /// removable. Such a batch also sets a key that was deleted later. It would bring that key back
+    /// if a compaction up to `up_to` removed the tombstone.
     fn rewrite_blocking_batches(&mut self, up_to: u64) {
         let (_, blocking) = self.own().log.compactable(up_to, &self.copies.hasher);
         for batch in blocking {

@@ -34,7 +34,7 @@ impl<'a> Participant<'a> {
         self.copy.status
     }
 
-    /// The same as [`status`](Self::status), under the name that all languages have.
+    /// The same as [`status`](Self::status), under the name that all language bindings use.
     pub const fn presence(&self) -> Status {
         self.status()
     }
@@ -56,7 +56,7 @@ impl<'a> Participant<'a> {
         self.copy.gc_version
     }
 
-    /// The same as [`gc_version`](Self::gc_version), under the name that all languages have.
+    /// The same as [`gc_version`](Self::gc_version), under the name that all language bindings use.
     pub const fn compacted_version(&self) -> u64 {
         self.gc_version()
     }
@@ -103,8 +103,8 @@ impl<'a> Participant<'a> {
         self.len() == 0
     }
 
-    /// The newest card of the participant ([`Host::set_card`](crate::Host::set_card)). `None` if it
-    /// has never written one.
+    /// The participant's newest card, the small text that it publishes beside its map
+    /// ([`Host::set_card`](crate::Host::set_card)). `None` if it has never written one.
     pub fn card(&self) -> Option<&'a [u8]> {
         self.copy.log.card(self.hasher)
     }

@@ -1,5 +1,5 @@
-//! *Perishable* updates come in bulk and soon lose their worth. A round lets other updates go
-//! first, may omit old ones, and sends a [`Label`] with them. It knows no more about them.
+//! *Perishable* updates come in bulk and soon lose their worth. A gossip round sends other updates
+//! first, may omit old perishable ones, and adds a [`Label`]. It never looks at their contents.
 //!
 //! They are the updates of the reserved keys that carry [messages](crate::Message).
 
@@ -18,7 +18,7 @@ use crate::wire::short::ShortId;
 /// The number of updates that [`come_soon`] looks at.
 const LOOK_AHEAD: usize = 64;
 
-/// Old updates up to this size are sent anyway, because the peer may be the only way to others.
+/// Old updates up to this total size are sent anyway: other hosts may get them only via the peer.
 const MAX_CARRIED_BYTES: usize = 4096;
 
 pub(crate) fn is_perishable(entry: &Entry<'_>) -> bool {
@@ -35,7 +35,8 @@ pub(crate) fn are_awaited(copies: &Copies, short: ShortId) -> bool {
     copies.message_sender(short).is_some_and(|sender| sender.is_needed)
 }
 
-/// Whether the owner of a map counts them in its checksum, as earlier releases do. No copy does.
+/// Whether the owner of a map counts perishable updates in its checksum, as earlier releases do.
+/// This host never counts them, so the two checksums cannot be compared.
 pub(crate) fn are_in_checksum(copies: &Copies, short: ShortId) -> bool {
     copies.message_sender(short).is_some_and(|sender| !sender.tells_ages)
 }
@@ -43,9 +44,9 @@ pub(crate) fn are_in_checksum(copies: &Copies, short: ShortId) -> bool {
 /// The perishable updates that a peer does not need.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cutoff {
-    /// They are at least this old.
+    /// The minimum age of an update that can be omitted.
     pub(crate) age_us: u64,
-    /// In the host's own map, they have at most this version.
+    /// The highest version that can be omitted from the host's own map.
     pub(crate) own_version: u64,
 }
 
@@ -59,7 +60,7 @@ impl Label {
         copies.message_sender(short).is_some_and(|sender| from < sender.stamped)
     }
 
-    /// Returns the label for those updates, if they need one.
+    /// Returns the label for a map's updates after the version `from`, if they need one.
     #[inline]
     pub(crate) fn new(copies: &Copies, env: &Env, short: ShortId, from: u64) -> Option<Self> {
         let sender = copies.message_sender(short).filter(|sender| from < sender.stamped)?;
@@ -77,12 +78,12 @@ impl Label {
         AgeLine::clone(&self.0)
     }
 
-    /// Adds the section for labels to a message, so that its head counts towards the budget.
+    /// Adds an empty section for labels to a gossip message, so that space is left for its header.
     pub(crate) fn reserve(extensions: &mut Extensions<'_>) {
         extensions.ages.get_or_insert_default();
     }
 
-    /// Puts `labels` into that section.
+    /// Puts `labels` into the section that `reserve` has added.
     pub(crate) fn attach<'a>(
         extensions: &mut Extensions<'_>,
         labels: impl Iterator<Item = &'a Label>,

@@ -1,5 +1,6 @@
-//! What a host passes on with the [messages](crate::Message) in each map: the clock of their
-//! sender, and which of them it lacks.
+//! What a host knows about each sender of a program's [messages](crate::Message), and forwards with
+//! them: the sender's clock, and which messages the host lacks. Messages are updates of the
+//! sender's map. A *tick* is a call that tells the host the time.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;
@@ -20,9 +21,9 @@ pub(crate) const EVER_MS: u64 = (1 << 35) - 1;
 pub(crate) struct Moment {
     /// The time since the first tick.
     pub(crate) uptime_us: u64,
-    /// That time at the end of the last leap, or 0.
+    /// The uptime at the end of the last leap, or 0.
     pub(crate) leapt_us: u64,
-    /// The length of that leap.
+    /// The length of the last leap.
     leap_us: u64,
     /// The time since 1970, or 0 before the first tick.
     pub(crate) wall_us: u64,
@@ -100,25 +101,25 @@ pub(crate) struct Sender {
     pub(crate) stamped: u64,
     /// The newest message that this host's copy lacks.
     pub(crate) omitted: Option<Omitted>,
-    /// Whether its own rounds have the section `ages`. An earlier release lacks that.
+    /// Whether the sender's gossip reports the ages of messages. Earlier releases do not.
     pub(crate) tells_ages: bool,
     /// Whether the copy may have entries that carry messages.
     pub(crate) has_messages: bool,
     /// Whether all members have confirmed its last message.
     pub(crate) is_delivered: bool,
-    /// Whether some member may still fetch the messages, so that no new node should take this id.
+    /// Whether a member may still fetch the messages. A new node with this id would erase them.
     pub(crate) is_needed: bool,
 }
 
-/// A sender whose map is gone. Peers that have missed its last messages can learn that only here.
+/// A sender whose map was removed. The host reports it, so that peers notice missed messages.
 #[derive(Clone, Debug)]
 pub(crate) struct Gone {
     pub(crate) id: Vec<u8>,
     pub(crate) clock: SenderClock,
     pub(crate) last: Omitted,
-    /// Whether a member may have missed them. Otherwise only a host that had not joined yet can.
+    /// Whether a member may lack the last messages. If not, only a host that joined later can.
     pub(crate) is_needed: bool,
-    /// The host reports this sender to each peer, until it hears from that peer after this uptime.
+    /// An uptime. The host reports this sender to each peer that it has not heard from since then.
     pub(crate) until_us: u64,
 }
 

@@ -31,7 +31,7 @@ pub(crate) struct Silence {
 }
 
 impl Silence {
-    /// Follows a tick. `before` is the clock of the previous one.
+    /// Evicts silent participants if a check is due. `before` is the clock at the previous tick.
     pub(crate) fn tick(
         &mut self,
         writer: &mut OwnWriter<'_, impl OwnSink>,
@@ -39,7 +39,7 @@ impl Silence {
         now_ms: u64,
     ) {
         let after = writer.env().config.evict_after.map_or(0, millis);
-        // A process that was paused could not receive anything.
+        // A paused process could not receive anything, so count silence only from now on.
         if before.is_none_or(|before| now_ms - before.now_ms > after / 4) {
             self.awake_since = now_ms;
         }

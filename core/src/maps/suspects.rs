@@ -1,4 +1,5 @@
-//! The entries of a copy that its owner may have deleted.
+//! The entries of a copy that its owner may have deleted. After a compaction, a peer sends a *keep
+//! list* of the versions that still exist, and the copy's entries are checked against it.
 
 use alloc::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! A table of copies: a map sorted by short id, stored in copy-on-write chunks.
+//! A table of a host's copies of other participants' maps, stored in copy-on-write chunks. It is
+//! sorted by *short id*, a 64-bit hash of the participant's id.
 //!
 //! Cloning the table increments one reference count for each chunk. The first write to a row after
 //! that clones its chunk, so rows must be small.

@@ -2,15 +2,16 @@
 //! one of them contains data that the owner never wrote.
 //!
 //! The checksum is not cryptographic: it detects forged values unless the attacker chose them to
-//! match it. Only a secret protects against such an attacker.
+//! match it. Only encryption with the cluster's secret protects against such an attacker.
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reserved::is_message_key;
 
-/// The checksum of the values and the card in a log. It does not depend on deleted keys and
-/// replaced values, so a compaction does not change it. Messages do not count either.
+/// The checksum of a log's values and of its card, the text that the owner publishes beside them.
+/// It does not depend on deleted keys and replaced values, so a compaction does not change it. The
+/// keys that carry the program's messages do not count either.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Checksum(pub(crate) u32);
 

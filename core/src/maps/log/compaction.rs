@@ -145,8 +145,8 @@ impl Log {
 fn compact_in_place(index: &mut Index, counts: &mut Counts, up_to: u64, hasher: &KeyHasher) -> u64 {
     let before = index.len();
     let deleted = if counts.dead as usize > before / 8 {
-        // If the only subjects are live keys, the last compaction and the card, there are no
-        // tombstones or evictions to search for.
+        // The index has one subject for each key and eviction, and for the two `others`. If live
+        // keys and `others` account for all subjects, there is no tombstone or eviction to find.
         let others = [Subject::Compaction, Subject::Card];
         let others = others.into_iter().filter_map(|of| index.find(&counts.batches, of, hasher));
         let is_all_values = index.subjects() <= counts.keys as usize + others.count();
@@ -157,7 +157,7 @@ fn compact_in_place(index: &mut Index, counts: &mut Counts, up_to: u64, hasher: 
         dead.into_iter().filter_map(|at| index.remove_dead(at, hasher)).max()
     };
     counts.dead -= (before - index.len()) as u32;
-    // Closing the holes costs a pass over the whole log, so wait until they add up.
+    // Removed entries leave holes. Closing them costs a full pass, so wait until they add up.
     if index.holes() > index.len() / 8 {
         index.close_holes();
     }

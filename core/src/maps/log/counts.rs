@@ -1,4 +1,5 @@
-//! The running counts of a log, updated as entries are added and removed.
+//! The running counts of a log, updated as entries are added and removed. An entry's *subject* is
+//! what it changes, such as a key or the *card*, a text that the owner publishes beside its keys.
 
 use crate::maps::log::batches::{Batches, Superseded};
 use crate::maps::log::checksum::Checksum;
@@ -9,7 +10,7 @@ use crate::wire::reserved::{is_message_key, is_reserved};
 /// The running counts of a log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Counts {
-    /// The number of keys that have a value, without those that carry messages.
+    /// The number of keys that have a value, except for the library's reserved keys.
     pub(crate) keys: u32,
     /// The number of bytes that a full compaction would free: those of replaced entries and of
     /// tombstones.
@@ -56,7 +57,7 @@ impl Counts {
     /// whether that entry stays in the log.
     #[inline]
     pub(crate) fn supersede_value(&mut self, key: &[u8], set: &[u8], history: bool) -> bool {
-        // The reserved keys, which carry messages, are not counted and have no history.
+        // The library's reserved keys are not counted and have no history.
         let history = history && !is_reserved(key);
         self.keys -= u32::from(!is_reserved(key));
         if let Some(checksum) = &mut self.checksum

@@ -1,4 +1,5 @@
-//! The index of a large log: the offset of each entry, and the newest entry of each key.
+//! The index of a large log: the offset of each entry, and the newest entry about each *subject*. A
+//! subject is what an entry changes, usually a key. A *batch* is an entry with several keys.
 
 mod holes;
 mod position_set;

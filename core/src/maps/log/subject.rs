@@ -36,7 +36,7 @@ pub(crate) enum Subject<'a> {
     Compaction,
     /// The eviction of the participant with this id.
     Eviction(&'a [u8]),
-    /// The card of the owner.
+    /// The owner's card: a small text beside its keys, such as its addresses.
     Card,
 }
 

@@ -1,4 +1,5 @@
-//! Removes entries from a large log, and closes the holes that they leave.
+//! Removes entries from a large log, and closes the holes that they leave. An entry is *dead* if a
+//! compaction can remove it. A *batch* is an entry that changes several keys.
 
 use alloc::vec::Vec;
 
