@@ -64,7 +64,7 @@ pub(crate) struct Messages {
     /// For each sender, the uptime since which the host waits for messages that a peer has omitted.
     waiting: BTreeMap<ShortId, u64>,
     contact: Contact,
-    /// When this process began, in microseconds since 1970. Its first generation has that time.
+    /// When this process began, in microseconds since 1970, as encoded in its first generation.
     created_us: u64,
 }
 
@@ -143,8 +143,8 @@ impl Messages {
         self.poster.posted()
     }
 
-    /// Tells the peers which message was this host's last, if it has sent any. If that write fails,
-    /// their readers get a gap.
+    /// Writes into the host's map which message was its last, if it has sent any. If that write
+    /// fails, the readers at its peers get a gap.
     pub(crate) fn mark(&mut self, data: &mut Data, stage: Stage) {
         let _ = self.poster.mark(data, stage);
     }
@@ -222,7 +222,7 @@ impl Messages {
 
 // What peers send.
 impl Messages {
-    /// Whether this part needs the events of a key.
+    /// Whether an update of `key` must raise an event for `on_event`.
     #[inline]
     pub(crate) fn watches(key: &[u8]) -> bool {
         reserved::is_reserved(key)
@@ -265,7 +265,8 @@ impl Messages {
         facts
     }
 
-    /// Keeps the section `ages` until [`close`](Messages::close). Returns the uptime of a new peer.
+    /// Keeps the section `ages` until [`close`](Messages::close). Returns the peer's uptime, which
+    /// only a recently started peer sends.
     #[inline]
     pub(crate) fn open(&mut self, message: &Message<'_>, number: u64) -> Option<u64> {
         let ages = Extensions::ages(message)?;
@@ -330,13 +331,13 @@ impl Messages {
                     self.inbox.on_updates(view, *short, copy, *from, arrival, omitted);
                 }
                 self.inbox.check_leave(view, copy, *from);
-                // A full host drops messages from its maps. Its readers have them queued.
+                // Above `state_bytes`, drop messages from the maps. The readers' queues keep them.
                 let state = &mut data.state;
                 let max = state.env.config.limits.state_bytes;
                 while state.usage.cost.memory as u64 > max && state.copies_mut().shed() {}
             }
             Event::BrokenOff { short, id, was } => {
-                // A new node learns of many members that have failed long ago.
+                // A new node learns of failures from long ago. Those need not cause a gap.
                 let is_unheard = is_searching || *was == MemberState::Suspect;
                 self.inbox.on_broken_off(view, *short, id, is_unheard && view.env.is_node());
             }

@@ -1,4 +1,5 @@
-//! Finds out how old the messages in received updates are, and whether the updates omit any.
+//! Finds out how old the program's messages in received updates are, and whether any are omitted.
+//! The gossip message with the updates tells both in its section `ages`, in one *line* per sender.
 
 use alloc::collections::VecDeque;
 
@@ -60,10 +61,10 @@ impl OpenSections {
     }
 }
 
-/// Returns the clock that a sender has reported earlier. It does not repeat that in each push.
+/// Extrapolates the clock that a sender has reported earlier, for updates that come without one.
 pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
     let sender = view.copies.message_sender(short)?;
-    // An earlier release reports no clock, and has its short id as its origin.
+    // `origin == short` marks a sender that runs an earlier release, which reports no clock.
     if sender.stamped == 0 || sender.origin == short {
         return None;
     }
@@ -72,7 +73,7 @@ pub(super) fn known(view: &View, short: ShortId) -> Option<Arrival> {
 }
 
 /// Estimates the clock of a sender whose messages come from a file or an earlier release, which
-/// tell no ages. The newest one counts as just sent, unless they `may_be_old`.
+/// tell no ages. The newest message counts as just sent. With `may_be_old`, the wall clock decides.
 pub(super) fn guess(view: &View, copy: &Replica, before: u64, may_be_old: bool) -> Option<Arrival> {
     let values = copy.log.after(before).filter(|it| reserved::set_by(it).is_some());
     let newest_us = values.map(|it| Envelope::of(&it).map_or(0, |it| it.stamp.sent_us)).max()?;

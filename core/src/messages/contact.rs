@@ -1,5 +1,5 @@
-//! Notices when a host was out of touch for longer than senders keep messages. In that time, a
-//! sender can have come and gone without a trace.
+//! Notices when a host has heard no peer for longer than senders keep the program's messages. In
+//! that time, a sender can have come and gone, and the host would not know what it has missed.
 
 use crate::ground::membership::MemberState;
 use crate::state::view::View;
@@ -8,7 +8,7 @@ use crate::wire::short::ShortId;
 /// For this long after its first contact, a host is still fetching what its peers have had before.
 const JOIN_US: u64 = 5_000_000;
 
-/// A shorter silence is usual between rounds.
+/// A shorter silence is usual between gossip rounds, and never counts as lost contact.
 const MIN_SILENCE_US: u64 = 5_000_000;
 
 /// A value of [`Contact::last`] with which the silence counts from the start of the process.
@@ -16,15 +16,15 @@ const SILENT_FROM_START: (ShortId, u64) = (0, 0);
 
 #[derive(Debug, Default)]
 pub(super) struct Contact {
-    /// The uptime at the first message of a peer.
+    /// This host's uptime when it first heard from any peer.
     first_us: Option<u64>,
-    /// The last peer, and the uptime at its message. `None` if all peers have ended since.
+    /// The peer heard last, and this host's uptime then. `None` if all peers have ended since.
     last: Option<(ShortId, u64)>,
 }
 
 impl Contact {
-    /// Records a message of a peer. Returns whether it ends a silence of more than `kept_ms`. The
-    /// time before the first one counts, unless the peer `is_new` too.
+    /// Records a gossip message. Returns whether it ends a silence of more than `kept_ms`. The time
+    /// before the first contact counts as silence, unless the peer has just started too (`is_new`).
     #[inline]
     pub(super) fn on_message(
         &mut self,

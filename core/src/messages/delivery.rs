@@ -1,4 +1,4 @@
-//! A message or a gap, as a reader gets it.
+//! What a subscriber receives: a program's message, or a *gap*, which says that some may be lost.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -34,7 +34,7 @@ pub struct Message {
     value_at: usize,
 }
 
-/// The name of that type within this crate, where a `Message` is what two hosts exchange.
+/// The internal name of `Message`. Elsewhere in this crate, `Message` means a gossip message.
 pub(crate) type Delivery = Message;
 
 impl Message {
@@ -63,7 +63,7 @@ impl Message {
         &self.bytes[self.value_at..]
     }
 
-    /// The bytes that it takes in a queue, roughly.
+    /// The approximate memory use of the message in a queue, in bytes.
     pub(super) fn memory(&self) -> usize {
         self.bytes.len() + 128
     }

@@ -40,13 +40,13 @@ pub(super) fn key_index(key: &[u8]) -> Option<u32> {
 /// The time for which a sender keeps its messages, unless it says otherwise.
 pub(super) const KEPT_MS: u64 = 20_000;
 
-/// The bounds of that time.
+/// The minimum and maximum time for which a sender can keep its messages.
 pub(super) const KEPT_RANGE_MS: (u64, u64) = (1_000, 7 * 86_400_000);
 
-/// What holds for all messages of a map.
+/// The properties that all messages of a map share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Header {
-    /// Identifies the process that has sent the first one. It outlasts a new id or generation.
+    /// Identifies the process that sent the map's first message. A new id or generation keeps it.
     pub(super) origin: u64,
     pub(super) kept_ms: u64,
 }
@@ -65,7 +65,7 @@ impl Header {
         Some(Header { origin, kept_ms })
     }
 
-    /// An earlier release takes this text for a malformed envelope, and ignores it.
+    /// Encodes the header. An earlier release takes it for a malformed envelope, and ignores it.
     pub(super) fn text(self) -> String {
         format!("{:016x} {}", self.origin, self.kept_ms)
     }
@@ -76,16 +76,16 @@ impl Header {
 pub(crate) enum Stage {
     #[default]
     Running,
-    /// It is about to leave. So no message is lost if another process replaces it.
+    /// The sender is about to leave. If another process replaces it now, no loss is reported.
     Closing,
-    /// All its live members have confirmed its messages.
+    /// All live members have confirmed the sender's messages.
     Delivered,
 }
 
 /// A message without its sender.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Content<'a> {
-    /// The only member that delivers it. Empty for a broadcast.
+    /// The id of the recipient. Empty for a broadcast.
     pub(super) member: &'a [u8],
     pub(super) topic: &'a [u8],
     pub(super) value: &'a [u8],

@@ -1,4 +1,5 @@
-//! Turns the envelopes in the copies of other participants into messages and gaps for the readers.
+//! Delivers the program's messages from the copies of other participants' maps to local readers. An
+//! *envelope* is a message as a map stores it. A *gap* tells a reader that some may be missing.
 //!
 //! A log brings its entries in order, and the host remembers the last sequence number of each
 //! sending process. So a number that is not above that is a repeat, and a skipped one is a gap.
@@ -40,8 +41,8 @@ pub(super) struct Inbox {
     pub(super) queues: Queues,
     positions: Positions,
     recent: BTreeMap<ShortId, Recent>,
-    /// The uptime at the last failure of a member. Senders do not wait for a failed member, so it
-    /// can lack messages that they call delivered.
+    /// This host's uptime when a member last failed. Senders do not wait for a failed member, so
+    /// that member can lack messages that a sender reports as delivered.
     failed_us: Option<u64>,
 }
 
@@ -61,7 +62,7 @@ impl Inbox {
             .after(before)
             .filter_map(|it| Some((it.version, Envelope::of(&it)?)))
             .peekable();
-        // Updates of totals also get here, and have no envelopes.
+        // Updates of the keys that hold totals (expiring sums) also get here. Ignore them.
         if omitted.is_none()
             && held.peek().is_none()
             && view.copies.message_sender(short).is_some_and(|it| it.stamped > 0)
@@ -134,7 +135,8 @@ impl Inbox {
     /// Gives readers a gap if a sender has left, and the updates before its `Leave` are missing. A
     /// file and an earlier release pass on only the `Leave`.
     pub(super) fn check_leave(&mut self, view: &View, copy: &Replica, before: u64) {
-        // A sender writes its marker right before its `Leave`, and neither is a message.
+        // Right before its `Leave`, a sender writes the *marker*, a key that names its last
+        // message. So a message can be lost only if the copy advanced by more than those two.
         if copy.status == Status::Left
             && let Some(marker) = copy.log.get(&MARKER, &view.copies.hasher)
             && marker.version + 1 < copy.max_version
@@ -144,7 +146,7 @@ impl Inbox {
         }
     }
 
-    /// Whether the host has not seen the last of these messages.
+    /// Whether the host has not seen the newest of the messages that a peer has omitted.
     pub(super) fn lacks(&mut self, omitted: Omitted) -> bool {
         self.positions.of(omitted.origin).is_before(omitted.stamp)
     }
@@ -185,7 +187,7 @@ impl Inbox {
         }
     }
 
-    /// Whether the process of a map goes on under another id.
+    /// Whether the process that wrote the map `short` now sends under another id.
     pub(super) fn has_moved(&self, view: &View, short: ShortId) -> bool {
         let origin = |short| view.copies.message_sender(short).map(|sender| sender.origin);
         self.recent.get(&short).is_some_and(|former| {

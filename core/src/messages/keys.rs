@@ -1,11 +1,13 @@
-//! Chooses the reserved key for each message that a host sends. The keys are numbered from 0.
+//! A host sends a program's message by writing it under a reserved key of its own map. This module
+//! chooses that key. The keys are numbered from 0.
 //!
-//! A steady sender replaces its old messages, and so writes no tombstones.
+//! A host that keeps sending overwrites its old messages, so it need not delete them.
 
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
-/// Earlier releases count these keys like others, and by default accept 131,072 of a participant.
+/// The maximum number of kept messages. Earlier releases count their keys towards the limit of keys
+/// per participant, which is 131,072 by default.
 const MAX_MESSAGES: usize = 110_000;
 
 /// A message in the host's own map.
@@ -27,7 +29,7 @@ pub(super) struct MessageKeys {
 }
 
 impl MessageKeys {
-    /// Continues with stored messages.
+    /// Rebuilds the state from the messages in a restored map.
     pub(super) fn of(stored: impl Iterator<Item = Kept>) -> Self {
         let kept = VecDeque::from_iter(stored.filter(|it| (it.index as usize) < MAX_MESSAGES));
         let used = BTreeSet::from_iter(kept.iter().map(|it| it.index));
@@ -39,9 +41,9 @@ impl MessageKeys {
         self.kept.is_empty()
     }
 
-    /// Returns the key for a new message, and the number of oldest messages that must go so that
-    /// all fit into `max_bytes`. The key is that of the first of those, if there is one. A message
-    /// from the time `old_ms` or before can go anyway.
+    /// Returns the key for a new message, and the number of oldest messages to drop so that all fit
+    /// into `max_bytes`. The oldest message is also dropped if it was sent at `old_ms` or before.
+    /// If any message is dropped, the new message reuses the key of the oldest.
     pub(super) fn choose(
         &self,
         bytes: usize,

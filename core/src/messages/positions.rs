@@ -6,15 +6,15 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use crate::maps::senders::Senders;
 use crate::wire::ages::Stamp;
 
-/// The maximum number of positions beside those of the present maps.
+/// The maximum number of positions beyond one for each sender whose map the host holds.
 const MAX_SPARE: usize = 16_384;
 
 #[derive(Debug, Default)]
 pub(super) struct Position {
     pub(super) last: Stamp,
-    /// The last message for which a peer's report has caused a gap. It may still arrive.
+    /// The last message that readers were told is missing, on a peer's word. It may still arrive.
     pub(super) reported: Stamp,
-    /// The uptime until which it stays, even if no map has its origin.
+    /// The host keeps this position until this uptime, even if it holds no map of the origin.
     pub(super) until_us: u64,
 }
 
@@ -24,8 +24,9 @@ impl Position {
             && (self.last.generation, self.last.number) < (stamp.generation, stamp.number)
     }
 
-    /// Whether messages are missing between the position and a later stamp. An earlier release
-    /// `counts_anew` in each generation. A restored snapshot goes back to an unknown number.
+    /// Whether messages are missing between the position and the later message `stamp`. In a new
+    /// generation of the sender's map, numbers are expected from 1 in two cases: the sender runs an
+    /// earlier release (`counts_anew`), or its number went back because it restored a snapshot.
     pub(super) fn has_gap_to(&self, stamp: Stamp, counts_anew: bool) -> bool {
         let is_anew = (counts_anew || stamp.number <= self.last.number)
             && self.last.generation < stamp.generation;

@@ -1,7 +1,8 @@
-//! Writes this host's messages into its own map, and deletes them when they are old.
+//! Writes the program's messages into this host's own map, and deletes them when they are old.
 //!
 //! Two further keys go with them. The *header* names the sending process, or *origin*. The *marker*
-//! names the last message, so that a receiver notices a loss even after the deletes.
+//! names the last message, so that a receiver notices a loss even after the deletes. A *stamp* is
+//! the sequence number and the send time of a message. A *tick* tells the host the time.
 
 use alloc::vec::Vec;
 
@@ -16,7 +17,7 @@ use crate::wire::entry::Op;
 use crate::wire::reserved::{self, HEADER, MARKER};
 use crate::wire::short::keyed_hash;
 
-/// A host keeps this many bytes of its messages, or a quarter of `participant_bytes`.
+/// The maximum size of the kept messages. A quarter of `participant_bytes` applies if that is less.
 const MAX_BYTES: u64 = 16 << 20;
 
 #[derive(Debug, Default)]
@@ -28,7 +29,7 @@ pub(super) struct Poster {
     last: Stamp,
     /// The version of the last message of this process, or 0.
     posted: u64,
-    /// The stage in the marker, unless a message has followed.
+    /// How far the host's shutdown has come, as the marker tells. A new message resets it.
     stage: Stage,
     /// The longest time between two ticks in which a message was sent.
     lag_ms: u64,
@@ -81,8 +82,8 @@ impl Poster {
             self.keys.choose(value.len(), max_bytes, now_ms.checked_sub(kept_ms));
         self.posted =
             data.writer().write_all(&[Op { key: &message_key(index), value: Some(&value) }])?;
-        // Without a node, the send time is that of the last tick. Assume the greatest error until
-        // the next tick.
+        // Only a node reads the clock itself. Other hosts stamp the time of the last tick, so
+        // assume the greatest error until the next tick.
         let lag_ms = if data.state.env.is_node() { 0 } else { LEAP_MS };
         let clock = own.clock.with_lag(lag_ms);
         data.state.view.copies.senders.own = Some(Sender { stamped: self.posted, clock, ..own });
@@ -92,8 +93,8 @@ impl Poster {
         Ok((own.origin, stamp))
     }
 
-    /// Writes the header and the marker, if they are missing. The map lacks them at first, and
-    /// after a return from a departure.
+    /// Writes the header and the marker, if they are missing. The map lacks them at first, and when
+    /// the host rejoins after it has departed.
     #[cold]
     fn begin(&mut self, data: &mut Data, kept_ms: u64) -> Result<Sender, Error> {
         let (now, origin) = (data.state.moment(), self.origin);
@@ -109,7 +110,7 @@ impl Poster {
         let has_marker = data.own().has_marker(&data.state.copies.hasher);
         let written =
             data.own().log.get(&HEADER, &data.state.copies.hasher).and_then(|it| it.value);
-        // A receiver must get the header before any stamp, so it changes only without messages.
+        // Receivers need the header before any message, so change it only while the map has none.
         if !has_marker || written != op.value && !self.has_messages() {
             data.writer().write_all(&[op])?;
             if self.last.number == 0 {
@@ -122,8 +123,8 @@ impl Poster {
         Ok(own)
     }
 
-    /// Writes the marker, if the host has ever sent a message. No compaction follows, so a `Leave`
-    /// can come next. The marker has at least this stage.
+    /// Writes the marker with at least `stage`, if the host has ever sent a message. This triggers
+    /// no compaction, because receivers expect a `Leave` entry to follow the marker directly.
     pub(super) fn mark(&mut self, data: &mut Data, stage: Stage) -> Result<(), Error> {
         let Some(own) = data.state.copies.senders.own else { return Ok(()) };
         data.writer().check_writable()?;
@@ -143,8 +144,8 @@ impl Poster {
         }
     }
 
-    /// Notes a step of the clock that is about to happen. The stamps since the last one can be too
-    /// early by that much.
+    /// Records that a tick is about to advance the clock by `step_ms`. The send times of messages
+    /// since the previous tick can be too early by that much.
     pub(super) fn before_step(&mut self, data: &mut Data, step_ms: u64) {
         let Some(own) = data.state.view.copies.senders.own.as_mut() else { return };
         if own.clock.lag_ms() == LEAP_MS {

@@ -1,4 +1,5 @@
-//! The messages that each reader has yet to take.
+//! The program's messages that each reader (subscriber) has yet to take. A *gap* in a queue tells
+//! the reader that messages of a sender may be missing.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -21,7 +22,7 @@ pub struct ReaderId(u64);
 struct Queue {
     prefix: Vec<u8>,
     start: Start,
-    /// The senders of the dropped messages. Their gaps come first.
+    /// The senders of the dropped messages. The reader gets a gap for each before any message.
     lost: BTreeSet<Vec<u8>>,
     messages: VecDeque<Delivery>,
     bytes: usize,
@@ -40,7 +41,7 @@ impl Queue {
         self.messages.push_back(message);
     }
 
-    /// Adds a gap, unless the reader has yet to take the same one.
+    /// Adds a gap, unless the queue already ends with a gap for this sender.
     fn push_gap(&mut self, sender: &[u8]) {
         let is_same = |it: &Delivery| it.kind() == MessageKind::Gap && it.sender() == sender;
         if !self.messages.back().is_some_and(is_same) {
@@ -97,7 +98,7 @@ impl Queues {
         }
     }
 
-    /// Tells the readers of all topics, because nobody knows those of the missing messages.
+    /// Adds a gap whatever a reader's prefix is, because the missing messages' topics are unknown.
     pub(super) fn add_gap(&mut self, sender: &[u8], judge: impl Fn(&Start) -> Verdict) {
         let queues = self.all.values_mut().filter(|queue| judge(&queue.start) != Verdict::Old);
         queues.for_each(|queue| queue.push_gap(sender));

@@ -1,5 +1,6 @@
-//! Builds the section `ages` of a round: this host's uptime, and the last messages of the senders
-//! whose maps are gone. The round itself adds a line for each sender in its delta.
+//! Builds the section `ages` of a gossip message, which tells how old the program's messages are.
+//! This module adds the host's uptime, and the last message of each sender whose map is gone. The
+//! code that selects the updates adds the clocks of their senders.
 
 use alloc::vec::Vec;
 
@@ -15,26 +16,28 @@ use crate::wire::short::ShortId;
 /// and its peers may rely on it for the messages that are in flight.
 const MARGIN_MS: u64 = 2_000;
 
-/// The maximum number of senders that one message names as gone.
+/// The maximum number of senders that one gossip message names as gone.
 const MAX_GONE: usize = 16;
 
 /// What the section needs to know about this host and the peer, beyond the maps.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Facts {
-    /// Set while this host is younger than the messages of its peers can be.
+    /// This host's uptime. Set only while peers can still hold messages from before its start.
     pub(super) uptime_ms: Option<u64>,
     /// The time for which this host has known the peer's process.
     pub(super) acquaintance_ms: u64,
-    /// The uptime at which this host has last heard the peer. In a Syn, it is the present one.
+    /// This host's uptime when it last heard the peer, or its current uptime if it starts a round.
     pub(super) heard_us: u64,
-    /// Set if the peer has said that it is new.
+    /// The peer's uptime. Only a recently started peer reports it.
     pub(super) peer_uptime_ms: Option<u64>,
-    /// Another peer has this host's messages up to this version, or there is no other member.
+    /// The highest version of this host's map that another peer has acknowledged. `u64::MAX` if
+    /// there is no other member.
     pub(super) spread: u64,
 }
 
 impl Facts {
-    /// Returns the age from which the peer needs no messages, and up to which own version.
+    /// Returns which messages can be omitted for a recently started peer: their minimum age in
+    /// microseconds, and their highest version in this host's own map.
     pub(crate) fn backlog(&self) -> Option<(u64, u64)> {
         let uptime_ms = self.peer_uptime_ms?.max(self.acquaintance_ms);
         Some((1000 * (uptime_ms + MARGIN_MS), self.spread))
@@ -48,7 +51,7 @@ impl Facts {
         was_running && (gone.is_needed || was_unknown)
     }
 
-    /// Returns the section for a message, if it needs one.
+    /// Returns the section for a gossip message, if it needs one.
     pub(crate) fn section(
         &self,
         view: &View,
@@ -68,7 +71,8 @@ impl Facts {
             random::shuffle(&mut Rng::with_seed(seed), &mut gone);
             ages.lines.extend(gone.iter().take(MAX_GONE).map(|gone| gone.line(now)));
         }
-        // Even an empty section tells the peer that this host's checksums leave out message keys.
+        // If either host has sent messages, add even an empty section. It tells the peer that this
+        // host, unlike earlier releases, leaves messages out of the checksums of maps.
         let is_for_sender = view.copies.senders.own.is_some()
             || peer.is_some_and(|peer| view.copies.message_sender(peer).is_some());
         (has_lines || uptime_ms.is_some() || is_for_sender || !ages.lines.is_empty())

@@ -1,8 +1,8 @@
-//! Decides whether a message was sent before the start of a reader.
+//! Decides whether a program's message was sent before a reader subscribed, which is its *start*.
 //!
 //! The message's age is compared with the time for which the reader has run. Neither needs a common
-//! clock. Without a node, both are only as exact as the program's ticks. So there, the wall clocks
-//! must confirm that a message is old.
+//! clock. A *node* reads the time itself. Any other host learns it only when the program calls
+//! `tick`, which is less exact. On such a host, the wall clocks must confirm that a message is old.
 
 use crate::maps::senders::{LEAP_MS, Moment};
 use crate::state::view::View;
@@ -18,7 +18,7 @@ pub(super) enum Verdict {
     /// The message was sent after the start, or was in flight.
     New,
     Old,
-    /// The reader gets a gap in place of the message.
+    /// The clocks cannot tell. The reader gets a notice of possible loss instead of the message.
     Unknown,
 }
 
@@ -27,7 +27,7 @@ pub(super) enum Verdict {
 pub(super) struct Arrival {
     pub(super) now: Moment,
     pub(super) clock: Reading,
-    /// The peer that brings them has known this process for so long.
+    /// How long the peer that forwards the messages has known this process.
     pub(super) acquaintance_ms: u64,
 }
 
@@ -37,12 +37,12 @@ pub(super) struct Start {
     uptime_us: u64,
     /// A time since 1970 that is not after the start. `None` on a node.
     wall_us: Option<u64>,
-    /// Whether the clock was set since, which may have hidden some time.
+    /// Whether the wall clock was set after the start, so that the uptime may be too low.
     pub(super) has_lost_time: bool,
 }
 
 impl Start {
-    /// `created_us` stands for the time before the first tick.
+    /// Returns a start at this moment. Before the first tick, `created_us` serves as the wall time.
     pub(super) fn now(view: &View, created_us: u64) -> Self {
         let Moment { uptime_us, wall_us, .. } = view.moment();
         let wall_us = if wall_us == 0 { created_us } else { wall_us };
@@ -57,7 +57,7 @@ impl Start {
         if age_us <= run_us {
             return Verdict::New;
         }
-        // The age is reliable only if no clock on the way has jumped since the reader's start.
+        // The age is reliable only if no forwarding host's clock jumped since the reader's start.
         let steady_us = if self.has_lost_time { 0 } else { 1000 * clock.steady_ms };
         // A message that is younger than this process was at least on its way to the reader.
         let process_us = now.uptime_us.max(1000 * acquaintance_ms);
