@@ -1,4 +1,4 @@
-//! Takes stored copies into the data of a host.
+//! Loads stored copies of participants' maps and of shared keys into a host.
 
 use crate::data::Data;
 use crate::error::Error;
@@ -27,8 +27,8 @@ pub(super) fn adopt(data: &mut Data, stored: Stored<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Replaces the copy of another participant with one that was stored. Refuses a copy that has
-/// the short id of another participant.
+/// Replaces the copy of another participant with one that was stored. Refuses a copy whose short id
+/// (the hash of its id) collides with that of another participant.
 fn adopt_other(state: &mut State, stored: Replica) -> Result<(), Error> {
     let short = state.env.short(&stored.id);
     match state.held(short) {

@@ -20,15 +20,15 @@ const CHUNK_LEN: usize = 64 << 10;
 #[derive(Debug)]
 pub struct Checkpoint {
     pub(crate) view: View,
-    /// The nonces of the processes that have run the host in this generation.
+    /// The random ids of the processes that have run the host in this generation.
     nonces: Vec<u64>,
     untimed_above: Option<u64>,
     is_relaxed: bool,
 }
 
 impl Checkpoint {
-    /// Captures the state of the host. Unsaved changes are included only if the host is relaxed,
-    /// and they then count as stored.
+    /// Captures the state of the host. Unsaved changes are included only with
+    /// `Durability::Relaxed`, and they then count as stored.
     pub fn new(host: &mut Host) -> Self {
         let view = stored_view(host);
         let mut nonces = host.identity.earlier_nonces().to_vec();

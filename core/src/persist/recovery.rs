@@ -53,7 +53,7 @@ pub struct Recovery {
     pub(crate) has_ended: bool,
     /// Whether the record of the host's first tick has been read.
     has_started: bool,
-    /// The configured `departed` limit, which is lifted during recovery and restored by `finish`.
+    /// The configured limit on remembered participants that have departed. `finish` restores it.
     departed: u64,
     untimed_above: Option<u64>,
 }
@@ -152,7 +152,7 @@ impl Recovery {
                 (_, Some(_)) => self.has_ended = false,
             }
             match self.read_next(&mut reader) {
-                // The end of an invalid copy is unknown.
+                // The length of an invalid copy is unknown, so the next record cannot be found.
                 Err(error) if matches!(record, Record::Copy) => return Err(error),
                 Err(error) if result.is_ok() => result = Err(error),
                 _ => {}
@@ -230,8 +230,8 @@ impl Recovery {
                     if let Some((short, id)) = stored.name(state.env.cluster)
                         && state.held(short).is_some_and(|other| other.head().id != id)
                     {
-                        // Two ids have the same short id. The host must have forgotten the earlier
-                        // one before it stored this one.
+                        // Two ids have the same hash (`short`). The host must have forgotten the
+                        // earlier one before it stored this one.
                         state.remove(short);
                     }
                     adopt(&mut self.host.data, stored)?;

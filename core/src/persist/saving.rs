@@ -99,8 +99,9 @@ pub fn end(host: &mut Host) {
 
 /// Returns the currently visible state of the host, in a form that is consistent for storing.
 ///
-/// It also has the unsaved writes of the keys that hold totals. Such a write can undo a peer's
-/// delete, which is visible already. A file with only the delete would lose the totals.
+/// The view also has the unsaved writes of the shared keys that hold totals (expiring sums). Such a
+/// write can restore totals that a peer has deleted. The delete is visible already, so a file
+/// without the write would lose the totals.
 pub fn stored_view(host: &Host) -> View {
     let mut view = host.view().clone();
     let is_pack = |key: &[u8]| host.totals.is_pack(&host.data, key);
@@ -110,8 +111,8 @@ pub fn stored_view(host: &Host) -> View {
         is_pack,
     );
     if host.data.sinks.queue.as_ref().is_some_and(|queue| queue.is_starting()) {
-        // Until the `Start` record is saved, the visible deadlines are still durations. With a
-        // clock, recovery would mistake them for absolute times.
+        // Store no clock yet. Until the `Start` record of the first tick is saved, the visible
+        // deadlines are still durations. With a clock, recovery would take them for absolute times.
         view.env.clock = None;
     }
     view

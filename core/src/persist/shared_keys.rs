@@ -1,5 +1,5 @@
-//! Stores only the shared keys of a host. The newest write of a key wins, so any number of such
-//! stores can be merged, in any order.
+//! Stores only the *shared keys* of a host: the keys that every host may write. The newest write of
+//! a key wins, so any number of such stores can be merged, in any order.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -35,7 +35,7 @@ impl SharedPosition {
     }
 }
 
-/// Returns the short id of the last shared key that this process has written, and the version.
+/// Returns the hash of the last shared key that this process has written, and the write's version.
 pub const fn last_shared_write(host: &Host) -> Option<(ShortId, u64)> {
     host.data.state.shared_map.writes.last()
 }
@@ -71,8 +71,8 @@ pub fn all_shared_len(view: &View) -> u64 {
 
 /// Returns the records of the shared keys that have changed since `position`, and advances it.
 ///
-/// Returns `None` if the host has forgotten one of these changes. The store may then have a value
-/// that no record can take back. So replace all its records by those of [`all_shared`].
+/// Returns `None` if the host has forgotten one of these changes, such as a delete. The store may
+/// then keep an outdated value forever. So replace all its records by those of [`all_shared`].
 pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Vec<u8>> {
     let SharedPosition(from, mark) = *position;
     if host.data.state.journal.has_forgotten_change(from) {
@@ -116,10 +116,11 @@ pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
     adopt_some(host, records, false, |_| true)
 }
 
-/// Adds a store to a host that has readers. They see no write that the store has replaced since.
+/// Merges a store into a running host. Only the last record of each key is applied, so the host's
+/// readers never see the store's outdated values.
 ///
-/// Pass all records to [`survey`](Merge::survey), and then again to [`apply`](Merge::apply). If
-/// the store is whole, also adopt its [`objections`](Merge::objections).
+/// Pass all records to [`survey`](Merge::survey), and then again to [`apply`](Merge::apply). If the
+/// store has lost no records, also adopt its [`objections`](Merge::objections).
 #[derive(Debug, Default)]
 pub struct Merge {
     /// The version in the last record of each key.

@@ -151,7 +151,8 @@ impl Host {
 
     /// Marks the restored clock as outdated, so that TTLs set from now on start at the next tick.
     /// Pass `untimed_above` if the previous process never ticked either: the TTLs of its values
-    /// above that version have not started yet. This also indexes the restored totals and messages.
+    /// above that version have not started yet. This also indexes the totals (expiring sums) and
+    /// the program's messages in the restored maps.
     pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
         let max_version = self.data.state.own().max_version;
         self.data.state.view.env.untimed_above =

@@ -1,9 +1,9 @@
 //! Stores the *ledger*: the version ranges, or *spans*, by which a host recognizes replaced values
 //! of shared keys. It has the form of a shared key, so that earlier releases can read the file.
 //!
-//! They ignore the generation of a stored shared key, which is otherwise 0. So it marks the
-//! records of the ledger. An earlier release takes such a record for a key that has expired in
-//! 1970. Its value is `<forgotten (Version)> <Span>*`.
+//! A special number in the field `generation` marks a record of the ledger. Earlier releases ignore
+//! that field, and take the record for a key that has expired in 1970. The record's value is
+//! `<forgotten (Version)> <Span>*`, where `forgotten` is the highest version of a forgotten key.
 
 use alloc::vec::Vec;
 
@@ -20,7 +20,7 @@ use crate::wire::varint;
 
 const KEY: &[u8] = b"\0plasmid-ledger";
 
-/// The state of a ledger that a store has.
+/// A summary of the ledger as it was stored, used to detect later changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LedgerMark {
     changes: u64,
@@ -35,8 +35,8 @@ impl SharedRef<'_> {
         if self.shares_ledger() { mark } else { LedgerMark::default() }
     }
 
-    /// Returns the ledger, or its changes since `mark`, if there is anything to store. It must
-    /// follow the keys in the store: a value that it covers counts as deleted if it is missing.
+    /// Returns the ledger, or its changes since `mark`, if there is anything to store. Store it
+    /// after the keys, because a value counts as deleted if it is in a span but not in the store.
     pub(crate) fn stored_ledger(&self, mark: Option<LedgerMark>) -> Option<Vec<u8>> {
         if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
             return None;
@@ -45,8 +45,8 @@ impl SharedRef<'_> {
         Some(self.stored_spans(spans.chain(self.view.ledger().own)))
     }
 
-    /// Returns the part of the ledger to store with the own write `new`. The store may not have the
-    /// value of another writer yet, so a recovery would not see it replaced.
+    /// Returns a span for another writer's value that this host's write `new` replaces. The store
+    /// may lack that value, so without the span a recovered host would not know it was replaced.
     pub(crate) fn stored_succession(&self, key: ShortId, new: &SharedKey<'_>) -> Option<Vec<u8>> {
         let old = self.view.get(key)?;
         let write = old.write()?;
@@ -77,7 +77,8 @@ impl SharedRef<'_> {
 
     fn ledger_record(&self, version: u64, value: Option<&[u8]>) -> Vec<u8> {
         let (mut bytes, stamp) = (Vec::new(), Stamp { lowest: version, bits: 0 });
-        // An earlier release can have gossiped such a record, and a snapshot has no key twice.
+        // Pick an unused key, because a snapshot must not have a key twice. `KEY` can be in use if
+        // an earlier release has gossiped such a record as an ordinary key.
         let mut key = KEY.to_vec();
         while key.len() < MAX_ID_BYTES && self.key(&key).is_some() {
             key.push(b'+');

@@ -34,12 +34,12 @@ impl Queue {
         Queue { is_relaxed, ..Queue::default() }
     }
 
-    /// Whether the changes in the queue are visible already.
+    /// Whether readers and peers see changes before they are stored.
     pub(crate) const fn is_relaxed(&self) -> bool {
         self.is_relaxed
     }
 
-    /// Whether the `Start` record of the first tick is queued, and not visible yet.
+    /// Whether the `Start` record, which first sets the host's clock, is queued but not applied.
     pub(crate) const fn is_starting(&self) -> bool {
         self.is_starting
     }
@@ -49,7 +49,7 @@ impl Queue {
         self.made
     }
 
-    /// The number of those that are stored.
+    /// The number of changes stored so far.
     pub(crate) const fn stored(&self) -> u64 {
         self.stored
     }
@@ -70,7 +70,7 @@ impl Queue {
         self.push(|out| change.put(out));
     }
 
-    /// Queues a shared write, with a note of the value in `map` that it replaces, if one is needed.
+    /// Queues a write of a shared key. If needed, adds a record that its old value was replaced.
     pub(crate) fn push_shared(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>) {
         self.push(|out| {
             put_copy(out, Held::Key(*new));
@@ -85,8 +85,8 @@ impl Queue {
         }
     }
 
-    /// Queues a key again whose time is too far ahead of that clock, so that a recovered host does
-    /// not gossip it either.
+    /// Queues a shared key again whose write time lies too far in the future after a clock jump.
+    /// The host has stopped gossiping that key, and a recovered host must not gossip it either.
     pub(crate) fn push_key_ahead(&mut self, key: SharedKey<'_>) {
         if self.storage() != Storage::Closed {
             self.push(|out| put_copy(out, Held::Key(key)));

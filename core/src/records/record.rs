@@ -178,13 +178,14 @@ impl<'a> Record<'a> {
     }
 }
 
-/// Appends the record of a copy.
+/// Appends the record of a participant's whole map, or of one shared key.
 pub(crate) fn put_copy(out: &mut Vec<u8>, copy: Held<'_>) {
     Record::Copy.put(out);
     copy.put(out);
 }
 
-/// Appends the records of the ledger, or of its changes since `mark`.
+/// Appends the records of the *ledger*, which lists the replaced values of shared keys. With
+/// `mark`, appends only the changes since then.
 pub(crate) fn put_ledger(out: &mut Vec<u8>, view: &View, mark: Option<LedgerMark>) {
     put_spans(out, view.shared(), view.shared().stored_ledger(mark));
 }

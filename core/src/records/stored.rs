@@ -1,4 +1,5 @@
-//! The serialization of copies, for snapshots and files.
+//! The serialization of *copies*, for snapshots and files. A copy is a participant's map, or one
+//! *shared key*, which every host may write. The *ledger* lists replaced values of shared keys.
 //!
 //! `Copy := <Id> <generation> <status (Byte)> <max_version> <gc_version> <horizon> <catch-up (Byte,
 //! CatchUp?)> <suspects> <entries (Bytes)>`. Ids, generations, versions and entries have the same
@@ -102,7 +103,7 @@ pub(crate) fn put_key(out: &mut Vec<u8>, key: &SharedKey<'_>, generation: u64) {
     varint::put(out, generation);
     out.push(SHARED);
     varint::put(out, key.version);
-    // A key has no compaction, no horizon, no catch-up and no suspects.
+    // The fields `gc_version`, `horizon`, `catch-up` and `suspects` are 0 for a shared key.
     out.extend([0; 4]);
     varint::put_bytes(out, key.bytes);
 }
@@ -137,7 +138,7 @@ impl Replica {
         });
         varint::put(out, suspects.clone().count() as u64);
         suspects.for_each(|version| varint::put(out, version));
-        // Of a participant that has left, only the `Leave` is stored, without its last messages.
+        // For a participant that has left, store only the last entry, which is its `Leave`.
         let has_left = self.status == Status::Left;
         let entries = self.log.after(if has_left { self.max_version.saturating_sub(1) } else { 0 });
         let len = if has_left { entries.len() } else { self.log.len() };
