@@ -1,5 +1,5 @@
 //! Turns a comparison into an answer: the updates that the peer lacks, and a request for those that
-//! this host lacks.
+//! this host lacks. A *want* is a request that names the participants whose updates it asks for.
 
 use alloc::vec::Vec;
 
@@ -56,7 +56,7 @@ pub(crate) fn answer(
         request,
     };
     if terms.policy.resumes {
-        // `until` makes the peer request more updates, which is pointless in pull mode.
+        // `until` makes the peer request more updates. Omit it if this end only receives (pulls).
         if !terms.stream.is_pull {
             draft.until = summary.until.into_iter().chain(summary.missing_until).min();
         }
@@ -144,8 +144,8 @@ fn start_of_rest(
         Request::Want(wanted) => wanted.first().map(|wanted| wanted.line.short),
         _ => None,
     };
-    // Some peers ignore the `more` section of a SynAck that has a digest. So that digest must
-    // also cover the updates that may be omitted.
+    // The request is sent as a digest, and some peers then ignore the SynAck's `more` section,
+    // which reports omitted updates. So start no later than the first update that the peer lacks.
     if message.kind == Kind::Syn {
         first = missing.iter().map(|missing| missing.short).chain(first).min();
     }

@@ -1,4 +1,4 @@
-//! Gives the updates in a message to the two kinds of maps, and makes room if one is full.
+//! Applies a message's updates to the copies of participants' maps and to the shared map.
 //!
 //! The message has already been validated, but a participant delta in it can still be outdated or
 //! impossible to apply. Such a participant delta is skipped, and the others are applied.
@@ -25,13 +25,13 @@ pub(super) fn apply(
 ) -> Outcome {
     let short = updates.short(state.env.cluster);
     if updates.is_shared && updates.fragment.is_none() {
-        // Spare a shared write the two lookups below. Among very many keys, each one is slow.
+        // Skip the two `extent` lookups below for a shared key. With many keys, each is slow.
         let before = state.journal.changes();
         let outcome = apply_with_retries(state, updates, short, cx);
         cx.is_news |= state.journal.changes() != before;
         return outcome;
     }
-    // After the first news in a message, the progress of the other participants does not matter.
+    // Once the message has advanced any copy (`is_news`), there is no need to measure the others.
     let before = if cx.is_news { None } else { extent(state, short) };
     let outcome = apply_with_retries(state, updates, short, cx);
     if !cx.is_news
@@ -52,8 +52,8 @@ struct Extent {
 }
 
 impl Extent {
-    /// A partial update counts only if it grew. It is dropped if the reassembled update is refused,
-    /// and that must not count.
+    /// Whether the host has more than `before`. A partial update counts only if it grew. Dropping
+    /// it, because the reassembled update was refused, is no progress.
     fn is_news_after(&self, before: &Extent) -> bool {
         self.reached != before.reached
             || self.checked_to != before.checked_to
@@ -113,7 +113,7 @@ fn apply_with_retries(
                     return Outcome::Exceeds(Limit::Participants);
                 }
             }
-            // Keys come first: the copies give up their older perishable updates.
+            // Make room for keys: drop the older broadcasts of programs that the copies store.
             Outcome::Exceeds(Limit::StateBytes) => {
                 if !state.copies_mut().shed() {
                     return outcome;

@@ -1,5 +1,6 @@
 //! Compares the local copies with the peer's digest, sketch or want, to find the updates that each
-//! of the two hosts lacks (paper, §3.2).
+//! of the two hosts lacks (paper, §3.2). A *digest* lists each copy's generation and version. A
+//! *sketch* sums these into a few cells. A *want* requests the updates of particular participants.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -49,7 +50,7 @@ pub(crate) struct Summary {
     /// If set, [`Comparison::missing`] is complete only for short ids below this one. It can be
     /// lower than `until`, because [`Sample`] limits the number of copies that are compared.
     pub(crate) missing_until: Option<ShortId>,
-    /// In a [sweep](super::sweep), the short ids that were compared.
+    /// In a [sweep](super::sweep) (a series of partial digests), the range that was compared.
     pub(crate) swept: Option<Swept>,
 }
 
@@ -78,14 +79,14 @@ pub(crate) struct Missing<'a> {
     /// The version of an update that the peer has partially received, and the bytes received so
     /// far.
     pub(crate) partial: Option<(u64, u64)>,
-    /// Set if some of the updates are perishable. It counts towards their size.
+    /// The age of any program broadcasts among the updates. It counts towards their size.
     pub(crate) label: Option<Label>,
     /// Whether some of the updates are in the message.
     pub(super) is_put: Cell<bool>,
 }
 
 impl<'a> Missing<'a> {
-    /// Without a view, the updates get no label.
+    /// Collects the updates that `payload` selects. Without a view, `label` stays `None`.
     pub(crate) fn new<'v>(
         view: impl Into<Option<&'v View>>,
         short: ShortId,
@@ -132,7 +133,7 @@ pub(crate) struct Wanted {
     pub(crate) line: WantLine,
     /// Whether the host has the shared key, or a copy in the same generation as the peer's.
     pub(crate) is_held: bool,
-    /// Whether the subject is known to be a participant.
+    /// Whether the short id is known to belong to a participant, and not to a shared key.
     pub(crate) is_map: bool,
 }
 

@@ -6,15 +6,15 @@ use crate::round::resume::{Position, Progress};
 use crate::round::sweep::Sweep;
 use crate::wire::short::ShortId;
 
-/// Goes with a message through its steps. Each step fills in its fields, and the last one, *learn*,
-/// stores what must outlast the message.
+/// Passed through the steps that handle a message. *Apply* and *answer* fill in their fields. The
+/// last step, *learn*, stores what must outlast the message.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Context {
     // From the step *apply*.
     /// The sender of the message.
     pub(crate) peer: ShortId,
-    /// The seed for the random choices in the answer, which cannot advance the host's generator.
-    /// It also tells this message from those that other threads handle.
+    /// The seed for the answer's random choices, because *answer* cannot change the host's random
+    /// generator. The seed also tells this message from those that other threads handle.
     pub(crate) seed: u64,
     /// The host's position in its pass over all short ids. The answer advances it here.
     pub(crate) sweep: Sweep,
@@ -28,20 +28,20 @@ pub(crate) struct Context {
 
     // From the step *answer*. They stay unset for a push, and for a sender with this host's id.
     pub(crate) policy: Policy,
-    /// The budget for the answer, before any limit on amplification.
+    /// The answer's maximum size in bytes, before it is reduced to prevent traffic amplification.
     pub(crate) budget: usize,
     /// The generation and version of the peer's copy of this host's map.
     pub(crate) own: Option<(u64, u64)>,
     /// The estimated number of generations and versions that differed between the two hosts.
     pub(crate) differences: Option<usize>,
-    /// Whether the message is a Syn that has shown all differences.
+    /// Whether the message starts a round (a Syn), and revealed all differences between the hosts.
     pub(crate) is_complete_syn: bool,
     /// Whether the peer may lack further updates than those that the answer selects from.
     pub(crate) may_lack_more: bool,
     /// Whether to start another round immediately.
     pub(crate) again: bool,
 
-    // From the same step, if it writes a message.
+    // Also from the step *answer*, but only if that step writes a message.
     /// Whether the peer will reply to the answer.
     pub(crate) asks: bool,
     /// The position from which the answer requests the remaining updates.

@@ -1,4 +1,6 @@
-//! Decides, for one participant, what to send to the peer and whether to request updates from it.
+//! Decides, for one participant, what to send to the peer and whether to request updates from it. A
+//! copy that missed a compaction may still hold deleted keys, and must *catch up*. It gets a *keep
+//! list* of the versions that still exist, and drops the others.
 
 use crate::ground::membership::Status;
 use crate::maps::copy::Replica;
@@ -8,7 +10,7 @@ use crate::wire::keep::CatchUp;
 /// The data to send to the peer about one participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Payload {
-    /// No updates, only the generation and this value of `to`: 0 announces the generation, and
+    /// No updates, only the generation and this end version: 0 announces the generation, and
     /// `EVICTED` announces an eviction.
     HeaderOnly(u64),
     /// The updates after this version.

@@ -1,5 +1,7 @@
-//! Writes the sections that describe this host's state: the request (a digest, sketch or want) and
-//! the status sections (`heard`, `acked` and `refused`).
+//! Writes the sections that describe this host's state. The request is a *digest* (a line with each
+//! copy's generation and version), a *sketch* (these numbers summed into cells) or a *want* (the
+//! participants to send). The status sections are `heard` (who was alive when), `acked` (the state
+//! of this host's copy of the receiver's map) and `refused` (a write from the future).
 
 use alloc::vec::Vec;
 
@@ -45,8 +47,8 @@ pub(crate) const MIN_REQUEST_LEN: usize = 128;
 /// The maximum size of the body of the `heard` section, in bytes.
 const MAX_HEARD_LEN: usize = 64;
 
-/// The maximum size of the `acked` section without its horizon, in bytes. The horizon is rarely
-/// needed, and is written only if space is left.
+/// The maximum size in bytes of the `acked` section without its *horizon*, the highest version
+/// known to exist. The horizon is rarely needed, and is written only if space is left.
 const ACKED_LEN: usize = 24;
 const HORIZON_LEN: usize = 9;
 
@@ -98,16 +100,16 @@ pub(crate) fn describe(
 pub(crate) fn put_acked(out: &mut Writer, view: &View, peer: Option<ShortId>) {
     let Some(peer) = peer else { return };
     let Some(copy) = view.copies.at(peer) else { return };
-    // Send `acked` even for an empty copy that is catching up. The owner then compares the copy
-    // with its map, and notices if it waits for a compaction that never happened.
+    // Send `acked` even for an empty copy if it is catching up on a missed compaction. The map's
+    // owner can then notice that the copy waits for a compaction that never happened.
     if copy.max_version == 0 && copy.catch_up().is_none() || out.remaining() < ACKED_LEN {
         return;
     }
     let version = copy.max_version;
     let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
-    // A forged `Leave` would block this copy for the rest of the generation. The maximum horizon
-    // makes an owner that has not left notice this and start a new generation. That must wait
-    // while members still fetch updates of the old one.
+    // A forged `Leave` would block this copy for the rest of the generation. So claim the maximum
+    // horizon for an owner that seems to have left. If it has not, it starts a new generation.
+    // Delay the claim while members may still fetch the owner's broadcasts from the old one.
     let is_free = copy.status == Status::Left && !perishable::are_awaited(&view.copies, peer);
     let horizon = if is_free { MAX_VERSION } else { copy.horizon };
     let horizon = if has_space { horizon.max(version) } else { version };
@@ -252,7 +254,7 @@ fn digest(view: &View, rng: &mut Rng, space: usize) -> RequestSections {
 }
 
 fn partial_digest(view: &View, first: ShortId, space: usize) -> RequestSections {
-    // Exclude `first - 1`, which is not a valid short id. A range over the whole ring would be
+    // Exclude `first - 1`, which is not a valid short id. A range over all short ids would be
     // encoded as a complete digest, whose lines must start at 0.
     digest_of(view, Range { first, last: first.wrapping_sub(2) }, space).0
 }

@@ -25,14 +25,14 @@ const STREAK: u32 = 5;
 const DECREASE: u64 = 8;
 const INCREASE: u64 = 10;
 
-/// A host may always use this part of an even share, so that no wait is endless.
+/// A host may always write at `even_share` divided by this, so that no wait is endless.
 const FLOOR: u64 = 16;
 
-/// The rate of a host that knows no budget yet: one usual datagram a second.
+/// The rate of a host that knows no *budget* (message size limit) yet: one datagram a second.
 const FIRST_RATE: u64 = 1200 * 1000;
 
-/// The shortest period that the estimates assume. The hub of a star has far more rounds than the
-/// hosts that must keep up.
+/// The lower bound of `period_ms`. The hub of a star has far more rounds than the other hosts.
+/// Without the bound, it would overestimate how fast they can receive.
 const MIN_PERIOD_MS: u64 = 1000;
 
 /// The number of periods for which a host waits for an answer, and over which it averages its load.
@@ -44,11 +44,11 @@ const SMOOTHING: u64 = 8;
 #[derive(Debug, Default)]
 pub(crate) struct Flow {
     pub(crate) writes_per_minute: u64,
-    /// The mean size of a write, in parts of a byte. `None` before the first write.
+    /// The mean size of a write, in millionths of a byte. `None` before the first write.
     write_size: Option<u64>,
     allowed: u64,
     bucket: Bucket,
-    /// The budget in the last round, in parts of a byte.
+    /// The message size limit in the last round, in millionths of a byte.
     budget: u64,
     /// An estimate of each host's rate if all write alike. `None` before the first message.
     even_share: Option<u64>,
@@ -96,14 +96,15 @@ impl Flow {
     pub(crate) fn on_write(&mut self, bytes: usize) {
         let size = bytes as u64 * BYTE;
         self.write_size = Some(self.write_size.map_or(size, |mean| smooth(mean, size)));
-        // A program that has ignored the advice waits for one message, not for all its writes.
+        // Cap the debt: a program that ignored `delay_ms` waits for one message, not all its
+        // writes.
         self.bucket.take(size, self.pace(), self.budget);
     }
 
     pub(crate) fn on_time(&mut self, step_ms: u64) {
         let patience_ms = PATIENCE * self.period_ms();
         self.bucket.refill(step_ms, self.pace(), patience_ms);
-        // A pause of the process or of the network says little about the usual period.
+        // Cap the idle time: a pause of the process or network says little about the usual period.
         self.idle_ms = self.idle_ms.saturating_add(step_ms).min(patience_ms).min(1 << 32);
         self.unanswered_ms = self.unanswered_ms.map(|ms| ms.saturating_add(step_ms));
     }
@@ -148,7 +149,7 @@ impl Flow {
         self.adapt(even_share);
     }
 
-    /// Judges the round before the one that starts. All its messages have arrived by now.
+    /// Adapts the rate to whether the previous round overflowed. All its messages have arrived.
     fn adapt(&mut self, even_share: u64) {
         let has_overflow = core::mem::take(&mut self.has_overflow);
         let count = if self.streak.0 == has_overflow { self.streak.1 + 1 } else { 1 };
@@ -159,7 +160,7 @@ impl Flow {
         } else if count == STREAK && allowed <= desired {
             allowed += allowed.max(even_share).div_ceil(INCREASE);
         }
-        // An unused rate causes no overflow, so that does not show it to be safe.
+        // Allow at most twice the desired rate. An unused rate cannot overflow, so it is untested.
         self.allowed = allowed.min(2 * desired).min(MAX_RATE);
     }
 }

@@ -1,4 +1,4 @@
-//! The terms on which a peer gets updates. A round follows them, and does not know their reasons.
+//! Restricts which updates a peer gets. The host sets the restrictions, and a round applies them.
 
 use alloc::vec::Vec;
 
@@ -15,7 +15,7 @@ use crate::wire::entry::{Body, Entry};
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 
-/// Which of the updates that a peer lacks an answer may have.
+/// A filter on the updates that a peer lacks. Only those that pass go into the answer.
 #[derive(Debug)]
 pub(crate) struct Grant {
     /// If set, the peer gets only these keys. The answer needs a [narrowed](View::narrowed) view.
@@ -26,7 +26,7 @@ pub(crate) struct Grant {
     pub(crate) oldest_expiring: (u64, ShortId),
     /// Whether shared keys go first if not all updates fit.
     pub(crate) shared_first: bool,
-    /// If set, the peer gets no old perishable updates.
+    /// If set, the peer gets no old *perishable* updates, which carry the broadcasts of programs.
     pub(crate) cutoff: Option<Cutoff>,
 }
 
@@ -46,8 +46,8 @@ impl Grant {
         is_recent && (!self.only_own_writes || is_own())
     }
 
-    /// Cuts the updates of each map down to the scope, or to the cutoff. `excerpts` keeps the
-    /// bytes.
+    /// Removes the updates of each map that `scope` or `cutoff` excludes. `excerpts` owns the bytes
+    /// of the remaining updates, and `missing` borrows them.
     pub(super) fn cut<'a>(
         &self,
         view: &View,
@@ -75,8 +75,8 @@ impl Grant {
     }
 }
 
-/// Returns the entries that replace the missing ones, if any do: the card, and those about the keys
-/// in `scope`. To the peer, the others look replaced.
+/// Returns only the missing entries with keys in `scope` or with the owner's card (its addresses
+/// and other metadata), or `None` to send all. The peer takes the other entries to be overwritten.
 ///
 /// The entries end once they exceed `budget`. So the message omits some, and the peer asks for the
 /// rest.

@@ -1,4 +1,4 @@
-//! The updates that a peer lacks. One that it still lacks after a complete round, it has refused.
+//! The updates that a peer lacks. If it still lacks one after a complete round, it has refused it.
 
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
@@ -9,7 +9,7 @@ use crate::wire::short::ShortId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Lack {
-    /// The short id of the participant or key, and the generation or the version of the write.
+    /// The short id and generation of a participant, or the short id and version of a shared key.
     pub subject: (ShortId, u64),
     /// The version that the peer has.
     pub from: u64,
@@ -21,8 +21,8 @@ pub struct Lack {
 
 impl Lack {
     pub(crate) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
-        // A stub is a write without its value. A peer whose clock is behind ignores it for a
-        // while, and loses nothing by that.
+        // Do not count a stub, which is an expired write without its value. A peer whose clock is
+        // behind ignores a stub for a while, and loses nothing by that.
         if copy.write().is_some_and(|write| write.is_stub()) {
             return None;
         }

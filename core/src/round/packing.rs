@@ -1,7 +1,7 @@
 //! Packs outgoing messages and unpacks incoming ones.
 //!
 //! Packing compresses large messages on a stream, or pads datagrams. If the host has secrets, it
-//! then seals the result.
+//! then seals (encrypts and authenticates) the result. The *budget* is a message's size limit.
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;

@@ -1,4 +1,4 @@
-//! Lets a large value arrive that is rewritten faster than its fragments travel.
+//! Lets a peer finish receiving a large value that is rewritten faster than its fragments travel.
 //!
 //! A [*pin*](Pin) is a snapshot of one map or shared key, kept for one peer. The host makes one
 //! when the peer asks for the rest of a replaced value, and answers from it until the peer has all
@@ -19,7 +19,7 @@ use crate::wire::short::ShortId;
 /// The number of pins that one answer can make. Each can cost a copy of a map.
 const MAX_NEW_PINS: usize = 2;
 
-/// Replaces the `missing` updates that have a pin. Returns the pins to keep.
+/// Takes the `missing` updates from the peer's pins where possible. Returns the used and new pins.
 pub(crate) fn serve<'a>(
     view: &'a View,
     message: &Message<'_>,
@@ -30,7 +30,7 @@ pub(crate) fn serve<'a>(
     let peer = message.sender.short;
     let mut kept = Vec::new();
     let mut new_pins = 0;
-    // What fits into one message is better than any former state.
+    // Use pins only for large backlogs. If the current state fits into one message, send that.
     for missing in missing.iter_mut().filter(|missing| missing.len() > budget / 2) {
         let pin = view.pins.get(peer, missing.short);
         let is_replaced = missing.partial.is_some() && !missing.has_partial();
@@ -52,8 +52,8 @@ pub(crate) fn serve<'a>(
     kept
 }
 
-/// A pin would keep perishable updates beyond their time, and the updates behind them would wait.
-/// So a map with such updates gets one only for a large and lasting update that comes first.
+/// *Perishable* updates carry short-lived broadcasts. A pin would keep them too long, and delay
+/// later updates. So a map with them is pinned only if its next update is large and not perishable.
 fn is_worth_a_pin(missing: &Missing<'_>, budget: usize) -> bool {
     !missing.is_perishable()
         || missing

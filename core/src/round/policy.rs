@@ -1,9 +1,10 @@
 //! All that a round does differently in datagrams and on a stream.
 
-/// What a transport needs from a round. The default needs nothing.
+/// The behaviours of a round that a transport turns on. By default, all are off.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Policy {
-    /// A message is answered exactly if it asks for something. An unexpected one is an error.
+    /// The ends take turns. A message is answered if and only if it asks for something. A message
+    /// out of turn is an error.
     pub(crate) alternates: bool,
     /// The round [goes on](super::resume) after a full message, until nothing is missing. Otherwise
     /// each message covers a random part of the state, and leaves the rest to later rounds.

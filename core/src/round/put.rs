@@ -1,4 +1,6 @@
-//! Writes the updates of one participant into a delta, as far as they fit.
+//! Writes the updates of one participant into a delta, as far as they fit. A *keep list* names the
+//! versions that survived a compaction, for a peer that missed it. A *label* gives the age of
+//! *perishable* updates, which carry the short-lived broadcasts of programs.
 
 use alloc::vec::Vec;
 
@@ -36,7 +38,7 @@ pub(crate) enum Fit {
 }
 
 impl<'a> Missing<'a> {
-    /// Returns the number of sketch differences that this participant accounts for: 1 if only the
+    /// Returns how many of this participant's two numbers differ between the hosts: 1 if only the
     /// peer's version is behind, and 2 if the peer also lacks the generation.
     pub(crate) fn numbers(&self) -> u64 {
         match self.payload {
@@ -54,7 +56,7 @@ impl<'a> Missing<'a> {
         self.label.as_ref().map_or(0, Label::len)
     }
 
-    /// Whether [perishable] updates come soon among these. Other maps then go first.
+    /// Whether one of the first updates is [perishable]. Other maps are then sent before this one.
     pub(super) fn is_perishable(&self) -> bool {
         self.label.is_some() && perishable::come_soon(&self.updates)
     }
@@ -64,8 +66,8 @@ impl<'a> Missing<'a> {
         if self.is_put.get() { self.label.as_ref() } else { None }
     }
 
-    /// A tighter upper bound than [`head_len`](Missing::head_len). Breadth order uses it, because
-    /// the looser bound would leave space unused.
+    /// A tighter upper bound than [`head_len`](Missing::head_len). It is used to divide a message
+    /// evenly among participants, where the looser bound would leave space unused.
     pub(super) fn tight_head_len(&self) -> usize {
         let Payload::Updates(from) = self.payload else {
             return self.head_len();
@@ -77,8 +79,8 @@ impl<'a> Missing<'a> {
         numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7 + self.label_len()
     }
 
-    /// An upper bound on the size of the participant delta with all updates. It omits the list of
-    /// kept versions, which only a peer gets that has missed a compaction.
+    /// An upper bound on the size of the participant delta with all updates. It omits the keep
+    /// list.
     pub(crate) fn len(&self) -> usize {
         self.head_len() + self.updates.len()
     }
@@ -153,8 +155,8 @@ impl<'a> Missing<'a> {
             is_shared: self.copy.is_key(),
         };
 
-        // Measure the trailer first, to know the space for updates. Allow for the horizon, which is
-        // written if any updates are omitted.
+        // Measure the trailer first, to know the space for updates. Allow for the horizon (the
+        // highest version known to exist), which is written if any updates are omitted.
         let header_end = out.len();
         trailer(all).put(out);
         let used = out.len() - start + varint::len(horizon) + self.label_len();

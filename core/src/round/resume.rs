@@ -33,7 +33,7 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// Returns the progress after the peer's `message`, by which `in_sync` copies are in sync.
+    /// Returns the progress after the peer's `message`, which showed `in_sync` copies to be equal.
     /// `before` is the progress after the previous message of the round, if that omitted updates.
     pub(crate) fn after(message: &Message<'_>, before: Option<Self>, in_sync: usize) -> Self {
         let (asked, digest_len) = match message.digest {
@@ -74,9 +74,9 @@ impl Progress {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) short: ShortId,
-    /// The version at which this round stops fetching participant `short`: the horizon that came
-    /// with its first updates, or 0 before they arrive. Without this bound, a round would never end
-    /// if a participant wrote faster than the stream transmits.
+    /// The version at which this round stops fetching participant `short`: the sender's highest
+    /// known version when the first updates came, or 0 until then. Without this bound, a round
+    /// would never end if a participant wrote faster than the stream transmits.
     until: u64,
 }
 

@@ -1,5 +1,5 @@
 //! Limits the number of copies that a host compares for one message. Otherwise a tiny message, such
-//! as an empty digest, could make the host scan all of its copies.
+//! as an empty digest (the list of the peer's versions), could make the host scan all its copies.
 
 use fastrand::Rng;
 
@@ -29,7 +29,7 @@ impl Sample {
         Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, policy }
     }
 
-    /// Whether a message is a round of a [sweep](super::sweep), or can start one.
+    /// Whether a message can start or continue a [sweep](super::sweep): a pass over all copies.
     pub(super) fn is_sweep(&self, message: &Message<'_>, digest: &Digest<'_>) -> bool {
         self.policy.sweeps && Extensions::sweeps(message) && !digest.range.is_complete()
     }
@@ -62,7 +62,7 @@ impl Sample {
         Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
     }
 
-    /// Returns up to `max_copies` of the copies that are catching up or have a partial update.
+    /// Returns up to `max_copies` of the copies that missed a compaction or have a partial update.
     pub(super) fn unfinished(&self, view: &View) -> impl Iterator<Item = ShortId> {
         let all = &view.summary.unfinished;
         let first = if all.len() > self.max_copies { self.random(view) } else { 0 };

@@ -31,7 +31,7 @@ pub(crate) struct Omitted {
     /// The size in bytes of the largest update that is next in line but needs fragmenting, or 0 if
     /// there is none.
     pub(crate) largest: usize,
-    /// In a datagram, the lowest rank of the omitted updates that need no fragments.
+    /// In a datagram, the lowest `Order::rank` of the omitted updates that need no fragments.
     pub(crate) rank: Option<u64>,
 }
 
@@ -51,7 +51,7 @@ pub(crate) struct Order {
     /// Whether shared keys go first. Each has only one update, so it would otherwise wait behind
     /// all participants with more missing updates.
     pub(crate) shared_first: bool,
-    /// In a [sweep](super::sweep), they go in the order of their short ids, from this one on.
+    /// In a [sweep](super::sweep) over all ids, shared keys go in short id order from this id on.
     pub(crate) start: Option<ShortId>,
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn select(
 fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     random::shuffle(rng, missing);
     if order.ordering == Ordering::Depth {
-        // Perishable updates go last in half of the datagrams, so neither kind starves.
+        // Maps with broadcasts (perishable updates) go last half of the time, so no map starves.
         let are_others_first = missing.iter().any(Missing::is_perishable) && rng.bool();
         // The sort is stable, so ties stay shuffled.
         missing.sort_by_cached_key(|missing| {
@@ -182,7 +182,7 @@ fn stream(
         return in_sequence(out, missing.iter(), free);
     };
     // Ties stay in short id order, and depth order finishes a truncated participant first. Both
-    // keep the peer's digests short.
+    // mean fewer copies sent out of turn, which the peer must list in each further request.
     let mut sorted: Vec<&Missing<'_>> = missing.iter().collect();
     sorted.sort_by_cached_key(|missing| {
         Reverse(match order.ordering {

@@ -1,4 +1,5 @@
-//! Chooses the form and the size of the request in a Syn.
+//! Chooses the request in a Syn, the first message of a round. A *digest* lists the version of each
+//! participant. A *sketch* sums the versions into cells, from which a peer decodes the differences.
 //!
 //! The number of differences decides how large the next sketch is. It does not depend on the number
 //! of participants, only on how much is written between two rounds.
@@ -23,8 +24,8 @@ const IDLE_MEAN: u64 = 77;
 const CELLS_PER_DIFFERENCE: u64 = 2;
 const EXTRA_CELLS: u64 = 4;
 
-/// On a stream with pushes, a sketch gets at least one cell for this many recent changes. The
-/// hosts differ by the pushes that are under way, and the mean follows a burst too slowly.
+/// If a stream pushes changes between rounds, a sketch gets at least one cell for this many recent
+/// changes. Pushes in flight count as differences, and the mean follows a burst too slowly.
 const CHANGES_PER_CELL: u64 = 8;
 
 /// One in this many rounds starts with a digest. This finds differences that cancel each other out
@@ -47,7 +48,7 @@ pub(crate) struct Sizing {
     mean: Option<u64>,
     /// A counter of started rounds, which schedules the periodic digest.
     rounds: u64,
-    /// The host's change count, less the recent changes. Each round halves those.
+    /// How many of the host's changes no longer count as recent. Each round adds half of the rest.
     settled: u64,
 }
 

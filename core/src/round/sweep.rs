@@ -1,4 +1,6 @@
-//! Continues rounds in datagrams while two hosts differ in more than a sketch can show.
+//! Continues rounds in datagrams while two hosts differ in more than a *sketch* can show. A sketch
+//! is a small summary that reveals a limited number of differences. A *digest* lists each version
+//! in a range of short ids. A round (Syn, SynAck, Ack) brings *news* if it advances any copy.
 //!
 //! The initiator then *sweeps* its state with partial digests. Each answer says where the next one
 //! starts. Now and then, the initiator tries a sketch, and the first that works ends the
@@ -30,10 +32,10 @@ const SYN_OVERHEAD: usize = 180;
 /// A generous estimate of the size of a line in a digest, in bytes.
 const LINE_LEN: usize = 32;
 
-/// A state whose [`lap`] is longer never fits into one digest.
+/// If a [`lap`] takes more digests than this, the state surely does not fit into one digest.
 const MIN_LAP: usize = 4;
 
-/// The smallest sketch of a sweep.
+/// The minimum number of cells in a sketch during a sweep.
 const MIN_CELLS: usize = 48;
 
 /// A pass over all short ids in ascending order, with one partial digest in each round.
@@ -59,17 +61,17 @@ pub(crate) struct Sweep {
 enum Phase {
     #[default]
     Idle,
-    /// The last Syn had the periodic digest, which cannot show that the host has caught up.
+    /// The last Syn had a routine digest of a random range. It cannot show that nothing is missing.
     Sample,
     /// The next Syn has a sketch of twice the size, or the largest one.
     Sketch,
-    /// The next Syn has a digest, and so many have followed the last sketch.
+    /// The next Syn has a digest. The number counts the digests since the last sketch.
     Digest(u32),
 }
 
 impl Sweep {
-    /// Returns the request for a Syn in a datagram, and whether it asks for the section `swept`.
-    /// `usual` is the request without a sweep.
+    /// Returns the request for a Syn in a datagram, and whether the peer should say where the next
+    /// digest starts (in the section `swept`). `usual` is the request without a sweep.
     pub(super) fn request(
         &mut self,
         view: &View,
@@ -84,7 +86,7 @@ impl Sweep {
         self.cells = match (self.phase, &usual) {
             (Phase::Digest(_), _) => return (Request::Sweep(self.next), true),
             (Phase::Sketch, _) => (2 * self.cells).max(MIN_CELLS).min(largest),
-            // A partial digest would take the place of a larger sketch, and show less.
+            // Cap the sketch. One that does not fit becomes a partial digest, which shows less.
             (Phase::Idle, Request::Sketch { cells, .. }) if lap > MIN_LAP && largest > 0 => {
                 largest.min(*cells)
             }
@@ -94,13 +96,13 @@ impl Sweep {
                 return (usual, self.phase == Phase::Sample);
             }
         };
-        // A sketch that does not fit beside the lines of unfinished copies becomes a digest.
+        // A sketch becomes a digest if it does not fit beside the progress of incomplete copies.
         let may_be_partial =
             lap > 0 && (self.cells > largest || !view.summary.unfinished.is_empty());
         (Request::Sketch { cells: self.cells, digest_factor: 1 }, may_be_partial)
     }
 
-    /// Follows a received datagram. Returns whether the host needs another round now.
+    /// Advances the sweep after a received datagram. Returns whether to start another round now.
     pub(super) fn follow(&mut self, view: &View, message: &Message<'_>, found: Found) -> bool {
         let (peer, is_bulk) = (message.sender.short, found.is_news && message.more.is_some());
         self.is_behind = is_bulk || self.is_behind && message.kind != Kind::SynAck;
@@ -131,7 +133,7 @@ impl Sweep {
                 return false;
             }
             _ if self.cells >= largest && lap(view, found.budget) > 0 => Phase::Digest(0),
-            // The usual sketches grow by themselves.
+            // No sweep is needed yet: normal rounds enlarge their sketches as differences grow.
             (Phase::Idle, None, Coverage::PartialSketch { .. }) => Phase::Idle,
             _ => Phase::Sketch,
         };
@@ -148,7 +150,8 @@ impl Sweep {
         }
         let is_futile = !found.is_news && self.wasted > lap(view, found.budget) + SPARE_ROUNDS;
         if is_futile || found.has_skipped {
-            // Each further round then causes at most one more.
+            // Give up. If the sweep was futile, `wasted` stays near its limit, so each later round
+            // causes at most one extra round.
             (self.phase, self.wasted) = (Phase::Idle, self.wasted - usize::from(is_futile));
             self.peer = peer;
             self.awaits_ack = false;
@@ -164,7 +167,7 @@ impl Sweep {
     /// Ends the sweep, after an answer that shows no further differences.
     fn end(&mut self, peer: ShortId) {
         match mem::take(&mut self.phase) {
-            // A peer of an earlier release does not say where to go on.
+            // A peer of an earlier release does not say where to go on, so pick a random start.
             Phase::Digest(_) => self.next = Rng::with_seed(self.next).u64(..) & !(STEP - 1),
             Phase::Sketch if self.peer == peer => self.wasted = 0,
             _ => self.wasted = self.wasted.saturating_sub(1),
@@ -177,7 +180,7 @@ impl Sweep {
     }
 }
 
-/// What a host has made of a datagram.
+/// The results of applying a received datagram and comparing it with the host's state.
 #[derive(Clone, Copy)]
 pub(super) struct Found {
     pub(super) coverage: Coverage,

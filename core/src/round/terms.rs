@@ -16,8 +16,8 @@ use crate::wire::message::{Kind, Message};
 use crate::wire::push::{Features, Push};
 use crate::wire::short::ShortId;
 
-/// The parameters for handling one message and its answer: the size limits, the sealing, and the
-/// state of the stream, if any.
+/// The parameters for handling one message and its answer: the size limits, the sealing
+/// (encryption), and the state of the stream, if any.
 #[derive(Clone, Debug)]
 pub struct Terms {
     /// The host's configuration, for its secrets, compression and padding.
@@ -34,7 +34,7 @@ pub struct Terms {
     pub(crate) policy: Policy,
     /// The state of the stream. A datagram has [`StreamTerms::NONE`].
     pub(crate) stream: StreamTerms,
-    /// The section `call` that a gossiper wants in the message.
+    /// The section `call` to send, if any. It lets a `Gossiper` match an answer with its request.
     pub(crate) call: Option<CallSection>,
 }
 
@@ -45,11 +45,11 @@ pub struct StreamTerms {
     /// The kind of message that must come next in a round, or `None` if only a push can come.
     pub(crate) expected: Option<Kind>,
     pub(crate) pushes: Pushes,
-    /// What this end announces until the other end has agreed.
+    /// The features that this end announces until the other end has agreed.
     pub(crate) offer: Features,
     /// The maximum sizes of a message that this end sends, and of one that it accepts.
     pub(crate) message_bytes: (usize, usize),
-    /// The space in a message for the maps that have perishable updates.
+    /// The bytes in a message for maps with perishable updates, which carry programs' broadcasts.
     pub(crate) perishable_bytes: usize,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
@@ -59,7 +59,7 @@ pub struct StreamTerms {
     pub(crate) is_pull: bool,
     /// Whether this end only sends updates, and learns nothing from the other end.
     pub(crate) is_read_only: bool,
-    /// Whether this end starts its rounds without a seal.
+    /// Whether this end starts its rounds unencrypted, even if the host has secrets.
     pub(crate) is_unsealed: bool,
     /// The host at the other end, or `None` before its first message.
     pub(crate) peer: Option<ShortId>,
@@ -68,7 +68,7 @@ pub struct StreamTerms {
 }
 
 impl StreamTerms {
-    /// Knows no peer and no earlier message, and turns no option on.
+    /// The terms without a stream: no peer, no earlier message, and all options off.
     pub(crate) const NONE: StreamTerms = StreamTerms {
         expected: None,
         pushes: Pushes::Off,
@@ -85,7 +85,7 @@ impl StreamTerms {
     };
 }
 
-/// Whether a stream carries pushes.
+/// Whether a stream carries *pushes*: messages that deliver new changes at once, outside of rounds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pushes {
     Off,

@@ -72,7 +72,8 @@ pub(super) fn write(
         Request::Want(_) | Request::Nothing if resumes => 0,
         _ => space_for_updates(&missing, space, max_delta),
     };
-    // The digest of a large state would fill the message. A want must stay whole.
+    // Reserve space for optional extensions, or the digest of a large state would fill the message.
+    // Reserve none beside a want (a list of requested participants), so as not to truncate it.
     let for_extensions = match request {
         Request::Want(_) => 0,
         _ => extensions.wanted_len().min(max_delta.saturating_sub(for_updates) / 2),
@@ -131,7 +132,7 @@ fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) ->
     all.min(space / 2).max(next.unwrap_or(0))
 }
 
-/// Limits a delta that has perishable updates to `max` bytes, plus the size of the other updates.
+/// Limits a delta with broadcasts (perishable updates) to `max` bytes, plus the other maps' size.
 fn delta_limit(missing: &[Missing<'_>], max: usize) -> usize {
     if max == usize::MAX || !missing.iter().any(Missing::is_perishable) {
         return usize::MAX;

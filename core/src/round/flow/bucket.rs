@@ -1,19 +1,19 @@
 //! A token bucket, which turns a rate into the time until the next write.
 
-/// A rate multiplied by milliseconds counts in these parts of a byte.
+/// One byte, in the bucket's unit: a rate (bytes per 1,000 s) times milliseconds gives millionths.
 pub(super) const BYTE: u64 = 1_000_000;
 
-/// The most unused time that a host saves. With it, ticks can be rarer than writes.
+/// The bucket holds the tokens for this much time, so that one refill can serve several writes.
 const MAX_SAVED_MS: u64 = 1000;
 
-/// The load of writes that use the whole rate.
+/// The fixed-point value of `load` when the writes use 100% of the rate.
 const FULL_LOAD: u64 = 1 << 16;
 
 #[derive(Debug, Default)]
 pub(super) struct Bucket {
-    /// The parts of a byte that can be written at once. A write can make it negative.
+    /// The amount that can be written now, in millionths of a byte. A write can make it negative.
     balance: i64,
-    /// The written parts of a byte that the load has yet to count.
+    /// The written amount that `refill` has not yet averaged into `load`, in millionths of a byte.
     uncounted: u64,
     /// The mean part of the rate that the writes have used.
     load: u64,
