@@ -8,7 +8,10 @@
 //! | how keys are stored, expire and are forgotten | [`keys`], [`remembered`] and [`stubs`] |
 //! | why a value does not return after its delete is forgotten | [`ledger`] |
 //!
-//! This file holds these parts, and tells them of ticks and of the sections in messages.
+//! This file holds these parts, and passes clock ticks and received messages to them. Hosts forget
+//! old deletes, so the *ledger* keeps *spans* (ranges of versions) by which they recognize deleted
+//! values. A host that receives such a value sends an *objection*. The value's sender then *sets it
+//! aside*: it keeps the value, but neither shows nor gossips it.
 
 mod admission;
 mod blocks;
@@ -69,7 +72,7 @@ impl SharedMap {
         SharedMap { index, writes: Writes::default(), revivals: Revivals::default() }
     }
 
-    /// Joins these parts with the keys, to change them.
+    /// Borrows this state together with the keys in `view`, to change the shared map.
     #[inline]
     pub(crate) const fn edit<'a>(
         &'a mut self,
@@ -101,7 +104,7 @@ impl SharedMap {
         &mut self.index.events
     }
 
-    /// Whether a span of time is over, even if the clock is ahead.
+    /// Whether the interval `time_ms` is over, even if the host's clock has wrongly jumped ahead.
     pub(crate) fn has_surely_passed(&self, map: SharedRef<'_>, time_ms: Range<u64>) -> bool {
         let version = version_at(Duration::from_millis(time_ms.start));
         self.index.has_surely_expired(map, time_ms.end, version)
@@ -110,7 +113,7 @@ impl SharedMap {
     /// Records that a node has started to run the host.
     pub(crate) fn on_node_started(&mut self, map: SharedRef<'_>) {
         self.writes.node_started = Some(map.now());
-        // Keys that were dropped while the file was read had been dropped by an earlier process.
+        // Do not warn of keys dropped while loading the file: an earlier process had dropped them.
         self.index.losses.dropped.count = 0;
     }
 
@@ -120,8 +123,8 @@ impl SharedMap {
         self.revivals.bound(&message.sender)
     }
 
-    /// Returns the section `ledger` for a push that asks for a confirmation. A peer with the same
-    /// state takes it, so a confirmed delete needs no later round.
+    /// Returns the section `ledger` for a message that asks a peer to confirm this host's writes. A
+    /// peer with the same state adopts the span in it, so a confirmed delete needs no later round.
     pub(crate) fn own_span(&self, map: SharedRef<'_>) -> Option<sections::Section> {
         if self.remembered().ahead_len() > 0 || !map.shares_ledger() {
             return None;
@@ -180,7 +183,7 @@ impl<'a> SharedMut<'a> {
         SharedWriter { keys: self.keys, writes: self.writes, sink }
     }
 
-    /// Admits a write from a file.
+    /// Enters a write from a file into the map, as far as the rules in `admission` allow.
     pub(crate) fn adopt(&mut self, stored: &SharedKey<'_>) {
         self.revivals.note_stored(stored.version);
         let short = shared_short_id(self.keys.env().cluster, stored.key);
@@ -188,7 +191,7 @@ impl<'a> SharedMut<'a> {
         incoming::admit(&mut self.keys, short, stored, None);
     }
 
-    /// Follows the `clock` that a tick has just set. `before` is that of the previous tick.
+    /// Updates the keys for the `clock` that a tick has just set. `before` is the previous clock.
     pub(crate) fn tick(
         &mut self,
         sink: &mut impl SharedSink,
@@ -216,7 +219,7 @@ impl<'a> SharedMut<'a> {
         self.settle_ledger();
     }
 
-    /// Prepares for a Syn. Returns the objections for it, if its receiver is known.
+    /// Prepares to start a round. Returns the objections to send to `peer`, if the peer is known.
     pub(crate) fn begin(&mut self, peer: Option<ShortId>) -> Vec<Objection> {
         self.settle_ledger();
         match peer {
@@ -244,9 +247,9 @@ impl<'a> SharedMut<'a> {
         self.keys.ledger_mut().take_objections(peer);
     }
 
-    /// Records the refusal in a message, and takes over its part of the sender's ledger if the host
-    /// may. `has_all` is whether the message has shown that this host lacks no shared write of the
-    /// sender. `suspects` are the [old values](revivals) that the sender lacks.
+    /// Records whether the sender has refused a write of this host, and adopts its ledger spans if
+    /// that is safe. `has_all` is whether the message has shown that this host lacks no shared
+    /// write of the sender. `suspects` are the [old values](revivals) that the sender lacks.
     pub(crate) fn learn(
         &mut self,
         message: &Message<'_>,
@@ -273,15 +276,15 @@ impl<'a> SharedMut<'a> {
         let Some(page) = section.and_then(|section| section.page) else { return };
         let may_take = match message.kind {
             Kind::Syn | Kind::Ack => has_all,
-            // The responder has compared the states, and names the process that lacks nothing.
+            // The responder echoes this host's nonce if this host has all its values without a TTL.
             Kind::SynAck => page.nonce == self.keys.env().nonce,
         };
         if !may_take {
             return;
         }
         self.inherit_ledger(page.forgotten, Span::all(page.spans));
-        // An Ack with a ledger is a push. It shows nothing of what its sender lacks, and it must
-        // stay cheap. The next tick or round settles the ledger.
+        // An Ack with a ledger is a push, sent outside of a round. It does not show what its sender
+        // lacks, and must stay cheap. So leave `settle_ledger` to the next tick or round.
         if message.kind != Kind::Ack {
             if suspects.is_empty() {
                 self.revivals.on_agreement(self.keys.read().view, &message.sender, page.forgotten);

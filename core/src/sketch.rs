@@ -1,11 +1,11 @@
 //! Sketches: small summaries of a host's state, from which a peer computes the differences between
 //! the two hosts. A sketch is a variant of an invertible Bloom lookup table.
 //!
-//! Each copy contributes two *numbers*: its generation and its version. A sketch has four rows of
-//! cells, and each number is added to one cell in every row. When two sketches are subtracted,
-//! equal numbers cancel out, and only the differences remain. If there are clearly fewer
-//! differences than cells, some cell probably contains just one, which can be decoded. Removing it
-//! from its other cells isolates more differences, until all are found ([`peel`]).
+//! Each copy of a map contributes two *numbers*: its generation and its version. A sketch has four
+//! rows of cells, and each number is added to one cell in every row. When two sketches are
+//! subtracted, equal numbers cancel out, and only the differences remain. If there are clearly
+//! fewer differences than cells, some cell probably contains just one, which can be decoded.
+//! Removing it from its other cells isolates more differences, until all are found ([`peel`]).
 //!
 //! The size of a sketch therefore depends on the number of differences, not of participants. A
 //! large sketch can be *folded* into a smaller one, by adding up the cells of a row whose indices

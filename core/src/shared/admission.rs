@@ -1,5 +1,5 @@
-//! Decides what becomes of a shared write that arrives from a peer or from a file. The decision
-//! is two tables, and changes nothing. [`incoming`](super::incoming) carries it out.
+//! Decides what becomes of a shared write that arrives from a peer or from a file. `rank` and
+//! `verdict` are pure decision tables. [`incoming`](super::incoming) acts on the result.
 //!
 //! A peer keeps what this host refuses, but a file may have the last copy. So the host keeps a
 //! doubtful write from a file, and *withholds* it: it does not gossip it.
@@ -27,7 +27,7 @@ pub(super) enum Trust {
 }
 
 impl Trust {
-    /// The mark that the write gets if it is stored.
+    /// The reason to withhold the write if it is stored, or `None` to gossip it.
     pub(super) const fn mark(self) -> Option<Withheld> {
         match self {
             Trust::Sound => None,
@@ -77,7 +77,7 @@ pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
         // The key was written again after the clock was corrected.
         (_, File, Sound, Some(Withheld::Ahead)) => Rank::Unopposed,
         (_, File, Sound, None | Some(Withheld::Displaced)) if is_held_ahead => Rank::Unopposed,
-        // A file repeats a write to record its new mark.
+        // A file stores the same write again when the reason to withhold it has changed.
         (Ordering::Equal, File, Ahead | Dead, mark) if mark != trust.mark() => Rank::Unopposed,
         (Ordering::Equal, File, Ahead | Dead, _) => Rank::Loses,
         (Ordering::Equal, ..) if restores_value => Rank::Unopposed,
@@ -85,8 +85,8 @@ pub(super) fn rank(source: Source, trust: Trust, contest: Contest) -> Rank {
     }
 }
 
-/// Where the new write has a place. Hosts gossip only a fixed number of deletes, and of keys with a
-/// TTL. An old one can fall outside of that number.
+/// Where the host can keep the new write. Hosts gossip only a fixed number of deletes, and of keys
+/// with a TTL. An old write may not be among them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Place {
     /// In the gossip. That always holds for a value without a TTL.
@@ -94,7 +94,7 @@ pub(super) enum Place {
     /// Not in the gossip, but the value is live, and the host can keep it for its own readers. It
     /// does so only for a write from a file, or one that wins.
     LocalOnly,
-    /// The value is live, but the host has too many of those already.
+    /// The value is live, but the host already has too many `LocalOnly` values.
     Nowhere,
     /// Not in the gossip, and the write needs no other place: it is a delete, or has expired.
     Ended,
@@ -104,17 +104,17 @@ pub(super) enum Place {
 pub(super) enum Verdict {
     /// Store the write, with the [mark](Trust::mark) of its trust.
     Store,
-    /// Keep the held write. Totals still get the losing one, because they merge its records.
+    /// Keep the held write. Totals (cluster-wide counters) still see the loser, as they merge both.
     KeepHeld,
-    /// Drop the write, and note in the ledger that a write of that time is forgotten.
+    /// Drop the write, and raise the host's highest forgotten version to that of the write.
     Forget,
-    /// Likewise, for a live value. If the host lacks the key, the readers of the change feed have
-    /// missed it, and start over.
+    /// Like `Forget`, for a live value. If the host lacks the key, the readers of the change feed
+    /// have missed it, and start over.
     ForgetLive,
     /// Drop the write, and tell the peer that it is dead.
     Object,
     /// Drop the write, because of this limit. The peer offers it again. For `state_bytes`, the
-    /// callers first free expired values and old messages, and ask for another verdict.
+    /// callers first free expired values and old broadcasts, and ask for another verdict.
     RefuseLimit(Limit),
     /// Drop the write, and tell the writer that its clock is ahead. The peer offers it again.
     RefuseAhead,
@@ -143,7 +143,7 @@ pub(super) fn verdict(
         (_, File, ..) => Verdict::Store,
         (_, Peer, Dead, ..) => Verdict::Object,
         (_, Peer, Ahead, ..) => Verdict::RefuseAhead,
-        // This is the last reason to refuse, because the host drops other data to overcome it.
+        // Limits come last, so that the host frees memory only for a write that it would accept.
         (_, Peer, Sound, _, Some(limit)) => Verdict::RefuseLimit(limit),
         (_, Peer, Sound, _, None) => Verdict::Store,
     }

@@ -1,13 +1,13 @@
 //! Stores many small records without an allocation for each, in copy-on-write blocks.
 //!
 //! New records are appended to the open block. A block whose records are mostly released is
-//! *sparse*. Its owner moves the others out, and the block is then freed.
+//! *sparse*. The caller moves the remaining records out, and the block is then freed.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::iter::repeat_n;
 
-/// The size of a block. A write after a clone copies this much, and so does emptying a block.
+/// The size of a block. The first write after a clone copies a block, and emptying one scans it.
 const BLOCK_BYTES: usize = 16 << 10;
 
 /// A longer record gets a block of its own.
@@ -31,7 +31,6 @@ impl Block {
         self.bytes.as_deref().map_or(0, <[u8]>::len)
     }
 
-    /// Makes the block larger.
     fn grow(&mut self, capacity: usize) {
         let old = self.bytes.take();
         let new = Arc::make_mut(self.bytes.insert(repeat_n(0, capacity).collect()));
@@ -65,8 +64,8 @@ impl Blocks {
         self.all[block as usize].bytes.as_ref().map_or(&[], |bytes| &bytes[offset.into()..])
     }
 
-    /// Brings the first three cache lines of each record into the cache. The processor waits for
-    /// many independent reads at once.
+    /// Brings the first three cache lines of each record into the cache. The reads are independent,
+    /// so their cache misses overlap.
     pub(super) fn load(&self, records: impl Iterator<Item = Address>) {
         let bytes = records.flat_map(|it| [0, 64, 128].map(|offset| self.at(it).get(offset)));
         core::hint::black_box(bytes.flatten().fold(0, |all, byte| all | byte));

@@ -24,7 +24,7 @@ use crate::wire::short::ShortId;
 /// ordinary: clocks differ a little, and a write is raised above the one that it replaces.
 const MIN_AHEAD_MS: u64 = 1000;
 
-/// The same for a host without a node. Its clock lags, because only ticks set it.
+/// Replaces `MIN_AHEAD_MS` for a host that no node runs. Its clock lags, as only `tick` sets it.
 const MAX_TICK_LAG_MS: u64 = 10_000;
 
 /// Applies a write that `peer` has sent, or a fragment of one. The host verifies neither the writer
@@ -48,9 +48,9 @@ pub(crate) fn apply(
 
 /// Whether a write from `peer` must not replace the shared key `short`.
 ///
-/// Any write replaces a key that is too far ahead, so that a forged time can be repaired. But a
-/// node whose clock is years behind would then lose its keys to older values. It refuses the
-/// maps of its peers too, so it trusts only a peer whose map it has.
+/// Any write replaces a key whose time is too far ahead, so that a forged time can be repaired. But
+/// a node whose clock is years behind would then lose good keys to older values. Such a node also
+/// refuses its peers' maps as too far ahead. So only a peer whose map it has may replace the key.
 fn protects_future_write(keys: &Keys<'_>, short: ShortId, peer: ShortId) -> bool {
     keys.remembered().first_ahead().is_some()
         && keys.env().is_node()
@@ -123,7 +123,7 @@ pub(super) fn admit(
         }
         Verdict::KeepHeld => {
             let is_repeat = held.is_some_and(|held| held.bytes == new.bytes);
-            // A durable host admits its own write when it is saved. It can have lost meanwhile.
+            // A host's own write comes here once it is saved, and may have lost to another by then.
             if source == Source::File
                 && trust != Trust::Dead
                 && let Some(held) = held
@@ -187,9 +187,9 @@ fn objection(
         Some(held) if held.is_set_aside() && version <= held.version => {
             Some(Objection { key, version, span: (version, version) })
         }
-        // The ledger proves only a value dead that the host lacks.
+        // The ledger (the record of replaced versions) proves nothing about a value that is held.
         Some(held) if held.version == version => None,
-        // The write that has replaced it may never take effect.
+        // The held write is dated too far ahead and may never take effect, so it proves nothing.
         Some(held) if held.withheld == Some(Withheld::Ahead) => None,
         // Nothing newer is forgotten. So if the value was replaced, it loses to the held write.
         _ if version >= ledger.forgotten => None,
@@ -274,7 +274,7 @@ fn apply_fragment(
         }
         return Outcome::Skipped;
     }
-    // Refuse a value that cannot fit at once. Otherwise each round would fetch all of it again.
+    // Refuse an oversized value at its first fragment, or each round would fetch all of it again.
     if held_version < Some(fragment.version)
         && let Some(SharedValue { value: Some(value), .. }) = start
     {
@@ -296,7 +296,7 @@ fn apply_fragment(
     let outcome = match keys.add_fragment(short, key, fragment, peer) {
         Ok(None) => Outcome::Complete,
         Ok(Some(partial)) => {
-            // The decoder saw only fragments. Peers would refuse a message with an invalid write.
+            // Validate the reassembled write. Peers would refuse a message with an invalid one.
             if let Some(bytes) = partial.whole()
                 && let Some(entry) = fragments::entry(fragment.version, bytes)
                 && SharedValue::of(&entry).is_some()

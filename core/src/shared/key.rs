@@ -14,11 +14,11 @@ use crate::wire::shared::{SharedValue, TIE_BITS, tie};
 /// The reason why a host stores a shared key, but does not gossip it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Withheld {
-    /// The key has not expired, but too many others were written later, and expire later.
+    /// The key is live, but hosts gossip only the keys with a TTL that are newest or expire last.
     Displaced,
     /// The time of the write is too far ahead of the host's clock.
     Ahead,
-    /// The value is set aside: a write that hosts have forgotten has replaced it.
+    /// The value is *set aside* (kept but hidden), because a since forgotten write replaced it.
     Dead,
 }
 
@@ -26,18 +26,19 @@ pub(crate) enum Withheld {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SharedKey<'a> {
     pub(crate) key: &'a [u8],
-    /// The valid entry of the write. It is empty while the first one arrives in fragments.
+    /// The encoded, validated write. It is empty while the key's first write arrives in fragments.
     pub(crate) bytes: &'a [u8],
     /// The version of that entry, or 0.
     pub(crate) version: u64,
     /// Set if the host treats the key as absent when it gossips.
     pub(crate) withheld: Option<Withheld>,
-    /// Set for a [stub](super::stubs) whose value would be live by the host's clock.
+    /// Set for an *early* [stub](super::stubs). A stub is a write whose value was freed as expired.
+    /// It is early if this host's clock says that the value is still live.
     pub(crate) is_early: bool,
     /// Set if readers see no value, although the host still gossips and stores it. The next write
     /// of the key ends that.
     pub(crate) is_hidden: bool,
-    /// The journal position of the key's latest record.
+    /// The position of the key's latest record in the journal, the log behind the change feed.
     pub(crate) changed_at: u64,
     pub(crate) tie: Option<&'a TieCache>,
 }
@@ -86,12 +87,13 @@ impl<'a> SharedKey<'a> {
         (self.version, self.tie.map_or_else(compute, |cache| cache.get_or(compute)))
     }
 
-    /// The version in sketches: 0 if the key is withheld, and the one before for an early stub.
+    /// The version that peers see: 0 if the key is withheld, and `version - 1` for an early stub.
     pub(crate) const fn gossiped_version(&self) -> u64 {
         if self.withheld.is_some() { 0 } else { self.version - self.is_early as u64 }
     }
 
-    /// The [order](SharedKey::order) in digests. An early stub comes just before its write.
+    /// The [order](SharedKey::order) that peers see. An early stub ranks just below the full write,
+    /// so that a peer which still has the value sends it.
     #[inline]
     pub(crate) fn gossiped_order(&self) -> (u64, u64) {
         match self.order() {
@@ -112,7 +114,7 @@ impl<'a> SharedKey<'a> {
 
     /// Compares this shared key with a peer's. `theirs` is the peer's (tie-breaker, version), or
     /// `None` if the peer lacks the key. With `is_sketch`, only the versions are compared, because
-    /// a sketch has no tie-breakers.
+    /// the peer has sent a sketch, a summary of its state that has no tie-breakers.
     pub(crate) fn compare(&self, theirs: Option<(u64, u64)>, is_sketch: bool) -> Ordering {
         match theirs {
             Some((tie, version))
@@ -126,7 +128,8 @@ impl<'a> SharedKey<'a> {
         }
     }
 
-    /// The size of the key. All releases must agree on what fits, so it counts like a participant.
+    /// The size that counts towards the limits. It includes the overhead of a participant's copy,
+    /// because all releases must agree on what fits.
     pub(crate) fn cost(&self, write: Option<&SharedValue<'_>>) -> Cost {
         let stored = COPY_LEN + self.key.len() + self.bytes.len();
         // Deleted shared keys do not count towards `state_bytes`. A full host must still accept

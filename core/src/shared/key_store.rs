@@ -18,7 +18,7 @@ const MARKS_LEN: usize = 9;
 /// The length of a record without its key and its entry.
 const HEAD_LEN: usize = MARKS_LEN + 5;
 
-/// The number of records that a scan loads together. Their order in memory is that of the writes.
+/// The number of records that a scan prefetches. They lie in write order, so a scan jumps around.
 const LOAD_AHEAD: usize = 32;
 
 const WITHHELD: [Option<Withheld>; 4] =
@@ -81,7 +81,7 @@ impl KeyStore {
         })
     }
 
-    /// Stores a key. `note` gets the one that it replaces, and returns the new `changed_at`.
+    /// Stores a key. `note` gets the replaced key, if any, and returns the new `changed_at`.
     #[inline]
     pub(super) fn put(
         &mut self,
@@ -128,7 +128,7 @@ impl KeyStore {
         }
     }
 
-    /// Frees the memory of replaced and removed keys. The short ids are those of `cluster`.
+    /// Frees the memory of replaced and removed keys. `cluster` is needed to compute short ids.
     #[inline]
     pub(super) fn tidy(&mut self, cluster: u64) {
         if self.parts.blocks.may_have_sparse() {

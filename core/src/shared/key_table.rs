@@ -2,7 +2,7 @@
 //!
 //! Short ids are hashes, so a row is near the bucket that its short id suggests, and a gap is near
 //! each row. A lookup or an insertion therefore touches about one cache line of a large table. Only
-//! the speed relies on that. With any other short ids, an operation takes one pass over a chunk.
+//! the speed relies on that. With clustered short ids, an operation takes one pass over a chunk.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -21,11 +21,11 @@ const MAX_ROWS: usize = 192;
 /// The percentage of a new chunk's buckets that have a row.
 const NEW_LOAD: usize = 66;
 
-/// A chunk is rebuilt when that percentage falls below the first bound, or exceeds the second.
+/// A chunk is rebuilt when its percentage of used buckets leaves the range of these two bounds.
 const MIN_LOAD: usize = 30;
 const MAX_LOAD: usize = 88;
 
-/// Marks a bucket without a row. The lowest bits of a short id are zero.
+/// Marks a bucket without a row. No short id has this value, because their lowest bits are zero.
 const GAP: ShortId = ShortId::MAX;
 
 #[derive(Clone, Debug)]
@@ -114,7 +114,7 @@ impl KeyTable {
         self.row_at(self.search(short)?, short)
     }
 
-    /// Stores the row of `short`. `write` gets the one that it replaces, and returns its address.
+    /// Stores the row of `short`. `write` gets the old row, and returns the new record's address.
     #[inline]
     pub(super) fn put(&mut self, short: ShortId, write: impl FnOnce(Option<&Row>) -> Address) {
         let place = self.search(short);

@@ -1,5 +1,6 @@
-//! Stores, expires and forgets the shared keys. Each change updates the usage, the sketch and the
-//! journal.
+//! Stores, expires and forgets the shared keys. Each change updates the memory usage, the *sketch*
+//! (the summary that peers compare) and the *journal* (the log for *readers* of the change feed). A
+//! *stub* is an expired write without its value. It is *early* if not expired by this host's clock.
 //!
 //! All hosts must stop gossiping the same keys, or they would resend them to each other forever.
 //! But a host need not erase such a key. It *withholds* the key: for its peers the key is gone, and
@@ -54,7 +55,7 @@ impl Footprint {
     }
 }
 
-/// The event of a write whose key a feature watches.
+/// A write of a key that another part of the host watches, such as the totals (shared counters).
 #[derive(Debug)]
 pub(crate) struct WatchedWrite {
     /// `None` if the host keeps another write instead.
@@ -67,12 +68,11 @@ pub(crate) struct WatchedWrite {
 /// A participant or another key has the short id of a key. The probability is 2⁻⁶⁰ for each pair.
 pub(super) struct Collision;
 
-/// The numbers of sets and deletes in this process.
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
-    /// Those that it has made.
+    /// The sets and deletes that this process has made.
     pub(crate) writes: u64,
-    /// Those that it has made or received.
+    /// The sets and deletes that this process has made or received.
     pub(crate) changes: u64,
 }
 
@@ -101,7 +101,7 @@ impl Index {
         &self.remembered
     }
 
-    /// Whether a value has expired, even if the clock is ahead.
+    /// Whether a value has expired, even if the host's clock has wrongly jumped ahead.
     pub(super) fn has_surely_expired(&self, map: SharedRef<'_>, end_ms: u64, version: u64) -> bool {
         map.env.clock.is_some() && self.stubs.sure_end_ms(end_ms, version) <= map.now_ms()
     }
@@ -202,7 +202,8 @@ impl<'a> Keys<'a> {
         }
     }
 
-    /// Resets all readers, because they miss a live value. A reset covers all older values too.
+    /// Makes all readers start over, because a live value with `version` was not stored. Does
+    /// nothing if they have already started over for this version or a newer one.
     pub(super) fn note_missed(&mut self, version: u64) {
         if version > self.index.newest_missed {
             self.index.newest_missed = version;
@@ -210,7 +211,7 @@ impl<'a> Keys<'a> {
         }
     }
 
-    /// Adds the event of a write, if a feature watches its key.
+    /// Queues a `WatchedWrite`, if the key is watched.
     #[inline]
     pub(super) fn tell_watchers(&mut self, version: Option<u64>, key: &[u8], value: Option<&[u8]>) {
         if (self.index.events.is_watched)(key) {
@@ -231,7 +232,7 @@ impl<'a> Keys<'a> {
         self.index.stubs.note(new.version);
     }
 
-    /// Stores a write in place of the held one, and enters that one into the ledger.
+    /// Stores a write. Notes the old value in the ledger, so that it cannot return after a delete.
     pub(super) fn put(&mut self, short: ShortId, new: &SharedKey<'_>, write: &SharedValue<'_>) {
         let successor = self.index.own_span.successor(self.read(), self.own, new.version, write);
         let mut found = successor.follows(None);
@@ -245,7 +246,7 @@ impl<'a> Keys<'a> {
         self.forget_surplus();
     }
 
-    /// Stores a key, which has this `write`. `inspect` gets the one that it replaces.
+    /// Stores `new`, whose decoded entry is `write`. `inspect` gets the replaced key, if any.
     #[inline]
     fn store(
         &mut self,
@@ -306,7 +307,7 @@ impl<'a> Keys<'a> {
         self.account(short, before, after);
     }
 
-    /// Replaces the entry of a key by another form of the same write, which no reader can tell.
+    /// Replaces a key's entry by another form of the same write, without a record in the journal.
     fn rewrite(&mut self, short: ShortId, new: &SharedKey<'_>) {
         let mut before = Footprint::default();
         self.view.keys.put(short, new, |old| {
@@ -409,7 +410,7 @@ impl Keys<'_> {
     }
 
     /// Enters the expiries up to now into the journal. Returns the time at which readers of the
-    /// change feed must judge the keys.
+    /// change feed must check the keys for expiry.
     pub(crate) fn report_expiries(&mut self) -> u64 {
         self.note_expiries();
         self.index.feed_ms
@@ -423,8 +424,8 @@ impl Keys<'_> {
         self.free_expired(MARGIN_MS);
     }
 
-    /// Marks the stubs anew whose expiry the clock has passed since the last call, in either
-    /// direction.
+    /// Recomputes `is_early` for each stub whose expiry time the clock has crossed since the last
+    /// call, in either direction.
     fn judge_stubs(&mut self) {
         let now_ms = self.read().now_ms();
         let before_ms = self.index.stubs.judge_at(now_ms);

@@ -29,7 +29,7 @@ pub(crate) struct Ledger {
     pub(crate) spans: Arc<Spans>,
     /// The newest span of this process. It can grow with each write, so it enters `spans` later.
     pub(crate) own: Option<Span>,
-    /// The highest version of a shared key that this host, or one before it, has forgotten.
+    /// The highest version of a forgotten shared key, here or in a ledger that this host inherited.
     pub(crate) forgotten: u64,
     /// The value of `forgotten` at the last [`settle`](Ledger::settle).
     pub(crate) settled: u64,
@@ -38,8 +38,8 @@ pub(crate) struct Ledger {
     /// Set while the host withholds writes that are too far ahead. They may never take effect, so
     /// no peer may learn that they have replaced anything.
     pub(crate) is_doubtful: bool,
-    /// The checksum and the length of the peer's ledger in the last SynAck. `None` until one has
-    /// had a ledger.
+    /// The checksum and the length of the peer's ledger in the last SynAck. `None` until a SynAck
+    /// has contained a ledger.
     pub(crate) heard: Option<Outline>,
     /// The objections to send, each with its peer.
     objections: Arc<Vec<(ShortId, Objection)>>,
@@ -56,7 +56,7 @@ impl Ledger {
         }
     }
 
-    /// Records that a write with this version may no longer keep older values away.
+    /// Records that a write with this version is forgotten, so older values no longer lose to it.
     pub(super) fn note_forgotten(&mut self, version: u64) {
         self.forgotten = self.forgotten.max(version);
     }
@@ -70,7 +70,7 @@ impl Ledger {
         }
     }
 
-    /// Brings the table up to date, before it is compared with a peer's.
+    /// Adds `own` to `spans` and trims them, before they are compared with a peer's.
     pub(crate) fn settle(&mut self) {
         self.settled = self.forgotten;
         if let Some(own) = self.own {
@@ -87,8 +87,8 @@ impl Ledger {
         self.spans.of_writer(writer, version).or(self.own.filter(covers))
     }
 
-    /// If a span of `writer` covers `version`, returns a version after which a whole millisecond is
-    /// free.
+    /// If a span of `writer` covers `version`, returns a version after which the writer's spans
+    /// leave a gap of at least a millisecond. (The high bits of a version are a time.)
     pub(crate) fn covered_until(&self, writer: ShortId, version: u64) -> Option<u64> {
         let mut end = self.of_writer(writer, version)?.to;
         while let Some(next) = self.spans.last_of(writer, end + (2 << HASH_BITS))

@@ -1,4 +1,4 @@
-//! The shared writes that clocks and limits have cost, and the warnings about them.
+//! Counts the shared writes that were lost to wrong clocks or to limits, and warns about them.
 
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -42,17 +42,17 @@ pub(crate) struct Overruled {
     pub(crate) ahead_ms: u64,
 }
 
-/// The shared writes that a process has made before its first tick.
+/// The shared writes that a process has made before the first call of `tick` has set its clock.
 #[derive(Debug, Default)]
 pub(crate) struct Untimed {
     /// The number of these writes.
     count: u64,
-    /// The number of those that the program must be told of.
+    /// The number of untimed writes that need a warning.
     due: Occurrences,
 }
 
 impl Untimed {
-    /// Counts a write. `needs_time` is whether it needs one even in a cluster without clocks.
+    /// Counts a write. With `needs_time`, a warning is due even if no host has a real clock.
     pub(crate) const fn add(&mut self, needs_time: bool) {
         self.count += 1;
         if needs_time {
@@ -60,8 +60,8 @@ impl Untimed {
         }
     }
 
-    /// Records the time of the first tick, or that of a received write. A cluster without any clock
-    /// only counts its writes, so it gets no warning.
+    /// Makes the warning due if the time of the first tick or of a received write is from a real
+    /// clock. In a cluster without clocks, times are mere counters, so no warning is needed.
     pub(crate) const fn note_time(&mut self, time_ms: u64) {
         if time_ms > FIRST_REAL_MS {
             self.due.count = self.count;
@@ -81,7 +81,7 @@ pub(crate) struct Losses {
     /// The writes that were overruled, and the last of them.
     overruled: (Occurrences, Overruled),
     pub(crate) untimed: Untimed,
-    /// Whether some keys were set aside at the last check.
+    /// Whether the host, at the last check, hid old values that the cluster deleted or replaced.
     pub(crate) has_set_aside: bool,
 }
 
@@ -126,7 +126,7 @@ impl Losses {
         warnings
     }
 
-    /// Returns the warning about the writes of this host that a wrong time may have cost.
+    /// Returns the warning about writes of this host that may be lost because of a wrong time.
     pub(crate) fn take_lost_writes(&mut self, elapsed_ms: u64) -> Option<String> {
         let (overruled, last) = (self.overruled.0.take(elapsed_ms), &self.overruled.1);
         if let Some(count) = self.untimed.due.take(elapsed_ms) {

@@ -1,7 +1,9 @@
-//! Enters each value without a TTL into the [ledger](super::ledger) when a write replaces it.
+//! Enters each value without a TTL into the [ledger](super::ledger) when a write replaces it. The
+//! ledger keeps such a value from returning after hosts have forgotten that write.
 //!
-//! The ledger consists of *spans*: ranges of versions. The replaced value of another process gets
-//! a span of its own. This process knows all its own writes, so one span covers many of them.
+//! The ledger consists of *spans*: ranges of versions. The replaced value of another process gets a
+//! span of its own. This process knows all its own writes, so one span covers many of them. A
+//! version is a timestamp. The clock is *steady* while it neither goes back nor exceeds a `JUMP`.
 
 use crate::shared::key::SharedKey;
 use crate::shared::ledger::Ledger;
@@ -10,11 +12,12 @@ use crate::wire::ledger::Span;
 use crate::wire::shared::{HASH_BITS, SharedValue};
 use crate::wire::short::{ShortId, short_id};
 
-/// A step of the clock by more than an hour can be a jump over the writes of an earlier process.
+/// One hour, as a difference of versions. A longer step of the clock starts a new span, because an
+/// earlier process with the same id may have written in the skipped time.
 const JUMP: u64 = 3_600_000 << HASH_BITS;
 
-/// A process covers its values with a span when it has this many without one. After its end, each
-/// would need a span of its own, and a large import would not fit into the ledger.
+/// A process extends its span when this many of its values lie outside. Once the process has ended,
+/// replacing each would need a separate span, and a large import would overflow the ledger.
 const MAX_UNCOVERED: u32 = 64;
 
 /// The id under which this host writes.
@@ -27,13 +30,13 @@ pub(crate) struct OwnId<'a> {
 /// The shared writes that this process has made under its current id.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct OwnSpan {
-    /// The bounds of their versions, and of the spans that this process has made.
+    /// The lowest and highest version among these writes and the spans that this process has made.
     pub(super) versions: Option<(u64, u64)>,
     /// The clock has run steadily from the first of these versions to the second. The process
     /// knows all its writes in between, and no further one will be there.
     steady: (u64, u64),
     writer: ShortId,
-    /// An upper bound on the number of its values that are newer than its span.
+    /// An upper bound on the number of this process's values that are newer than its span.
     uncovered: u32,
 }
 
@@ -162,7 +165,7 @@ impl Successor<'_> {
                 && is_permanent
                 && self.own.is_none_or(|(_, since)| since <= held.version)
             {
-                // If the old value was uncovered too, their number stays the same.
+                // If the old value was outside the span too, the `uncovered` count stays the same.
                 found.adds_uncovered &= held.version <= self.covered;
             } else if self.version > held.version {
                 let writer = match self.own {

@@ -3,8 +3,10 @@
 //!
 //! A deleted key is kept as a tombstone, so that hosts that missed the delete learn of it. Every
 //! host keeps the same fixed number of the newest tombstones, regardless of their age. Of the keys
-//! with a TTL, it keeps as many that were written last, and as many that expire last. No rule reads
-//! a clock. So hosts that are in sync forget the same keys, and do not send them to each other.
+//! with a TTL, it keeps that number of the last written, and that number of the last to expire. No
+//! rule reads a clock. So hosts that are in sync forget the same keys, and do not send them to each
+//! other. A host can still store a live value outside both groups. That value is *displaced*, and
+//! *withheld* from gossip.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -38,12 +40,12 @@ impl Retention {
         self.has_value && self.end_ms == 0 && self.withheld.is_none()
     }
 
-    /// The key as the two rankings of [`Remembered`] have it, if it has a TTL and is gossiped.
+    /// The key's item for the two rankings of [`Remembered`], if it has a TTL and is gossiped.
     fn ranked(&self, short: ShortId) -> Option<Expiring> {
         (self.end_ms > 0 && self.withheld.is_none()).then_some(self.expiring(short))
     }
 
-    /// The key as it is listed among the values with a TTL, if it is one.
+    /// The key's item for `Remembered::values`, if it has a TTL and a value.
     fn valued(&self, short: ShortId) -> Option<Expiring> {
         (self.end_ms > 0 && self.has_value).then_some(self.expiring(short))
     }
@@ -72,7 +74,7 @@ impl Expiring {
     }
 }
 
-/// The same key. These sort by their versions.
+/// The fields of `Expiring`, reordered to sort by version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct ByVersion {
     version: u64,
@@ -95,8 +97,7 @@ impl<K, V> Default for Ranking<K, V> {
 }
 
 impl<K: Copy + Ord, V> Ranking<K, V> {
-    /// Adds a new key. Returns the one for which that leaves no room on top. `max` is that fixed
-    /// number.
+    /// Adds a new key. If `top` then exceeds `max`, moves its lowest key to `rest` and returns it.
     fn insert(&mut self, key: K, value: V, max: usize) -> Option<K> {
         self.top.insert(key, value);
         if self.top.len() <= max {
@@ -135,7 +136,7 @@ pub(crate) struct Remembered {
     /// The keys with a TTL, each with the time at which it has arrived from a peer, or 0. They stay
     /// here when deleted, so that short-lived keys do not displace the tombstones in `deleted`.
     by_version: Ranking<ByVersion, u64>,
-    /// The same keys. An expired one ranks below all that are live.
+    /// The keys of `by_version`, sorted by expiry time. An expired key ranks below all live ones.
     by_end: Ranking<Expiring, ()>,
     /// The keys that have lost their place on top of one ranking, and may have none in the other.
     demoted: Vec<Expiring>,
@@ -235,7 +236,8 @@ impl Remembered {
         }
     }
 
-    /// The keys with a TTL below this (version, short id) stay only for their late expiry.
+    /// A key with a TTL below this (version, short id) is gossiped only if it is among those that
+    /// expire last.
     pub(crate) fn oldest_recent(&self) -> (u64, ShortId) {
         self.oldest(1, self.max).unwrap_or_default()
     }
@@ -317,9 +319,9 @@ impl Remembered {
     /// Records that a write with a TTL has arrived from a peer. Returns whether there may be a gap:
     /// keys that the peers have dropped before this host got them.
     ///
-    /// A host with a gap has caught up from a full list. So the oldest key of its own list arrived
-    /// after all others had been written. The test is wider than that, to allow for skewed clocks:
-    /// the key arrived in the second half of the time that the list covers.
+    /// A gap arises when a host catches up from a peer whose `by_version` is full. The oldest key
+    /// in the host's own list then arrived after all others had been written. To allow for skewed
+    /// clocks, it is enough that this key arrived in the second half of the time the list covers.
     pub(crate) fn note_arrival(&mut self, key: Expiring, now_ms: u64) -> bool {
         let (newest_ms, recent) = (self.newest().map_or(0, time_of), &mut self.by_version.top);
         if let Some(arrival_ms) = recent.get_mut(&key.by_version()) {

@@ -1,10 +1,13 @@
 //! Notices when a host brings values back from its store whose deletes the cluster has forgotten.
 //!
-//! A full [ledger](super::ledger) drops spans. Its host then cannot tell a deleted value from one
-//! that has never arrived, and accepts both. The sender cannot tell either, so it warns.
+//! The [ledger](super::ledger) records which values were deleted or replaced, and drops records
+//! when it is full. Its host then cannot tell a deleted value from one that has never arrived, and
+//! accepts both. The sender cannot tell either, so it warns.
 //!
 //! A stored value is *suspect* if a peer with such a ledger lacks it, and has forgotten later
-//! writes. That peer may still object to it. So the sender counts only when the two hosts agree.
+//! writes. That peer may still *object*: report that the value was deleted. So the sender counts
+//! its suspects for the warning only once the two hosts *agree*: the sender has all of the peer's
+//! values, and the peer lacks no suspect.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -44,8 +47,9 @@ pub(super) struct Revivals {
     /// The highest version from a store. It is 0 again once the host agrees with a peer that has
     /// forgotten later writes.
     newest_stored: u64,
-    /// The nonces of the peers with a full ledger, until the host agrees with them. Each has the
-    /// highest version that the peer has forgotten. Only the first messages of a round tell that.
+    /// For each peer with a full ledger, by its nonce (a random process id): the highest version
+    /// that it has forgotten. Only the first messages of a round tell that. It is kept until the
+    /// hosts agree.
     peers: BTreeMap<u64, u64>,
     suspects: BTreeSet<Value>,
     /// The highest version that a peer which lacks suspects has forgotten.
@@ -55,7 +59,7 @@ pub(super) struct Revivals {
 }
 
 impl Revivals {
-    /// Records that a store has brought a write.
+    /// Records that a write was loaded from a data directory, state file or snapshot.
     pub(super) fn note_stored(&mut self, version: u64) {
         self.newest_stored = self.newest_stored.max(version);
     }
@@ -87,7 +91,7 @@ impl Revivals {
     /// has `forgotten` writes up to this version.
     pub(super) fn on_agreement(&mut self, view: &SharedView, peer: &Sender<'_>, forgotten: u64) {
         self.peers.remove(&peer.nonce);
-        // A peer that has forgotten less can be a process with the same old store.
+        // Ignore a peer that has forgotten less: it may have loaded the same outdated store.
         if self.forgotten <= forgotten {
             self.count_suspects(view);
             if self.newest_stored < forgotten {

@@ -1,4 +1,5 @@
-//! Builds the section of a message by which hosts share their [ledgers](super::ledger).
+//! Builds the section of a message by which hosts share their [ledgers](super::ledger). A ledger
+//! has *spans*: ranges of versions. A value in a span counts as deleted if the host lacks it.
 //!
 //! The section has an *outline*, which is the checksum and the length of the ledger, and perhaps a
 //! *page* of its spans. A host may take a page only if it has all of the sender's values without a
@@ -51,7 +52,8 @@ pub(crate) fn for_answer<'a>(
     let (mut out, max_len) =
         section(ledger, has_page.then_some(syn.sender.nonce), theirs, max_len, seed);
     if !has_page && may_have_overflowed(out.outline) {
-        // The peer needs `forgotten` for a warning. The wrong nonce keeps it from taking the page.
+        // The peer needs the highest forgotten version, to warn that it may revive deleted keys.
+        // Send that in an empty page. The wrong nonce keeps the peer from taking the page.
         let nonce = !syn.sender.nonce;
         out.page = Some(Page { forgotten: ledger.forgotten, nonce, spans: Vec::new() });
     }
@@ -84,8 +86,8 @@ fn section(
     (LedgerSection { outline, page }, max_len)
 }
 
-/// Whether `message` is the first SynAck with a ledger, and that differs from this host's. A
-/// further round then brings the spans and the objections, before the peer can be replaced.
+/// Whether `message` is the first SynAck with a ledger, and that ledger differs from this host's.
+/// The host then needs another round at once, to learn of old deletes while the peer still runs.
 pub(crate) fn is_first_ledger(map: SharedRef<'_>, message: &Message<'_>) -> bool {
     message.kind == Kind::SynAck
         && map.view.ledger.heard.is_none()
@@ -93,8 +95,8 @@ pub(crate) fn is_first_ledger(map: SharedRef<'_>, message: &Message<'_>) -> bool
             .is_some_and(|theirs| theirs.outline != map.view.ledger.spans.outline())
 }
 
-/// Whether messages say that this host keeps the keys with a TTL that expire last. A host without a
-/// node saves these bytes until the section can matter.
+/// Whether to send the flag `lasting`: at its limit on keys with a TTL, this host also keeps those
+/// that expire last. A host that no node runs omits the flag until it has that many shared keys.
 pub(crate) fn keeps_lasting(map: SharedRef<'_>) -> bool {
     map.env.is_node() || map.view.len() >= map.env.config.remembered
 }

@@ -1,5 +1,6 @@
-//! The table of a ledger: a bounded set of [`Span`]s. A span is a range of versions, either of one
-//! key or, with the key 0, of all keys that one host has written.
+//! The table of a *ledger*, by which hosts recognize deleted values: a bounded set of [`Span`]s. A
+//! span is a range of versions, either of one key or, with the key 0, of all keys that one host has
+//! written.
 //!
 //! Its contents depend only on the spans that were added, and not on their order. So hosts that
 //! exchange their tables end up with equal ones.
@@ -14,7 +15,7 @@ use crate::wire::short::ShortId;
 /// The number of spans that every host keeps. It is part of the protocol.
 pub(crate) const MAX_SPANS: usize = 8192;
 
-/// Whether a table may have dropped spans. A full one shrinks again when its spans join.
+/// Whether a table may have dropped spans. Half full counts, as a table shrinks when spans merge.
 pub(super) const fn may_have_overflowed(outline: Outline) -> bool {
     outline.len >= MAX_SPANS as u64 / 2
 }

@@ -1,9 +1,10 @@
 //! Chooses the version of a shared write, and so decides which writes it wins over.
 //!
-//! The high bits of a version are its time in milliseconds. A host that only has ticks fills the
-//! low bits with a hash of the write. A node reads its clock for each write, and puts the
-//! microseconds there too. Otherwise the hash would decide between two writes in one millisecond.
-//! And a key that is written often would gain a millisecond with each write, and outrun the clock.
+//! The high bits of a version are its time in milliseconds. A host whose clock only `tick` sets
+//! fills the low bits with a hash of the write. A *node* (a host that runs by itself) reads the
+//! clock for each write, and puts the microseconds there too. Otherwise the hash would decide
+//! between two writes in one millisecond. And a key that is written often would gain a millisecond
+//! with each write, and outrun the clock.
 
 use core::ops::Range;
 use core::time::Duration;
@@ -23,12 +24,13 @@ const MICROSECOND_BITS: u32 = 8;
 /// message takes.
 const STEP_BITS: u32 = 14;
 
-/// Likewise above a write of this host, and for a delete. The mean step is 32 ns, which is less
-/// than a write takes.
+/// Replaces `STEP_BITS` above a write of this host, and for a delete. The mean step is 32 ns, which
+/// is less than a write takes.
 const SMALL_STEP_BITS: u32 = 4;
 
-/// A host without a node raises its writes by whole milliseconds, unless its own last write is this
-/// far ahead of its clock. A greater lead comes from another clock.
+/// A host without a node raises a version by whole milliseconds to beat the held write. If that is
+/// its own write and leads the clock by a time in this range, a burst is outrunning the clock, so
+/// the host takes small steps. A greater lead comes from another host's clock.
 const BURST_LEAD_MS: Range<u64> = 10..1000;
 
 /// The lowest version of a node's write at the time `now`.

@@ -1,17 +1,17 @@
 //! Decides when a host may free the value of an expired shared key.
 //!
 //! A host cannot forget an expired key by its own clock, because peers would send it again. So it
-//! keeps a *stub*: the same write without its value. Digests and sketches show no difference, so
-//! each host decides alone, and sends nothing.
+//! keeps a *stub*: the same write without its value. To peers that compare versions, a stub equals
+//! its write. So each host decides alone, and sends nothing.
 //!
 //! A wrong clock destroys nothing. A stub is *early* while its value would be live by the host's
-//! clock. The host then lists it just below its write. So peers that still have the value send it,
-//! and peers with an older write get the stub. The host also distrusts time that it has not seen
-//! pass, because it may have the last copy.
+//! clock. The host then announces a version just below the real one. So peers that still have the
+//! value send it, and peers with an older write get the stub. The host also distrusts *unseen* time
+//! (a clock jump, or the time before its start), because it may have the last copy of a value.
 
 use crate::wire::shared::{SharedValue, time_of};
 
-/// A longer time that the host has not seen pass may be an error of its clock.
+/// Unseen time up to this length is trusted. A longer stretch may be an error of the clock.
 const MAX_UNSEEN_MS: u64 = 60_000;
 
 /// A stub whose value would live this much longer cannot come from a slightly wrong clock. It
@@ -26,7 +26,7 @@ struct Unseen {
 }
 
 impl Unseen {
-    /// The time by which it may have brought the expiry of a value forward.
+    /// How much too early a value would expire if this stretch is an error of the clock.
     fn gain_ms(self, written_ms: u64, end_ms: u64) -> u64 {
         let start_ms = self.until_ms.saturating_sub(self.len_ms).max(written_ms);
         let is_possible = self.len_ms > MAX_UNSEEN_MS && start_ms < end_ms;
@@ -36,11 +36,11 @@ impl Unseen {
 
 #[derive(Debug, Default)]
 pub(crate) struct Stubs {
-    /// The time by which the host has judged its stubs. `None` before the first tick.
+    /// The time with which `is_early` compares expiry times. `None` before the first tick.
     judged_ms: Option<u64>,
     /// The time of the newest write of another process.
     newest_ms: u64,
-    /// The time before the first tick, as far as the clock is ahead of all these writes.
+    /// The unseen time before the first tick. Its length is the clock's least lead on `newest_ms`.
     start: Option<Unseen>,
     /// The last jump of the clock.
     jump: Unseen,
@@ -59,8 +59,7 @@ impl Stubs {
         write.is_stub() && version > 1 && self.judged_ms.is_some_and(is_live)
     }
 
-    /// Sets the time for [`is_early`](Stubs::is_early). Returns the time before, which is the end
-    /// of all times at first.
+    /// Sets the time for [`is_early`](Stubs::is_early). Returns the previous one, or `u64::MAX`.
     pub(super) fn judge_at(&mut self, now_ms: u64) -> u64 {
         self.judged_ms.replace(now_ms).unwrap_or(u64::MAX)
     }

@@ -1,5 +1,5 @@
-//! Remembers the tie-breaker of a shared key. A digest needs that of every key, and computing it
-//! means hashing the whole value.
+//! Caches the tie-breaker of a shared key: a hash that decides between writes of equal version.
+//! Listing the keys for a peer needs every tie-breaker, and computing one hashes the whole value.
 
 use core::sync::atomic::{AtomicU16, Ordering};
 

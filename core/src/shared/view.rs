@@ -20,7 +20,8 @@ use crate::wire::short::{ShortId, shared_short_id};
 /// maximum time that a version can encode.
 const MAX_WRITE_MS: u64 = time_of(MAX_VERSION) - 365 * 24 * 3600 * 1000;
 
-/// The shared keys and the ledger. A clone is a cheap snapshot. Only this folder changes it.
+/// The shared keys, and the *ledger*, which keeps old values from returning after their deletes are
+/// forgotten. A clone is a cheap snapshot. Only the module `shared` changes it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SharedView {
     pub(super) keys: KeyStore,
@@ -93,7 +94,7 @@ impl<'a> SharedRef<'a> {
         self.env.current_clock().map_or(time_of(self.view.newest), |clock| clock.wall_ms)
     }
 
-    /// Like [`now_ms`](Self::now_ms), but a node also has the parts of a millisecond.
+    /// Like [`now_ms`](Self::now_ms), but finer than a millisecond if the host has a time source.
     pub(crate) fn now(self) -> Duration {
         match &self.env.time_source {
             Some(source) => source.wall(),
@@ -116,8 +117,8 @@ impl<'a> SharedRef<'a> {
         if key.is_hidden || key.is_set_aside() {
             return None;
         }
-        // If the program sets the clock itself, that is taken to be right, and the write wrong. A
-        // node shows the value, because its machine may have started with a wrong clock.
+        // The write is dated too far ahead. If the program sets the clock, trust it and hide the
+        // value. A node shows the value, because it reads the machine's clock, which may be wrong.
         if key.withheld == Some(Withheld::Ahead) && !self.env.is_node() {
             return None;
         }
@@ -136,7 +137,7 @@ impl<'a> SharedRef<'a> {
     pub(crate) fn too_far_ahead(self, version: u64) -> Option<u64> {
         let time = time_of(version);
         let is_ahead = |clock| time > self.env.max_accepted_ms(clock, MAX_WRITE_MS);
-        // The clock may have jumped ahead since the last tick.
+        // Check the current clock too, because it may have jumped ahead since the last tick.
         let is_ahead = is_ahead(self.env.clock) && is_ahead(self.env.current_clock());
         is_ahead.then(|| time.saturating_sub(self.now_ms()))
     }
@@ -147,7 +148,7 @@ impl<'a> SharedRef<'a> {
         !self.view.ledger.is_empty() && self.would_share_ledger()
     }
 
-    /// Like [`shares_ledger`](Self::shares_ledger), once the ledger has a span.
+    /// What [`shares_ledger`](Self::shares_ledger) would return if the ledger were not empty.
     pub(crate) fn would_share_ledger(self) -> bool {
         self.view.ledger.forgotten > 0 || self.view.ledger.is_inherited || self.env.is_node()
     }

@@ -1,4 +1,6 @@
-//! The shared writes that this host makes.
+//! The shared writes that this host makes. A version is a timestamp. A value without a TTL is
+//! *permanent*. The *ledger* has *spans*: ranges of versions. If a span covers a permanent value
+//! that a host lacks, that host takes the value for *dead* (deleted or replaced), and objects.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -34,9 +36,9 @@ pub(crate) trait SharedSink: Sink {
 /// Which writes a new one wins over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Precedence {
-    /// All earlier ones.
+    /// The write gets the current time, and wins over all earlier writes.
     Now,
-    /// Only the one that the host holds.
+    /// The write gets a version just above the write that the host holds, and loses to later ones.
     Yielding,
 }
 
@@ -55,7 +57,7 @@ pub(crate) struct Writes {
     /// The entries of the writes that become visible when they are stored.
     unsaved: BTreeMap<Box<[u8]>, Vec<u8>>,
     last: Option<(ShortId, u64)>,
-    /// The writes that outlast all later ones: the count of writes up to each, and its expiry time.
+    /// For each write that expires after all later ones: its sequence number and its expiry time.
     lasting: Vec<(u64, u64)>,
     /// The wall-clock time at which the host's node started. `None` if it has no node.
     pub(super) node_started: Option<Duration>,
@@ -67,7 +69,7 @@ impl Writes {
         self.last
     }
 
-    /// The count of writes up to the last one that has not expired.
+    /// The sequence number (from 1) of the last write that has not expired, or 0 if there is none.
     pub(crate) fn unexpired_count(&self, now_ms: u64) -> u64 {
         self.lasting.iter().rfind(|(_, end_ms)| now_ms < *end_ms).map_or(0, |(count, _)| *count)
     }
@@ -95,8 +97,8 @@ impl Writes {
         }
     }
 
-    /// Adds the unsaved writes of some keys to `copy`, which is a snapshot of `map`. The sketch and
-    /// the usage stay as they are, so the result only serves for storing.
+    /// Adds the unsaved writes of some keys to `copy`, which is a snapshot of `map`. Data derived
+    /// from the keys, such as the memory usage, is not updated. So use the result only for storing.
     pub(crate) fn add_unsaved_to(
         &self,
         map: SharedRef<'_>,
@@ -147,13 +149,13 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         self.write(0, Unversioned { key, value, end_ms: end_ms.clamp(1, MAX_VERSION), now })
     }
 
-    /// Deletes the value that a shared key has here, and on a node also those that are under way.
+    /// Deletes a shared key's value. A node also deletes earlier values that have not arrived yet.
     pub(crate) fn delete(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
         self.delete_until(key, Duration::MAX)
     }
 
-    /// Like [`delete`](Self::delete), but spares the values that are under way and newer than
-    /// the node.
+    /// Like [`delete`](Self::delete), but spares the values that have not arrived yet and were
+    /// written after this node started.
     pub(crate) fn take(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
         self.delete_until(key, self.writes.node_started.unwrap_or(Duration::MAX))
     }
@@ -165,10 +167,11 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let held = self.writes.newest(self.keys.read(), key);
         let held = held.as_ref();
         let end_ms = held.and_then(SharedKey::write).map_or(0, |held| held.expiry_ms());
-        // On the wire, a higher end marks an expired value instead of a delete.
+        // Cap the expiry time: on the wire, a higher one marks an expired value, not a delete.
         let (end_ms, remembered) = (end_ms.min(MAX_VERSION), self.keys.remembered());
         if held.is_some_and(|held| self.keys.read().value_at(held, || millis(now)).is_some()) {
-            // Hosts forget the oldest delete first, so an old time must not make this one the next.
+            // Backdate the delete to `until`. But if the list of deletes is filling up, go no
+            // further back than its newest one, because hosts forget the oldest delete first.
             let newest_ms = time_of(remembered.newest_if_crowded(end_ms));
             let time = now.min(until.max(Duration::from_millis(newest_ms)));
             return self.write(0, Unversioned { key, value: None, end_ms, now: time }).map(Some);
@@ -178,7 +181,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             && (1..=MAX_ID_BYTES).contains(&key.len())
             && held.map_or(0, SharedKey::gossiped_version).max(floor) < version_at(until);
         if is_possible || held.is_some_and(SharedKey::is_set_aside) {
-            // The end 1 is reserved for `set_until`, so that peers can tell its deletes from these.
+            // An `end_ms` of 1 is reserved, so that peers can recognize the deletes of `set_until`.
             let end_ms = if end_ms == 1 { 2 } else { end_ms };
             self.write(0, Unversioned { key, value: None, end_ms, now: now.min(until) })?;
         }
@@ -303,7 +306,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         self.sink.on_shared_shown(self.keys.own.short, short, new.version);
     }
 
-    /// Sets a value aside, because a peer has objected that it was deleted or replaced long ago.
+    /// Hides a value and stops gossiping it, because a peer has objected that it is dead.
     pub(super) fn accept_objection(&mut self, Objection { key, version, span }: Objection) {
         let (lowest, highest) = self.keys.own_span().versions.unwrap_or_default();
         let Some(copy) = self.keys.get(key) else { return };
@@ -312,15 +315,15 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             return;
         }
         // The peer's proof is a span of this writer's versions. If that reaches beyond the writes
-        // of this process, it is about an earlier one, and the clock was set back. The value is
-        // then not dead, so it is written again, above that span.
+        // of this process, it comes from an earlier process, and the clock was set back. The value
+        // is then not dead, so it is written again, above that span.
         let is_own = write.writer == self.keys.own.id && (lowest..=highest).contains(&version);
         if is_own && (span.0 < lowest || highest < span.1) {
             let (name, value) = (copy.key.to_vec(), write.value.map(<[u8]>::to_vec));
             let now = self.keys.read().now();
             let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
             if self.write(span.1, draft).is_ok() {
-                // The new version is in the time of the earlier process.
+                // Restore the bounds, because the new version lies in the earlier process's time.
                 self.keys.own_span().versions = Some((lowest, highest));
                 return;
             }
