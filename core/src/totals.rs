@@ -1,9 +1,9 @@
 //! Adds to totals, reads them and clears them.
 //!
 //! A total is a counter that expires. It is the sum of one [share] for each *slot* that has added
-//! to it. One process at a time has a slot, and continues the shares of its predecessor. Shares and
-//! clears are the *records*. They live in shared keys, the [packs]. So each add is a shared write,
-//! and spreads and lasts like any other.
+//! to it. A slot is a writer identity that a restarted process takes over, along with its shares.
+//! Shares and *clears* (resets of totals) are the *records*. They live in shared keys, the [packs].
+//! So each add is a shared write, and spreads and lasts like any other.
 //!
 //! Reads use the [index], which merges the records of all packs. Every few seconds, the *upkeep*
 //! compacts the packs, and writes the *orphans* again: the records that are in no pack any more.
@@ -62,9 +62,9 @@ const BYTES_PER_SHARE: u64 = 512;
 pub struct Room {
     /// [`Limit::Totals`] or [`Limit::Shares`].
     pub limit: Limit,
-    /// The number that the host holds.
+    /// The number of totals or shares that the host holds.
     pub used: u64,
-    /// The number at which it refuses new totals.
+    /// The number at which the host refuses new totals.
     pub max: u64,
 }
 
@@ -98,7 +98,7 @@ pub(crate) struct Totals {
     last_ignored_key: Vec<u8>,
 }
 
-// What the host passes on.
+// The events, ticks and settings that the host forwards to the totals.
 impl Totals {
     pub(crate) fn new(view: &View) -> Self {
         Totals {
@@ -112,7 +112,7 @@ impl Totals {
         }
     }
 
-    /// Whether this part needs the events of a key.
+    /// Whether a key could hold records, so that the totals must hear of its writes.
     #[inline]
     pub(crate) fn watches(key: &[u8]) -> bool {
         text::has_suffix(key)
@@ -123,7 +123,7 @@ impl Totals {
         let Some(ids) = self.store.read(&data.state, (key, value), *version) else {
             return;
         };
-        // Arriving packs postpone the upkeep. The deletes of other hosts' upkeeps must not.
+        // Postpone the upkeep while packs arrive, but not when another host only deletes a pack.
         if !value.is_empty() {
             self.pace.on_arrival(&data.state);
         }
@@ -220,8 +220,8 @@ impl Totals {
         self.store.pack_version(&data.state, key).is_some()
     }
 
-    /// Takes the place of a set of a pack's key, and returns the version of that pack. If the value
-    /// is a pack too, as in an import, this process writes its records into its own packs.
+    /// Handles a program's set of a pack's key: keeps the pack, and returns its version. If `value`
+    /// is a pack too, as in an import, this process copies those records into its own packs.
     pub(crate) fn set_pack(
         &mut self,
         data: &mut Data,
@@ -239,8 +239,8 @@ impl Totals {
         Ok(version)
     }
 
-    /// Takes the place of a delete of a pack's key. It only hides the key from this host's readers,
-    /// so that a program can empty the map. Returns the version that they have seen.
+    /// Handles a program's delete of a pack's key. It only hides the key from this host's readers,
+    /// so that a program can empty the map. Returns the version of the hidden pack.
     pub(crate) fn hide_pack(&mut self, data: &mut Data, key: &[u8]) -> Option<u64> {
         data.state.get_shared(key)?;
         self.note_ignored(key);
@@ -301,7 +301,7 @@ impl Totals {
         });
         let line = total.map_or(&[][..], |total| total.line(writer.slot, window));
         if line.is_empty() {
-            // The shares of existing totals have a limit too, which leaves room for other keys.
+            // An existing total may gain shares up to twice the limit. Other keys still fit then.
             let [_, Room { limit, used, max }] = self.rooms(&data.state.env.config.limits);
             limit.check(used + 1, 0, 2 * max)?;
         }
@@ -313,7 +313,7 @@ impl Totals {
             (Some(own), true) => own.absorb(&Vec::from_iter(shares())),
             (Some(own), false) => Some(own),
             (None, true) => writer.inherit(&Vec::from_iter(shares()), window, now_ms),
-            // With an empty base, the new share counts beside the earlier ones of its slot.
+            // Inherit no sum (`base`), so the slot's earlier shares stay and count separately.
             (None, false) => writer
                 .inherit(&Vec::from_iter(shares()), window, now_ms)
                 .map(|share| Share { base: Base::default(), ..share }),
@@ -405,7 +405,7 @@ impl Totals {
         self.store.index.get(&[prefix, name].concat()).map(|it| it.sum(now_ms)).unwrap_or_default()
     }
 
-    /// Returns the slot that this process continues. It must have all earlier adds of that slot.
+    /// Returns the slot that this process continues. The host must hold all its earlier adds.
     ///
     /// * A state file that is synced has all adds of its lineage. The node's slot is not used then,
     ///   because peers can get several adds before the node's data directory has them.
@@ -423,9 +423,9 @@ impl Totals {
     /// Returns the slot and the nonce for this process's shares. A process that continues no slot
     /// takes a random one.
     ///
-    /// A host with a state file has a second slot for the times when it knows of no peer. Nobody
-    /// could then tell it that its volume was rolled back. So the shares that it writes alone must
-    /// not replace those that it has written among peers.
+    /// A host with a state file uses a second slot while it knows of no peer. Its disk may have
+    /// been rolled back to a snapshot, and only a peer could supply the missing adds. So the shares
+    /// that it writes alone must not replace those that it has written among peers.
     fn writer(&self, data: &Data, is_searching: bool) -> Writer {
         let nonce = keyed_hash(data.state.env.nonce, 1, data.state.id());
         let is_alone = data.sinks.storage() != Storage::None
@@ -448,7 +448,7 @@ impl Totals {
         slot_number(self.continued_slot(data).unwrap_or_else(of_id))
     }
 
-    /// A new total must leave room for the further shares of the existing ones.
+    /// Checks the limits for a new total. They leave room for further shares of existing totals.
     fn check_room_for_total(&self, limits: &Limits, name: &[u8]) -> Result<(), Error> {
         Limit::KeyBytes.check((name.len() + SUFFIX_LEN) as u64, 0, limits.key_bytes)?;
         self.rooms(limits).iter().try_for_each(|it| it.limit.check(it.used + 1, 0, it.max))
@@ -456,8 +456,8 @@ impl Totals {
 }
 
 /// Whether no member can have adds of this slot that the host lacks. Only then may a share replace
-/// the earlier ones. A state file does not show a rollback of its whole volume, so a host that has
-/// one must be in contact with its members, if it knows any.
+/// the earlier ones. A host with a state file cannot detect that its disk was rolled back to a
+/// snapshot. So it counts as up to date only while it is in contact with all members it knows.
 fn is_up_to_date(data: &Data, is_searching: bool) -> bool {
     let is_in_reach =
         |it: &Replica| matches!(it.extras.member_state, MemberState::Alive | MemberState::Stopped);

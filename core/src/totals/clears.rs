@@ -1,4 +1,5 @@
-//! The clears that a host knows: at most one for each name, and one for each prefix.
+//! The clears that a host knows: at most one for each name, and one for each prefix. A *clear*
+//! resets totals (expiring counters): it ends their time windows that began before a given time.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
@@ -11,7 +12,7 @@ use crate::totals::records::Records;
 pub(super) struct Clears {
     names: BTreeMap<Arc<[u8]>, Arc<Record>>,
     prefixes: BTreeMap<Arc<[u8]>, Arc<Record>>,
-    /// The lengths of these prefixes, and perhaps of removed ones. A lookup tries only these.
+    /// The lengths of the keys in `prefixes`, and perhaps of removed keys. A lookup tries no other.
     lens: BTreeSet<usize>,
     weight: usize,
 }
@@ -21,7 +22,7 @@ impl Clears {
         self.weight
     }
 
-    /// Returns the clear that ends the most windows of a total. A prefix wins a tie.
+    /// Returns the clear with the latest `before` that applies to a total. A prefix wins a tie.
     pub(super) fn strongest(&self, name: &[u8]) -> Option<(&Arc<Record>, Clear)> {
         let prefixes = self.lens.iter().filter_map(|len| self.prefixes.get(name.get(..*len)?));
         let all = self.names.get(name).into_iter().chain(prefixes);

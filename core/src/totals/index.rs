@@ -1,4 +1,6 @@
-//! The newest records that a host has seen, by the names of their totals.
+//! The newest records that a host has seen, by the names of their totals. A *total* is a counter
+//! that expires at the end of a time *window*. A *record* holds one *fact* about it: a *share* (one
+//! writer's part of the sum) or a *clear* (a reset).
 //!
 //! Records merge as in a CRDT. So one can arrive twice or late, and it stays in the index when the
 //! shared key that has brought it, its *pack*, disappears.
@@ -59,7 +61,8 @@ impl Index {
         self.totals.len().saturating_sub(self.ended)
     }
 
-    /// Likewise, the weight of the records. A clear takes less room than a share.
+    /// How much the records count towards the limit on shares, without ended totals. A clear counts
+    /// half, because it takes less room than a share.
     pub(super) const fn weight(&self) -> usize {
         self.weight.saturating_sub(self.ended_weight) + self.clears.weight() / 2
     }
@@ -122,7 +125,8 @@ impl Index {
         if is_packed && let Some(id) = id {
             self.records.on_packed(id);
         }
-        // A merge can make records that no pack has yet. Until one does, the replaced ones stay.
+        // A merge can make *orphans*: records in no pack. The records that they replace must stay
+        // until the periodic repair has written the orphans into packs.
         let mut has_orphan = false;
         for record in joined {
             has_orphan |= self.records.list_if_orphan(record.id);
@@ -149,7 +153,7 @@ impl Index {
         Some((record.clone(), Clear { keep_ms, ..clear }))
     }
 
-    /// Drops what a clear makes needless. Returns a version of it that lasts as long as all that.
+    /// Drops the records that a clear ends. Returns the clear, with `keep_ms` raised to theirs.
     fn apply(&mut self, name: &[u8], clear: Clear) -> Clear {
         let Clear { reach, before, mut keep_ms } = clear;
         if self.clears.get(name, reach).is_some_and(|known| before <= known.before) {
@@ -193,7 +197,7 @@ impl Index {
         Clear { keep_ms, ..clear }
     }
 
-    /// Drops the expired records, and keeps those for longer that [`Total::prolonged`] names.
+    /// Drops the expired records, and extends the life of the shares from [`Total::prolonged`].
     /// `has_expired` gets the start and the expiry time of a record.
     pub(super) fn review(&mut self, now_ms: u64, has_expired: impl Fn(u64, u64) -> bool) {
         if now_ms < self.due_ms {

@@ -1,5 +1,6 @@
-//! The legacy (first) format of totals, which release 0.1.2 writes. Its shares are keys in their
-//! writer's own map, until a host moves them into a shared key, a *pack*.
+//! The legacy (first) format of totals (expiring counters), which release 0.1.2 writes. A *share*
+//! is one writer's part of a total, and a *clear* resets a total. In this format, a share is a key
+//! in its writer's own map, until a host moves it into a shared key, a *pack*.
 
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -42,7 +43,7 @@ pub(super) fn read_map<'a>(
     })
 }
 
-/// Reads a share. One with the end 0 stands for a clear of all that have begun up to its start.
+/// Parses a share. The end time 0 means a clear of the shares that began at or before `start_ms`.
 fn read<'a>(key: &'a [u8], mut words: Words<'_>) -> Option<(Name<'a>, Fact)> {
     let (whole, slot) = text::split_key(key)?;
     let prefix_len = words.number().filter(|len| *len <= whole.len() as u64)? as usize;
@@ -68,19 +69,19 @@ pub(super) fn cleared(record: &Record) -> Option<(Vec<u8>, Vec<u8>)> {
     Some((text::key(&record.whole, *slot), value.into()))
 }
 
-/// The keys of this format in the host's own map, each with the time of its delete.
+/// The keys of this format in the host's own map, each with the time at which to delete it.
 #[derive(Debug, Default)]
 pub(super) struct OwnKeys(BTreeSet<(u64, Vec<u8>)>);
 
 impl OwnKeys {
-    /// Finds the keys that have come from a file.
+    /// Schedules the delete of the legacy keys in the own map, such as those restored from a file.
     pub(super) fn adopt(&mut self, data: &Data) {
         let keys = read_map(data.own().log.after(0));
         self.0.extend(keys.map(|it| (data.state.env.elapsed_ms + KEPT_MS, it.key.into())));
     }
 
-    /// Writes [`cleared`] shares, as far as there is plenty of room. Their writers would otherwise
-    /// go on adding to them.
+    /// Writes [`cleared`] shares while the own map is below half of its key limit. Legacy hosts
+    /// cannot read newer clears, and would otherwise go on adding to these shares.
     pub(super) fn write(&mut self, data: &mut Data, shares: Vec<(Vec<u8>, Vec<u8>)>) {
         for (key, value) in shares {
             if (data.own().log.keys() as u64)

@@ -12,16 +12,16 @@ use crate::wire::short::keyed_hash;
 /// The time between two upkeeps. It is random, so that usually one host does the work.
 const UPKEEP_MS: Range<u64> = 4_000..8_000;
 
-/// A host without a node assumes that it has all packs when none has arrived for this long.
+/// A host that no node runs may use datagrams. It expects no more packs after this long a pause.
 const QUIET_MS: u64 = 10_000;
 
 /// The upkeep rewrites only packs that have not changed for this long.
 pub(super) const IDLE_MS: u64 = 3_000;
 
-/// The same while packs arrive in datagrams. It is then also the time between two repairs.
+/// Replaces `IDLE_MS` while packs arrive in datagrams. It is then also the time between repairs.
 const BUSY_MS: u64 = 300_000;
 
-/// All times are elapsed times of the host.
+/// The schedule of the upkeep. Its times count the host's running time, `elapsed_ms`.
 #[derive(Debug, Default)]
 pub(super) struct Pace {
     next_upkeep_ms: u64,
@@ -54,7 +54,7 @@ impl Pace {
         is_due
     }
 
-    /// Whether this upkeep should also do a repair. If so, that counts as done.
+    /// Whether this upkeep should also do a repair. If so, this records the repair's time.
     pub(super) const fn take_repair(&mut self, view: &View) -> bool {
         let is_due = self.last_repair_ms + self.patience_ms(view) <= view.env.elapsed_ms;
         if is_due {

@@ -1,4 +1,6 @@
-//! Writes records of totals into the *packs* of one prefix and slot, which are shared keys.
+//! Writes the records of totals (expiring counters) into *packs*, which are shared keys. A record,
+//! or *fact*, is one writer's *share* of a total, or a reset. A pack's key has a prefix of the
+//! totals' names, and a number that starts with the *slot*: a writer's identity across restarts.
 //!
 //! A key for each share would exhaust the limit on keys with a TTL. A fixed number of keys would
 //! make each add rewrite many shares. So the packs work like a log-structured merge tree: an add
@@ -37,14 +39,14 @@ pub(super) struct Draft {
 }
 
 impl Draft {
-    /// `name` lacks the prefix of the pack.
+    /// Appends a record. `name` is the total's name without the prefix that is in the pack's key.
     pub(super) fn add(&mut self, name: &[u8], fact: &Fact) {
         text::put(&mut self.value, name, fact);
         self.expiry_ms = self.expiry_ms.max(fact.expiry_ms());
     }
 
-    /// Lets the pack expire a millisecond before its last record. Other hosts then treat it like a
-    /// program's write, and restore the records that it has overwritten.
+    /// Lets the pack expire a millisecond before its last record. Other hosts take any such
+    /// mismatch for a program's write, and so restore the records that the pack has overwritten.
     pub(super) fn make_foreign(&mut self) {
         self.expiry_ms = self.expiry_ms.min(MAX_VERSION) - 1;
     }
@@ -72,7 +74,7 @@ pub(super) struct PackWriter<'a> {
 }
 
 impl PackWriter<'_> {
-    /// Writes a new fact. It takes the pack of the record that it `replaces`, if that is alone.
+    /// Writes a new record. It overwrites the pack whose only needed record is `replaces`, if any.
     pub(super) fn put(
         &mut self,
         whole: &[u8],
@@ -146,7 +148,7 @@ impl PackWriter<'_> {
         let half = self.half();
         let (mut next, mut small) = self.survey();
         if small > MAX_SMALL_PACKS {
-            // An earlier process of the slot may have merged some of them already. Those are free.
+            // Free the small packs whose records an earlier process has already merged into others.
             let packs = self.packs.of_slot(self.prefix, self.slot);
             let mut packs = Vec::from_iter(packs.filter(|(_, it)| it.needed_len() < half));
             packs.sort_by_key(|(number, it)| (it.count, *number));
@@ -203,7 +205,7 @@ impl PackWriter<'_> {
 
     /// Divides records among as few packs as possible.
     pub(super) fn drafts(&self, mut records: Vec<Arc<Record>>) -> Vec<Draft> {
-        // Records with similar ends go together, so that most packs simply expire.
+        // Records with similar expiry times go together, so that most packs simply expire.
         records.sort_by(|a, b| (a.fact.expiry_ms(), a).cmp(&(b.fact.expiry_ms(), b)));
         records.dedup();
         let (mut drafts, max_len) = (Vec::<Draft>::new(), 2 * self.half());

@@ -1,5 +1,5 @@
-//! The packs that a host holds. A *pack* is a shared key with records of totals, and expires with
-//! the last of them. Its key is a prefix of their names, followed by a number.
+//! The packs that a host holds. A *pack* is a shared key with records of totals (counters), and
+//! expires with its last record. Its key is a prefix of the totals' names, followed by a number.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -15,7 +15,8 @@ use crate::totals::record::{Fact, Name, Record, RecordId};
 use crate::totals::records::Records;
 use crate::totals::{legacy, text};
 
-/// The number of a pack has its slot above these bits.
+/// These low bits of a pack's number count the packs of one writer. The higher bits are the *slot*,
+/// which identifies that writer across restarts.
 pub(super) const PLACE_BITS: u32 = 16;
 
 #[derive(Debug, Default)]
@@ -145,7 +146,7 @@ impl Packs {
         let (prefix, number) = text::split_key(key)?;
         let hash = view.copies.hasher.hash_one(value);
         let held = self.peek(prefix, number);
-        // A host reads its own writes at once, and hears of them again when they are stored.
+        // Skip a known write. An own write comes here twice: when it is made and when it is stored.
         if held.is_some_and(|held| Some(held.version) == version && held.hash == hash) {
             return None;
         }

@@ -1,4 +1,5 @@
-//! What a host can know about totals: shares and clears.
+//! The records of totals, which are counters that expire. A record is a *share* (one writer's part
+//! of the sum) or a *clear* (a reset). Records travel in shared keys, the *packs*.
 //!
 //! A record never changes. A newer version of it is another record, with another id. Each
 //! [pack](super::packs) lists the ids of its records, and [`records`](super::records) tells which
@@ -8,8 +9,9 @@ use alloc::sync::Arc;
 
 use crate::totals::share::Share;
 
-/// Hosts keep a record for this long after its `keep_ms`. If two hosts start a total within this
-/// time, the earlier share thus lasts until the end of the later one, without a further write.
+/// Hosts keep a record for this long after its `keep_ms`. If two hosts start a total concurrently,
+/// the earlier share must be kept until the later one ends. If the starts are at most this far
+/// apart, that needs no further write.
 pub(super) const GRACE_MS: u64 = 2_000;
 
 /// The prefix and the name of a total. Only the two together identify it.
@@ -38,7 +40,7 @@ pub(super) enum Reach {
 pub(super) struct Clear {
     pub(super) reach: Reach,
     pub(super) before: u64,
-    /// Until then, an old copy of a cleared share could count again.
+    /// Hosts keep the clear until then, so that an old copy of a cleared share cannot count again.
     pub(super) keep_ms: u64,
 }
 

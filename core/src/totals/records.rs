@@ -1,4 +1,4 @@
-//! The records that a host still needs, by their ids, and the number of packs that have each.
+//! The records of totals (counters) that a host still needs, and the number of packs with each.
 //!
 //! A *pack* is a shared key with records. An *orphan* is a record that is in no pack, so a new host
 //! would not get it. That happens while records move between packs, and usually the new pack is
@@ -71,7 +71,7 @@ impl Records {
         }
     }
 
-    /// Records that the overdue orphans are in packs.
+    /// Ends a repair: forgets the records that orphans had replaced before the previous repair.
     pub(super) fn on_repaired(&mut self) {
         self.replaced.swap(0, 1);
         mem::take(&mut self.replaced[0]).into_iter().for_each(|id| self.remove(id));

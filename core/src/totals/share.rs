@@ -1,8 +1,8 @@
-//! The shares of a total, and the rule by which a process continues those of its slot.
+//! The *shares* of a total (an expiring counter): the parts that single processes have added.
 //!
-//! A *slot* passes from a process to its successor, so that restarts add no shares. Each process
+//! A *slot* is a writer identity that survives restarts, so that they add no shares. Each process
 //! has a *turn*, which orders it among those of the slot. Its share has its own adds, and a *base*:
-//! the sum that it has inherited from earlier turns. A base makes their shares needless.
+//! the sum that it has inherited from earlier turns. A base replaces their shares.
 //!
 //! For example, a process adds 5 and ends. Its successor adds 2, and writes a share with the base 5
 //! and the own amount 2. Hosts drop the first share, and the slot counts 7.
@@ -22,8 +22,8 @@ const TAG_BITS: u32 = 20;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Window {
     pub(super) end_ms: u64,
-    /// The logical start time: `start_ms`, raised above the clears and the ended windows that the
-    /// first add has known of. So the window comes after them, whatever the clocks show.
+    /// The logical start time: `start_ms`, raised above the total's resets and ended windows that
+    /// the first writer knew of. So this window comes after them, whatever the clocks show.
     pub(super) stamp: u64,
     pub(super) start_ms: u64,
 }
@@ -37,7 +37,7 @@ impl Window {
     }
 }
 
-/// Some adds. Amounts can be negative, so only the count tells which of two sums is the newer one.
+/// A count of adds, and their sum. Sums can fall, so only the count tells which version is newer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Adds {
     pub(super) count: u64,
@@ -67,8 +67,8 @@ pub(super) struct Share {
     pub(super) turn: u64,
     pub(super) own: Adds,
     pub(super) base: Base,
-    /// Hosts keep the share until then. That is the end of its window, or of a concurrent one that
-    /// must not count again after this one has ended.
+    /// Hosts keep the share until then, usually the end of its window. A concurrent window ends
+    /// early with this one, and would count again without this share. So its end can extend this.
     pub(super) keep_ms: u64,
 }
 
@@ -107,8 +107,8 @@ impl Share {
     }
 
     /// Returns a version of this share that replaces the earlier ones of its `line`, or `None`
-    /// after an overflow. Its base ends with the last of those, because a restored host can lack
-    /// later ones.
+    /// after an overflow. The base covers turns only up to the last of those shares, because a host
+    /// that was restored from a backup can lack the shares of later turns.
     pub(super) fn absorb(self, line: &[Share]) -> Option<Share> {
         let earlier = &line[..line.partition_point(|it| it.turn < self.turn)];
         let Some(until) = earlier.last().map(|last| last.turn + 1) else { return Some(self) };
@@ -154,7 +154,8 @@ pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
     let most = bases.chain(dropped).filter_map(|base| extend(base, line, until)).max();
     let keep_ms = line.extract_if(.., |it| it.turn < until).map(|it| it.keep_ms).max();
     if let Some(heir) = line.iter_mut().max_by_key(|it| it.base) {
-        // With the same count, the unfinished add of a killed process would replace a finished one.
+        // Require a greater count. With an equal count, `most` could have the unfinished add of a
+        // killed process in place of a successor's finished add.
         if let Some(most) = most
             && most.count > heir.base.adds.count
         {
@@ -174,7 +175,7 @@ fn newest_base(line: &[Share]) -> Base {
     line.iter().map(|it| it.base).max().unwrap_or_default()
 }
 
-/// Adds the shares that follow a base to it, as far as their turns are below `until`.
+/// Returns the adds of `base` plus those of the shares with turns in `base.until..until`.
 fn extend(base: Base, line: &[Share], until: u64) -> Option<Adds> {
     let mut later = line.iter().filter(|it| (base.until..until).contains(&it.turn));
     later.try_fold(base.adds, |sum, it| sum.plus(it.own))

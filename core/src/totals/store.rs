@@ -1,4 +1,6 @@
-//! Keeps each record of the totals in a *pack*, which is a shared key, and compacts the packs.
+//! Keeps each record of the totals in a *pack*, which is a shared key, and compacts the packs. A
+//! *total* is a counter that expires. A *record* is one writer's *share* of it, or a *clear* (a
+//! reset). A *slot* identifies a writer across restarts.
 //!
 //! A process writes its adds and clears into packs whose keys name its slot. Any host may compact
 //! any pack, because its writer may have gone for good. If several hosts copy the same records, the
@@ -79,15 +81,15 @@ impl Store {
         ids.filter_map(|id| records.get(*id)).cloned().collect()
     }
 
-    /// Writes a key again if a *foreign* write of it would lose a record. `left_out` are the
-    /// records of the write that has lost to it.
+    /// Restores the pack under `key` if a *foreign* write has dropped records from it. `left_out`
+    /// are the records of the value that lost to the foreign write.
     ///
-    /// Totals write a pack so that it expires with its last record, and they drop a record from it
-    /// only if another pack has that. A write with any other expiry time is foreign. It comes from
-    /// a program, so no other pack is under way.
+    /// This module lets each pack expire with its last record, and drops a record only if another
+    /// pack has it. A write with any other expiry time is foreign: it comes from a program, so no
+    /// other pack will bring the dropped records.
     ///
-    /// All hosts undo it under the same key. So they leave only one pack, and a store never has the
-    /// foreign write in its place.
+    /// All hosts restore the pack under the same key. So only one pack results, and it replaces the
+    /// foreign write on disk too.
     pub(super) fn undo_foreign_write(
         &mut self,
         data: &mut Data,
@@ -101,7 +103,7 @@ impl Store {
         if verdict == Verdict::Safe {
             return Ok(());
         }
-        // The host can have joined those records with others. The results are in no pack either.
+        // Include the other records that are in no pack: `left_out` may have been merged into them.
         let mut records = self.index.records.orphans();
         records.retain(|it| it.whole.starts_with(prefix));
         records.extend(self.unpacked(left_out));
@@ -118,7 +120,7 @@ impl Store {
         if records.iter().all(|it| it.whole.starts_with(prefix)) {
             let mut writer = self.writer(data, prefix, number >> PLACE_BITS);
             if let [draft] = &mut writer.drafts(records.clone())[..] {
-                // Another host can have newer records of this key, and must then undo this write.
+                // Mark this write as foreign too, so that a host with newer records restores them.
                 draft.make_foreign();
                 return writer.write(number, draft, Precedence::Yielding);
             }
@@ -138,8 +140,8 @@ impl Store {
         self.writer(data, prefix, slot).put(name.whole, &fact, replaces)
     }
 
-    /// Writes a clear in the place of a record that it ends, which needs no room. Returns `None` if
-    /// no suitable pack has that record.
+    /// Rewrites the pack that has the record `ended`, with the clear in place of that record. This
+    /// needs no extra room. Returns `None` if no suitable pack has the record.
     pub(super) fn put_over(
         &mut self,
         data: &mut Data,
@@ -252,16 +254,16 @@ impl Store {
     }
 }
 
-/// What the write that a key holds means for the records of that key.
+/// Whether the newest write of a pack's key may have lost records.
 #[derive(PartialEq)]
 enum Verdict {
-    /// The records that it lacks have moved to other packs, or have expired.
+    /// The records that the write lacks have moved to other packs, or have expired.
     Safe,
-    /// The records that it lacks may be nowhere else.
+    /// The write is foreign, so the records that it lacks may be in no other pack.
     Foreign,
-    /// It is foreign, and also expires before its own records.
+    /// The write is foreign, and also expires before its own records.
     EndsEarly,
-    /// It has expired and lost its value, so nothing tells whether it was foreign.
+    /// The write has expired and lost its value, so nothing tells whether it was foreign.
     Expired,
 }
 
@@ -279,8 +281,8 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
     if write.is_stub() {
         return Verdict::Expired;
     }
-    // If the versions differ, the newest write is yet to be read, and is judged then. The legacy
-    // format has other expiry times.
+    // If the versions differ, the newest write is yet to be parsed, and is judged then. A pack in
+    // the legacy format has other expiry times, so the test below does not apply to it.
     if pack.is_some_and(|it| it.version != held.version || it.is_legacy) {
         return Verdict::Safe;
     }
@@ -294,7 +296,7 @@ fn judge(data: &Data, key: &[u8], pack: Option<&Pack>) -> Verdict {
     }
 }
 
-/// Each rewrite sends the rest of the pack to all hosts again, so it must free enough.
+/// Whether a rewrite would drop enough records to be worth sending the rest to all hosts again.
 fn is_wasteful(pack: &Pack, records: &Records, now_ms: u64) -> bool {
     let waste = pack.count - pack.sole_count(records);
     let has_expired = pack.first_expiry_ms <= now_ms && waste > 0;

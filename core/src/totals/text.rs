@@ -1,5 +1,6 @@
-//! The keys and values of packs. Both are text, and the values are JSON strings, because all
-//! programs see them. `core/PROTOCOL.md` has the grammar.
+//! Encodes and parses *packs*: the shared keys that hold the records of totals (expiring counters).
+//! Their keys and values are text, and the values are JSON strings, because all programs see them.
+//! `core/PROTOCOL.md` has the grammar.
 
 use alloc::vec::Vec;
 
@@ -81,7 +82,7 @@ pub(super) fn read(prefix: &[u8], pack: &[u8], mut take: impl FnMut(Name<'_>, Fa
     });
 }
 
-/// Later releases may append further numbers.
+/// Parses the words after a record's name. Ignores extra numbers, which later releases may append.
 fn read_fact(mut words: Words<'_>) -> Option<Fact> {
     let reach = match words.next() {
         b"s" => return read_share(words).map(Fact::Share),
@@ -101,8 +102,8 @@ fn read_share(mut words: Words<'_>) -> Option<Share> {
     Some(Share { slot, window, turn, own, base, keep_ms: end_ms.checked_add(words.number()?)? })
 }
 
-/// Splits the rest of a JSON string at its commas. Passes on the first word of each item, unescaped
-/// and behind `prefix`, and its other words.
+/// Splits `list`, a pack's value after its opening word, at the commas. For each item, calls `take`
+/// with `prefix` plus the unescaped first word, and with the remaining words.
 pub(super) fn read_items(
     prefix: &[u8],
     list: Option<&[u8]>,
@@ -134,7 +135,7 @@ fn unescape(word: &[u8], out: &mut Vec<u8>) -> Option<()> {
 pub(super) struct Words<'a>(pub(super) &'a [u8]);
 
 impl<'a> Words<'a> {
-    /// Returns the empty word at the end.
+    /// Takes the next word. Returns an empty slice if none is left.
     fn next(&mut self) -> &'a [u8] {
         let len = self.0.iter().position(|byte| *byte == b' ').unwrap_or(self.0.len());
         let (word, rest) = self.0.split_at(len);

@@ -1,7 +1,8 @@
-//! One total: its shares, and their sum in each window.
+//! One total (an expiring counter): its *shares*, the parts that processes added, and their sums.
 //!
 //! A *window* is the time from the first add to the expiry. Hosts that start a total concurrently
-//! each open one. The shares of one slot in one window form a *line*.
+//! each open one. A *slot* identifies a writer across restarts, and *turns* order its processes.
+//! The shares of one slot in one window form a *line*.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -28,7 +29,8 @@ pub(super) struct WindowSum {
     pub(super) keep_ms: u64,
     amount: i128,
     lines: usize,
-    /// A writer of the legacy format cannot see newer windows, and goes on adding after their ends.
+    /// Whether an old release writes in this window. It cannot see the windows of newer releases
+    /// and goes on adding after they end, so this window does not end with them.
     is_legacy: bool,
 }
 
@@ -76,8 +78,8 @@ impl Total {
         start..start + len
     }
 
-    /// Sums the windows that count now. One that has begun before the end of another is concurrent
-    /// with that, and ends with it.
+    /// Sums the windows that count now. Overlapping windows are *concurrent*: they all stop
+    /// counting when the first of them ends.
     pub(super) fn sum(&self, now_ms: u64) -> Sum {
         let (mut sum, mut ended_ms) = (Sum::default(), 0);
         for WindowSum { window, amount, is_legacy, .. } in
@@ -95,8 +97,9 @@ impl Total {
         sum
     }
 
-    /// Returns the shares that hosts must keep for longer, each with its new version. Without them,
-    /// a concurrent window that has ended with theirs would count again.
+    /// Returns the shares that hosts must keep for longer, each with a copy with a later `keep_ms`.
+    /// If hosts forgot the window that ends first, the windows concurrent with it would count
+    /// again.
     pub(super) fn prolonged(&self, now_ms: u64) -> Vec<(Arc<Record>, Share)> {
         // The first of each group of concurrent windows, and until when the others are kept.
         let mut firsts: Vec<(&WindowSum, u64)> = Vec::new();
@@ -119,8 +122,8 @@ impl Total {
         firsts.into_iter().filter_map(prolong).collect()
     }
 
-    /// Takes in a version of a share. Returns the records of its line. `line` is spare memory, and
-    /// `replaced` gets the records that are now outdated.
+    /// Merges a version of a share. Returns the range of its line in `shares`. `line` is a scratch
+    /// buffer, and `replaced` gets the ids of the records that are now outdated.
     pub(super) fn merge(
         &mut self,
         prefix_len: usize,
@@ -138,7 +141,7 @@ impl Total {
         let old = line.first().map(|first| (first.window, share::amount(line)));
         share::enter(line, share);
         self.count(old, line);
-        // An unchanged share keeps its record, because packs list the id of that.
+        // An unchanged share keeps its record, because the host tracks stored records by their ids.
         for (at, share) in (start..).zip(&*line) {
             match (at..end).find(|at| self.shares[*at].share() == Some(share)) {
                 Some(held) => self.shares.swap(at, held),
