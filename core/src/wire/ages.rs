@@ -1,5 +1,6 @@
-//! The section that tells how old the [messages](crate::Message) in a delta are. It needs no common
-//! clock: each host passes on what the clock of their sender shows by now.
+//! The section that tells the ages of the [messages](crate::Message) that programs send to other
+//! members. They travel as updates of their sender's map, in a *delta*. Ages need no common clock:
+//! each host passes on what the sender's clock shows by now.
 //!
 //! ```text
 //! ages    := <uptime + 1, or 0 (Varint)> <acquaintance (Varint)> <AgeLine>*
@@ -19,7 +20,7 @@ use crate::wire::varint;
 /// A receiver lowers each time to this, so that sums of times cannot overflow.
 pub(crate) const MAX_US: u64 = 1 << 60;
 
-/// The place of a message among all of its *origin*, which is the sending process.
+/// The sequence number and send time of a message. Its *origin*, the sending process, assigns them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Stamp {
     pub(crate) generation: u64,
@@ -43,9 +44,9 @@ impl Stamp {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Reading {
     pub(crate) now_us: u64,
-    /// A stamp can be this much too early, because only ticks advance that clock.
+    /// A `sent_us` can be this much too early, because the sender's clock advances only at ticks.
     pub(crate) lag_ms: u64,
-    /// The time since the clock of a host on the way has last jumped. A greater age may be false.
+    /// The time since the clock of any forwarding host last jumped. An age above this may be wrong.
     pub(crate) steady_ms: u64,
 }
 
@@ -68,7 +69,7 @@ pub(crate) struct AgeLine {
     pub(crate) short: ShortId,
     pub(crate) clock: Reading,
     pub(crate) omitted: Option<Omitted>,
-    /// The id of a sender whose map is gone. It is empty if the line belongs to a delta.
+    /// The sender's id, if its map no longer exists. Empty if the line comes with a delta.
     pub(crate) gone: Vec<u8>,
 }
 
@@ -110,7 +111,7 @@ impl AgeLine {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Ages {
-    /// The time for which a new host has run. It needs no older messages.
+    /// The uptime of this section's writer, if it has just started. Peers may omit older messages.
     pub(crate) uptime_ms: Option<u64>,
     /// The time since the sender has first heard from the receiving process.
     pub(crate) acquaintance_ms: u64,
@@ -121,7 +122,7 @@ impl Ages {
     /// The size of the section from [`of`](Ages::of) without its lines, at most.
     pub(crate) const BARE_LEN: usize = 7;
 
-    /// Returns the section for a push with these lines, if it needs one.
+    /// Returns the section with only these lines, or `None` if there are no lines.
     pub(crate) fn of(lines: Vec<AgeLine>) -> Option<Self> {
         (!lines.is_empty()).then_some(Ages { lines, ..Ages::default() })
     }

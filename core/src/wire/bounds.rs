@@ -21,5 +21,5 @@ pub(crate) const EVICTED: u64 = MAX_VERSION + 1;
 /// The usual limit on the bytes of a message on a stream. More data takes several messages.
 pub(crate) const MAX_STREAM_MESSAGE: usize = 256 << 10;
 
-/// Likewise, between two nodes. It exceeds the bytes that TCP has under way by default.
+/// The limit on a message between two nodes. It exceeds what TCP keeps in flight by default.
 pub(crate) const MAX_LONG_MESSAGE: usize = 8 << 20;

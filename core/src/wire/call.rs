@@ -1,5 +1,5 @@
-//! The section by which a gossiper matches an answer with its request, the *call*. Also the
-//! segments into which it cuts an answer that is longer than a datagram.
+//! The message section that matches an answer with its request, the *call*, when hosts gossip in
+//! datagrams. Also the *segments*, into which a host cuts an answer that is longer than a datagram.
 //!
 //! ```text
 //! call    := <0 (Byte)> <token (U64)> <window (Varint)>
@@ -25,12 +25,12 @@ pub(crate) const MAX_WINDOW: u8 = 16;
 pub(crate) enum CallSection {
     /// Asks for an answer in up to `window` datagrams.
     Ask { token: u64, window: u8 },
-    /// `lacks` is the number of maps and keys in which the sender is behind, or the highest number
-    /// if it cannot tell. A host that has left gives none.
+    /// Answers an `Ask`. `lacks` is the number of maps and keys in which the sender is behind, or
+    /// `u16::MAX` if it cannot tell. It is `None` if the sender has left the cluster.
     Answer { token: u64, lacks: Option<u16> },
     /// Asks the receiver to ping a member that the sender cannot reach.
     Probe { token: u64, member: ShortId },
-    /// That member has answered the sender so many milliseconds ago.
+    /// Answers a `Probe`: the probed member last answered the sender `age_ms` milliseconds ago.
     Witness { token: u64, age_ms: u64 },
 }
 
@@ -74,7 +74,7 @@ impl CallSection {
     }
 }
 
-/// One datagram of an answer that has several. Only the whole message has a checksum and a seal.
+/// One datagram of a longer answer. The checksum and encryption apply only to the whole message.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Segment<'a> {
     pub(crate) token: u64,

@@ -42,7 +42,8 @@ pub struct ParticipantDelta<'a> {
     /// The highest version of the participant that the sender knows to exist. The sender may not
     /// have all entries up to this version yet, so the values that it sends may be outdated.
     pub horizon: u64,
-    /// The versions that the sender still holds. Present only if the receiver missed a compaction.
+    /// The *keep list*: the versions that the sender still holds. Present only if the receiver
+    /// missed a compaction, so that it can drop the entries that were deleted.
     pub keep: Option<KeepList<'a>>,
     /// The updates, in ascending version order. If an update does not fit into the message, all
     /// later updates of this participant are omitted too (Scuttlebutt paper, §3).

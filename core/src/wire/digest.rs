@@ -1,7 +1,7 @@
-//! `Digest := <scope> <DigestLine>*`: the generation and version of each of the sender's copies.
+//! `Digest := <scope> <DigestLine>*`: the generation and version of each map that the sender holds.
 //!
 //! If the full digest does not fit into a message, the digest covers only a range of short ids.
-//! Short ids form a ring, so a range can start anywhere and wrap around.
+//! These are hashes of participant ids. A range can start anywhere, and wrap around to 0.
 
 use alloc::vec::Vec;
 

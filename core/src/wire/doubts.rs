@@ -1,5 +1,5 @@
-//! The section in which a node tells a new one which members have failed or are in doubt. The core
-//! only carries it.
+//! The message section in which a node tells a new node which members have failed or are suspected.
+//! This crate only encodes and decodes the section.
 //!
 //! ```text
 //! doubts := (<life (Varint)> <left (Varint)>)+
@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use crate::wire::reader::Reader;
 use crate::wire::varint;
 
-/// The maximum number of lines. They fit into a push without changes.
+/// The maximum number of lines. This many fit into a stream message that carries no updates.
 const MAX_LINES: usize = 12_000;
 
 /// The highest Varint.
@@ -26,7 +26,7 @@ pub(super) fn put(lines: &[Line], out: &mut Vec<u8>) {
     }
 }
 
-/// Reads the lines of a push. Ignores an invalid one and all later ones.
+/// Decodes the section. Ignores an invalid line and all later ones.
 pub(super) fn read(mut reader: Reader<'_>) -> Option<Vec<Line>> {
     let lines = core::iter::from_fn(|| reader.varint().ok().zip(reader.varint().ok()));
     let lines = Vec::from_iter(lines.take(MAX_LINES));

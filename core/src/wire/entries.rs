@@ -71,8 +71,8 @@ impl<'a> Entries<'a> {
         self
     }
 
-    /// Takes off the entries that start in the first `len` bytes, unless those are all. Returns
-    /// them and their last version.
+    /// Splits off the entries that start in the first `len` bytes, and returns them with their last
+    /// version. Returns `None` and changes nothing if no entry would remain.
     #[inline]
     pub(crate) fn split_first(&mut self, len: usize) -> Option<(Self, u64)> {
         let (all, most) = (self.bytes(), self.byte_len().checked_sub(len)?);

@@ -16,7 +16,7 @@ const LEAVE: u8 = 5;
 const EVICT: u8 = 6;
 const CARD: u8 = 7;
 
-/// The maximum size of a card, in bytes.
+/// The maximum size of a card (a participant's metadata, such as its addresses), in bytes.
 pub(crate) const MAX_CARD_BYTES: usize = 4_096;
 
 /// One entry, borrowed from the bytes that contain it.

@@ -1,7 +1,7 @@
 //! The optional sections of a message. The decoder skips them, and so does a host that does not
 //! know them.
 //!
-//! A new section needs a tag, a type for its body, and its lines in this file.
+//! A new section needs a tag, a type for its body, and code here to read, measure and write it.
 
 use alloc::vec::Vec;
 
@@ -32,31 +32,32 @@ const FLAG_LEN: usize = 2;
 /// invalid. So a section costs nothing unless some part asks for it.
 #[derive(Debug, Default)]
 pub(crate) struct Extensions<'a> {
-    /// The length to which the sections before these are padded.
+    /// The length to which the message is padded before the other optional sections are appended.
     pub(crate) padded_len: usize,
     pub(crate) features: Features,
     pub(crate) push: Option<&'a Push>,
     pub(crate) time: Option<Time>,
-    /// A question, and the sketch with one cell of the sender's state.
+    /// Asks whether the receiver has the sender's state. The `Cell` is a fingerprint of that state.
     pub(crate) question: Option<(&'a Question, Cell)>,
     pub(crate) receipt: Option<&'a Receipt>,
-    /// The section `ledger`, and its maximum size in bytes.
+    /// The section `ledger`, which lists replaced shared values, and its maximum size in bytes.
     pub(crate) ledger: Option<(LedgerSection<Vec<Span>>, usize)>,
     pub(crate) objections: Vec<Objection>,
     pub(crate) doubts: Option<&'a [doubts::Line]>,
-    /// A notice, which can have an invitation.
+    /// The sender's place in the tree of forwarding nodes, and any invitation to its shared memory.
     pub(crate) notice: Option<&'a Notice>,
     pub(crate) scope: Option<&'a Scope>,
     pub(crate) rates: Option<Rates>,
     /// Whether the sender, when it has too many shared keys, also keeps those that expire last.
     pub(crate) keeps_lasting: bool,
     pub(crate) unheard: Vec<ShortId>,
-    /// Whether this Syn is part of a *sweep*, which compares the states with one partial digest
-    /// after another. Its section `swept` is then empty, and asks for one in the answer.
+    /// Whether this first message of a round is part of a *sweep*, which compares two states range
+    /// by range. It then has an empty section `swept`, which asks how far the answer gets.
     pub(crate) sweeps: bool,
     pub(crate) swept: Option<Swept>,
     pub(crate) call: Option<CallSection>,
-    /// Its lines for the delta come first. The delta has left room for them.
+    /// The ages of the messages that programs send each other. The lines about the enclosed updates
+    /// come first, and space is reserved for them.
     pub(crate) ages: Option<Ages>,
 }
 
@@ -70,7 +71,7 @@ impl Extensions<'_> {
         body(message, tag::PUSH).is_some()
     }
 
-    /// This is the only section that is an error if it is invalid.
+    /// Reads the section `push`. Unlike the other sections, an invalid one is an error.
     pub(crate) fn push(message: &Message<'_>) -> Result<Option<Push>, Error> {
         body(message, tag::PUSH).map(|body| Push::read(body, message)).transpose()
     }
@@ -79,12 +80,12 @@ impl Extensions<'_> {
         Time::read(body(message, tag::TIME)?)
     }
 
-    /// Whether the receiver needs its sketch to read the sections.
+    /// Whether the receiver needs its *sketch*, the summary of its state, to read the sections.
     pub(crate) fn need_sketch(message: &Message<'_>) -> bool {
         body(message, tag::QUESTION).is_some()
     }
 
-    /// `own` returns the sketch with one cell of the receiver's state.
+    /// Reads the section `question`. `own` returns the fingerprint of the receiver's state.
     pub(crate) fn question(
         message: &Message<'_>,
         own: impl FnOnce() -> Option<Cell>,
@@ -155,7 +156,7 @@ impl Extensions<'_> {
     }
 }
 
-// Measuring, for a message of a round. A push leaves room for the longest sections.
+// Measuring, for messages of gossip rounds. Pushes of changes always leave room for all sections.
 impl Extensions<'_> {
     /// The space for the sections that must be in the message.
     pub(crate) fn required_len(&self) -> usize {
@@ -167,12 +168,13 @@ impl Extensions<'_> {
         !self.objections.is_empty()
     }
 
-    /// The space for the objections, which can be cut. The ledger can take as much again.
+    /// The space that the section `objections` needs to avoid truncation. It is doubled, because
+    /// `put` gives up to half of the free space to the section `ledger`.
     pub(crate) const fn wanted_len(&self) -> usize {
         2 * self.objections.len() * MAX_LINE_LEN
     }
 
-    /// The space for the required sections that follow those which can be cut.
+    /// The space for the required sections that are written after `ledger` and `objections`.
     fn last_len(&self) -> usize {
         self.scope.map_or(0, |_| Scope::LEN)
             + self.rates.map_or(0, |_| Rates::LEN)

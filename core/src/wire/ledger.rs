@@ -1,4 +1,7 @@
 //! The sections `ledger` and `objections`, by which hosts keep deleted shared keys from returning.
+//! Hosts eventually forget a delete, but their *ledger* still covers the deleted value's version.
+//! If a peer sends a covered value that the host no longer holds, the host replies with an
+//! *objection*.
 
 use alloc::vec::Vec;
 
@@ -20,10 +23,10 @@ const MAX_HEAD_LEN: usize = 34;
 /// of these values, or it was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Span {
-    /// With a key, the span covers all its values up to `to`. With 0, it covers the values of
-    /// `writer` from `from` to `to`.
+    /// The shared key whose values the span covers, up to version `to`. If 0, the span instead
+    /// covers all values that `writer` wrote with versions from `from` to `to`.
     pub(crate) key: ShortId,
-    /// With a key, this is the writer of the replaced values, or 0 if they had several.
+    /// If `key` is not 0, this is the writer of the replaced values, or 0 if they had several.
     pub(crate) writer: ShortId,
     pub(crate) from: u64,
     pub(crate) to: u64,
@@ -48,7 +51,7 @@ impl Span {
     }
 }
 
-/// Shows whether two ledgers differ.
+/// A ledger's checksum and number of spans, which show whether two ledgers differ.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Outline {
     pub(crate) checksum: u64,
@@ -60,7 +63,7 @@ pub(crate) struct Outline {
 pub(crate) struct Page<S> {
     /// The highest version of a shared key that some host has forgotten.
     pub(crate) forgotten: u64,
-    /// In a SynAck, the nonce of the one process that may take the page.
+    /// In a round's first answer, identifies the one process that may add the spans to its ledger.
     pub(crate) nonce: u64,
     pub(crate) spans: S,
 }
@@ -107,7 +110,7 @@ impl LedgerSection<Vec<Span>> {
 pub(crate) struct Objection {
     pub(crate) key: ShortId,
     pub(crate) version: u64,
-    /// The bounds of the writer's span that covers the value. Otherwise both are `version`.
+    /// `from` and `to` of the span with key 0 that covers the value. If none, both are `version`.
     pub(crate) span: (u64, u64),
 }
 

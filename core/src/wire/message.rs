@@ -338,7 +338,7 @@ pub(crate) enum RequestKind {
     Want,
 }
 
-/// Builds a message section by section, without exceeding its budget.
+/// Builds a message section by section, without exceeding its *budget* (size limit).
 #[derive(Debug)]
 pub(crate) struct Writer {
     out: Vec<u8>,
@@ -399,7 +399,7 @@ impl Writer {
         self.section(tag::MORE, More::LEN, 1, |out, _| more.put(out));
     }
 
-    /// Appends a request with these encoded lines or cells, and its catch-up and fragment lines.
+    /// Appends a request for updates, and the sections `catch_up` and `fragments` unless empty.
     pub(crate) fn request(
         &mut self,
         kind: RequestKind,

@@ -1,5 +1,6 @@
-//! The sections in which a node tells a peer where it stands in the *layout*: the tree along which
-//! nodes forward pushes. A node's *relay* is its parent there. The core only carries them.
+//! The message sections in which a node tells a peer where it stands in the *layout*: the tree
+//! along which nodes forward *pushes* (messages with new changes). A node's *relay* is its parent
+//! there. This crate only encodes and decodes the sections.
 //!
 //! ```text
 //! notice     := <flags (Byte)> <ShortId>*
@@ -21,9 +22,9 @@ pub struct Notice {
     pub wants_guard: bool,
     /// Whether the receiver's relay does not answer the sender.
     pub is_warning: bool,
-    /// Whether the sender closes the connection, because it has too many.
+    /// Whether the sender closes the connection, because it has too many connections.
     pub is_full: bool,
-    /// Whether the sender closes the connection, because it carries no pushes.
+    /// Whether the sender closes the connection, because no pushes use that connection.
     pub is_spare: bool,
     /// The shared memory that the sender reads, if the receiver is on its machine.
     pub invitation: Option<Invitation>,
@@ -35,9 +36,9 @@ pub struct Notice {
 pub struct Invitation {
     /// Identifies the memory.
     pub ring: u64,
-    /// Names the socket at which the other node hands it over.
+    /// Names the Unix socket at which the inviting node hands over the shared memory.
     pub door: u64,
-    /// Shows at that socket that a member asks.
+    /// The invited node sends this to the socket `door`, to prove that it is a cluster member.
     pub password: u64,
 }
 

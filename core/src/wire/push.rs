@@ -1,4 +1,5 @@
-//! The two sections that extend streams. Their tags are even, so other hosts skip them.
+//! The two message sections for *pushes*, which deliver changes on a stream without a round of
+//! gossip. Their tags are even, which tells a host that does not know them to skip them.
 //!
 //! ```text
 //! features := <flags (Varint)> <any bytes>
@@ -19,8 +20,8 @@ const ACCEPTS_PUSHES: u8 = 1;
 /// The flag in `features` by which a responder announces that it drops all updates.
 const READ_ONLY: u8 = 2;
 
-/// The flag in `features` by which a host announces that it gives receipts on this stream. It
-/// accepts pushes if the peer has this flag too.
+/// The flag in `features` by which a host announces that it gives *receipts*: confirmations that it
+/// holds the peer's state. It accepts pushes if the peer has this flag too.
 const GIVES_RECEIPTS: u8 = 4;
 
 /// The size of the section `features`, in bytes.
@@ -41,18 +42,18 @@ const BAD_RELAY: &str = "a push has a contradictory request to relay";
 /// The maximum number of short ids in the section `push`.
 pub(crate) const MAX_DIRECT: usize = 1024;
 
-/// A request to relay changes: `Some` with the ascending short ids of the sender's direct peers, or
-/// `None` to end the relaying.
+/// A request that the receiver forward changes to and from the sender. `Some` has the ascending
+/// short ids of the peers that the sender reaches directly. `None` withdraws the request.
 pub(crate) type Relay = Option<Vec<ShortId>>;
 
-/// The section `push`, which makes an Ack a push.
+/// The section `push`, which marks a message of the kind `Ack` as a push.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Push {
     /// Whether the sender asks the initiator to start a round.
     pub(crate) asks_for_round: bool,
     /// Whether the sender asks for any message, as a sign of life.
     pub(crate) is_ping: bool,
-    /// Whether the push is such a sign, and so shows that its sender receives.
+    /// Whether the push answers a ping, and so shows that its sender still receives messages.
     pub(crate) is_answer: bool,
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
@@ -99,8 +100,8 @@ impl Features {
 }
 
 impl Push {
-    /// Reads the section of `message`. The decoder accepts an invalid one, because only a stream
-    /// with pushes gives it a meaning.
+    /// Reads and validates the section `push` of `message`. `Message::decode` does not check it,
+    /// because the section has a meaning only on a stream with pushes.
     pub(super) fn read(mut reader: Reader<'_>, message: &Message<'_>) -> Result<Self, Error> {
         if message.asks() || message.kind != Kind::Ack {
             return Err(Error::Malformed(NOT_AN_ACK));

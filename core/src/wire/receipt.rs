@@ -1,11 +1,11 @@
-//! The two sections with which a push asks for a receipt, and gives one.
+//! Two message sections: a *question* asks if a peer holds the sender's state. A *receipt* answers.
 //!
 //! ```text
 //! question := <number (Varint)> <flags (Byte)> <Cell> <ShortId>*
 //! receipt  := <number (Varint)> <flags (Byte)> <Witnessed>*
 //! ```
 //!
-//! The core only carries them. A node decides when to ask and what to answer.
+//! This crate only encodes and decodes them. A node decides when to ask and what to answer.
 
 use alloc::vec::Vec;
 
@@ -23,7 +23,7 @@ const WANTS_STORE: u8 = 2;
 const IS_SAME: u8 = 1;
 const CANNOT_STORE: u8 = 2;
 
-/// The maximum number of members in a question, and in a receipt. Both fit into the longest push.
+/// The maximum number of members in a question, and in a receipt. Both then fit in one message.
 const MAX_MEMBERS: usize = 256;
 
 /// A request for a [`Receipt`].
@@ -32,11 +32,11 @@ const MAX_MEMBERS: usize = 256;
 pub struct Question {
     /// The number that the receipt repeats.
     pub number: u64,
-    /// Whether the initiator should start a round at once if the two states differ.
+    /// Whether the end that opened the stream should start a gossip round at once if states differ.
     pub wants_round: bool,
     /// Whether the receiver, and each of `members`, must first store what it holds.
     pub wants_store: bool,
-    /// The members from which the receiver should get receipts for its own state.
+    /// Members that the receiver should ask in turn, because the sender has no connection to them.
     pub members: Vec<ShortId>,
     /// In a received question: whether this host had exactly the sender's state when it arrived.
     pub is_same: bool,
@@ -60,14 +60,14 @@ pub struct Receipt {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Objection {
-    /// It does not accept the updates of this shared key or participant.
+    /// The member does not accept the updates of this shared key or participant.
     Refuses(ShortId),
-    /// It holds the state, but has failed to store it.
+    /// The member holds the state, but has failed to store it.
     CannotStore,
 }
 
 impl Question {
-    /// Reads the section. `own` is the sketch with one cell of the receiver's state.
+    /// Reads the section, and compares the fingerprint of the sender's state with `own`.
     pub(super) fn read(mut body: Reader<'_>, own: Option<Cell>) -> Result<Self, Error> {
         let (number, flags) = (body.varint()?, body.byte()?);
         let cell = Cell::read(&mut body)?;

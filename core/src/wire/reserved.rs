@@ -1,7 +1,7 @@
 //! The *reserved keys* of a map, in which the library carries data of its own.
 //!
 //! Readers do not see them, they have no history, and they do not count as keys. In a map that has
-//! the [`MARKER`], their values also outlast a `Leave`.
+//! the [`MARKER`], their values also remain after the map's owner has left the cluster.
 
 use crate::wire::ages::Stamp;
 use crate::wire::entry::{Body, Entry, Op};
@@ -15,7 +15,8 @@ pub(crate) const PREFIX: [u8; 8] = *b"\0plasmid";
 /// The key that a map has from its first use of any reserved key.
 pub(crate) const MARKER: Key = *b"\0plasmidlast";
 
-/// The key that comes before those with data, and says how to read them.
+/// The key that a host writes before its program first sends a message to other members. It names
+/// the sending process, and says how long the messages are kept.
 pub(crate) const HEADER: Key = *b"\0plasmidfrom";
 
 #[inline(always)]
@@ -31,7 +32,8 @@ pub(crate) fn set_by<'a>(entry: &Entry<'a>) -> Option<(&'a [u8], &'a [u8])> {
     }
 }
 
-/// Whether this is a *message key*, which carries one message at a time. A copy may lack such keys.
+/// Whether this is a *message key*, which holds one message from a program to other members. Hosts
+/// drop old messages, so their copies of a map may lack such keys.
 #[inline(always)]
 pub(crate) fn is_message_key(key: &[u8]) -> bool {
     is_reserved(key) && *key != MARKER && *key != HEADER
@@ -42,7 +44,7 @@ pub(crate) fn changes_message_key(entry: &Entry<'_>) -> bool {
     matches!(entry.body, Body::One(op) if is_message_key(op.key))
 }
 
-/// Returns the stamp of the message that an entry writes.
+/// Returns the sequence number and send time of the message that an entry writes.
 pub(crate) fn stamp_of(entry: &Entry<'_>) -> Option<Stamp> {
     let (_, value) = set_by(entry).filter(|(key, _)| is_message_key(key))?;
     Stamp::read(&mut Reader::new(value)).ok()

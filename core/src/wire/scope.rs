@@ -10,7 +10,7 @@ use crate::wire::reader::Reader;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Scope {
-    /// One key. The empty one stands for none.
+    /// One key. An empty key means that the peer needs no keys.
     Key(Arc<[u8]>),
     /// The keys with a prefix.
     Prefix(Arc<[u8]>),

@@ -19,8 +19,8 @@ pub(crate) const HASH_BITS: u32 = 18;
 /// The number of additional hash bits that break ties between writes with equal versions.
 pub(crate) const TIE_BITS: u32 = 14;
 
-/// The bit of `end` that marks a *stub*: a write whose expired value was freed. The tie-breaker of
-/// that write follows, and the low [`END_BITS`] have the expiry time.
+/// The bit of `end` that marks a *stub*: a write whose expired value was freed. The next lower bits
+/// have that write's tie-breaker, and the low [`END_BITS`] have the expiry time.
 const STUB: u64 = 1 << 62;
 const END_BITS: u32 = 48;
 
@@ -54,7 +54,7 @@ impl<'a> SharedValue<'a> {
         SharedValue::read(stored(entry)?)
     }
 
-    /// Like [`of`](SharedValue::of), for the bytes of an entry that it has accepted before.
+    /// Like [`of`](SharedValue::of), for the bytes of an entry that is known to be valid.
     #[inline]
     pub(crate) fn in_valid(entry: &'a [u8], version: u64) -> Option<Self> {
         let body = Reader::new(entry.get(varint::len(version) + 1..)?).slice().ok()?;
@@ -77,12 +77,12 @@ impl<'a> SharedValue<'a> {
         if self.is_stub() { (self.end_ms % (1 << END_BITS)).max(1) } else { self.end_ms }
     }
 
-    /// Returns the stub of this write, which has the tie-breaker `tie`, and has expired.
+    /// Returns the stub that replaces this expired write. `tie` is the write's tie-breaker.
     pub(crate) const fn stub(&self, tie: u64) -> Self {
         SharedValue { end_ms: STUB | tie << END_BITS | self.end_ms, value: None, ..*self }
     }
 
-    /// Decodes the value of an entry, or its start.
+    /// Decodes the value of a `Set` entry. If `bytes` is only its start, `value` is cut short too.
     #[inline(always)]
     pub(crate) fn read(bytes: &'a [u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);

@@ -1,4 +1,5 @@
-//! Short ids: 8-byte hashes that stand for participants in digests and sketches.
+//! Short ids: 8-byte hashes that stand for participants when hosts compare their versions. Hosts do
+//! that with *digests*, which list the versions, or with *sketches*, which sum them.
 
 use siphasher::sip::SipHasher24;
 
