@@ -1,5 +1,5 @@
-//! Holds the two kinds of maps: those of the participants, and the shared one. It gives out
-//! [views](View) of both, and lends each map the [`Ground`] that a change needs.
+//! Holds the participants' maps and the shared map, and gives out [views](View) of both. A map that
+//! changes borrows the [`Ground`]: the clock, the memory accounting and the journal of changes.
 
 pub(crate) mod held;
 pub(crate) mod pins;
@@ -27,8 +27,8 @@ use crate::state::pins::Pins;
 use crate::state::view::View;
 use crate::wire::short::ShortId;
 
-/// The number of shared keys at which a host builds its sketch. Building it later, for the first
-/// peer, would block the host's readers for long.
+/// The number of shared keys at which a host builds its *sketch*, the summary that peers compare.
+/// Building it later, for the first peer, would block the host's readers for long.
 const MAX_UNSKETCHED: usize = 1 << 14;
 
 /// A [`View`], to which it dereferences, plus the bookkeeping that is needed to change it.
@@ -108,7 +108,7 @@ impl State {
     }
 
     /// Discards another partly received update, to make room for a fragment of `short`. Returns
-    /// `false` if none should give way.
+    /// `false` if all other partly received updates should be kept.
     pub(crate) fn discard_partial_for(&mut self, short: ShortId) -> bool {
         let view = &self.view;
         let is_key = |other| view.shared.partial(other).is_some();

@@ -183,8 +183,8 @@ impl Stream {
         bytes
     }
 
-    /// Like [`transmit`](Stream::transmit), but calls `begin` to build the Syn when a round starts.
-    /// Use this if threads share the host.
+    /// Like [`transmit`](Stream::transmit), but calls `begin` to build a round's first message. Use
+    /// this if threads share the host.
     ///
     /// # Errors
     ///

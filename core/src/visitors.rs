@@ -39,7 +39,7 @@ pub(crate) fn scope(message: &Message<'_>, terms: &Terms) -> Option<Scope> {
     if may_ask { Extensions::scope(message) } else { None }
 }
 
-/// Returns the section `time` for the answer to a Syn on a stream, if its sender is a visitor.
+/// Returns this host's time for its first answer in a round on a stream, if `sender` is a visitor.
 pub(crate) fn time(view: &View, sender: &[u8], permanent_keys: u64) -> Option<Time> {
     if !has_prefix(sender) {
         return None;

@@ -1,4 +1,5 @@
-//! The hash functions that map a participant's generation or version to its cells in a sketch.
+//! The hash functions that map a participant's generation or version to its cells in a sketch. A
+//! *sketch* sums these numbers into four rows of cells, like an invertible Bloom lookup table.
 //!
 //! They are derived from the cluster hash, so all hosts of a cluster use the same ones. They are
 //! not secret: anyone who can read one message can compute them.
@@ -49,7 +50,7 @@ impl Placement {
 
 impl Salt {
     pub(crate) fn new(cluster: u64) -> Self {
-        // The key half 1 separates these hashes from short ids, which use 0.
+        // The second half of the SipHash key is 1 here and 0 for short ids, so the hashes differ.
         let derive = |name: &[u8]| keyed_hash(cluster, 1, name);
         let factor = derive(b"factor") % (P - 1) + 1;
         let inverse =

@@ -12,7 +12,7 @@ pub(crate) enum Held<'a> {
     Key(SharedKey<'a>),
 }
 
-/// The fields of a participant delta that describe the whole of a map or a key.
+/// The id and version numbers of a map or shared key, which a message sends beside its updates.
 pub(crate) struct Head<'a> {
     pub(crate) id: &'a [u8],
     pub(crate) generation: u64,
@@ -45,7 +45,7 @@ impl<'a> Held<'a> {
         }
     }
 
-    /// The write of a shared key.
+    /// The newest write of a shared key. `None` for a map.
     pub(crate) fn write(&self) -> Option<SharedValue<'a>> {
         self.key()?.write()
     }
@@ -58,7 +58,7 @@ impl<'a> Held<'a> {
         }
     }
 
-    /// The two numbers in a sketch.
+    /// The generation and version that this adds to a sketch, the summary that hosts compare.
     pub(crate) const fn numbers(&self) -> Numbers {
         match self {
             Held::Map(copy) => copy.numbers(),
@@ -66,8 +66,8 @@ impl<'a> Held<'a> {
         }
     }
 
-    /// The two numbers in a digest: (generation, version), or (tie-breaker, version) for a shared
-    /// key. `None` if that is withheld.
+    /// The two numbers that a digest lists: (generation, version) for a map, and (tie-breaker,
+    /// version) for a shared key. `None` for a key that the host stores but does not gossip.
     #[inline]
     pub(crate) fn line(&self) -> Option<(u64, u64)> {
         match self {
@@ -80,7 +80,7 @@ impl<'a> Held<'a> {
         }
     }
 
-    /// The journal position of the latest record.
+    /// The position of the latest record about this map or key in the host's journal of changes.
     pub(crate) const fn changed_at(&self) -> u64 {
         match self {
             Held::Map(copy) => copy.changed_at,

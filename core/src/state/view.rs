@@ -179,13 +179,13 @@ impl View {
         Settings { config: &self.env.config, hasher: &self.copies.hasher }
     }
 
-    /// Moves a new host into the cluster with this hash. Files have the hash, but not the name.
+    /// Sets the hash of a new host's cluster name. Files store only this hash, not the name.
     pub(crate) fn adopt_cluster(&mut self, cluster: u64) {
         self.env.cluster = cluster;
         self.copies.adopt_cluster(&self.env);
     }
 
-    /// The moment now. Without a time source, that of the last tick.
+    /// The current uptime and wall time. Without a time source, the times of the last tick.
     pub(crate) fn moment(&self) -> Moment {
         self.copies.senders.moment(&self.env)
     }
@@ -196,8 +196,9 @@ impl View {
         self.own_scope.is_none()
     }
 
-    /// Whether a peer that gets this map must be told that its owner is not known to be alive. For
-    /// a node, that is a participant known only from a file. For a gossiper, a failed member too.
+    /// Whether a peer that gets this map must be told that its owner is not known to be alive. A
+    /// node says so of an owner that it knows only from a stored file. A host that gossips in
+    /// datagrams also says so of a failed member.
     pub(crate) fn is_unheard(&self, held: &Held<'_>) -> bool {
         let Held::Map(copy) = held else { return false };
         match copy.extras.member_state {
@@ -233,8 +234,9 @@ impl View {
         }
     }
 
-    /// Returns a shared key as the peer may see it. A visitor passes nothing on, so one that asks
-    /// for certain keys gets them even if the limit on keys with a TTL keeps them from the gossip.
+    /// Returns a shared key as the peer may see it, or `None` if the peer asked only for others. A
+    /// key that is not gossiped because too many keys have a TTL is still shown to a visitor that
+    /// asks for it. That is safe, because a visitor passes nothing on.
     #[inline]
     fn for_peer<'a>(&self, key: SharedKey<'a>) -> Option<SharedKey<'a>> {
         let Some(scope) = &self.peer_scope else { return Some(key) };
@@ -269,7 +271,7 @@ impl View {
     }
 
     /// Returns the copies of participants in `range`, in ascending order from its start, wrapping
-    /// around the ring.
+    /// from the highest short id to 0.
     pub(crate) fn participants_in(
         &self,
         range: Range,
@@ -291,7 +293,7 @@ impl View {
     }
 
     /// Returns the view from which to answer a visitor. Rounds see only the shared keys of `scope`
-    /// in it. Its sketch takes a pass over those keys, so it has one only on request.
+    /// in it. The view gets a sketch only if `needs_sketch`, because that takes a pass over keys.
     pub(crate) fn narrowed(&self, scope: Scope, needs_sketch: bool) -> View {
         let view = View { peer_scope: Some(scope), ..self.clone() };
         let others = view.in_range(Range::COMPLETE).filter(|(short, _)| *short != self.own_short());
@@ -299,7 +301,8 @@ impl View {
         View { summary: Summary { full_sketch, ..view.summary }, ..view }
     }
 
-    /// Builds the full sketch, and keeps it up to date from now on. Small clusters never need it.
+    /// Builds the largest sketch, and keeps it up to date from now on. A *sketch* sums all versions
+    /// into cells, which hosts subtract to find their differences. Small clusters never need one.
     pub(crate) fn track_full_sketch(&mut self) {
         if self.summary.full_sketch.is_none() {
             self.summary.full_sketch = Some(self.sketch_of(self.all_others()));
@@ -313,8 +316,7 @@ impl View {
     }
 
     /// Returns the full sketch, and a sketch of the host's whole state with `size` cells. Returns
-    /// `None` before [`track_full_sketch`](View::track_full_sketch) is
-    /// called.
+    /// `None` before [`track_full_sketch`](View::track_full_sketch) is called.
     pub(crate) fn sketch(&self, size: usize) -> Option<(&FullSketch, Vec<Cell>)> {
         let full_sketch = self.summary.full_sketch.as_deref()?;
         Some((full_sketch, full_sketch.sketch(size, self.own_short(), self.own().numbers())))
@@ -325,8 +327,8 @@ impl View {
         self.sketch(1)?.1.first().copied()
     }
 
-    /// Whether `now` is so long before this host's start that, with such a clock, it would refuse
-    /// the generations of its peers as too far ahead.
+    /// Whether the time `now` lies too far before this host's start. Generations encode start
+    /// times, so a host with that clock would refuse its peers' generations as too far ahead.
     pub(crate) fn is_too_early(&self, now: Duration) -> bool {
         let started = Duration::from_millis(self.generation() >> 16);
         self.env.config.generation_ahead.is_some_and(|ahead| started > now.saturating_add(ahead))

@@ -1,4 +1,5 @@
-//! The state machine that both ends of a stream share: whose turn it is, and what to transmit.
+//! The state machine that both ends of a stream share: whose turn it is, and what to transmit. The
+//! ends take turns in a *round* of gossip. A *push* delivers changes at once, and takes no turn.
 
 use alloc::vec::Vec;
 
@@ -43,7 +44,7 @@ pub(crate) struct Endpoint {
     is_pull: bool,
     /// Whether this end only sends updates, and learns nothing from the other end.
     pub(super) is_read_only: bool,
-    /// Whether this end starts its rounds without a seal.
+    /// Whether this end starts its rounds unencrypted.
     pub(crate) is_unsealed: bool,
     /// The host at the other end, or `None` before its first message.
     peer: Option<ShortId>,
@@ -51,9 +52,9 @@ pub(crate) struct Endpoint {
     expected: Option<Kind>,
     /// The value of `expected` between rounds: `Syn` for the responder, `None` for the initiator.
     first_kind: Option<Kind>,
-    /// The position from which this end last requested the remaining updates.
+    /// If the peer's updates take several messages: where this end last asked it to continue.
     asked: Option<Position>,
-    /// The state of the round, if the previous message of this end omitted updates.
+    /// How far this end has got, if its updates did not all fit into its previous message.
     progress: Option<Progress>,
     pub(super) completed_rounds: u64,
     /// `None` unless pushes are enabled.

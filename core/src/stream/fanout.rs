@@ -1,5 +1,6 @@
-//! Pushes that many hosts read, such as those in shared memory. They carry changes and nothing
-//! else, and no stream belongs to them.
+//! Builds and applies the pushes that many hosts read, such as those in shared memory. A *push* is
+//! a message that delivers changes at once, without a round of gossip. These pushes carry only
+//! changes, and belong to no stream.
 
 use alloc::vec::Vec;
 
@@ -13,8 +14,8 @@ use crate::wire::bounds::MAX_LONG_MESSAGE;
 use crate::wire::message::Message;
 use crate::wire::short::ShortId;
 
-/// A push has space for the largest key and value that the default limits allow. No round could
-/// bring them once their writer is killed.
+/// A push has space for the largest key and value that the default limits allow. A write that did
+/// not fit would have to wait for a round, and would be lost if its writer were killed first.
 const QUOTA_BYTES: usize = (1 << 20) + (4 << 10);
 
 const MAX_REPEATED_BYTES: usize = 64 << 10;
@@ -29,16 +30,16 @@ const TERMS: StreamTerms = StreamTerms {
 #[derive(Debug)]
 pub struct Fanout {
     pusher: Pusher,
-    /// The version before the latest *run* of the own map: entries that each replace the last one.
+    /// The version of the host's own map before its latest *run*: consecutive writes of one key.
     run_from: u64,
 }
 
 impl Fanout {
-    /// Stands for the writer and for all readers, wherever a peer is named.
+    /// The placeholder peer id that marks a change as coming from a fanout push.
     pub const PEER: ShortId = 0;
 
-    /// Starts after all changes so far. A small own map goes out whole with the first push, so a
-    /// reader can apply that without a round.
+    /// Creates a fanout that pushes the changes from now on. If the host's own map is small, the
+    /// first push has all of it, so a reader can apply that push without a round.
     pub fn new(host: &mut Host) -> Self {
         let mut pusher = Pusher::new(&mut host.data);
         pusher.quota.bytes = QUOTA_BYTES;
@@ -61,8 +62,9 @@ impl Fanout {
         push
     }
 
-    /// Returns the subject of the next push, if that is one write of a key. A later push of this
-    /// host with that subject makes this one needless. So a push of a run covers the whole run.
+    /// If the next push is one write of a key, returns its *subject*: a number for that key or run.
+    /// Readers skip a push if a later one of this host has the same subject. So a push within a run
+    /// is made to cover all versions since the start of the run.
     #[inline]
     pub fn choose_subject(&mut self, host: &Host) -> Option<u64> {
         self.pusher.own_from = self.pusher.is_sole_rewrite(&host.data).then_some(self.run_from);
@@ -88,7 +90,7 @@ impl Fanout {
         needs_rounds
     }
 
-    /// The terms with which a reader unpacks and decodes a push.
+    /// The settings and limits with which a reader unpacks and decodes a push.
     #[inline]
     pub fn terms(host: &Host) -> Terms {
         host.view().stream_terms(TERMS)

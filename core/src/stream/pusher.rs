@@ -1,9 +1,10 @@
 //! The pushes of one end of a stream.
 //!
-//! A complete round shows that the peer has everything up to a [`Mark`]. Each push carries the
-//! changes after the mark, and advances it. If a push cannot carry them, the end asks for a round,
-//! and pushes nothing until that round has given it a new mark. The exception is a map with many
-//! messages between members: only that map waits for the round, and other changes are still pushed.
+//! A *push* is a message that delivers changes at once, outside of a round of gossip. A complete
+//! round shows that the peer has everything up to a [`Mark`]. Each push carries the changes after
+//! the mark, and advances it. If a push cannot carry them, the end asks for a round, and pushes
+//! nothing until that round has given it a new mark. The exception is a map with many *program
+//! messages*, which programs send to other members: only that map waits for the round.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -44,7 +45,7 @@ const MIN_BACKLOG_BYTES: usize = 16 << 10;
 pub(crate) struct Mark {
     /// The generation and version of the host's own map.
     pub(crate) own: (u64, u64),
-    /// The position in the host's outbox.
+    /// The position in the host's *outbox*, its list of changes to shared keys and others' maps.
     pub(crate) outbox: u64,
 }
 
@@ -55,15 +56,15 @@ impl Mark {
     }
 }
 
-/// Some changes cannot be pushed, because they are too large or are no longer listed.
+/// Some changes cannot be pushed, because they are too large or the outbox has dropped them.
 pub(crate) struct NeedsRound;
 
 /// The pushes of one end of a stream.
 #[derive(Debug)]
 pub struct Pusher {
-    /// What this end announces.
+    /// The features, such as pushes, that this end announces to the peer.
     pub(crate) offer: Features,
-    /// What both ends have announced.
+    /// The features that both ends have announced.
     agreed: Features,
     /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
     sent: Option<Mark>,
@@ -71,7 +72,7 @@ pub struct Pusher {
     latest: Mark,
     /// A mark that is not later than the start of the current round.
     round_start: Mark,
-    /// Whether the peer's last message of a round was sealed.
+    /// Whether the peer's last message of a round was *sealed*: encrypted with a cluster secret.
     pub(crate) is_peer_sealing: bool,
     /// Whether a push has failed, in either direction, and only a round can repair that.
     needs_round: bool,
@@ -84,20 +85,22 @@ pub struct Pusher {
     /// The control messages that this end has yet to send, and those that it has received.
     outgoing: Controls,
     incoming: Controls,
-    /// This end's latest notice, and the latest requests to relay. They hold until the next one.
+    /// This end's latest *notice*, which tells its place in the tree of nodes that forward pushes.
+    /// The next two fields are each end's latest request to forward. Each holds until replaced.
     notice: Option<Notice>,
     relay: Relay,
     peer_relay: Relay,
     /// The maps that get no pushes until a round is complete.
     left_to_round: BTreeSet<ShortId>,
-    /// The generation and the tick in which a push has last told the ages of own messages.
+    /// The generation and tick of the last push that had the ages of this host's program messages.
     aged_at: Option<(u64, u64)>,
     message_bytes: usize,
-    /// The space in a message of a round for the maps that have messages.
+    /// The space in a message of a round for the maps that carry program messages.
     pub(crate) backlog_bytes: usize,
     /// The space in a push, which is [`QUOTA`] on a stream.
     pub(super) quota: Quota,
-    /// The `from` of the next push of the own map, if that has no entries between it and `sent`.
+    /// An earlier version than `sent` at which the next push of the own map claims to start. The
+    /// map must have no entries between the two versions.
     pub(super) own_from: Option<u64>,
 }
 
@@ -134,8 +137,8 @@ impl Pusher {
         self.agreed.accepts_pushes
     }
 
-    /// Announces that this end answers questions. With `is_required`, it accepts pushes only from
-    /// a peer that does so too.
+    /// Announces that this end answers *questions*, which ask whether it holds the peer's state.
+    /// The answer is a *receipt*. With `is_required`, pushes need a peer that gives receipts too.
     pub const fn offer_receipts(&mut self, is_required: bool) {
         (self.offer.gives_receipts, self.offer.accepts_pushes) = (true, !is_required);
     }
@@ -148,7 +151,7 @@ impl Pusher {
     /// Sends a control message with the next push. Returns `false` if the peer has it already, or
     /// would not understand it.
     ///
-    /// A question waits for all changes so far. Suspicions get a push of their own.
+    /// A question is sent only after all changes. A list of suspected members gets its own push.
     pub fn send(&mut self, mut control: Control) -> bool {
         let is_new = match &mut control {
             Control::Relay(direct) => {
@@ -196,8 +199,8 @@ impl Pusher {
         self.message_bytes = bytes;
     }
 
-    /// Limits the bytes of messages between members in each message of a round. Pushes wait behind
-    /// them.
+    /// Limits the bytes of program messages in each message of a round, because pushes must wait
+    /// until that message is transmitted.
     pub fn set_backlog_bytes(&mut self, bytes: usize) {
         self.backlog_bytes = bytes.max(MIN_BACKLOG_BYTES);
     }
@@ -253,7 +256,7 @@ impl Pusher {
         }
     }
 
-    /// Returns the shared key or the copy, if one change of it is all that is left to push.
+    /// If exactly one outbox item is left to push, returns the short id of its shared key or map.
     pub(crate) fn sole_item(&self, data: &Data) -> Option<ShortId> {
         let sent =
             self.sent.filter(|it| Mark { outbox: it.outbox + 1, ..*it } == Mark::of(data))?;
@@ -288,7 +291,8 @@ impl Pusher {
         self.send(Control::Relay(direct));
     }
 
-    /// The ascending short ids of the peer's direct peers, if it has asked this host to relay.
+    /// If the peer has asked this host to forward changes: the ascending short ids of the hosts
+    /// with which the peer exchanges pushes directly.
     pub fn peer_relay(&self) -> Option<&[ShortId]> {
         self.peer_relay.as_deref()
     }
@@ -300,7 +304,7 @@ impl Pusher {
         }
     }
 
-    /// Lets the pushes carry a new generation from its start, in place of a round.
+    /// If the own map has a new generation, pushes it from version 0 instead of needing a round.
     pub(crate) fn follow_generation(&mut self, data: &Data) {
         let start = (data.state.own().generation, 0);
         if let Some(sent) = &mut self.sent {
@@ -325,7 +329,7 @@ impl Pusher {
         self.left_to_round.clear();
     }
 
-    /// Handles the section of a received push.
+    /// Handles the flags and control messages of a received push.
     pub(crate) fn on_push(&mut self, ReceivedPush { section: push, mut controls }: ReceivedPush) {
         self.needs_round |= push.asks_for_round;
         self.must_answer |= push.is_ping;
@@ -362,7 +366,7 @@ impl Pusher {
         }
         let view = &data.state.view;
         let mut terms = view.stream_terms(stream);
-        // A peer that does not seal may have no secret. Its answers are not sealed either.
+        // If the config allows it, do not seal for a peer that does not seal: it may lack a secret.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
         let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
         let suspicions = self.outgoing.take(|it| matches!(it, Control::Suspicions(_)));
@@ -445,7 +449,7 @@ impl Pusher {
         let (view, outbox) = (&data.state.view, &data.sinks.outbox);
         let own = view.own_short();
         let Pusher { left_to_round: left, needs_round, own_from, quota, aged_at, .. } = self;
-        // The peer extrapolates a node's clock, so the ages of messages are needed once a tick.
+        // Send the ages of own program messages only once a tick. The peer extrapolates in between.
         let tick = (view.generation(), view.copies.senders.ticked.uptime_us);
         if wants(Source::own(own)) && sent.own != view.own().reached() {
             let ages = if *aged_at == Some(tick) { None } else { Some(&mut *ages) };
@@ -512,7 +516,8 @@ pub(crate) fn put_own(
     }
     *sent = match fit {
         Fit::All => own.reached(),
-        // After a missed compaction, only the peer can tell how much of the keep list it needs.
+        // A partial push is valid only if the peer has missed no compaction. Otherwise the peer
+        // must check which of its entries still exist, and only a round tells how far it has got.
         Fit::Part { to } if sent.1 >= own.gc_version => (own.generation, to),
         Fit::Part { .. } | Fit::Nothing => return Err(NeedsRound),
     };
