@@ -1,5 +1,5 @@
-//! `Sketch := <Cell>+`: the encoding of a sketch, the compact alternative to a digest. The module
-//! `crate::sketch` explains how sketches work.
+//! `Sketch := <Cell>+`: the encoding of a sketch, which sums the generations and versions of all
+//! participants into a few cells. The module `crate::sketch` explains how sketches work.
 
 use alloc::vec::Vec;
 

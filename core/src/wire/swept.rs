@@ -1,5 +1,6 @@
 //! `swept := <first (ShortId)> <next (ShortId)>`: the section in which the answer to a partial
-//! digest says where the next digest should start.
+//! digest says where the next digest should start. A *partial digest* lists the versions that a
+//! host has in one range of short ids (64-bit hashes).
 
 use alloc::vec::Vec;
 
@@ -8,9 +9,9 @@ use crate::wire::short::{STEP, ShortId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Swept {
-    /// The start of the digest that is answered.
+    /// The start of the range of the digest that this message answers.
     pub(crate) first: ShortId,
-    /// The answer has the shared keys from `first` up to this one, except those in fragments.
+    /// The answer has the shared keys from `first` up to this id, except those sent in pieces.
     pub(crate) next: ShortId,
 }
 

@@ -1,4 +1,5 @@
-//! `unheard := <ShortId>+`: the participants in a message that its sender knows only from a file.
+//! `unheard := <ShortId>+`: the participants in a message that its sender knows only from its state
+//! file, or does not count as alive. The receiver must not take them to be alive.
 
 use alloc::vec::Vec;
 
