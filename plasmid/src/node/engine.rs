@@ -1,4 +1,4 @@
-//! The engine of a node: a parent of parts, which passes their events and commands on.
+//! The engine of a node: it owns the node's parts, and passes events and commands between them.
 //!
 //! The engine touches no socket, disk or logger, and reads no clock. Its driver passes it each
 //! [`Event`], and then performs each [`Action`] that it returns. The driver is either the
@@ -12,9 +12,11 @@
 //! }
 //! ```
 //!
-//! To *call* a peer is to connect to it, and a *sibling* is another node of this
-//! machine. Siblings push through a *ring* in shared memory. A node is *settled* once its search
-//! for the cluster has ended.
+//! To *call* a peer is to connect to it, and a *link* is a connection. A *round* is an exchange
+//! that syncs two nodes. A *push* sends new changes at once, along the *routes* that the layout
+//! chooses. A *receipt* confirms what a peer holds. A *sibling* is another node of this machine.
+//! Siblings push through a *ring* in shared memory. Each member publishes a *card*, a text with its
+//! addresses and state. The *roster* lists the members with their cards.
 //!
 //! Each part owns its state. It reads what other parts publish, and never calls them. It asks for
 //! something with a [`Command`], and tells its next deadline. The wiring starts in four places:
@@ -95,9 +97,9 @@ use crate::node::status::Status;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
     Member,
-    /// The node is a visitor, which publishes no card.
+    /// The node is a *visitor*: it uses the cluster's state, but never becomes a member.
     Visit,
-    /// The node is a visitor that has its writes stored.
+    /// The node is a visitor that asks members to store its writes on disk.
     Delivery,
 }
 
@@ -153,9 +155,9 @@ pub(crate) struct Engine {
     host: Host,
     commands: VecDeque<Command>,
     actions: VecDeque<Action>,
-    /// The time of the current call.
+    /// The uptime that the driver has passed in most recently.
     now: Duration,
-    /// The time for which the next turn is planned. A part can have an earlier deadline since.
+    /// The planned time of the next turn. A part may have set an earlier deadline since then.
     turn_at: Duration,
     tick_at: Duration,
 }
@@ -180,7 +182,7 @@ macro_rules! context {
     };
 }
 
-/// Likewise for the parts whose needs discovery serves.
+/// Borrows the parts that tell discovery which connections they need.
 macro_rules! needs {
     ($it:ident) => {
         discovery::View {
@@ -260,7 +262,7 @@ impl Engine {
         let now = now.uptime;
         match event {
             _ if self.closing.is_over() => {}
-            // A local write is pushed at once, and a wait asks some peers for receipts.
+            // A local write is pushed at once, and `wait_seen` asks some peers for receipts.
             Event::Woken => {
                 self.receipts.on_woken(&self.host);
                 self.on_writes()?;
@@ -298,7 +300,7 @@ impl Engine {
             Event::LookedUp(seed, found) => {
                 self.discovery.on_looked_up(&seed, found, context!(self))
             }
-            // Answers and closing can wait for the disk. The engine itself never does.
+            // Take a turn, because an answer to a peer or the shutdown may wait for this disk job.
             Event::Stored(job, result) => {
                 if let Some(text) = self.storage.on_stored(&job, &result, now) {
                     self.commands.push_back(Command::Log(text));
@@ -373,13 +375,14 @@ impl Engine {
         [network, peers, own].as_flattened().iter().copied().fold(next, Duration::min)
     }
 
-    /// Whether changes must leave on a connection. The driver then reports each local write, after
-    /// the number that this returns. Otherwise the ring alone carries them.
+    /// Returns the count of known local writes, if the driver must report the next write because it
+    /// has to be sent on a connection. Returns `None` if no connection needs it.
     pub(crate) fn awaited_write(&self) -> Option<u64> {
         self.pushes.awaited_write(self.layout.routes(), &self.rounds)
     }
 
-    /// Whether the driver must report each write of a sibling. Otherwise it looks when it wakes.
+    /// Whether the driver must report each write of a sibling. If not, the ring is read only when
+    /// the driver wakes for another reason.
     pub(crate) fn awaits_siblings(&self) -> bool {
         self.awaited_write().is_some() || self.storage.awaits_siblings(self.siblings.is_pooled())
     }
@@ -530,7 +533,7 @@ impl Engine {
             Command::Act(action) => self.actions.push_back(action),
             Command::Ping(id) => self.links.ping(id, now),
             Command::Send(id, control) => self.links.send(id, control),
-            // Another route, or the round, brings the peer all earlier changes.
+            // A new route can skip earlier changes: another route or a round delivers them.
             Command::Route(id) => self.links.route(id, !self.receipts.is_asking(id))?,
             Command::Confirm(id, position) => self.links.confirm(id, position)?,
             Command::Hold(id, hold) => self.links.hold(id, hold),
@@ -583,7 +586,7 @@ impl Engine {
     /// | Step | Why it stands here |
     /// |---|---|
     /// | `expire_links` | No later step may count on a connection that has timed out. |
-    /// | `follow_members` | It judges by those closes. All later steps read its roster. |
+    /// | `follow_members` | It judges members by the closed links. Later steps read its roster. |
     /// | `tick` | It finds spare connections and problems, by that roster. |
     /// | `choose_routes` | The routes must avoid the members that have just failed. |
     /// | `watch_peers` | The judgement and the routes say whom to ping. |
@@ -644,7 +647,7 @@ impl Engine {
         self.liveness.poll(context!(self));
     }
 
-    /// Advances the search for the cluster, and then the entry into the ring, which waits for it.
+    /// Advances the search for the cluster, and then joining the ring, which waits for the search.
     fn advance_start(&mut self) -> Result<(), Error> {
         let is_current = self.membership.is_current()?;
         self.search.poll(&self.discovery, &self.identity, is_current, context!(self))?;
@@ -700,7 +703,7 @@ impl Engine {
         self.dispatch()
     }
 
-    /// Does the periodic work of all parts, which so needs only one wakeup.
+    /// Does the periodic work of all parts together, so that it needs only one wakeup.
     fn tick(&mut self, wall: Duration) -> Result<(), Error> {
         self.tick_at = self.now + TICK;
         self.storage.on_tick(&self.host, wall)?;

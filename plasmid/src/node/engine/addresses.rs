@@ -1,10 +1,10 @@
-//! Keeps the addresses and ports on this node's card true.
+//! Keeps the addresses and ports on this node's *card*, the text that it publishes, up to date.
 //!
-//! Seeds without a port lead to the lowest free default port of a machine. A reload starts the new
-//! workers before it ends the old ones, and so leaves the low ports free. The worker with the
-//! lowest port then *borrows* one, and listens there too. It gives the port back when a starting
-//! node *knocks*: that node connects, and closes without sending anything. A frozen worker cannot
-//! answer, so no worker borrows a port that it knows to be [`named`].
+//! Seeds without a port lead to the lowest free default port of a machine. A server's reload starts
+//! new worker processes before it ends the old ones, and so leaves the low ports free. The worker
+//! with the lowest port then *borrows* one, and listens there too. It gives the port back when a
+//! starting node *knocks*: that node connects, and closes without sending anything. A frozen worker
+//! cannot answer, so no worker borrows a port that it knows to be [`named`].
 
 mod named;
 pub(crate) mod own;
@@ -63,7 +63,7 @@ impl Addresses {
         let is_here =
             |at: &SocketAddr| at.ip().is_loopback() || own.iter().any(|it| it.ip() == at.ip());
         for member in cx.roster.members() {
-            // The first releases do not name their machine.
+            // The first releases do not name their machine, so recognize them by their addresses.
             let card = &member.card;
             if member.is_sibling
                 || card.place.machine.is_none() && card.addresses.iter().any(is_here)
@@ -79,7 +79,8 @@ impl Addresses {
         }
     }
 
-    /// Only a complete round proves that members can reach the address of an inbound connection.
+    /// Learns the node's first address. For an inbound connection, only a complete round of gossip
+    /// proves that members can reach its local address.
     pub(super) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
         if link.member().is_some() && self.own.learned().next().is_none() {
             self.learn(link.ends.local.ip(), cx);
@@ -88,7 +89,7 @@ impl Addresses {
 
     fn learn(&mut self, ip: IpAddr, cx: &mut Context) {
         if self.own.learn(ip) {
-            // The first round then has a card with the address, at which peers can probe the node.
+            // Publish the address now, so that peers learn it in the first round of gossip.
             cx.ask(Command::ReadCards);
             self.verify(cx);
         }

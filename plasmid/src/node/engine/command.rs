@@ -14,38 +14,38 @@ use crate::receipts::Position;
 
 #[derive(Debug)]
 pub(crate) enum Command {
-    /// For the driver.
+    /// An action for the driver, which does the engine's I/O.
     Act(Action),
 
-    // For the links.
+    // For the part that owns the connections.
     Ping(LinkId),
     Send(LinkId, Control),
-    /// The connection is on a route from now on.
+    /// Start to send new changes on this connection as they occur.
     Route(LinkId),
-    /// Its peer holds the state at this position.
+    /// Record that the connection's peer holds this host's state up to this position.
     Confirm(LinkId, Position),
     Hold(LinkId, Hold),
     Release(LinkId, Hold),
     Close(LinkId, CloseReason),
 
     // For discovery.
-    /// Call this address now, unless a call has just begun.
+    /// Connect to this address now, unless an attempt has just begun.
     Redial(SocketAddr),
     /// End the backoff of the addresses at which live members have answered before.
     Retry,
-    /// Keep connections with these members, whose receipts are needed.
+    /// Keep connections with these members, because the program waits for them to confirm a write.
     Want(BTreeSet<Vec<u8>>),
 
     // For health.
     /// Get a sign of life from this member.
     Ask(Tag),
-    /// Get a sign of life on this connection, with a round and a ping.
+    /// Get a sign of life on this connection, with a round of gossip and a ping.
     ProbeLink(LinkId),
     /// Ping this connection if it has been quiet for that long.
     Test(LinkId, Duration),
 
     // For the other parts, one each.
-    /// The layout must choose again, because a connection has become late or timely.
+    /// Choose the routes of changes again, as a connection's answers have become late or timely.
     Reroute {
         is_late: bool,
     },
@@ -53,7 +53,7 @@ pub(crate) enum Command {
     /// Give this peer the next write first.
     Prefer(ShortId),
     Ring(RingStep),
-    /// Read the cards, and publish this node's own.
+    /// Read the membership data that the other nodes publish, and publish this node's own.
     ReadCards,
     /// Announce that the node leaves or stops.
     Depart,

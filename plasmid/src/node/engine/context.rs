@@ -1,4 +1,4 @@
-//! What a part gets with each event: the time, what nearly all parts read, and the command queue.
+//! What each part of the engine gets with an event: the time, common state, and the command queue.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -16,21 +16,21 @@ pub(super) struct Context<'a> {
     pub(super) host: &'a Host,
     pub(super) links: &'a Links,
     pub(super) roster: &'a Roster,
-    /// The card that this node has published. A visitor has none.
+    /// This node's published membership data. `None` for a *visitor*, which never becomes a member.
     pub(super) card: Option<&'a Card>,
     pub(super) health: &'a Health,
     pub(super) storage: &'a Storage,
     pub(super) phase: Phase,
     /// Whether any member has completed a round with this node, and so may know its id.
     pub(super) has_met_peer: bool,
-    /// Whether the node is a visitor that has just started, and whose waits need no further member.
-    /// Most exit within milliseconds.
+    /// Whether the node is a visitor that has just started, and needs no further member to confirm
+    /// a write. Most visitors exit within milliseconds.
     pub(super) is_brief: bool,
     pub(super) out: &'a mut VecDeque<Command>,
 }
 
 impl<'a> Context<'a> {
-    /// The members with which this node has a connection that it can watch.
+    /// The members with which this node has a connection on which it would notice their silence.
     pub(super) fn peers(&self) -> impl Iterator<Item = &'a Member> + use<'a> {
         let roster = self.roster;
         self.links.linked().iter().filter_map(|id| roster.with_id(id))

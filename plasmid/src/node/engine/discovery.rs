@@ -1,9 +1,11 @@
-//! Decides whom to call, and which connections to give up. A node calls, in this order:
+//! Decides whom to *call* (connect to), and which connections to give up. A *seed* is a configured
+//! address of the cluster. A *relay* is a peer that forwards changes for this node. A connection is
+//! *spare* if nothing needs it any more. A node calls, in this order:
 //!
 //! 1. the addresses whose connections have just ended;
 //! 2. the [local ports](scan) and the [`seeds`] that have not answered;
 //! 3. all addresses that it knows, while it is alone;
-//! 4. the members that the layout, the waits and liveness need;
+//! 4. the members that it needs to route changes, to confirm writes, or to detect failures;
 //! 5. now and then a [lost member](lost), and a seed.
 
 mod history;
@@ -59,12 +61,12 @@ pub(super) struct View<'a> {
     pub(super) layout: &'a Layout,
     pub(super) liveness: &'a Liveness,
     pub(super) identity: &'a Identity,
-    /// Whether the search receives a large state.
+    /// Whether this starting node is receiving a large state from a peer.
     pub(super) is_downloading: bool,
 }
 
 impl View<'_> {
-    /// Says whether a connection is on a route, and whether it is watched.
+    /// Returns whether changes are routed to the peer, and whether failure detection needs it.
     pub(super) fn worth(self, link: &Link) -> (bool, bool) {
         let is_routed = link.short.is_some_and(|peer| self.layout.routes().is_target(peer));
         (is_routed, link.tag().is_some_and(|tag| self.liveness.watches(tag)))
@@ -80,15 +82,15 @@ pub(super) struct Discovery {
     history: History,
     /// The calls of rule 1, each with its earliest time.
     redials: Vec<(Duration, SocketAddr)>,
-    /// The members from which a wait needs receipts.
+    /// The members from which the program awaits the confirmation of a write.
     wanted: BTreeSet<Vec<u8>>,
     /// For each outbound connection, the last time at which it was needed. `None` if it is spare.
     needed_at: BTreeMap<LinkId, Option<Duration>>,
-    /// The times of the next [`OCCASIONS`].
+    /// When each of the three kinds of calls of rule 5 is next due. See [`OCCASIONS`].
     occasions: [Duration; 3],
     /// Whether a node on another machine has answered at the address of a seed.
     has_remote_seed: bool,
-    /// The revision of the roster that this part has followed.
+    /// The revision of the member list at the last call of `follow`.
     revision: u64,
     /// `None` while the calls have to wait.
     next_at: Option<Duration>,
@@ -202,12 +204,12 @@ impl Discovery {
         !self.wanted.is_empty()
     }
 
-    /// Decides [`Context::is_brief`] for the node with this `card`.
+    /// Computes [`Context::is_brief`]: whether this is a new non-member that needs no more peers.
     pub(super) fn is_brief(&self, card: Option<&Card>, now: Duration) -> bool {
         card.is_none() && now < TICK && !self.is_wanting()
     }
 
-    /// The contents of the address file.
+    /// The addresses to save in a file, so that the node finds its cluster after a restart.
     pub(super) fn addresses_to_store(&self, roster: &Roster) -> Vec<SocketAddr> {
         self.lost.to_store(roster)
     }
@@ -236,7 +238,7 @@ impl Discovery {
         self.next_at = Some(Duration::ZERO);
     }
 
-    /// Follows the cards and the states of the members.
+    /// Takes in the changes of the members' published addresses and states.
     pub(super) fn follow(&mut self, has_synced: bool, cx: &Context) {
         if !cx.phase.is_settled() {
             self.scan.follow(cx.roster);
@@ -250,7 +252,7 @@ impl Discovery {
         }
         let changed = cx.roster.up().filter(|it| it.revision > before);
         changed.for_each(|member| self.history.on_published(member));
-        // A seed whose member has gone may start again, and would not know whom to call.
+        // Call a seed again if its member is gone. After a restart, it would not know whom to call.
         for seed in self.seeds.addresses() {
             let is_here =
                 |id| cx.roster.with_id(id).map_or(cx.links.linked().contains(id), Member::is_up);
@@ -277,7 +279,8 @@ impl Discovery {
         roster.up().for_each(|member| self.history.retry(member));
     }
 
-    /// Returns whether to call an address now. A call that is under way can have lost its packet.
+    /// Returns whether to call an address now. A pending call prevents that only briefly, because
+    /// its first packet may be lost.
     pub(super) fn redial(&mut self, address: SocketAddr, view: View, cx: &Context) -> bool {
         if view.identity.is_renaming() {
             return false;
@@ -331,7 +334,7 @@ impl Discovery {
         if !link.is_outbound() || link.rounds() != 1 {
             return;
         }
-        // The newest connection is the least likely to be dead.
+        // Mark other connections to this peer as spare. The newest is the least likely to be dead.
         let others = cx.links.outbound().filter(|it| it.id != link.id && it.rounds() > 0);
         self.needed_at.extend(others.filter(|it| it.peer() == link.peer()).map(|it| (it.id, None)));
         self.history.on_answered(link.address, link.peer().unwrap_or_default());
@@ -360,7 +363,7 @@ impl Discovery {
             _ => {}
         }
         if has_answered {
-            // Find out whether the process has exited. This calls at most once a tick.
+            // Call again to find out whether the process has exited, but at most once a tick.
             return self.redials.push((link.opened_at + TICK, address));
         }
         if self.seeds.contains(address) {
@@ -444,10 +447,11 @@ impl Discovery {
             .chain(seeds.take(seed_count))
     }
 
-    /// Returns the next address to call. The engine calls it before it asks again.
+    /// Returns the next address to call. The engine must start that call before it asks again.
     pub(super) fn next_call(&mut self, view: View, cx: &Context) -> Option<SocketAddr> {
         self.next_at = None;
-        // Any other connection would bring the same state again, or carry an id that is not stored.
+        // Call nobody while the first state arrives, as another peer would send it again. Also wait
+        // while a new id of this node is not stored yet.
         let must_wait =
             rounds::focus(cx).is_some() || view.is_downloading || view.identity.is_renaming();
         if must_wait || cx.links.calls().count() >= MAX_CALLS {
@@ -567,8 +571,8 @@ fn is_free(address: SocketAddr, cx: &Context) -> bool {
     cx.links.calls().chain(cx.links.outbound().map(|link| link.address)).all(|at| at != address)
 }
 
-/// A starting member connects by itself. Connections to it would all send it the whole state,
-/// perhaps over a slow link.
+/// Whether this node may call the member. After its own start, a node leaves a starting member to
+/// connect by itself. Each caller would send it the whole state, perhaps over a slow link.
 fn can_call(member: &Member, cx: &Context) -> bool {
     !cx.phase.is_settled() || member.card.phase != Phase::Starting || !member.is_up()
 }

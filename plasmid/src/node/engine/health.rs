@@ -1,9 +1,10 @@
 //! The one judge of how well each peer answers. It keeps a [`Record`] of each, and sends all pings.
 //!
-//! 1. Liveness and the layout say from whom they want signs of life, and how often. A peer that has
-//!    been quiet for the shortest of these intervals *owes* one.
-//! 2. A peer that owes one gets a ping on its newest idle connection, unless a timely question is
-//!    under way on another.
+//! 1. *Liveness* (failure detection) and the *layout* (routing) say from whom they want signs of
+//!    life, and how often. A peer that has been quiet for the shortest of these intervals *owes*
+//!    one.
+//! 2. A peer that owes one gets a ping on its newest idle connection, unless a *question* (a ping
+//!    or a round of gossip) is under way on another connection and is not late.
 //! 3. A connection is *late* while an answer takes clearly longer than the peer's recent ones, and
 //!    than this node's [own lag](local) explains.
 //!
@@ -41,7 +42,7 @@ pub(super) struct Record {
     /// The last time at which the peer has shown that it receives, and that of its last ping.
     pub(super) heard_at: Option<Duration>,
     pinged_at: Duration,
-    /// The time since which it owes a sign of life.
+    /// The time since which the peer owes a sign of life.
     asked_at: Option<Duration>,
 }
 
@@ -55,7 +56,7 @@ impl Record {
         self.asked_at.filter(|at| !takes_pings || self.pinged_at <= *at)
     }
 
-    /// A much slower answer has been held up by a fault, and says little about the next one.
+    /// Updates `round_trip`. It caps `time`, as an answer that a fault has delayed predicts little.
     fn on_answered(&mut self, time: Duration) {
         let limit = if self.round_trip.is_some() { 2 * self.patience() } else { Duration::MAX };
         let time = time.min(limit).min(TICK * 3 / 2);
@@ -113,8 +114,8 @@ impl Health {
         self.next_at
     }
 
-    /// Records that the engine runs, which was `planned` for some time. Returns the length of the
-    /// pause, if there was one.
+    /// Records a wakeup of the engine that was due at `planned`. If the delay shows that this
+    /// process was paused, returns the length of the pause.
     pub(super) fn on_wake(&mut self, planned: Duration, now: Now) -> Option<Duration> {
         let pause = self.local.on_wake(planned, now.wall, now.uptime)?;
         for asked_at in self.records.values_mut().filter_map(|it| it.asked_at.as_mut()) {
@@ -124,7 +125,7 @@ impl Health {
     }
 
     /// Records that a limit of this node has kept out an update that a peer holds. Returns whether
-    /// the card has yet to say so.
+    /// this newly marks the node as impaired, which it must then tell its peers.
     pub(super) fn on_excess(&mut self, now: Duration) -> bool {
         let is_new = !self.local.is_impaired(now);
         self.local.impair(now);
@@ -180,7 +181,7 @@ impl Health {
         }
     }
 
-    /// Applies the rules. `can_lend` says whether the next periodic round can stand in for a ping.
+    /// Applies rules 1-3. `can_lend` says whether the next periodic round can stand in for a ping.
     pub(super) fn poll(
         &mut self,
         interests: impl Iterator<Item = Interest>,
@@ -232,7 +233,7 @@ impl Health {
         }
         for link in idle {
             let owes = |tag| self.record(tag).asked_at.is_some() && served.insert(tag);
-            // The called end closes an idle connection, and a busy node skips most rounds.
+            // Keep the connection alive: the peer closes an idle one, and rounds may be too rare.
             let is_idle = link.is_outbound() && link.asked_at + IDLE / 2 <= now;
             if link.tag().is_some_and(owes) || is_idle {
                 let round = Command::Round(link.id, Urgency::Now);
@@ -245,7 +246,8 @@ impl Health {
 
 /// Asks for a round and a ping on a connection.
 ///
-/// The round tells the peer of any suspicion. The ping gets through where large packets do not.
+/// The round tells the peer if it is suspected of having failed. The ping gets through where large
+/// packets do not.
 pub(super) fn probe_link(link: &Link, out: &mut VecDeque<Command>) {
     out.push_back(Command::Round(link.id, Urgency::Now));
     if link.short.is_some() {

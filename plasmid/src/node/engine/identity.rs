@@ -1,6 +1,7 @@
-//! Keeps this node's id unique. Machines can have equal hostnames, and a new process can get the
-//! port of one that has stopped or crashed. A node changes a default id at most once. A conflict
-//! about an id that the program has chosen is only reported.
+//! Keeps this node's id unique. The default id is `hostname:port`. But machines can have equal
+//! hostnames, and a new process can get the port of one that has stopped or crashed. A node changes
+//! a default id at most once. A conflict about an id that the program has chosen is only reported.
+//! To *call* is to connect.
 
 use std::time::Duration;
 
@@ -23,11 +24,11 @@ pub(crate) struct Identity {
     default: Option<Vec<u8>>,
     /// Whether the node has started without a map, and so has nothing to do with earlier processes.
     is_new: bool,
-    /// The request that stores a new id. The node has no connections until it has been tried.
+    /// The number of the disk request that stores a new id. Until it ends, no connection is kept.
     renaming: Option<u64>,
     /// The number of connections that were refused because the caller has this id.
     refusals: u64,
-    /// The earliest time for the next call back.
+    /// The earliest time at which this node again calls back a caller that has its id.
     call_back_at: Duration,
     timer: ConflictTimer,
     rng: Rng,
@@ -55,15 +56,15 @@ impl Identity {
         self.renaming.is_some()
     }
 
-    /// A connection would carry the old id until the new one is stored.
+    /// Closes a new connection while a new id is not stored yet, as it would carry the old id.
     pub(crate) fn on_opened(&self, link: &Link, cx: &mut Context) {
         if self.is_renaming() {
             cx.ask(Command::Close(link.id, CloseReason::Abandoned));
         }
     }
 
-    /// Whether the node would give way to an earlier process with its id. The program can rely on
-    /// the id of a node that is ready.
+    /// Whether the node would change its id if an earlier process has used it. It does so only
+    /// while it starts, because the program can rely on the id afterwards.
     const fn gives_way(&self, cx: &Context) -> bool {
         self.default.is_some() && self.is_new && !cx.has_met_peer && !cx.phase.is_settled()
     }
@@ -73,11 +74,11 @@ impl Identity {
         self.gives_way(cx) && cx.phase == Phase::Starting && cx.now < TICK
     }
 
-    /// Keeps a new node from answering with its map, if that would replace the keys and the failure
-    /// of an earlier process with its id.
+    /// Keeps a new node from answering with its map, if that would replace the keys and the failed
+    /// state of an earlier process with its id.
     ///
-    /// A caller's Syn does not tell whether that process has left. The first answer to a call of
-    /// this node does, so the caller must wait for that.
+    /// A caller's first message does not tell whether that process has left. The first answer to a
+    /// call of this node does, so the caller must wait for that.
     pub(crate) fn on_round_message(&mut self, link: &Link, cx: &mut Context) -> Result<(), Error> {
         if !self.gives_way(cx) {
             return Ok(());
@@ -98,7 +99,8 @@ impl Identity {
     /// Handles a caller that was refused because it has this node's id.
     ///
     /// That node learns no reason. If it is new, it should be the one that changes its id. So this
-    /// node calls back, and is refused in turn. Equal default ids imply equal ports.
+    /// node calls back, and is refused in turn. It calls its own port number, because equal default
+    /// ids imply equal ports.
     pub(crate) fn on_closed(
         &mut self,
         link: &Link,
@@ -161,7 +163,7 @@ impl Identity {
         self.follow_id(cx).map(|()| Some(new))
     }
 
-    /// Starts afresh if the host shows a new id, as one with a file does when it has stored it.
+    /// Closes all connections if the host's id has changed. With a file, it changes once stored.
     fn follow_id(&mut self, cx: &mut Context) -> Result<(), Error> {
         self.renaming.take_if(|it| !cx.storage.has_file() || cx.storage.result(*it).is_some());
         if let Some(new) = cx.host.read(|it| (it.id() != self.current).then(|| it.id().to_vec()))? {
@@ -182,7 +184,8 @@ impl Identity {
     }
 }
 
-/// Closes all connections, because each peer knows one by the id in its first message.
+/// Closes all connections, because each peer identifies a connection by the id in its first
+/// message.
 fn start_afresh(cx: &mut Context) {
     cx.out.extend(cx.links.iter().map(|link| Command::Close(link.id, CloseReason::Abandoned)));
     cx.ask(Command::ReadCards);

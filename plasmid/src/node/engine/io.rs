@@ -1,4 +1,6 @@
-//! The interface between the engine and its driver: the time, events and actions.
+//! The interface between the engine and its driver: the time, events and actions. The engine is the
+//! node's logic, and the driver does its I/O. *Siblings* are the other nodes of this machine. They
+//! exchange changes through the *ring*, a buffer in shared memory.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -30,7 +32,7 @@ pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(25);
 /// A change of the ring that a node uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RingStep {
-    /// Unless it `is_forced`, this does nothing while the machine has a ring of this cluster.
+    /// Create a ring. Without `is_forced`, do nothing if the machine has one for this cluster.
     Create {
         is_forced: bool,
     },
@@ -51,12 +53,12 @@ pub(crate) enum Setback {
     Refusal,
 }
 
-/// The result of looking up one name or one file.
+/// The result of resolving one DNS name, or of reading one file of seed addresses.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
     /// The addresses. A file can also list names, which get lookups of their own.
     pub(crate) seeds: Vec<Seed>,
-    /// What is wrong with the name, the file or its lines. A drained pipe has none.
+    /// What is wrong with the name, the file or its lines. Empty for a pipe that was read before.
     pub(crate) problems: Vec<String>,
     /// Whether an empty result means that there is no such seed, and not that the lookup failed.
     pub(crate) is_absent: bool,
@@ -73,7 +75,7 @@ impl Found {
 #[derive(Debug)]
 pub(crate) enum Request {
     Join(Join),
-    /// Hand the state over, and finish. `Node::leave` sets the time for that.
+    /// Wait for peers to receive this node's state, and finish. `Node::leave` sets the timeout.
     Close(Option<Duration>),
 }
 
@@ -96,7 +98,7 @@ pub(crate) enum Job {
     Sync {
         /// Whether the state file must get all that the host has received.
         copies: bool,
-        /// The contents of the address file.
+        /// The members' addresses, which are saved for finding the cluster after a restart.
         addresses: Vec<SocketAddr>,
     },
 }
@@ -205,9 +207,9 @@ pub(crate) enum Action {
     Close(LinkId),
     /// Find out whether the machine still has this address.
     Verify(IpAddr),
-    /// Also listen on the first of these ports that is free, in place of any borrowed one.
+    /// Also listen on the first of these ports that is free, in place of any earlier extra port.
     Borrow(Vec<u16>),
-    /// Stop listening on the borrowed port.
+    /// Stop listening on the extra port that `Borrow` has opened.
     GiveBack,
     /// Do this job, without blocking.
     Store(Job),

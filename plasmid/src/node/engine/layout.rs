@@ -1,19 +1,22 @@
-//! Decides who pushes to whom. It reads the cards and states of the members, and which
-//! connections are [late](super::health).
+//! Decides who *pushes* (sends new changes at once) to whom. It reads the members' states and
+//! *cards* (the data that each publishes), and which connections are [late](super::health).
+//!
+//! The nodes of one machine are *siblings*, and form a *group*. A group's best-ranked member is its
+//! *gateway*. The gateways form further groups. To *call* a member is to connect to it.
 //!
 //! 1. A node's *relay* is the nearest peer with a better [rank](plan). That is the gateway of its
-//!    group, or else the next in line. An impaired member ranks last. The relays form a tree, on
-//!    which [changes travel](routes). A node is a *client* of its relay.
+//!    group, or else the next in line. A member that has lately stalled ranks last. The relays form
+//!    a tree, on which [changes travel](routes). A node is a *client* of its relay.
 //! 2. The members of a group that have the same relay push to each other *directly*.
 //! 3. A node that reaches no better member takes any peer whose *path* of relays leads to one.
 //! 4. If two peers stay in different trees, their connection becomes a *bridge*.
-//! 5. One *guard* keeps pinging each relay. If that is late, the guard warns its clients, which
-//!    ping it too. A late peer counts for none of the rules.
-//! 6. Siblings that can share memory use the *ring* of their relay, in place of pushes to each
-//!    other. It outlives that relay.
+//! 5. One *guard* keeps pinging each relay. If the relay is late, the guard warns the relay's
+//!    clients, which ping it too. A late peer counts for none of the rules.
+//! 6. Siblings that can share memory use their relay's *ring*, a buffer in shared memory, in place
+//!    of pushes to each other. The ring outlives that relay.
 //!
 //! A node sends each peer a *notice* with its path, and with an *invitation* if the peer may enter
-//! its ring. A round follows each change of these routes, and brings what the old ones have not.
+//! its ring. After each change of the routes, a *round* (a full sync) delivers what was missed.
 
 mod plan;
 pub(super) mod routes;
@@ -40,8 +43,8 @@ use crate::node::engine::times::{
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
 
-/// Nodes that start together have no relays yet, so each is a tree of its own. Bridges between all
-/// would flood the machine.
+/// The maximum number of bridges of a node. Nodes that start together have no relays yet, so each
+/// is a tree of its own. Bridges between all of them would flood the machine.
 const MAX_BRIDGES: usize = 3;
 
 /// A peer, as its connection shows it.
@@ -63,7 +66,7 @@ impl<'a> Peer<'a> {
         !self.link.has_controls()
     }
 
-    /// Whether the peer can be a relay or a bridge. Late peers and visitors cannot.
+    /// Whether the peer can be a relay or a bridge. Late peers and non-members cannot.
     const fn counts(&self) -> bool {
         !self.is_late && !self.link.is_visitor
     }
@@ -84,7 +87,7 @@ impl<'a> Peer<'a> {
 /// The members with which the layout wants connections.
 #[derive(Debug, Default)]
 pub(super) struct Wishes {
-    /// The first two that can be reached: a relay, and one to stand by.
+    /// The possible relays, best first. The node connects to two: a relay, and one to stand by.
     pub(super) relays: Vec<ShortId>,
     /// The members of the group that this node calls. The others call it.
     pub(super) group: Vec<ShortId>,
@@ -106,7 +109,7 @@ pub(super) struct Layout {
     bridges: BTreeSet<ShortId>,
     /// The path across one of the bridges. Notices append it to `path`.
     beyond: Vec<ShortId>,
-    /// The peer that guards this node's relay, if it has no group for that.
+    /// The peer that guards this node's relay, if this node has no group to supply a guard.
     guard: Option<ShortId>,
     /// The relays that this node guards.
     guarded: BTreeSet<ShortId>,
@@ -115,7 +118,7 @@ pub(super) struct Layout {
     /// This node's invitation to its ring.
     invitation: Option<Invitation>,
     ring_steps: RingSteps,
-    /// The times of the next choice, and of the bridges that are missing.
+    /// When to choose the routes again, and when to build the bridges that are missing.
     choose_at: Option<Duration>,
     bridge_at: Option<Duration>,
 }
@@ -148,9 +151,9 @@ impl Layout {
         self.routes.is_target(peer) || self.routes.earlier.contains(&peer)
     }
 
-    /// Whether this node's relay lets it use a ring. One on this machine must share it.
+    /// Whether this node's relay lets it use a ring. A relay on this machine must share memory.
     pub(super) fn allows_ring(&self) -> bool {
-        // A relay without a better rank only stands in for a moment.
+        // Ignore a relay that does not outrank this node, because it is only temporary.
         let relay = self.local_relay().filter(|relay| self.plan.preference(*relay).is_some());
         relay.is_none_or(|relay| self.plan.shares_memory(relay))
     }
@@ -213,7 +216,7 @@ impl Layout {
     pub(super) fn on_notice(&mut self, notice: &Notice, cx: &mut Context) {
         self.choose_soon(cx.now);
         if notice.invitation.is_some() && self.routes.readers().next().is_none() {
-            // A new node is not ready before it shares the ring.
+            // Do not delay: a new node reports that it is ready only once it has joined the ring.
             self.choose_now();
         }
         if notice.is_warning {
@@ -221,7 +224,8 @@ impl Layout {
         }
     }
 
-    /// Handles a connection that has become late, or timely again. A fault seldom hits only one.
+    /// Handles a connection that has become late, or timely again. A late one also causes a ping of
+    /// the relay, because a fault seldom hits only one connection.
     pub(super) fn reroute(&mut self, is_late: bool, cx: &mut Context) {
         if !is_late {
             return self.choose_soon(cx.now);
@@ -230,7 +234,7 @@ impl Layout {
         self.test(self.routes.relay, Duration::ZERO, cx);
         let relay = self.routes.relay.and_then(|relay| cx.links.get(self.carrier(relay)?));
         if relay.is_some_and(|link| cx.health.is_late(link.id) && !link.ends.is_local()) {
-            // Otherwise the node would try one late peer after the other.
+            // Ping all peers at once, or the node would try one late peer after the other as relay.
             self.test(self.carriers.keys().copied(), GUARD, cx);
         }
     }
@@ -245,7 +249,7 @@ impl Layout {
         }
     }
 
-    /// Tests the carrier of a peer that has used another link. It may have found the carrier dead.
+    /// Pings a peer's push connection if the peer has used another one, as the former may be dead.
     fn on_bytes(&self, peer: ShortId, link: LinkId, cx: &mut Context) {
         if self.carrier(peer) != Some(link) {
             self.test([peer], QUIET, cx);
@@ -309,12 +313,12 @@ impl Layout {
         let (own, relays) = (self.plan.own(), self.possible_relays(peers));
         let relay = relays.first().copied();
         let above = relay.and_then(|relay| peers[&relay].path()).unwrap_or_default();
-        // The path of a better peer can lead back here, until that peer has read this one.
+        // Cut off a loop. The relay's path can lead back here until it gets this node's notice.
         let above = above.iter().copied().take_while(|member| *member != own);
         self.path = relay.into_iter().chain(above).collect();
 
         let mut bridges = self.find_bridges(peers);
-        // Until a change of the tree has reached all paths, it looks like two trees.
+        // Delay new bridges: until a change has reached all paths, one tree looks like two.
         let must_wait = relay.is_some() && !bridges.is_subset(&self.bridges);
         let bridge_at = self.bridge_at.unwrap_or(now + PROPAGATION);
         self.bridge_at = if must_wait && now < bridge_at { Some(bridge_at) } else { None };
@@ -381,8 +385,9 @@ impl Layout {
         best.map(|(.., short)| short).collect()
     }
 
-    /// Keeps the nodes below this one, and those of the other tree, from building further bridges.
-    /// Only the tree with the higher root does this, or both would give theirs up.
+    /// Returns the path across a bridge. Announcing it keeps the nodes below this one, and those of
+    /// the other tree, from building further bridges. Only the tree whose root has the higher id
+    /// announces it, or both trees would give up their bridges.
     fn path_over_bridge(&self, peers: &Peers<'_>) -> Option<Vec<ShortId>> {
         let paths = self.bridges.iter().filter_map(|it| Some([&[*it], peers[it].path()?].concat()));
         paths.filter(|path| path.last() < self.path.last()).min_by_key(|path| path.last().copied())
@@ -413,7 +418,7 @@ impl Layout {
         Routes { peers, ..routes }
     }
 
-    /// Rule 6. A node without a ring takes any, so that a new gateway does not bring a new one.
+    /// Rule 6. A node without a ring joins any sibling's, so a new gateway causes no new ring.
     ///
     /// The eldest sibling may already serve reads, so it creates the ring and misses no write
     /// there. If it is frozen, the gateway steps in.
@@ -442,7 +447,7 @@ impl Layout {
     }
 
     /// Whether the siblings have shown that they have no ring. Any ring of this machine then
-    /// belongs to strangers.
+    /// belongs to nodes that this one does not know.
     fn has_no_ring_nearby(&self, peers: &Peers<'_>, cx: &Context) -> bool {
         // A sibling on a route has read this node's card. If it had a ring, its notice would have
         // an invitation.
@@ -545,7 +550,7 @@ impl RingSteps {
         let (need, waited) = (need?, now.saturating_sub(self.since));
         self.due_at = now + ring_retry(waited);
         Some(match need {
-            // A ring that nobody offers belongs to a stranger or to a frozen node.
+            // Force it after a wait: a ring that nobody offers is an unknown or frozen node's.
             Need::Step(RingStep::Create { is_forced }) => {
                 RingStep::Create { is_forced: is_forced || waited >= PROMPT }
             }

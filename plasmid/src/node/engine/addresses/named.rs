@@ -1,7 +1,8 @@
 //! Remembers the default ports that nodes of this machine have named in `listen`.
 //!
-//! Such a node can return at any time, so nobody borrows its port. The workers repeat these ports
-//! on their cards, for the workers that start while it is down.
+//! Such a node can return at any time, so no other node *borrows* its port as a second one to
+//! listen on. Nodes repeat these ports on their *cards*, the texts that they publish, for the nodes
+//! that start while the owner is down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -37,7 +38,8 @@ impl NamedPorts {
     pub(super) fn learn(&mut self, card: &Card, is_up: bool, now: Duration) {
         self.certain.extend(card.named_ports.range(ports()));
         // A card with `mapped` lists all its named ports. An earlier release that shares memory can
-        // ask for its port back, so that stays free only for a restart. Still earlier ones cannot.
+        // ask for its port back, so its port is reserved only as long as a restart takes. Still
+        // earlier releases cannot ask, so their ports are reserved forever.
         let until = match card.place.shares_memory {
             _ if card.mapped.is_some() => return,
             true if !is_up => return,

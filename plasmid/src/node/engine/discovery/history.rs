@@ -1,4 +1,4 @@
-//! The results of the calls to each address, and when the next one is due.
+//! The results of the *calls* (connection attempts) to each address, and when the next one is due.
 //!
 //! An address is never dropped for being unreachable. It is retried with exponential backoff.
 
@@ -12,8 +12,8 @@ use fastrand::Rng;
 use crate::node::engine::membership::roster::Member;
 use crate::node::engine::times::{EAGER_RETRY, SLOW_RETRY, TICK};
 
-/// A node leaves a full listener alone for this many of its first backoffs. If it has other peers,
-/// it waits for the second number.
+/// The delay before calling a node again that had too many connections, in units of
+/// `first_backoff`. The second number applies if this node has other peers.
 const FULL_BACKOFFS: (u32, u32) = (15, 600);
 
 /// The result of an attempt to reach a node.
@@ -28,8 +28,8 @@ pub(super) enum Outcome {
     Silent {
         is_accepted: bool,
     },
-    /// A node has answered, but has too many connections. If the closed one `is_spare`, it carried
-    /// no pushes, and the node may have room for one that does.
+    /// A node has answered, but has too many connections. `is_spare` means that it was not
+    /// forwarding changes on the closed connection, and may have room for one on which it does.
     Full {
         is_spare: bool,
     },
@@ -177,7 +177,7 @@ impl History {
         (it.failures, it.outcome) = (it.failures.saturating_add(1), Some(outcome));
     }
 
-    /// Forgets what concerns a previous owner of a member's addresses. That can even be this node.
+    /// Forgets the results for a previous owner of a member's addresses. That can be this node.
     pub(super) fn on_published(&mut self, member: &Member) {
         for address in &member.addresses {
             let Some(attempts) = self.all.get_mut(address) else { continue };

@@ -35,7 +35,7 @@ struct Source {
 }
 
 impl Source {
-    /// An eager node repeats a lookup after one tick, and at last after eight.
+    /// Whether to look up again. With `is_eager`, the pause doubles from one tick up to eight.
     fn is_due(&self, is_eager: bool, now: Duration) -> bool {
         let backoff = TICK * (1 << self.lookups.saturating_sub(1).min(3));
         let pause = if is_eager { backoff } else { 2 * SLOW_RETRY };
@@ -63,7 +63,7 @@ impl Lookups {
 
     fn update_sources(&mut self) {
         let wanted = Vec::from_iter(self.all().filter(|seed| seed.address().is_none()).cloned());
-        // This follows each lookup, and most change nothing.
+        // Return early, because this function runs after each lookup, and most change nothing.
         if self.sources.iter().map(|(seed, _)| seed).eq(&wanted) {
             return;
         }

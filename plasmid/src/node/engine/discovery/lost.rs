@@ -1,5 +1,5 @@
-//! Chooses the occasional calls of failed, evicted and unreachable members, so that partitions
-//! heal.
+//! Chooses the occasional *calls* (connection attempts) to failed, evicted and unreachable members,
+//! so that partitions heal.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

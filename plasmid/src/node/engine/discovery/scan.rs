@@ -1,8 +1,9 @@
-//! The scan of the local ports.
+//! Finds the other nodes of this machine (*siblings*) by *calling* (connecting to) local ports.
 //!
-//! The first answer names the other nodes. Nodes that start together would otherwise all connect
-//! to each other. So the scan widens only over closed ports and over programs that stay silent.
-//! And a node leaves loopback to a member with a lower port, for whose search it waits anyway.
+//! The scan starts with one call at a time, because the first node that answers names all others.
+//! Nodes that start together would otherwise all connect to each other. Only closed or silent ports
+//! allow more calls at once. A node also leaves the scan of 127.0.0.1 to a sibling with a lower
+//! port, because it waits for that sibling's search anyway.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -24,7 +25,7 @@ pub(super) struct Scan {
     ports: VecDeque<SocketAddr>,
     /// The addresses of live members, while the node searches.
     known: BTreeSet<SocketAddr>,
-    /// The members with lower ports than this scan for this node.
+    /// A sibling whose port is below this number can scan on behalf of this node.
     delegates_below: u16,
     /// The calls that have failed since the last one that a program has accepted.
     failures: usize,
@@ -43,8 +44,8 @@ impl Scan {
         self.ports.contains(&address)
     }
 
-    /// Whether siblings scan the same loopback interface. A node that does not own the loopback
-    /// address of its port must try that for the others.
+    /// Whether siblings scan the same loopback interface. False if this node's own port on
+    /// 127.0.0.1 is still to be scanned: the siblings skip that port, so this node must try it.
     fn is_shared(&self, roster: &Roster) -> bool {
         roster.own().into_iter().flat_map(on_loopback).all(|at| !self.contains(at))
     }

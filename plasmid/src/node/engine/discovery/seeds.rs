@@ -1,4 +1,6 @@
-//! The addresses of the seeds, which of them lead to the cluster, and why the others do not.
+//! The addresses of the seeds, which of them lead to the cluster, and why the others do not. A
+//! *seed* is a configured address that a node *calls* (connects to) to find its cluster. A seed
+//! without a port names a machine, whose nodes listen in a range of *default ports*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
@@ -17,7 +19,7 @@ use crate::node::seeds::{ANY_PORT, FIRST_PORT, first_address, ports};
 pub(super) struct Seeds {
     /// The resolved seeds. One with [`ANY_PORT`] names a machine.
     given: Vec<SocketAddr>,
-    /// The addresses among them, and on those machines, that live members publish.
+    /// The addresses of live members that are in `given`, or on a machine in `given`.
     known: BTreeSet<SocketAddr>,
     /// For each seed, the address that leads to the cluster, or else its first one.
     best: Vec<SocketAddr>,
@@ -29,14 +31,14 @@ pub(super) struct Seeds {
 
 impl Seeds {
     pub(super) fn set(&mut self, mut given: Vec<SocketAddr>, roster: &Roster, history: &History) {
-        // The scan of the local ports covers this machine.
+        // Guess no ports for a loopback seed, because the node scans all local ports anyway.
         let local = given.iter_mut().filter(|seed| seed.ip().to_canonical().is_loopback());
         local.for_each(|seed| *seed = first_address(*seed));
         self.given = given;
         self.follow(roster, history);
     }
 
-    /// Follows the live members.
+    /// Updates which seeds belong to live members, and then which addresses to call.
     pub(super) fn follow(&mut self, roster: &Roster, history: &History) {
         let published = roster.up().flat_map(|member| &member.addresses).copied();
         self.known = published.filter(|at| self.contains(*at)).collect();
@@ -160,7 +162,7 @@ impl Seeds {
         self.addresses().filter(|at| !self.is_known(*at) && !history.leads(*at))
     }
 
-    /// Returns those seeds, each with the time of its next call. Without `retries`, omits the
+    /// Returns the `open` seeds, each with the time of its next call. Without `retries`, omits the
     /// guesses, and the failed seeds whose machines have no members.
     pub(super) fn to_call<'a>(
         &'a self,
@@ -176,7 +178,7 @@ impl Seeds {
             .filter(move |at| retries || history.failures(*at) == 0 || has_members(*at));
         let guesses = if retries { &self.guesses[..] } else { &[] };
         let guesses = guesses.iter().map(|&at| match history.outcome(at) {
-            // Another cluster can have many ports, and will keep them.
+            // Retry slowly: the port may be one of many that another cluster has, and will keep.
             Some(Outcome::Rejected) => (at, history.tried_at(at) + SLOW_RETRY),
             _ => (at, history.due_at(at, EAGER_RETRY)),
         });
@@ -235,9 +237,9 @@ pub(super) fn explain_close(reason: CloseReason, is_machine: bool) -> String {
     text.to_owned()
 }
 
-/// The distances of the guessed ports from the first. A reload starts n new workers before it ends
-/// the old ones, so these have the distances from n to 2n - 1. One of these is in the list, even
-/// without the lowest.
+/// The offsets of the guessed ports from the first. A server's reload starts n new workers before
+/// it ends the n old ones, so the new workers have the offsets n to 2n - 1. For n from 2 to 143,
+/// the list has an offset in that range even if the lowest worker is gone.
 const GUESSES: [u16; 11] = [1, 2, 3, 5, 8, 13, 21, 34, 55, 89, 144];
 
 /// All default ports of a machine.

@@ -1,9 +1,10 @@
 //! Local health: how steadily this node itself runs, judged by how late its own timers fire.
 //!
-//! A node that lags must not blame its peers for late answers, and should not relay for them. It is
-//! the best judge of that. Its peers see only samples, each sees others, and one slow peer would
-//! blame every relay in turn. So the node *steps back*: its card says that it is *impaired*, and
-//! all nodes then choose it last as a relay.
+//! A node that lags must not blame its peers for late answers, and should not *relay* (forward
+//! changes) for them. It is the best judge of its own lag. Each peer sees different samples, and
+//! one slow peer would blame every relay in turn. So the node *steps back*: it publishes that it is
+//! *impaired*, and all nodes then choose it last as a relay. Its *siblings* are the other nodes of
+//! its machine.
 
 use std::time::Duration;
 
@@ -25,9 +26,9 @@ pub(crate) struct LocalHealth {
     /// back for a stall.
     term: u32,
     min_term: u32,
-    /// The time of a timer that only measures. It runs while others depend on this node.
+    /// The deadline of a timer whose only purpose is to measure lag. It runs while the node relays.
     sample_at: Duration,
-    /// The time at which the process has read what has waited for it during a long pause.
+    /// The time by which the node should have read the input that queued up during a long pause.
     pub(crate) awake_at: Duration,
     /// The last long pause or jump of the clock. A member's silence counts only from then on.
     pub(crate) resumed_at: Duration,
@@ -62,8 +63,8 @@ impl LocalHealth {
         !self.awake_at.is_zero() && now < self.awake_at + RECENT
     }
 
-    /// Records that the engine runs, which was `planned` for some time. Returns the length of the
-    /// pause, if there was one.
+    /// Records a wakeup of the engine that was due at `planned`. If the delay shows that this
+    /// process was paused, returns the length of the pause.
     pub(crate) fn on_wake(
         &mut self,
         planned: Duration,
@@ -91,13 +92,13 @@ impl LocalHealth {
         (delay > PAUSE).then_some(delay)
     }
 
-    /// The interval is random, because a CPU quota has a fixed period.
+    /// The interval is random, so that samples cannot keep missing a CPU quota's periodic stalls.
     fn schedule_sample(&mut self, now: Duration) {
         self.sample_at = now + LATE.mul_f64(0.33 + self.rng.f64() * 0.67);
     }
 
-    /// Each impaired sibling makes this node wait longer before it steps back. That is flap
-    /// damping: if the whole machine is slow, a new gateway only adds to its load.
+    /// Each impaired sibling makes this node wait longer before it steps back. If the whole machine
+    /// is slow, a change of the relay only adds to its load.
     pub(crate) fn on_tick(&mut self, is_relaying: bool, impaired_siblings: usize, now: Duration) {
         let counts = self.lag < LATE || now > WARM_UP;
         self.term = if is_relaying { self.term.saturating_add(counts.into()) } else { 0 };
