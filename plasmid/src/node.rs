@@ -69,7 +69,7 @@ pub struct Node {
     thread: Mutex<Option<JoinHandle<()>>>,
     /// Whether seeds may be on other machines.
     allows_remote: bool,
-    /// The addresses at the start, for a child whose fork has found the host locked.
+    /// The node's addresses at its start. A forked child returns these if the host is locked.
     first_addresses: Vec<SocketAddr>,
 }
 
@@ -95,7 +95,7 @@ impl Node {
     /// that listens on a wildcard address learns them from its connections.
     pub fn addresses(&self) -> Vec<SocketAddr> {
         if self.is_forked() {
-            // Read the card from the host, which does not block after a fork.
+            // Read the published addresses from the host, which never blocks in a forked child.
             let card =
                 self.host.read(|host| host.view().participant(host.id())?.card().map(Card::parse));
             let addresses = card.map(|card| card.unwrap_or_default().addresses);
@@ -241,7 +241,7 @@ impl Node {
             // `join` cannot fail, because the thread catches its panics.
             let _ = thread.join();
         }
-        // A thread that has failed has left the host open.
+        // Close the host here too, because the node's thread leaves it open if that thread fails.
         self.mailbox.take_file_error().map_or_else(|| self.host.close(), Err)
     }
 

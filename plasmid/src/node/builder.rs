@@ -154,7 +154,7 @@ impl NodeBuilder {
     }
 
     /// Makes the node a [visitor](NodeBuilder::visitor) that can use [`Host::begin_wait_stored`]
-    /// with members of earlier releases too. It gets no pushes from those.
+    /// with members of earlier releases too. Those members send it changes only when it asks.
     #[doc(hidden)]
     pub fn courier(self) -> Self {
         NodeBuilder { purpose: Purpose::Delivery, ..self }
@@ -194,8 +194,8 @@ impl NodeBuilder {
         self.option("gateway", is_preferred)
     }
 
-    /// Sets whether this node pushes to the others of its Linux machine through shared memory. By
-    /// default, it does.
+    /// Sets whether this node sends changes to the other nodes of its Linux machine through shared
+    /// memory. By default, it does.
     pub fn shared_memory(self, is_allowed: bool) -> Self {
         self.option("shared_memory", is_allowed)
     }
@@ -221,7 +221,8 @@ impl NodeBuilder {
         check_failure_timeout(failure_timeout)?;
         let mut place = own_place(values.zone, values.is_gateway)?;
         if self.purpose == Purpose::Member {
-            // All siblings read one push, so it cannot be sealed for only some of them.
+            // `accept_unsealed` rules out shared memory. All nodes of the machine read the same
+            // bytes there, so a change cannot be encrypted for only some of them.
             let is_allowed = !values.avoids_shared_memory && !config.accept_unsealed;
             place.shares_memory = memory::IS_AVAILABLE && is_allowed;
             let options = NodeOptions { id, seeds, listen, advertise, state, config };
@@ -230,7 +231,8 @@ impl NodeBuilder {
         // A visitor must not evict: that would write to its own map, and so make it a member.
         config.evict_after = None;
         if self.scope.is_some() && self.purpose == Purpose::Visit {
-            // Such a reader also gets the keys that the members no longer gossip.
+            // Lift the limit on deleted and expiring keys. A visitor with a scope also receives the
+            // keys that members store but no longer gossip.
             config.remembered = usize::MAX;
         }
         let (id, listen) = (Some(visitor_id()?), Some(String::new()));
@@ -261,7 +263,7 @@ impl NodeBuilder {
         let Network { allows_remote, can_borrow, named_port, .. } = network;
 
         if purpose != Purpose::Member {
-            // A member reads its files again and again, so it can wait for a corrected one.
+            // Fail on an oversized seeds file. A member need not, as it rereads the file regularly.
             seeds.iter().try_for_each(seeds_file::check_size)?;
         }
 
@@ -338,7 +340,7 @@ fn default_id(port: Option<u16>) -> Vec<u8> {
     format!("{}:{number}", name.chars().take(64).collect::<String>()).into_bytes()
 }
 
-/// Returns a new id for a visitor. Containers can have equal hostnames and process ids.
+/// Returns a visitor id with a random suffix, as containers can share hostnames and process ids.
 fn visitor_id() -> Result<Vec<u8>, Error> {
     let suffix = format!("-{:04x}", new_process()?.nonce as u16);
     Ok([plasmid_core::Host::VISITOR_PREFIX, &default_id(None), suffix.as_bytes()].concat())

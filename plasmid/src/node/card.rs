@@ -7,8 +7,8 @@
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
 //! also 7527                      and on this port of these addresses, while no other node wants it
 //! named 7527 7530                nodes of its machine have named these default ports in `listen`
-//! mapped 5f0c2a91                the ring that the node really uses: see `Mapped`
-//! push                           the node accepts pushes, and serves as a relay
+//! mapped 5f0c2a91                the shared memory that the node uses: see `Mapped`
+//! push                           the node accepts unrequested changes (pushes), and relays them
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
 //! impaired                       it has lately stalled or refused an update, and relays last
@@ -76,16 +76,17 @@ pub(crate) struct Card {
     pub(crate) addresses: Vec<SocketAddr>,
     /// A further port, which the node can give up at any time.
     pub(crate) borrowed_port: Option<u16>,
-    /// The ports that no node of its machine may borrow.
+    /// The ports that nodes of this machine have set in `listen`. No other node may borrow them.
     pub(crate) named_ports: BTreeSet<u16>,
-    /// `None` on the card of an earlier release, which lists no named ports either.
+    /// The node's shared memory. `None` for an earlier release, which omits `named_ports` too.
     pub(crate) mapped: Option<Mapped>,
-    /// Whether the node accepts pushes. Those of the second release do not.
+    /// Whether the node accepts pushes. Nodes of the second release do not.
     pub(crate) accepts_pushes: bool,
     /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,
     pub(crate) place: Place,
-    /// The generation of the first of its siblings, which names their slots of totals.
+    /// The generation of the first node in an unbroken series of nodes on this machine. With the
+    /// port, it determines the identity under which a node adds to cluster-wide totals.
     pub(crate) founder: Option<u64>,
     pub(crate) liveness: Lines,
     pub(crate) phase: Phase,

@@ -1,4 +1,5 @@
-//! The line `crowd`, which stands for `hears` if a node hears many members.
+//! The line `crowd` of the membership text that a node publishes. It names the members that the
+//! node *hears*: those that answer its pings. If they are many, it replaces the plain list `hears`.
 //!
 //! ```text
 //! crowd <filter> <Tag>*
@@ -9,7 +10,7 @@
 
 use crate::node::card::tag::Tag;
 
-/// The characters of the filter. Each has six bits.
+/// The size of the filter for each member, in characters. A character holds six bits.
 const CHARS_PER_MEMBER: usize = 2;
 const MAX_CHARS: usize = 2_600;
 
@@ -23,7 +24,7 @@ pub(crate) struct Crowd {
 }
 
 impl Crowd {
-    /// Describes which of `all` members are `heard`. These must ascend.
+    /// Describes which of `all` members are `heard`. `heard` must be sorted.
     pub(crate) fn new(heard: &[Tag], all: impl Iterator<Item = Tag>) -> Self {
         let mut filter = vec![0; (CHARS_PER_MEMBER * heard.len()).clamp(1, MAX_CHARS)];
         for tag in heard {

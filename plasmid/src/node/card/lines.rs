@@ -1,4 +1,6 @@
-//! The lines of a card from which all nodes find out who is alive.
+//! The lines of a *card*, the text that each node publishes, from which all nodes learn who is
+//! alive. A *report* says that a member does not answer. The member refutes it by raising its
+//! *incarnation* number. A *tag* is a short hash that names a member or one of its incarnations.
 //!
 //! ```text
 //! life 17                        the node begins a new incarnation to answer a report
@@ -23,7 +25,7 @@ use crate::node::card::tag::{TAG_LEN, Tag};
 /// The maximum number of members that a card lists as heard. It leaves room for reports.
 pub(crate) const MAX_HEARD: usize = 2_500;
 
-/// More heard members than this are a crowd.
+/// With more heard members than this, the Bloom filter `crowd` replaces the list `hears`.
 const MAX_LISTED: usize = 32;
 
 /// Why a node reports a member, from the weakest sign to the strongest.
@@ -32,7 +34,7 @@ pub(crate) enum Cause {
     Silent,
     /// The other end has closed the last connection, as the end of a process does.
     Closed,
-    /// The member has also refused a call, at an address at which it used to be.
+    /// The member has also refused a new connection, at an address at which it used to listen.
     Refused,
 }
 
@@ -52,7 +54,7 @@ pub(crate) struct Lines {
     /// `None` on the card of an earlier release.
     pub(crate) incarnation: Option<u64>,
     pub(crate) timeout: Option<Duration>,
-    /// The roster fills this from the `crowd`, if there is one.
+    /// The members that answer pings. If the card has a `crowd`, its reader fills this from that.
     pub(crate) hears: Vec<Tag>,
     pub(crate) crowd: Option<Crowd>,
     pub(crate) reports: Vec<(Cause, Tag)>,
@@ -92,7 +94,7 @@ impl Lines {
         }
     }
 
-    /// Appends the lines to `text`. Reports beyond `max_bytes` are left to other nodes.
+    /// Appends the lines to `text`. Reports beyond `max_bytes` are omitted.
     pub(super) fn encode(&self, text: &mut String, max_bytes: usize) {
         // Writing to a string cannot fail.
         if let Some(number) = self.incarnation {

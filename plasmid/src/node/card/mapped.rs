@@ -1,4 +1,5 @@
-//! The line `mapped`, which says which ring a node has in its memory.
+//! The line `mapped` of the membership text that a node publishes. It says which *ring* the node
+//! uses: a buffer in shared memory through which the nodes of one machine exchange changes.
 
 use std::fmt;
 
@@ -9,7 +10,7 @@ pub(crate) enum Mapped {
     Nothing,
     /// The node has no ring, because a system call has failed.
     Failed,
-    /// A part of the hash of the ring's number. Only siblings may know the number itself.
+    /// 32 bits of the hash of the ring's id. Only nodes of the same machine may know the id itself.
     Ring(u32),
 }
 

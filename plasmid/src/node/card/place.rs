@@ -1,12 +1,13 @@
-//! The lines of a card that say where its node runs, and how well it can serve as a gateway.
+//! The lines of a *card*, the text that a node publishes, that say where the node runs. They also
+//! say how well it can serve as a *gateway*, which forwards changes to other machines and zones.
 //!
 //! ```text
 //! machine 5f0c2a91d3b7           all nodes that share a loopback interface have this number
 //! zone eu-west-1a                the option `zone`
 //! gateway                        the option `gateway`
-//! open                           a member on another machine has called the node
-//! memory                         the node can push through shared memory
-//! ring 2                         its ring has the format of this release
+//! open                           a member on another machine has connected to the node
+//! memory                         the node can send changes through shared memory
+//! ring 2                         its buffer in shared memory has the format of this release
 //! data 90c1f3a27be6d584          all nodes that share a data directory have this number
 //! ```
 
@@ -25,13 +26,13 @@ pub(crate) const MAX_ZONE_BYTES: usize = 63;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Place {
     pub(crate) machine: Option<u64>,
-    /// Whether this node could not find that number out. It then takes that of a local peer.
+    /// Whether `machine` is only a guess from the hostname. A local peer's number then replaces it.
     pub(crate) is_guessed: bool,
     pub(crate) zone: Option<String>,
     pub(crate) is_preferred: bool,
     pub(crate) is_open: bool,
     pub(crate) shares_memory: bool,
-    /// Whether the node shares memory only with those of its own, earlier release.
+    /// Whether the node shares memory only with nodes of its own, earlier release.
     pub(crate) has_earlier_ring: bool,
     pub(crate) directory: Option<u64>,
 }
@@ -48,7 +49,7 @@ impl Place {
         self.machine.map(|number| format!("{number:012x}"))
     }
 
-    /// A number for a listener on this machine, which no other running process has.
+    /// Hashes the machine, port and first address into a number that no other running process has.
     pub(crate) fn listener(&self, port: Option<u16>, addresses: &[SocketAddr]) -> Option<u64> {
         if self.is_guessed {
             return None;

@@ -1,8 +1,9 @@
-//! Tags: the short names by which a card refers to other members.
+//! Tags: the short names for members in the membership text that a node publishes. A member starts
+//! a new *generation* when it replaces its map, and a new *incarnation* to refute its failure.
 
 use plasmid_core::wire::short_id;
 
-/// The characters of a tag. Each has six bits.
+/// The length of an encoded tag, in characters. A character holds six bits.
 pub(super) const TAG_LEN: usize = 7;
 pub(crate) const TAG_BITS: u32 = 6 * TAG_LEN as u32;
 
