@@ -21,7 +21,7 @@ pub enum Error {
     /// If the file was already open, the host refuses writes. Reading still works.
     ///
     /// After a shortage of disk space, descriptors or memory, each write and each tick tries again.
-    /// The host first stores the change that met the shortage, which then becomes visible.
+    /// The host first stores the change whose write had failed, which then becomes visible.
     ///
     /// Any other error is permanent, because it is unknown which of the last changes reached the
     /// disk. Reopen the file to continue.
@@ -109,8 +109,8 @@ impl Error {
         Error::File { path: path.map(Path::to_owned), error }
     }
 
-    /// Whether a file operation lacked space, descriptors or memory, or another program was in its
-    /// way. Such trouble can pass.
+    /// Whether a file operation lacked space, descriptors or memory, or another program had the
+    /// file open. Such an error can be temporary.
     pub(crate) fn is_shortage(&self) -> bool {
         use io::ErrorKind::{FileTooLarge, OutOfMemory, QuotaExceeded, StorageFull};
         let Error::File { error: FileError::Io { kind, code, .. }, .. } = self else {

@@ -1,8 +1,8 @@
 //! Message handling for the thread-safe host.
 //!
 //! Each message goes through the core's four steps: decode, apply, answer, learn. Only apply and
-//! learn hold the write lock. A message that takes long to build is built from a view, which blocks
-//! no other thread.
+//! learn hold the write lock. A message that takes long to build is built from a *view*, an
+//! immutable snapshot of the host's state, which needs no lock.
 
 use std::time::Duration;
 
@@ -112,7 +112,7 @@ impl Host {
         self.lock().write(|host| (host.view().held_count() <= FEW_PARTICIPANTS).then(|| work(host)))
     }
 
-    /// Starts a round and returns its Syn.
+    /// Starts a round and returns its first message, the Syn.
     pub(crate) fn build_syn(&self, terms: &Terms) -> Result<Vec<u8>, Error> {
         let mut syn = Vec::new();
         let (opening, view) = self.lock().write(|host| {
@@ -172,7 +172,7 @@ impl Host {
 /// other threads for long.
 struct BriefLocks<'a> {
     lock: &'a Lock,
-    /// A push gets no answer, so it is not worth a clone of the view.
+    /// Whether the message only delivers changes. It gets no answer, so no view is cloned for it.
     is_push: bool,
 }
 

@@ -62,7 +62,7 @@ impl Gossiper {
             let text = "a node gossips for its host: give the gossiper a host of its own";
             return Err(InvalidOption(text.into()).into());
         }
-        // A shared write without a time would lose against every older one.
+        // Set the clock. A write to a shared key without a timestamp would lose to any older one.
         if sys::has_clock() && host.read(|host| host.view().now().is_none())? {
             host.tick_at(now()?)?;
         }
@@ -75,7 +75,7 @@ impl Gossiper {
         &self.host
     }
 
-    /// Adds an address at which a member may be found. The next `transmit` calls it.
+    /// Adds an address at which a member may be found. The next `transmit` sends to it.
     ///
     /// # Errors
     ///
@@ -143,7 +143,8 @@ impl Gossiper {
     pub fn transmit_at(&mut self, now: Duration) -> Result<Vec<Datagram>, Error> {
         self.host.check_open()?;
         let mut datagrams = Vec::new();
-        // A new card of a durable host becomes visible when it is stored.
+        // Gossiping can change the host's own membership data. A host with a file shows such a
+        // change to peers only once it is stored, so save it at once.
         let has_written = self.drain(now, &mut datagrams)?;
         let must_save = has_written || now.abs_diff(self.saved_at) >= SAVE_EVERY;
         if must_save {
@@ -164,14 +165,14 @@ impl Gossiper {
             datagrams.extend(std::iter::from_fn(|| core.transmit(host, now)));
             ((host.learned_count(), host.is_searching()) != marks, persist::made(host) != made)
         })?;
-        // A wait for all members can end with the search, or with the failure of a member.
+        // A wait for all members can end when the search for members ends, or when a member fails.
         if has_marked {
             host.wake_waiters();
         }
         Ok(has_written)
     }
 
-    /// Asks the members for which calls of `wait_seen` are waiting. Returns whether there are any.
+    /// Requests the confirmations that calls of `wait_seen` still lack. Returns `false` if none.
     fn ask_for_confirmations(&mut self) -> Result<bool, Error> {
         if !self.host.waiters().is_any() {
             return Ok(false);

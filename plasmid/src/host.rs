@@ -138,8 +138,8 @@ impl Host {
         Host { inner: Arc::new(inner), pulls: true }
     }
 
-    /// Returns a handle whose reads leave the writes in shared memory alone. The node's thread
-    /// reads often, and a flood of such writes must not slow it each time.
+    /// Returns a handle whose reads do not first apply other nodes' writes from shared memory. The
+    /// node's thread reads often, and a flood of such writes must not slow each read.
     #[cfg(feature = "node")]
     pub(crate) fn without_pulls(self) -> Self {
         Host { pulls: false, ..self }
@@ -342,7 +342,7 @@ impl Host {
         &self.inner.waiters
     }
 
-    /// Locks the receipts. Lock the host first, if both are needed.
+    /// Locks the record of what each peer has confirmed. Lock the host first, if both are needed.
     pub(crate) fn receipts(&self) -> MutexGuard<'_, Receipts> {
         self.inner.receipts.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -382,7 +382,7 @@ impl Host {
 }
 
 impl Inner {
-    /// The constant lets the linker drop the code for files on a platform that has none.
+    /// Testing `HAS_FILES` lets the linker drop the code for files on a platform that has none.
     #[inline]
     fn committer(&self) -> Option<&Committer> {
         if sys::HAS_FILES { self.committer.as_ref() } else { None }

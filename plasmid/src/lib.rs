@@ -125,7 +125,7 @@ pub use crate::watch::{Watch, WatchItem};
 #[allow(deprecated)]
 pub use crate::deprecated::{ChangeKind, Checkpoint, Kept, Recovery, Turns, Unsaved, wire};
 
-// The fuzzer needs the ring.
+// Exported for the fuzzer: the ring buffer through which the nodes of one machine share writes.
 #[cfg(feature = "node")]
 #[doc(hidden)]
 pub use crate::node::ring::Ring;

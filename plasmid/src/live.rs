@@ -21,7 +21,7 @@ use crate::live::follow::{Followed, Scope};
 use crate::shared::Shared;
 
 impl Host {
-    /// Returns a live view of the own keys with a prefix, of all members that are alive.
+    /// Returns a live view of the keys with a prefix in the maps of all members that are alive.
     ///
     /// ```
     /// # use plasmid::{Config, Host};
@@ -118,7 +118,7 @@ impl Live {
     fn read<R>(&self, work: impl FnOnce(&Followed) -> R) -> Result<R, Error> {
         let mut followed = match self.host.check_process() {
             Ok(()) => self.followed.lock().map_err(|_| Error::Panicked)?,
-            // A lock that was held during the fork is never released.
+            // A forked child must not block: a lock held during the fork is never released.
             Err(error) => self.followed.try_lock().map_err(|_| error)?,
         };
         followed.update(&self.host)?;

@@ -27,21 +27,22 @@ use crate::sys::{Bell, Flag, Sleep};
 /// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
 /// shared memory. A writer wakes the others with a signal, the *bell*.
 pub(crate) trait Siblings: Debug + Send + Sync + RefUnwindSafe {
-    /// Whether they have written something that the host lacks.
+    /// Whether a sibling has written something that the host lacks.
     fn has_news(&self) -> bool;
 
-    /// Applies that to the host, which must not be locked.
+    /// Applies the siblings' new writes to the host, which must not be locked.
     fn pull(&self, lock: &Lock) -> Result<(), Error>;
 
-    /// Gives them the host's new changes. Returns the argument for [`wake`](Siblings::wake).
+    /// Gives the siblings the host's changes. Returns the argument for [`wake`](Siblings::wake).
     fn push(&self, host: &mut Host, is_about_members: bool) -> Option<Bell>;
 
     fn wake(&self, bell: Bell);
 
-    /// Makes their next write ring the bell. Returns whether they have news already.
+    /// Makes a sibling's next write ring the bell. Returns whether unread writes exist already.
     fn request_wakeup(&self) -> bool;
 
-    /// Blocks until they have news, `flag` is set, or `timeout` passes. `None` if it cannot.
+    /// Blocks until a sibling writes, `flag` is set, or `timeout` passes. Returns `None` if a
+    /// system call for the wait fails.
     fn sleep(&self, flag: &Flag, timeout: Option<Duration>) -> Option<Sleep>;
 }
 
@@ -145,7 +146,8 @@ impl Lock {
         self.begin_read()
     }
 
-    /// Likewise for [`begin_write`](Lock::begin_write). A shared write then wins over theirs.
+    /// Like [`begin_write`](Lock::begin_write), but first applies the siblings' writes. A write to
+    /// a shared key then wins over their earlier writes to that key.
     #[inline(always)]
     pub(crate) fn begin_fresh_write(&self) -> Result<Writing<'_>, Error> {
         let writing = self.begin_write()?;
@@ -284,7 +286,8 @@ impl Lock {
     }
 }
 
-/// Gives the siblings the changes, and releases the lock. `members` is the count before them.
+/// Gives the siblings the changes, and releases the lock. `members` is the host's count of
+/// membership changes when it was locked.
 #[inline(never)]
 fn push(mut guarded: RwLockWriteGuard<'_, Guarded>, members: u64) {
     let Guarded { host, siblings: Some(siblings) } = &mut *guarded else { return };

@@ -36,7 +36,7 @@ impl Host {
             return Err(InvalidOption(text.into()).into());
         }
         self.lock().write(|host| host.mark(member.as_ref(), state))?;
-        // A wait for all members ends when the last one that is missing has failed.
+        // A wait for confirmations from all members ends if the last missing member has failed.
         self.wake_waiters();
         Ok(())
     }

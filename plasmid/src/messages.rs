@@ -1,4 +1,4 @@
-//! Messages between members, and the iterator that reads them.
+//! The messages that programs send to members, and the iterator that reads them.
 
 use std::time::Duration;
 use std::vec;
@@ -121,7 +121,7 @@ impl Messages {
             return Ok(Some(message));
         }
         self.host.check_process()?;
-        // Check first. Otherwise a message and the close could both come after the read.
+        // Check before reading. Otherwise a message between the read and the close would be missed.
         let (open, lock) = (self.host.check_open(), self.host.lock());
         let mut writing = lock.begin_fresh_write()?;
         self.page = writing.host.take_messages(self.reader, PAGE_SIZE).into_iter();

@@ -16,7 +16,7 @@ pub enum ErrorKind {
     InvalidSecret,
     /// An argument, an option or a message violates a limit, of this host or of a peer.
     Limit,
-    /// A budget is too small for any message.
+    /// The size limit (`budget`) that the caller has passed is too small for any message.
     Budget,
     /// The host knows no participant with the given id.
     UnknownParticipant,
@@ -26,9 +26,9 @@ pub enum ErrorKind {
     Malformed,
     /// A message, a snapshot or a file belongs to another cluster or participant.
     Foreign,
-    /// A message is not sealed, but the host has secrets.
+    /// A message is not encrypted, but the host has secrets.
     Unsealed,
-    /// A message is sealed with a secret that the host does not have.
+    /// A message is encrypted with a secret that the host does not have.
     UnknownSecret,
     /// Another process uses the host's id, or the host was inherited through a fork.
     Conflict,

@@ -10,7 +10,7 @@ use crate::lock::{Guarded, Writing};
 use crate::store::committer::Committer;
 use crate::store::open_store::Store;
 
-/// The number of unsaved bytes at which a relaxed host writes to its file before the next tick.
+/// A host whose writes do not wait for the disk saves before its next tick at this many bytes.
 const MAX_UNSAVED: usize = 64 << 10;
 
 impl Host {
@@ -54,7 +54,7 @@ impl Host {
     }
 
     /// Releases the lock, and stores the change in the host's file and data directory.
-    /// `shared_writes` is the host's count before the change.
+    /// `shared_writes` is the host's number of writes to shared keys before the change.
     #[inline(never)]
     fn unlock_and_store(&self, writing: Writing<'_>, shared_writes: u64) -> Result<(), Error> {
         let (lock, host) = (self.lock(), &*writing.host);

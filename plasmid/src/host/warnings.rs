@@ -43,8 +43,8 @@ impl Host {
         self.lock().write(|host| if host.has_node() { None } else { host.take_lost_writes() })
     }
 
-    /// Returns the new warning of a host without a node. It stays for the next call if the host is
-    /// locked.
+    /// Returns the new warning of a host without a node. If the host is locked, returns `None` and
+    /// leaves the warning for the next call.
     #[doc(hidden)]
     pub fn try_take_lost_writes(&self) -> Option<String> {
         self.lock().try_write(|_| true, plasmid_core::Host::take_lost_writes).ok()?.ok()?

@@ -36,7 +36,7 @@ impl Diffs {
     ///
     /// Same as [`Watch::try_next`](crate::Watch::try_next).
     pub fn try_next(&mut self) -> Result<Option<Diff>, Error> {
-        // Check first. Otherwise a write and the close could both come after the read.
+        // Check before reading. Otherwise a write between the read and the close would be missed.
         let open = self.host.check_open();
         let mut diff = self.followed.update(&self.host)?;
         if std::mem::take(&mut self.is_first) {

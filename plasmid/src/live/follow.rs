@@ -25,7 +25,7 @@ pub(crate) enum Scope {
 
 #[derive(Clone, Debug, Default)]
 struct Map {
-    /// Whether the member is not alive. The feed does not repeat its keys when it recovers.
+    /// Set while the member is not alive. Its values stay, because the feed will not repeat them.
     is_hidden: bool,
     values: BTreeMap<Bytes, Bytes>,
 }
@@ -78,7 +78,7 @@ impl Followed {
         host: &Host,
         mut inspect: impl FnMut(&Change<'_>),
     ) -> Result<Diff, Error> {
-        // Only a single page shows the host at one moment.
+        // Read all changes as one page, because the host could change between two pages.
         let filter = Filter { prefix: &self.prefix, participant: None };
         let page = host.changes(self.cursor.as_deref(), usize::MAX, filter)?;
         let (mut before, mut diff) = (Before::new(), Diff::default());

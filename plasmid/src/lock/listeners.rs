@@ -17,7 +17,7 @@ pub(crate) struct Listeners {
     wakers: Mutex<Vec<Weak<Waker>>>,
     /// The number of listeners that do not hear the bell of the host's siblings themselves.
     dependents: AtomicUsize,
-    /// Whether the node's thread hears it, and so can stand in for those.
+    /// Whether the node's thread waits for the bell, and so can wake the `dependents`.
     pub(crate) is_bell_heard: AtomicBool,
 }
 
