@@ -1,5 +1,5 @@
-//! Decides which members are alive. It reads the cards, the [health](super::health) of the peers
-//! and its own [`losses`], and knows nothing of the layout.
+//! Decides which members are alive. It reads the [health](super::health) of the peers, its own
+//! [`losses`], and the *cards*: the lines of text that each node gossips about itself.
 //!
 //! Each node *watches* a few members with pings, and its card lists those that it *hears*. A member
 //! is *covered* if a chain of these lines leads from this node to it. Dead members need no line.
@@ -70,7 +70,7 @@ pub(super) struct Liveness {
     suspicions: Suspicions,
     verdicts: Verdicts,
     transfer: Transfer,
-    /// The number of this node's incarnation.
+    /// This node's *incarnation*: a number on its card, which it raises to refute a report.
     incarnation: u64,
     /// This node's `failure_timeout`, if it is not the default.
     timeout: Option<Duration>,
@@ -134,7 +134,7 @@ impl Liveness {
         }
     }
 
-    /// Whether a proof of life would change something.
+    /// Whether hearing from the member would change a suspicion, a verdict or whom to watch.
     fn is_wanted(&self, member: Tag) -> bool {
         self.suspicions.get(member).is_some_and(|suspicion| !suspicion.is_heard())
             || self.verdicts.get(member).is_some_and(|verdict| !verdict.is_returning())
@@ -196,20 +196,20 @@ impl Liveness {
     /// Records that this process has not run for `pause`.
     pub(super) fn on_paused(&mut self, pause: Duration, cx: &mut Context) {
         if pause > times::GIVE_UP {
-            // The peers have given up their connections with this node, which it may never be told.
+            // Reconnect: the peers have timed this node out, and their close may never arrive.
             let dead =
                 cx.links.outbound().filter(|it| it.tag().is_some_and(|tag| self.watches(tag)));
             cx.out.extend(dead.map(|link| Command::Redial(link.address)));
         }
         self.suspicions.postpone(pause, cx.now);
         if pause > times::MAX_PATIENCE {
-            // The card may speak of members that have died meanwhile.
+            // Forget the watched members, or the card could list some that have died meanwhile.
             self.watch = Watch::default();
         }
         self.judge_at = cx.now;
     }
 
-    /// Takes over the milliseconds that are left for each of these incarnations.
+    /// Queues a peer's suspicions. Each line is an incarnation, with the milliseconds it has left.
     pub(super) fn on_suspicions(&mut self, lines: Vec<(u64, u64)>, cx: &mut Context) {
         self.transfer.add(lines, cx);
         cx.ask(Command::ReadCards);
@@ -249,8 +249,8 @@ impl Liveness {
         self.poll_at = deadline.next_at;
     }
 
-    /// Applies the rules. Returns the indices of the members whose states must change, with these.
-    /// The engine changes them and calls this again, until there are none.
+    /// Applies the rules. Returns the roster index and the new state of each member that must
+    /// change. The engine applies these and calls this again, until there are none.
     pub(super) fn judge(
         &mut self,
         is_downloading: bool,
@@ -277,14 +277,14 @@ impl Liveness {
         // Then the other members, which can fail. Only the reports of covered members count.
         let is_urgent = self.losses.has_recent_kill(now) || self.verdicts.is_healing(now);
         let mut chain = self.watch.choose((&facts, &self.suspicions), is_urgent, &mut deadline, cx);
-        // The members behind a returning one must not fail during its damping. Failed members on
-        // the way there will return too.
+        // Count the members that a returning member hears as covered, so that they do not fail
+        // during its damping. The chain may pass through failed members, which will return too.
         let returning = self.verdicts.iter().filter(|(_, verdict)| verdict.is_returning());
         let cards = returning.filter_map(|(tag, _)| roster.get(*tag)).map(|member| &member.card);
         let behind = cards.flat_map(|card| card.liveness.hears.iter().copied());
         chain.extend(behind, |member| !member.card.is_stopped);
         let facts = Facts { reports: Reports::new(roster, |it| chain.covers(it)), ..facts };
-        // A node that receives a large state hears little else.
+        // Suspect nobody during the download of a large state, when this node hears little else.
         let found = if is_downloading {
             self.suspicions.clear();
             Findings::default()
@@ -305,9 +305,9 @@ impl Liveness {
         self.changes(cx)
     }
 
-    /// Begins a new incarnation if a card asks for it. The last one must be on the published card,
-    /// or they would pile up while the disk is full. A node that hears nobody may be deaf, and
-    /// stays silent.
+    /// Begins a new incarnation if a card reports this node. The previous incarnation must be
+    /// published first, or they would pile up while the disk is full. A node that hears nobody may
+    /// be unable to receive, and refutes nothing.
     fn refute(&mut self, roster: &Roster) {
         let own =
             roster.own().filter(|own| own.card.liveness.incarnation == Some(self.incarnation));

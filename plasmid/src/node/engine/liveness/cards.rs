@@ -1,4 +1,6 @@
-//! What the cards of the other members say about each member.
+//! Evaluates the *cards*, the lines of text that each node gossips about itself. `hears` lists the
+//! members that answer the node's pings. A *report* says that a member does not answer. That member
+//! refutes it by raising its *incarnation*, a number on its own card.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
@@ -9,7 +11,7 @@ use crate::node::card::{Cause, LostMember};
 use crate::node::engine::membership::position::Position;
 use crate::node::engine::membership::roster::{Member, Roster};
 
-/// The members to which a chain of `hears` lines leads.
+/// The *covered* members: those to which a chain of `hears` lines leads.
 pub(super) struct Chain<'a> {
     roster: &'a Roster,
     is_covered: Vec<bool>,
@@ -20,7 +22,7 @@ impl<'a> Chain<'a> {
         Chain { roster, is_covered: vec![false; roster.members().len()] }
     }
 
-    /// Adds members, and all to which their cards lead. Only the cards that `counts` accepts do.
+    /// Covers `first`, all that they hear, and so on. Follows only members that `counts` accepts.
     pub(super) fn extend(
         &mut self,
         first: impl IntoIterator<Item = Tag>,
@@ -39,7 +41,7 @@ impl<'a> Chain<'a> {
         self.is_covered[member.index]
     }
 
-    /// The reported incarnations for which a covered member vouches.
+    /// The reported incarnations that a covered member says it has heard since the report.
     pub(super) fn vouched(&self) -> BTreeSet<Tag> {
         let covered = self.roster.up().filter(|member| self.covers(member));
         covered.flat_map(|member| &member.card.liveness.vouches).copied().collect()
@@ -80,11 +82,11 @@ pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec
     bypassed
 }
 
-/// The reports that their members have not answered.
+/// The reports that the reported members have not refuted.
 pub(super) struct Reports {
     /// The strongest cause for each incarnation.
     causes: BTreeMap<Tag, Cause>,
-    /// The number of `lost` lines about each member's current version.
+    /// How many cards list each member's current version as `lost` (failed, for earlier releases).
     lost: BTreeMap<Tag, usize>,
 }
 
@@ -122,7 +124,7 @@ impl Reports {
     }
 }
 
-/// Whether a card asks this node for a sign of life, which it can give. It `hears` these members.
+/// Whether a card has a report that this node should refute. `hears` lists whom this node hears.
 ///
 /// A path can drop large packets and still pass an answer. So a node refutes a report of its
 /// silence only if it has a chain to the reporter.

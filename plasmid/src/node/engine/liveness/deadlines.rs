@@ -1,6 +1,7 @@
-//! The states of a suspicion, and the table that says how long its member has to answer.
+//! How long a member that is suspected of having failed has to answer. A *watcher* is a node that
+//! pings the member. On its gossiped *card*, it lists the member as heard or *reports* it as lost.
 //!
-//! Within each half, the first row that fits applies. The durations are named in [`times`].
+//! The first row that fits applies. The durations are named in [`times`].
 //!
 //! | Row | [`Coverage`] | [`Stage`] | This node's [`Call`] | Time to answer |
 //! |---|---|---|---|---|

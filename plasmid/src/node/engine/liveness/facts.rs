@@ -1,4 +1,5 @@
-//! The losses and reports from which liveness judges the members.
+//! The evidence that members have failed: the closed or refused connections that this node has seen
+//! (*losses*), and what other nodes say (*reports*).
 
 use std::time::Duration;
 
@@ -10,8 +11,8 @@ use crate::node::engine::liveness::losses::Losses;
 pub(super) struct Facts<'a> {
     pub(super) losses: &'a Losses,
     pub(super) reports: Reports,
-    /// When one of many nodes should act, this node waits for this part of a time window, from 0 to
-    /// 1. Few nodes have a small part, so most see that another one has acted.
+    /// A random fraction of a time window, for which this node waits when any one node should act.
+    /// Small values are rare, so most nodes see that another has acted before their turn.
     pub(super) stagger: f64,
 }
 

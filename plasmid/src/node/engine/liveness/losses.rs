@@ -1,7 +1,8 @@
 //! Finds out whether a member's process has ended.
 //!
-//! A killed process closes its connections, and its address then refuses a *probe*. Each of these
-//! two signs is a [`Loss`]. Any proof of life voids it.
+//! A killed process closes its connections, and its address then refuses a *call*, an attempt to
+//! connect. Each of these two signs is a [`Loss`]. Any proof of life voids the loss. A connection
+//! is *late* while an answer takes clearly longer than usual, and otherwise *timely*.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -18,14 +19,14 @@ use crate::node::engine::times::{GIVE_UP, PROMPT, RECENT, SILENCE};
 pub(super) struct Loss {
     pub(super) cause: Cause,
     pub(super) at: Duration,
-    /// The incarnation that it concerns. `None` until the next judgement, which has the cards.
+    /// The member's incarnation, which changes when it denies a failure. `follow` fills this in.
     incarnation: Option<Tag>,
 }
 
 /// The faults since a member has last shown that it receives.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Trouble {
-    /// The last time at which it has closed one of several connections.
+    /// The last time at which the member has closed one of several connections.
     pub(super) broken_at: Option<Duration>,
     pub(super) loss: Option<Loss>,
     /// The last call to its address that was refused, or that another node has answered, and the
@@ -69,9 +70,9 @@ impl Trouble {
 #[derive(Debug, Default)]
 struct Path {
     linked_at: Duration,
-    /// The IP address of its last connection. Any other can belong to a private network elsewhere.
+    /// The IP address of the last connection. Any other may belong to a private network elsewhere.
     ip: Option<IpAddr>,
-    /// The time since which it is known to run in spite of refusals, as behind a firewall.
+    /// The time since which the member is known to run in spite of refusals, as behind a firewall.
     blocked_since: Option<Duration>,
     trouble: Trouble,
 }
@@ -108,7 +109,7 @@ impl Losses {
         self.killed_at = Some(now);
     }
 
-    /// Records the first round with a member.
+    /// Records that a new connection with a member has completed its first round of gossip.
     pub(super) fn on_linked(&mut self, member: Tag, link: &Link, now: Duration) {
         let path = self.path(member);
         (path.linked_at, path.ip) = (now, Some(link.ends.remote.ip()));
@@ -141,8 +142,8 @@ impl Losses {
         path.trouble.note(Cause::Closed, now);
     }
 
-    /// Records the end of a connection that nobody has announced. It `is_expected` from a member
-    /// that nobody hears: that one gives up on this node too.
+    /// Records the unannounced end of a connection. `is_expected` means that nobody has heard the
+    /// member for long. Such a member times this node out too, so its close is no sign of a kill.
     pub(super) fn on_closed(
         &mut self,
         link: &Link,
@@ -171,7 +172,7 @@ impl Losses {
                 }
             }
         }
-        // A live peer closes a connection on which it has waited for too long.
+        // A close after a delay is no loss, because a live peer also closes when it times out.
         let is_expected = is_expected || was_late || cx.health.local().has_just_woken(now);
         if reason != CloseReason::Disconnected || !link.can_ask() || is_expected {
             return;
@@ -214,8 +215,8 @@ impl Losses {
         }
     }
 
-    /// Ties each new loss to its member's incarnation, and forgets unknown members. A card can come
-    /// a moment after the first round.
+    /// Ties each new loss to its member's incarnation. Forgets members that are not in the roster,
+    /// but only after `RECENT`, because a new member can appear there after it has connected.
     pub(super) fn follow(&mut self, roster: &Roster, now: Duration) {
         self.paths.retain(|tag, Path { linked_at, blocked_since, trouble, .. }| {
             let Some(member) = roster.get(*tag) else { return now < *linked_at + RECENT };

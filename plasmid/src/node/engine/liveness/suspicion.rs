@@ -1,4 +1,6 @@
-//! One member under suspicion: when this node probes it, when it reports it, and when it fails.
+//! One member that may have failed: when this node probes it, when it *reports* it to the cluster,
+//! and when it fails. The member refutes a report by starting a new *incarnation*. Its *watchers*
+//! are the nodes that ping it. It is *covered* if a chain of answered pings leads from here to it.
 //!
 //! ```text
 //! Silent ──a connection closes──> Closed ──a call is refused──> Refused
@@ -65,7 +67,7 @@ pub(super) struct Suspicion {
     ends_at: Duration,
     /// A number from 0 to 1 that spreads the probes over time.
     spread: f64,
-    /// The report on this node's card.
+    /// The cause with which this node reports the member, if it does.
     pub(super) report: Option<Cause>,
     /// Whether any node has reported the member during the suspicion.
     pub(super) was_reported: bool,
@@ -146,7 +148,7 @@ impl Suspicion {
             coverage,
             stage: self.stage,
             call: self.call(evidence),
-            // A new chain of members can be the way back for an answer, so it restarts the time.
+            // A change of coverage restarts the time, because an answer may now take a new way.
             since: self.since.max(self.coverage_at),
             held_until: evidence.trouble.held_until,
             limit: self.limit,
@@ -240,7 +242,7 @@ impl Suspicion {
         now < last_at + times::PROBE && evidence.trouble.refusal.is_none_or(|(at, _)| at < last_at)
     }
 
-    /// The time of the next probe. Gossip gets a head start, because its answer is much cheaper.
+    /// The time of the next probe. It is delayed, because a refutation by gossip is much cheaper.
     pub(super) fn probe_at(&self, evidence: &Evidence) -> Duration {
         let stage_at = self.stage_at();
         let at = if let Probing::Started { last_at, .. } = self.probing
@@ -289,7 +291,7 @@ impl Suspicion {
         (Some(cause) > evidence.reported.max(self.report)).then_some((cause, at))
     }
 
-    /// The report that stays after the verdict. A quick verdict can come before the report is due.
+    /// The report to keep publishing after the member has failed, even if it was not yet due.
     pub(super) fn last_report(&self, evidence: &Evidence) -> Option<Cause> {
         let own = evidence.trouble.loss_of(self.incarnation, self.since).map(|loss| loss.cause);
         if own > evidence.reported { self.report.max(own) } else { self.report }

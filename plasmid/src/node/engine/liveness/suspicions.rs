@@ -1,4 +1,6 @@
-//! Opens and ends the suspicions of all members, and shares the probes out among them.
+//! Tracks the members that may have failed, and schedules *probes*, the attempts to reach them.
+//! Each node gossips a *card*, which lists the members that it hears and *reports* those that it
+//! has lost. A member refutes a report by starting a new *incarnation*.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +20,7 @@ use crate::node::engine::times::{self, Deadline};
 /// The maximum number of probes at a time. Each can take a descriptor.
 const MAX_PROBES: usize = 192;
 
-/// The result of a review.
+/// The result of one call of `Suspicions::review`.
 #[derive(Default)]
 pub(super) struct Findings<'a> {
     /// The members that have failed, each with the cause that this node's card goes on reporting.
@@ -84,9 +86,9 @@ impl Suspicions {
         self.all.clear();
     }
 
-    /// Opens a suspicion of each member that is reported, or to which no chain leads. Ends it when
-    /// neither holds, when the member begins a new incarnation, or when it fails. A node that
-    /// `is_cut_off` hears nobody, and adds no report of mere silence.
+    /// Suspects each member that is reported, or to which no chain of nodes that hear each other
+    /// leads. A suspicion ends when neither holds, at a new incarnation, or when the member fails.
+    /// A node that `is_cut_off` hears nobody, and adds no report of mere silence.
     pub(super) fn review<'a>(
         &mut self,
         (facts, chain): (&Facts, &Chain),
@@ -102,21 +104,21 @@ impl Suspicions {
         let silence = times::SILENCE + times::TICK * roster.up_count() as u32;
         let (unseen, vouched) =
             (LazyCell::new(|| machines_with_unseen_deaths(facts, cx)), chain.vouched());
-        // The cards of a machine do not get out while one of its nodes fetches the state for all.
+        // Excuse starting nodes: their cards stay on their machine while it fetches the state.
         let starting =
             roster.up().filter(|it| it.card.phase == Phase::Starting && chain.covers(it));
         let fetching = BTreeSet::from_iter(starting.map(|it| it.position.machine()));
         for member in roster.up() {
             let machine = member.position.machine();
             let is_fetching = member.card.phase == Phase::Starting && fetching.contains(&machine);
-            // A member that takes no part can lack a watcher, so any recent sign of life counts.
+            // Perhaps no node pings an earlier release or a plain host, so any sign of life counts.
             let is_recent = !member.takes_part()
                 && now < member.heard_at.max(cx.health.local().resumed_at) + silence;
             let (is_covered, reported) = (chain.covers(member), facts.reports.about(member));
             let is_vouched = vouched.contains(&member.incarnation);
             let mut suspicion = before.remove(&member.tag);
             if let Some(it) = &mut suspicion {
-                // A machine that gets only small packets can still refute. That proves nothing.
+                // Ignore this late refutation: a machine that gets only small packets can send it.
                 if it.is_refutation_stale(member, now) && hears_only_its_machine(member, roster) {
                     it.incarnation = member.incarnation;
                 }
@@ -178,15 +180,15 @@ impl Suspicions {
     }
 }
 
-/// Whether a member's card lists none but its siblings, of which this node is not one.
+/// Whether a member is on another machine, and hears only nodes of that machine.
 fn hears_only_its_machine(member: &Member, roster: &Roster) -> bool {
     let is_beside =
         |tag: &Tag| roster.get(*tag).is_some_and(|it| it.position.is_beside(member.position));
     !member.is_sibling && member.card.liveness.hears.iter().all(is_beside)
 }
 
-/// The machines on which processes can have ended without a witness: those of the members whose
-/// connections were closed, and of the members that a killed process has watched.
+/// The machines on which processes can have ended unnoticed: those of the members whose connections
+/// were closed, and of the members that a killed process used to ping.
 fn machines_with_unseen_deaths(facts: &Facts, cx: &Context) -> BTreeSet<u128> {
     let (mut machines, has_recent_kill) = (BTreeSet::new(), facts.losses.has_recent_kill(cx.now));
     for member in cx.roster.members().iter().filter(|it| it.is_up() || has_recent_kill) {

@@ -1,5 +1,6 @@
-//! The state transfer to a new or returning node: the suspicions and verdicts of its peers. They
-//! wait here for the cards of their members.
+//! Tells a new or returning node which members its peers suspect, or hold to have failed (a
+//! *verdict*). Each entry names an *incarnation*, which changes when the member denies a failure.
+//! The entry waits here for the member's *card*, the text that the member gossips about itself.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -40,7 +41,7 @@ pub(super) enum Taken {
 
 #[derive(Debug, Default)]
 pub(super) struct Transfer {
-    /// The time of the verdict about each incarnation.
+    /// The time at which each incarnation counts as failed.
     deadlines: BTreeMap<Tag, Duration>,
     /// Whether this node was new to the cluster when the lines arrived, and so had no opinion.
     is_new: bool,
@@ -66,7 +67,7 @@ impl Transfer {
         if is_settled && self.deadlines.is_empty() {
             return Vec::new();
         }
-        // Peers on both sides of a partition that has just healed accuse each other.
+        // Find the members that some peer hears: after a partition, both sides accuse live members.
         let mut chain = Chain::new(roster);
         chain.extend(cx.peers().map(|it| it.tag), Member::is_up);
         let witnesses = WITNESSES.min(roster.up_count().saturating_sub(1)).max(1);
@@ -84,7 +85,7 @@ impl Transfer {
             }
             let has_failed = deadline <= now;
             let opinion = if has_failed && !is_newcomer {
-                // This only makes the node probe the member, so it is safe even for a covered one.
+                // This only makes the node try to reach the member, so it is safe for a live one.
                 Taken::Loss
             } else if chain.covers(member) && reports.about(member) < Some(Cause::Closed) {
                 continue;
@@ -97,7 +98,7 @@ impl Transfer {
             };
             taken.push((member, opinion));
         }
-        // Only a node that is not settled can still get many cards.
+        // Drop the remaining entries, because only a starting node can still get many cards.
         if is_settled && (self.is_new || self.expires_at <= now) {
             *self = Transfer::default();
         }

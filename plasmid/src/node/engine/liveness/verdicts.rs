@@ -2,7 +2,8 @@
 //!
 //! A *card* is the text that each node gossips about itself. A *report* on it says that the node
 //! has lost a member. A member is *covered* if the cards show a chain of nodes that hear each other
-//! from here to it. A *proof* is the time of a peer's last answer to a ping, with that peer.
+//! from here to it. A *proof* is the time of a peer's last answer to a ping, with that peer. A
+//! *verdict* records a failure. A member raises its *incarnation* number to refute a report.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -31,9 +32,9 @@ pub(super) struct Verdict {
     pub(super) report: Option<Cause>,
     /// Whether this node's card lists the member as `lost`.
     pub(super) is_listed: bool,
-    /// The time from which it may do so.
+    /// The time from which the card may list the member as `lost`.
     list_at: Duration,
-    /// Whether any card has asked for an answer when this node last looked.
+    /// Whether any card reported the member, and so asked it to answer, at the last review.
     is_asked: bool,
     damping: Option<Damping>,
 }
@@ -105,8 +106,8 @@ impl Verdicts {
         });
         let proof = |tag: Tag, since| Some((facts.proof(tag, since, cx)?, tag));
         let latest_proof = watched.iter().filter_map(|tag| proof(*tag, Duration::ZERO)).max();
-        // The answers of a sibling say nothing about the network. They count only for a node that
-        // leaves the network to its siblings.
+        // Answers from this machine say nothing about the network. So they bring a remote member
+        // back only if this node has no connection to another machine.
         let remote = cx.peers().filter(|it| chain.covers(it) && !it.is_sibling);
         let remote_proof = remote.filter_map(|it| proof(it.tag, Duration::ZERO)).max();
         let has_remote_link = cx.links.iter().any(|link| match link.peer() {
@@ -185,8 +186,8 @@ impl Verdict {
         damping.on_heard(heard_at, patience)
     }
 
-    /// Follows the member's card. Returns whether the member is back without damping, because it is
-    /// a new process or an earlier release.
+    /// Updates the verdict from the member's card. Returns whether the member is back at once,
+    /// without `Damping`, because it is a new process or an earlier release.
     fn follow(&mut self, member: &Member, is_heard: bool, now: Duration) -> bool {
         let is_new =
             std::mem::replace(&mut self.incarnation, member.incarnation) != member.incarnation;

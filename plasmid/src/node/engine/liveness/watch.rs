@@ -1,9 +1,10 @@
-//! Chooses the members that this node watches and lists as `hears`, and finds the lost ones.
+//! Chooses the members that this node *watches* with pings, and finds the lost ones. Each node
+//! lists them as `hears` on its gossiped *card*. A chain of such entries *covers* a member.
 //!
-//! A node watches the members that follow it in the order of the positions. So the chains form a
-//! cycle, and most pings stay on their machine. It also *adopts* any member with which it has a
-//! connection, and which no chain covers. That closes the gaps that NAT, firewalls and failures
-//! leave. It lets an adopted member go when shorter lines cover it.
+//! A node watches its *successors*: the next members in the order by zone and machine. So the
+//! chains form a cycle, and most pings stay on their machine. It also *adopts* any connected member
+//! that no chain covers. That closes the gaps that NAT, firewalls and failures leave. It lets an
+//! adopted member go when a chain of shorter steps in that order covers it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,7 +36,7 @@ pub(super) struct Watch {
     /// The other members whose cards list this node. It must notice when their pings stop, because
     /// they may be unable to call it.
     watchers: BTreeMap<Tag, Watched>,
-    /// The members that this node would watch since these times, once they show that they receive.
+    /// The members to watch once they show that they receive, each with the time of its choice.
     candidates: BTreeMap<Tag, Duration>,
     successors: Vec<Tag>,
 }
@@ -68,7 +69,8 @@ impl Watch {
         self.candidates.contains_key(&member)
     }
 
-    /// A ping does not show that its sender receives. But it shows that a watcher is still there.
+    /// The peers that owe regular signs of life. A watched member must answer, to show that it
+    /// receives. A watcher only needs to be there, so its own pings are enough.
     pub(super) fn interests(&self, roster: &Roster) -> impl Iterator<Item = Interest> {
         let own = own_patience(roster);
         let watched = self.members().map(move |peer| {
@@ -138,7 +140,7 @@ impl Watch {
             is_ready && member.is_up() && !suspicions.reports(member.tag)
         });
         let first = next.next();
-        // Two successors on one other machine could fail together.
+        // Skip the first successor's machine if it is remote: two nodes there could fail together.
         let remote = first.filter(|it| !it.is_sibling).map(|it| it.position);
         let second = next.find(|it| !remote.is_some_and(|first| first.is_beside(it.position)));
         let count = if roster.own().is_some() { SUCCESSORS } else { 0 };
@@ -150,7 +152,8 @@ impl Watch {
             let tag = member.tag;
             let count = self.watched.len();
             let is_covered = chain.covers(member);
-            // Only its peers see the end of a node that takes no calls, and one may be frozen.
+            // A node that takes no calls also watches covered peers. Only its peers can see it end,
+            // and a single one may be frozen.
             let is_hidden =
                 |own: &Member| own.card.addresses.is_empty() || !own.is_open && member.is_open;
             let is_useful = !is_covered || roster.own().is_some_and(is_hidden);
