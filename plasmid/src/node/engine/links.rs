@@ -1,10 +1,11 @@
 //! Owns the connections. It opens, feeds and closes them, and tells what happens as [`LinkEvent`]s.
 //!
-//! A command or a message only makes its connection *due*, and the bytes
-//! are built when the driver asks for them. So other parts can still hold an answer back.
+//! A command or a received message only marks its connection as *due*. The bytes are built when the
+//! event loop asks for them, so other parts of the engine can still hold an answer back. A *round*
+//! is one exchange that syncs two nodes. A *push* sends new changes between rounds.
 //!
-//! A full node still answers, so that peers see it alive and the command `plasmid` works, and so
-//! that a newcomer learns of other listeners. Once a tick, it sends the surplus away.
+//! A node at its connection limit still answers, so that peers see it alive, the command `plasmid`
+//! works, and a newcomer learns of other listeners. Once a second, it closes the surplus.
 
 mod endpoint;
 pub(super) mod link;
@@ -30,12 +31,12 @@ use crate::node::stats::Stats;
 use crate::receipts::Position;
 
 /// The maximum number of inbound connections that have brought no valid message, and so may come
-/// from strangers. As many can exceed the capacity for a moment.
+/// from outside the cluster. Also the number by which `max_inbound` can briefly be exceeded.
 const LOBBY: usize = 64;
 
 #[derive(Debug)]
 pub(super) enum LinkEvent {
-    /// A call of this address has failed after this time.
+    /// An attempt to connect to `address` has failed after `time`.
     CallFailed {
         address: SocketAddr,
         error: io::Error,
@@ -86,7 +87,7 @@ pub(super) struct Links {
     host: Host,
     all: BTreeMap<LinkId, Link>,
     calls: BTreeMap<LinkId, Call>,
-    /// An index of `all`: the ids of the members that this node can watch.
+    /// An index of `all`: the ids of the members whose silence this node would notice.
     linked: BTreeSet<Vec<u8>>,
     due: VecDeque<LinkId>,
     events: VecDeque<LinkEvent>,
@@ -142,7 +143,7 @@ impl Links {
         self.iter().filter(move |link| link.tag() == Some(member) && link.can_ask())
     }
 
-    /// The ids of the members with which this node has a connection that it can watch.
+    /// The ids of the members with a connection on which this node would notice their silence.
     pub(super) const fn linked(&self) -> &BTreeSet<Vec<u8>> {
         &self.linked
     }
@@ -229,7 +230,7 @@ impl Links {
         let oldest = if self.inbound().filter(is_unknown).count() >= LOBBY {
             self.inbound().find(is_unknown)
         } else if is_full(self) {
-            // A stranger can also repeat a member's first message.
+            // Only a complete round proves a member, because anyone can replay a first message.
             self.inbound().find(|link| link.rounds() == 0)
         } else {
             None
@@ -250,7 +251,7 @@ impl Links {
     }
 
     /// Closes the inbound connections beyond the capacity: first those of the least `worth`, and of
-    /// equal ones the newest. The worth is whether a connection is on a route, and is watched.
+    /// equal ones the newest. `worth` returns (carries pushes, serves failure detection).
     pub(super) fn dismiss_surplus(&mut self, worth: impl Fn(&Link) -> (bool, bool), now: Duration) {
         let verified = self.inbound().filter(|link| link.rounds() > 0);
         let surplus = verified.clone().count().saturating_sub(self.max_inbound);
@@ -305,7 +306,7 @@ impl Links {
         while let Some(control) = link.endpoint.pusher_mut().and_then(Pusher::receive) {
             tell(Sign::Control(control, before));
         }
-        // A visitor has no state of its own.
+        // Count only rounds with members, because other peers have no state of their own.
         self.stats.rounds += u64::from(link.member().is_some() && link.rounds() > rounds);
         if link.can_watch() != could_watch
             && let Some(member) = link.member()
@@ -336,7 +337,7 @@ impl Links {
 
     /// Handles a connection that its other end has closed.
     pub(super) fn on_closed(&mut self, id: LinkId, now: Duration) {
-        // The peer may have no secret. It says nothing to a message that it cannot open.
+        // A peer without a secret hangs up on an encrypted message. Retry unencrypted if allowed.
         let is_mute = |it: &&Link| it.is_outbound() && it.peer().is_none() && !it.is_unsealed();
         let is_optional = |host: &plasmid_core::Host| {
             host.config().accept_unsealed && !host.config().secrets.is_empty()
@@ -350,7 +351,7 @@ impl Links {
         self.calls.entry(self.last_id).and_modify(|call| call.is_unsealed = true);
     }
 
-    /// Keeps a peer's notice, or closes the connection if that is what it announces.
+    /// Stores a peer's routing information, or drops the connection if the peer announces its end.
     pub(super) fn on_notice(&mut self, id: LinkId, notice: Notice) {
         let Notice { is_full, is_spare, .. } = notice;
         if is_full || is_spare {
@@ -446,7 +447,7 @@ impl Links {
         }
     }
 
-    /// Starts the pushes on a new route. It `skips` the earlier changes if they go another way.
+    /// Starts pushing on a connection. `skips` omits the changes so far, which arrive another way.
     pub(super) fn route(&mut self, id: LinkId, skips: bool) -> Result<(), Error> {
         self.due.push_back(id);
         if skips

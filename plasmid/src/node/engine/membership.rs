@@ -1,5 +1,5 @@
-//! Owns the cards: it reads those of the members into the [`roster`], and publishes this
-//! node's own.
+//! Reads the *cards* of the members into the [`roster`], and publishes this node's own. A card is
+//! the text that a node gossips about itself: its addresses, its machine, and whom it hears.
 
 pub(super) mod position;
 pub(super) mod roster;
@@ -26,19 +26,19 @@ pub(super) struct Membership {
     host: Host,
     roster: Roster,
     place: Place,
-    /// A hash of the node's machine and port, if these choose its slot of totals.
+    /// A hash of the node's machine and port, if `follow_founder` should derive a slot from them.
     listener: Option<u64>,
     /// See [`follow_founder`](Membership::follow_founder).
     founder: Option<u64>,
-    /// The card that this node has published. A visitor has none, because a card would make it a
-    /// member. A host with a file shows the card after the next sync.
+    /// The card that this node has published. `None` if the node must not become a member. A host
+    /// with a file shows the card after the next sync.
     card: Option<Card>,
     /// The host's count of changes of members at the last scan.
     scanned: u64,
     scan_at: Duration,
     /// The failed members on whose machines no member is up.
     cut_off: BTreeSet<Vec<u8>>,
-    /// Those that have stayed failed when their machine came back.
+    /// The members from `cut_off` that have stayed failed when their machine came back.
     ended: BTreeSet<Vec<u8>>,
 }
 
@@ -55,7 +55,7 @@ impl Membership {
         if status != Some(plasmid_core::Status::Present) {
             host.renew()?;
         }
-        // The members in a file may have ended long ago.
+        // Mark the members from a state file as suspect, because they may have ended long ago.
         host.lock().write(|host| {
             let ids = Vec::from_iter(host.view().participants().iter().map(|it| it.id().to_vec()));
             ids.iter().for_each(|id| host.mark(id, MemberState::Suspect));
@@ -114,8 +114,8 @@ impl Membership {
         self.scan_at = Duration::ZERO;
     }
 
-    /// Reads the cards of all members if that is due, and returns whether it was. A judgement needs
-    /// the latest cards, because its member may have left.
+    /// Reads the cards of all members if that is due, and returns whether it was. With
+    /// `is_judging`, any change makes it due, so that a member that has left does not fail.
     pub(super) fn scan(&mut self, is_judging: bool, now: Duration) -> Result<bool, Error> {
         if now < self.scan_at && (!is_judging || self.is_current()?) {
             return Ok(false);
@@ -161,8 +161,8 @@ impl Membership {
         })
     }
 
-    /// Gives shared memory up after a refusal. The card says so, and the siblings then use their
-    /// connections.
+    /// Gives shared memory up if the system forbids it. The card says so, and the other nodes of
+    /// this machine then use their connections.
     pub(super) fn on_ring_failed(&mut self, setback: Setback) {
         if setback == Setback::Refusal {
             self.place.shares_memory = false;
@@ -172,19 +172,21 @@ impl Membership {
 
     /// Publishes `card` with this node's place, if that changes anything. Returns whether it does.
     pub(super) fn publish(&mut self, mut card: Card, links: &Links) -> Result<bool, Error> {
-        // A node that does not listen is the last choice for a relay anyway.
+        // `is_impaired` makes a node the last choice to forward changes for others. A node that
+        // does not listen is the last choice anyway.
         card.is_impaired &= !card.addresses.is_empty();
         self.learn_place(links);
         card.founder = self.follow_founder(links)?;
         ignore_nonfatal(self.update_card(card))
     }
 
-    /// Chooses the slot of totals for a node without a data directory. Returns the founder for the
-    /// card, if the cluster has totals.
+    /// Chooses the *slot* of a node without a data directory: the id under which it adds to
+    /// *totals*, the cluster's counters. Returns the founder for the card, if there are totals.
     ///
-    /// Only one process at a time can listen on a port. It has the adds of its predecessors there
-    /// if some node of the machine has run all the time since. So these nodes pass on a *founder*:
-    /// the generation of the first one. When all have ended, the next node founds new slots.
+    /// Only one process at a time can listen on a port, so it can reuse the slot of the last one
+    /// there. But it knows that slot's sums only if some node of the machine has run ever since. So
+    /// the slot also depends on a *founder*, which these nodes pass on: the generation of the first
+    /// one. When all have ended, the next node founds new slots.
     fn follow_founder(&mut self, links: &Links) -> Result<Option<u64>, Error> {
         let Membership { host, roster, .. } = self;
         let (generation, has_totals) =

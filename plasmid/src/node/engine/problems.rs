@@ -98,7 +98,7 @@ impl Problems {
         Ok(true)
     }
 
-    /// Warns once if this node has sent a message beside a member that takes it for a key.
+    /// Warns once if the program has sent a message while an old member mistakes messages for keys.
     pub(super) fn check_messages(&mut self, host: &Host, roster: &Roster) {
         if !self.has_warned_of_messages
             && host.read(plasmid_core::Host::has_messages) == Ok(true)

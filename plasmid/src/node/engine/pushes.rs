@@ -1,4 +1,5 @@
-//! Decides which peer gets its push next, and which changes a connection carries.
+//! Decides which peer gets its push next, and which changes a connection carries. A *push* sends
+//! new changes at once. The *routes* say which peers get the changes from which source.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -24,8 +25,8 @@ pub(super) struct Filter<'a> {
 }
 
 impl<'a> Filter<'a> {
-    /// A peer must know of a write before it confirms it, and of a departure before it sees the
-    /// connection close.
+    /// Lets this node's own changes pass if it awaits a confirmation or closes. A peer must know of
+    /// a write before it confirms it, and of a departure before it sees the connection close.
     pub(super) fn new(
         link: LinkId,
         layout: &'a Layout,
@@ -54,19 +55,19 @@ impl<'a> Filter<'a> {
 pub(super) struct Pushes {
     /// The peers that have yet to get the latest changes. The last one goes first.
     due: Vec<ShortId>,
-    /// The peers that are due after these times. Some are on no route, and get a request for a
-    /// receipt after the changes. So only the next push takes a peer off this list.
+    /// The peers that are due after these times. Some are on no route, and only get the changes to
+    /// confirm them. The routes would not add those again, so only a push removes an entry.
     later: BTreeSet<(Duration, ShortId)>,
-    /// The peers that a wait has asked since the last write.
+    /// The peers that were asked to confirm this node's state since the last write.
     preferred: Vec<ShortId>,
-    /// Whether received changes wait for those on the other sockets.
+    /// Whether received changes wait to be forwarded until all ready sockets have been read.
     has_arrivals: bool,
     /// The host's count of local writes when it was last checked.
     written: u64,
 }
 
 impl Pushes {
-    /// The number of the last known local write, if the next one must leave on a connection.
+    /// The known count of local writes, if the next write must wake the engine to be sent.
     pub(super) fn awaited_write(&self, routes: &Routes, rounds: &Rounds) -> Option<u64> {
         (!routes.peers().is_empty() || rounds.follows_changes()).then_some(self.written)
     }
@@ -115,7 +116,7 @@ impl Pushes {
         self.has_arrivals |= source.is_none_or(|peer| routes.passes_on(peer));
     }
 
-    /// Schedules their pushes. The busier a gateway is, the more changes share a push.
+    /// Forwards received changes once all ready sockets are read. So under load, they share a push.
     pub(super) fn on_drained(&mut self, routes: &Routes) {
         if std::mem::take(&mut self.has_arrivals) {
             routes.peers().clone_into(&mut self.due);

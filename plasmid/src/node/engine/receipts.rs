@@ -1,10 +1,11 @@
 //! Finds out who holds this node's writes, and answers the peers that want theirs confirmed.
 //!
 //! A *question* asks a peer whether it holds this node's state, and a *receipt* answers it. The
-//! peer can also be a *witness*, which asks further members and passes their answers on.
+//! peer can also be a *witness*, which asks further members and passes their answers on. A *wait*
+//! is a pending call that needs receipts. A *round* is one exchange that syncs two nodes.
 //!
-//! A node stores received keys with a delay. A visitor has no disk, and tells its user that the
-//! write is done. So it asks for an answer that comes only when the node has stored.
+//! A node stores received keys with a delay. A *visitor* (a non-member, like the command line) has
+//! no disk, yet reports its write as done. So it asks for an answer only after the peer has stored.
 
 mod asking;
 mod seeking;
@@ -47,7 +48,7 @@ pub(super) struct Receipts {
     questions: BTreeMap<LinkId, OpenQuestion>,
     /// The connections whose answers wait for these requests to store.
     held: BTreeMap<LinkId, u64>,
-    /// For the ticket of each pending wait, the time at which this part has first seen it.
+    /// When each pending wait was first seen here, by its *ticket* (its sequence number).
     waits: BTreeMap<u64, Duration>,
     next_at: Duration,
 }
@@ -223,7 +224,8 @@ impl Receipts {
         Ok(())
     }
 
-    /// Returns the newest goal of each kind, which covers the others, with the age of the oldest.
+    /// Merges the waits that differ only in how new a state they need. Each result has the newest
+    /// goal, which covers the others, and the age of the oldest.
     fn open_goals(&mut self, cx: &Context) -> Vec<(Goal, Duration)> {
         let (before, mut goals) = (std::mem::take(&mut self.waits), Vec::<(Goal, _)>::new());
         for waiter in cx.host.waiters().all() {

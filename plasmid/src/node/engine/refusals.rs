@@ -17,7 +17,7 @@ pub(super) fn is_scan(remote: IpAddr, local: SocketAddr) -> bool {
     is_from_this_machine && ports().contains(&local.port())
 }
 
-/// Whether `bytes` are the unsealed start of a connection from a node of `cluster`.
+/// Whether `bytes` are the unencrypted start of a connection from a node of `cluster`.
 pub(super) fn is_from_cluster(bytes: &[u8], cluster: &[u8]) -> bool {
     let config = Config { cluster: cluster.to_vec(), ..Config::default() };
     let process = Process { generation: 1, nonce: 0, seed: 0 };

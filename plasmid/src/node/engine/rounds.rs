@@ -1,4 +1,5 @@
-//! Decides when this node starts rounds, and on which of the connections that it has opened.
+//! Decides when this node starts rounds, and on which of the connections that it has opened. A
+//! *round* compares two nodes' states and repairs them. A *push* sends new changes between rounds.
 //!
 //! A node starts one round a tick, and further ones when asked. A token bucket limits their rate.
 //!
@@ -7,8 +8,8 @@
 //! then skipped.
 //!
 //! First rounds with several members would each bring the whole state. So a new node is *focused*
-//! on its first connection. Each one that stays silent allows one more. A member ends that with its
-//! first round. A visitor stays on the connection that makes it ready, unless it lives for long.
+//! on its first connection. Each connection that stays silent allows one more. A member's focus
+//! ends with its first round. A non-member keeps to the connection that made it ready, for a tick.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -26,21 +27,21 @@ use crate::node::engine::times::{PROMPT, TICK};
 /// The bucket sustains this many rounds in a tick, and holds half as many.
 const ROUNDS_PER_TICK: u32 = 50;
 
-/// A new sibling is ready only after a few rounds. A gateway can have dozens of them at once, so
-/// it starts this many rounds with each without a token.
+/// A new node on this machine is ready only after a few rounds, and dozens can start at once. So
+/// this many rounds on each local connection need no token.
 const ENTRY_ROUNDS: u64 = 12;
 
-/// More changes than this between two periodic rounds are a flood. A sketch can tell about as many
-/// differences apart.
+/// More changes than this between two periodic rounds are a flood. The compact summary of the state
+/// that a round sends can reveal about as many differences.
 const FLOOD_CHANGES: u64 = 2_500;
 
-/// In a flood, this many periodic rounds in a row are skipped. A round can then take a line for
-/// each key, so each `KEYS_PER_SKIP` keys add one, up to the second number.
+/// The least and the most periodic rounds in a row that a flood skips. A round may then have to
+/// list every key, so each `KEYS_PER_SKIP` keys add one skip.
 const SKIPS: (usize, usize) = (9, 59);
 const KEYS_PER_SKIP: usize = 1_000;
 
-/// Each periodic round lets this many later ones start early, where they save a ping. The others
-/// must still reach every connection.
+/// Each periodic round lets this many later ones start early, in place of a ping. The number is
+/// small, because the remaining periodic rounds must still reach every connection.
 const LENT_ROUNDS: u32 = 2;
 
 #[derive(Debug)]

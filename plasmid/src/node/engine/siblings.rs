@@ -1,7 +1,8 @@
-//! Reads the ring in shared memory, and asks for rounds to bring the changes that it has missed.
+//! Reads the *ring*: the shared memory through which *siblings*, the nodes of one machine, push
+//! changes. Asks for *rounds*, which sync two nodes over TCP, to bring what the ring has missed.
 //!
-//! A node that enters a ring lacks the earlier records. So a new node tells its program that it is
-//! ready only after a round with its relay that has begun when both were in the ring.
+//! A node that enters a ring lacks the earlier records. So a new node is ready only after a round
+//! with its *relay*, the node that forwards its changes, that began when both were in the ring.
 
 mod outsiders;
 
@@ -36,7 +37,7 @@ use crate::node::status::Progress;
 enum Entry {
     #[default]
     Searching,
-    /// The search has ended at the first time. The node waits for the ring until the second.
+    /// When the search for the cluster ended, and until when the node waits for the ring.
     Waiting(Duration, Duration),
     Done,
 }
@@ -94,7 +95,7 @@ impl Siblings {
         self.counts
     }
 
-    /// Keeps the program waiting after the search, until the entry is done.
+    /// Shows the node as not ready until its entry into the ring is done.
     pub(super) fn delay(&self, mut progress: Progress) -> Progress {
         if progress.is_settled && self.entry != Entry::Done {
             progress.is_settled = false;
@@ -107,7 +108,7 @@ impl Siblings {
         self.is_pooled
     }
 
-    /// Whether the ring has a few pushes at most. A backlog would keep a node from its connections.
+    /// Whether the ring has so few unread pushes that reading them will not delay the connections.
     pub(super) fn is_short(&self) -> bool {
         self.ring.as_ref().is_some_and(|(ring, _)| !ring.has_backlog())
     }
@@ -157,7 +158,7 @@ impl Siblings {
         self.counts.gaps += u64::from(pulled.needs_round && self.entry == Entry::Done);
         let mut repair = |link| {
             cx.out.push_back(Command::Round(link, Urgency::Paced));
-            // If the ping is late, the next repair uses another peer.
+            // Also ping the peer. If it answers late, the next repair uses another peer.
             cx.out.push_back(Command::Test(link, Duration::ZERO));
         };
         if pushed.needs_rounds {
@@ -181,7 +182,7 @@ impl Siblings {
         }
     }
 
-    /// Follows the members and the routes.
+    /// Updates the sources that the ring skips, the siblings outside the ring, and `is_pooled`.
     pub(super) fn follow(&mut self, layout: &Layout, cx: &Context) {
         if let Some((ring, _)) = &self.ring {
             ring.skip(layout.routes().skipped_by_ring());
@@ -219,7 +220,8 @@ impl Siblings {
     fn enter(&mut self, is_looking: bool, layout: &Layout, cx: &mut Context) {
         let link = layout.ring_readers().next().and_then(|id| cx.links.get(id));
         if let Some(link) = link.filter(|it| self.rounds.is_none_or(|(id, _)| id != it.id)) {
-            // One round may be under way. A peer that starts them may have begun the next one.
+            // Rounds that began earlier do not count: one may be under way, or two if the peer
+            // starts them.
             let left = if link.is_outbound() { 1 + u8::from(link.is_in_round()) } else { 3 };
             self.rounds = Some((link.id, left));
             cx.ask(Command::Round(link.id, Urgency::Now));

@@ -1,8 +1,8 @@
 //! Decides when a node writes to its state file and to its data directory.
 //!
 //! Both are synced once a tick. Received shared keys are appended to the data directory at once,
-//! but a burst of them only once in a moment. Those that a sibling has stored wait for the sync.
-//! Whoever must know that the state is stored makes a numbered request.
+//! but at most once per `MOMENT`. Keys that a *sibling*, another node of this machine, has stored
+//! there wait for the sync. Whoever must know that the state is stored makes a numbered request.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -80,7 +80,7 @@ impl Storage {
         self.has_file || self.has_dir
     }
 
-    /// Whether each write in the ring must be appended at once.
+    /// Whether siblings' writes must be appended at once, as not all use this data directory.
     pub(super) const fn awaits_siblings(&self, is_pooled: bool) -> bool {
         self.has_dir && !is_pooled
     }
@@ -100,7 +100,7 @@ impl Storage {
         }
     }
 
-    /// With `is_pooled`, the siblings in the ring store their writes in this data directory.
+    /// Schedules storing received keys. `is_pooled`: writes from shared memory are already stored.
     pub(super) fn on_arrival(&mut self, arrival: Arrival, is_pooled: bool) {
         if !arrival.has_shared_key {
             return;
@@ -112,7 +112,7 @@ impl Storage {
         }
     }
 
-    /// A sibling has stored this change, so it waits for the next sync, but not for a slow one.
+    /// Leaves a change that a sibling has stored to the next sync. Appends it if a sync runs long.
     fn on_pooled_change(&mut self) {
         if self.sync.running.is_some() {
             self.append.schedule(self.append.started_at.max(self.sync.started_at) + TICK);
@@ -179,7 +179,7 @@ impl Storage {
         self.sync.finish(result.is_stored);
         self.sync.schedule(now + TICK);
         if self.has_dir && self.append.stored < self.requested {
-            // The sync may have replaced a file that had failed.
+            // Retry the failed append, because the sync may have replaced the broken file.
             self.append.schedule(now);
         }
         let was_broken =

@@ -1,5 +1,7 @@
 //! The times of the engine, each with its reason. All follow from [`MOMENT`], [`PROMPT`], [`TICK`]
-//! and the failure timeout. What is *late* depends on the measured [round trip](super::health).
+//! and the failure timeout. What is *late* depends on the measured [round trip](super::health). A
+//! *call* is an attempt to connect. A *relay* forwards changes for other nodes. A *watcher* pings a
+//! member, and *reports* its loss on its own *card*, the text that each node gossips.
 
 use std::time::Duration;
 
@@ -23,7 +25,7 @@ pub(super) const TICK: Duration = Duration::from_secs(1);
 
 // Bursts. News that is not urgent waits, so that one pass covers many events.
 
-/// The delay of a judgement, and of a choice of routes.
+/// The delay before a node decides again which members are alive, or where it sends changes.
 pub(super) const BURST: Duration = scale(MOMENT, 1, 5);
 
 /// The delay of a scan of the cards. It grows with the members, as do their bursts.
@@ -34,8 +36,8 @@ pub(super) fn scan_delay(members: usize) -> Duration {
 /// The peers that confirm a write get it this long before the others.
 pub(super) const CONFIRMERS_FIRST: Duration = scale(MOMENT, 1, 10);
 
-/// A change of the routes reaches all members within this time, and so does a request for a receipt
-/// that a peer passes on.
+/// A change of relays reaches all members within this time, and so does a forwarded request to
+/// confirm a write.
 pub(super) const PROPAGATION: Duration = scale(PROMPT, 1, 2);
 
 // Connections.
@@ -43,8 +45,8 @@ pub(super) const PROPAGATION: Duration = scale(PROMPT, 1, 2);
 /// A call fails after this long. TCP repeats a lost first packet after a second.
 pub(super) const CALL: Duration = scale(TICK, 2, 1);
 
-/// A probe fails after this long, which allows for one such repetition. If its member has less
-/// than twice that to answer, the probe gets half of that time.
+/// An attempt to reach a suspected member fails after this long, which lets TCP repeat one packet.
+/// If the member has less than twice that to answer, the attempt gets half of the member's time.
 pub(super) const PROBE: Duration = TICK.saturating_add(PROMPT);
 
 /// A connection is given up if an answer takes this long. Its member is then reported too.
@@ -64,16 +66,16 @@ pub(super) const LATE: Duration = scale(PROMPT, 3, 4);
 /// One node pings each relay at this interval, and warns the relay's other users if it is late.
 pub(super) const GUARD: Duration = scale(LATE, 2, 1);
 
-/// A route that has been quiet for this long gets a ping, if news arrive by another way.
+/// A peer that has been quiet for this long gets a ping, if changes arrive by another way.
 pub(super) const QUIET: Duration = scale(TICK, 2, 1);
 
 /// A process that runs this much later than planned was paused.
 pub(super) const PAUSE: Duration = scale(PROMPT, 5, 4);
 
-/// Workers that start together slow their whole machine for this long, whoever relays.
+/// Workers that start together slow their machine for this long, so a new relay would not help.
 pub(super) const WARM_UP: Duration = scale(FAILURE_TIMEOUT, 2, 1);
 
-/// A node that has stalled relays last for this long, so that a recurring fault hits only once.
+/// A node that has stalled is the last choice as a relay for this long, in case the fault recurs.
 pub(super) const DEMOTION: Duration = scale(FAILURE_TIMEOUT, 60, 1);
 
 // Liveness.
@@ -84,11 +86,11 @@ pub(super) const MAX_PATIENCE: Duration = scale(FAILURE_TIMEOUT, 1, 4);
 /// The time for a member to answer a report that its connection was closed.
 pub(super) const AFTER_CLOSED: Duration = MIN_FAILURE_TIMEOUT;
 
-/// Likewise, if its address has refused the watcher.
+/// The time for a member to answer a report that its address has refused a call.
 pub(super) const AFTER_REFUSED: Duration = scale(PROMPT, 3, 1);
 
-/// Likewise, if its address has refused this node itself. An answer through other nodes takes
-/// several round trips.
+/// The time for a member to answer if its address has refused this node itself. An answer through
+/// other nodes takes several round trips.
 pub(super) fn after_own_refusal(round_trip: Duration) -> Duration {
     (6 * round_trip).clamp(PROMPT / 4, AFTER_REFUSED)
 }
@@ -99,7 +101,7 @@ pub(super) const RECENT: Duration = TICK;
 /// If one of many nodes must act soon, each waits for a random part of this time.
 pub(super) const URGENT_STAGGER: Duration = scale(PROMPT, 3, 4);
 
-/// A report stays on the card for this long after the verdict, so that all nodes see it.
+/// A report stays on the card for this long after its member has failed, so that all nodes see it.
 pub(super) const REPORT: Duration = FAILURE_TIMEOUT;
 
 /// An earlier release, or a host without a node, needs no watcher until no host has heard from it
@@ -157,25 +159,25 @@ pub(super) const STUCK_CONFLICT: Duration = scale(TICK, 3, 1);
 /// A service that is restarted listens again within this time.
 pub(super) const RESTART: Duration = scale(TICK, 30, 1);
 
-// The ring.
+// The ring: the shared memory through which the nodes of one machine exchange changes.
 
-/// The eldest sibling gets this long to create the ring. It would miss writes in any other one.
+/// A machine's oldest node gets this long to create the ring. Joining later, it would miss writes.
 pub(super) const ELDEST_FIRST: Duration = scale(TICK, 1, 2);
 
-/// The delay before a node repeats a step towards its ring, which has had no result for `waited`.
+/// The delay before a node tries again to create or join a ring, after trying for `waited`.
 pub(super) fn ring_retry(waited: Duration) -> Duration {
     (waited / 4).clamp(MOMENT, TICK)
 }
 
 // Closing.
 
-/// The time for peers that work to confirm. Programs can count on their knowing of the departure.
+/// A closing node waits this long for healthy peers to confirm that they know of its departure.
 pub(super) const GRACE: Duration = scale(PROMPT, 5, 4);
 
 /// The wait of a closing node that may lose a write.
 pub(super) const HAND_OVER: Duration = scale(TICK, 2, 1);
 
-/// Finds the next deadline of a part, while that looks at what is due.
+/// Tests which times are due, and remembers the earliest future one as the next wakeup.
 pub(super) struct Deadline {
     now: Duration,
     pub(super) next_at: Duration,

@@ -1,4 +1,5 @@
-//! The layout that the cards call for, before any connection has been tried.
+//! Ranks the members as *relays*, the nodes that forward changes for others. The plan uses only the
+//! *cards*, in which members describe themselves, and not the state of any connection.
 //!
 //! The listeners of a machine form a group, whose *gateway* is the one with the best rank. The
 //! gateways of a zone form the next group, and those of the zones the last one. A group that is
@@ -15,11 +16,11 @@ use crate::node::engine::membership::roster::{Member, Roster};
 /// The maximum size of a group.
 const MAX_GROUP: usize = 32;
 
-/// From where a member is known to take calls.
+/// From where a member is known to accept connections.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Reach {
     OtherMachines,
-    /// It has an address for other machines, but none has called its machine.
+    /// The member has an address for other machines, but none has connected to its machine yet.
     Unproven,
     OwnMachine,
     #[default]
@@ -48,24 +49,24 @@ struct Seat {
 
 #[derive(Debug, Default)]
 pub(super) struct Plan {
-    /// The members in the order of their positions. A visitor has a seat only in its own plan.
+    /// The live members, sorted by position. This node is missing if it is not a member.
     seats: Vec<Seat>,
     own: Seat,
     /// Each other member, and its place in this node's order of relays if it has a better rank.
     others: BTreeMap<ShortId, (Seat, Option<usize>)>,
-    /// Those of these relays that are worth a call, with the best first.
+    /// The better-ranked members that this node can expect to reach, with the best relay first.
     pub(super) relays: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
     pub(super) group: Vec<ShortId>,
     has_earlier_node: bool,
-    /// Whether a sibling may read a ring. One that has failed may only be frozen.
+    /// Whether another member on this machine shares memory. Failed ones count: they may resume.
     pub(super) has_sharer: bool,
-    /// Whether this node has started before all live ones among them. A starting node cannot tell.
+    /// Whether no live node that shares memory on this machine is older. False while starting.
     pub(super) is_eldest: bool,
 }
 
 impl Plan {
-    /// Follows the roster. Returns whether the plan has changed.
+    /// Recomputes the plan from the current members. Returns whether the plan has changed.
     pub(super) fn update(&mut self, roster: &Roster, is_settled: bool) -> bool {
         let short = roster.short();
         let visitor = Rank {
@@ -125,8 +126,8 @@ impl Plan {
         self.relays = better.iter().map(|seat| seat.rank.short).collect();
     }
 
-    /// Groups the `seats` whose positions are within `span` of each other, and returns one gateway
-    /// for each such place. Adds the spans of the groups around this node to `spans`.
+    /// Returns one gateway for each set of `seats` whose positions differ only in the low `span`
+    /// bits. Adds the spans of the groups around this node to `spans`.
     fn elect(&mut self, seats: Vec<Seat>, span: u32, spans: &mut Vec<u32>) -> Vec<Seat> {
         let (own, mut groups) = (self.own, Vec::new());
         let places = seats.chunk_by(|a, b| a.position.span(b.position) <= span);
@@ -175,7 +176,7 @@ impl Plan {
         [MACHINE, ZONE].into_iter().find(|limit| span <= *limit).unwrap_or(CLUSTER)
     }
 
-    /// Whether this node and a member can use one ring.
+    /// Whether this node and a member are on one machine, and both can use shared memory.
     pub(super) fn shares_memory(&self, member: ShortId) -> bool {
         let can_share = |(seat, _): &(Seat, _)| {
             seat.shares_memory && seat.position.is_beside(self.own.position)
@@ -183,8 +184,8 @@ impl Plan {
         self.own.shares_memory && self.others.get(&member).is_some_and(can_share)
     }
 
-    /// The members of the group with which this node wants direct pushes. Siblings need none if
-    /// one of them can use a ring, because their relay serves the other.
+    /// The group members with which this node wants to exchange changes directly. Two nodes on one
+    /// machine need not if either has shared memory, because their relay serves the other.
     pub(super) fn mesh(&self) -> impl Iterator<Item = ShortId> {
         let is_direct = |(seat, _): &(Seat, _)| {
             !seat.position.is_beside(self.own.position)
@@ -193,13 +194,14 @@ impl Plan {
         self.group.iter().copied().filter(move |it| self.others.get(it).is_some_and(is_direct))
     }
 
-    /// Whether a call of this node could show that a member's machine takes calls.
+    /// Whether connecting to the member could give the first proof that its machine is reachable.
     pub(super) fn can_prove(&self, member: ShortId) -> bool {
         let is_unproven = |(seat, _): &(Seat, _)| seat.rank.reach == Reach::Unproven;
         self.others.get(&member).is_some_and(is_unproven) && self.distance(member) > MACHINE
     }
 
-    /// An earlier release pushes to many nodes, and each would repeat that for its whole group.
+    /// False while a member runs an earlier release. Such a member sends each change to many nodes,
+    /// and each of them would repeat the change for its whole group.
     pub(super) const fn allows_direct_pushes(&self) -> bool {
         !self.has_earlier_node
     }
@@ -234,13 +236,14 @@ fn rank(member: &Member) -> Rank {
         Some(_) => Reach::Unproven,
     };
     let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
-    // A ring of an earlier format counts too, because all releases must compute the same ranks.
+    // Shared memory of an earlier format counts too: all releases must compute the same ranks.
     let lacks_memory = !card.place.shares_memory && !card.place.has_earlier_ring;
     let is_impaired = card.is_impaired;
     Rank { is_starting, reach, is_impaired, is_ordinary, lacks_memory, generation, short }
 }
 
-/// Adds the parts of a group to `parts`, each with its span. A new member changes only its own.
+/// Halves a group by position bits until the parts fit, and adds each to `parts` with its span. So
+/// a new member changes only the part that it joins.
 fn halve<'a>(group: &'a [Seat], span: u32, parts: &mut Vec<(&'a [Seat], u32)>) {
     if group.len() <= MAX_GROUP || span == 0 {
         return parts.push((group, span));

@@ -1,4 +1,5 @@
-//! Decides to which peers a change is pushed. That depends only on where it has come from.
+//! Decides to which peers a change is pushed. That depends only on where it has come from. A
+//! *relay* forwards changes for its *clients*. The *ring* is the shared memory of one machine.
 //!
 //! | A change from | goes to |
 //! |---|---|
@@ -23,15 +24,16 @@ pub(crate) const RING: ShortId = Fanout::PEER;
 pub(crate) struct Routes {
     pub(super) own: ShortId,
     pub(super) relay: Option<ShortId>,
-    /// The members of this node's group that have the same relay.
+    /// The *direct peers*: nearby members with the same relay, which push straight to each other.
     pub(super) direct: BTreeSet<ShortId>,
-    /// The clients, each with its direct peers in ascending order. A bridge is a client too.
+    /// The clients, each with its direct peers in ascending order. A bridge is a client too. That
+    /// is a peer that links this node to a separate tree of relays.
     pub(super) clients: BTreeMap<ShortId, Vec<ShortId>>,
-    /// The peers that know nothing of the layout. They expect this node's own writes.
+    /// The peers that know nothing of relays, such as earlier releases. They get local writes.
     pub(super) earlier: BTreeSet<ShortId>,
     /// The peers that read this node's ring, if it has one.
     pub(super) on_ring: Option<BTreeSet<ShortId>>,
-    /// Those of these peers that do not read the ring, with the nearest first.
+    /// All targets and `earlier` peers that do not read the ring, with the nearest first.
     pub(super) peers: Vec<ShortId>,
 }
 

@@ -5,13 +5,13 @@
 //!    '---> Storing -> Delivering --------^
 //! ```
 //!
-//! A sender of messages takes the lower way, and first waits briefly for all members. Only if they
-//! all confirm may the next node take its id, and so replace its map. The wait also helps an
-//! earlier release, which drops the messages of a member that leaves.
+//! A node that has sent its program's messages takes the lower path, and first waits briefly for
+//! all members. Only if all confirm may a later node take its id, and so replace its map. The wait
+//! also helps an earlier release, which drops the messages of a member that leaves.
 //!
-//! The node waits for receipts like `wait_seen`. If it has written shared keys or messages, one
-//! must come from another machine. It is done when enough peers have answered or none is left.
-//! Otherwise it gives up after:
+//! The node waits for *receipts*, by which peers confirm that they hold its state. If it has
+//! written shared keys or messages, one must come from another machine. The node is done when
+//! enough peers have answered or none is left. Otherwise it gives up after:
 //!
 //! | The node | Time |
 //! |---|---|
@@ -43,14 +43,14 @@ enum State {
     Running,
     /// A sender of messages stores its last changes.
     Storing,
-    /// It waits for up to [`GRACE`], so that its messages spread while it is still a member.
+    /// The node waits for up to [`GRACE`], so that its messages spread while it is still a member.
     Delivering(Wait),
     /// The node announces its departure, and stores its last changes unless it has done so. A
     /// sender keeps the `extensions` of its first wait.
     Departing {
         extensions: u32,
     },
-    /// It waits until peers have its state, which includes the departure.
+    /// The node waits until peers have its state, which includes the departure.
     HandingOver(Wait),
     Over,
 }
@@ -58,9 +58,9 @@ enum State {
 #[derive(Debug, Default)]
 pub(crate) struct Closing {
     state: State,
-    /// The request for the node's last changes to be stored.
+    /// The number of the storage request that covers the node's last changes.
     store: u64,
-    /// The time that the program has set.
+    /// The longest wait for peers, if the program has set one.
     timeout: Option<Duration>,
     next_at: Option<Duration>,
 }
@@ -88,7 +88,7 @@ impl Closing {
         if self.has_begun() {
             self.timeout = self.timeout.map(|own| own.min(timeout.unwrap_or(HAND_OVER)));
         } else if cx.card.is_none() || cx.host.check_open().is_err() {
-            // A visitor has no departure to announce, and waits for its writes by itself.
+            // A non-member has no departure to announce, and waits for its writes by itself.
             return Ok(Some(Ending::default()));
         } else {
             (self.store, self.timeout) = (cx.storage.next_request(), timeout);
@@ -146,7 +146,7 @@ impl Closing {
         self.state = State::Over;
     }
 
-    /// A new state takes its first step in the next turn, which follows at once.
+    /// Switches to `state`, and asks to be polled again at once.
     fn enter(&mut self, state: State, cx: &Context) {
         (self.state, self.next_at) = (state, Some(cx.now));
     }
@@ -172,7 +172,7 @@ impl Wait {
         Ok(Wait { seen: ask_peers(cx.host, &quorum)?, quorum, started_at: cx.now, extensions })
     }
 
-    /// Continues until some time, or ends with the last outlook.
+    /// Returns `Continue` with the deadline, or `Break` with the situation at the end of the wait.
     fn poll(
         &mut self,
         timeout: Option<Duration>,
@@ -185,7 +185,7 @@ impl Wait {
             return Ok(Continue(cx.now));
         }
         if outlook.peers == Peers::Parting {
-            // The wait asks only the peers that stay.
+            // `seen` asks only peers that stay, so compare states with the leaving ones here.
             cx.out.extend(cx.links.outbound().map(|link| Command::Round(link.id, Urgency::Paced)));
         }
         if outlook.stake >= Stake::Copies {
@@ -198,8 +198,8 @@ impl Wait {
         let is_searching = outlook.needs_more_peers(view.search);
         let deadline = self.started_at.saturating_add(match outlook.peers {
             Peers::Silent | Peers::AnsweredNearby => patience,
-            // A slow end delays a restart, and the disk keeps the writes. So the wait for a silent
-            // seed counts from the start of the node.
+            // A slow end delays a restart, and the disk keeps the writes. So the time to find the
+            // cluster counts from the start of the node, not from the start of this wait.
             _ if is_searching && timeout.is_none() && cx.storage.has_disk() => {
                 patience.saturating_sub(self.started_at).max(GRACE)
             }

@@ -1,7 +1,8 @@
 //! Decides when a starting node has the state of its cluster, or knows that nobody has any.
 //!
 //! Another node proves nothing by itself, because it may be starting too. So each node shows its
-//! [`Phase`] on its card. The first rule that applies ends the search:
+//! [`Phase`] on its *card*, the text that it gossips about itself. The first rule that applies ends
+//! the search:
 //!
 //! | The node | It is |
 //! |---|---|
@@ -12,7 +13,8 @@
 //!
 //! The last two rules wait for [`MAX_BREAK`] if the node holds only a part of a large state.
 //!
-//! A node that has ended its search is *settled*.
+//! A node that has ended its search is *settled*. A *seed* is a configured address of the cluster.
+//! A *round* is one exchange that syncs two nodes. *Siblings* are nodes on one machine.
 //!
 //! A large state crosses the network once, even if all workers of a machine start together. The
 //! oldest one fetches it, and each node *downloads* on one connection.
@@ -79,8 +81,8 @@ impl Search {
         self.progress.has_met_peer
     }
 
-    /// Whether that counts as joining. A starting node of this machine does not, while a seed has
-    /// yet to answer.
+    /// Whether this node has met a member that counts as the cluster. A starting node of this
+    /// machine does not count while a seed has yet to answer.
     pub(crate) const fn is_joined(&self) -> bool {
         self.progress.is_joined
     }
@@ -104,8 +106,8 @@ impl Search {
         !self.phase.is_settled() && link.is_some_and(|link| !link.ends.is_local())
     }
 
-    /// Starts again for new seeds, unless others may rely on the result. So a program can pass its
-    /// first seeds to `join`, and no later call makes a node unready.
+    /// Restarts the search for new seeds, unless the program or peers may rely on its result. So a
+    /// program can pass its first seeds to `join`, and no later call makes a node unready.
     pub(crate) fn on_join(&mut self, join: &Join, cx: &mut Context) {
         // A program that repeats its seeds must not keep the search from ending.
         if std::mem::replace(&mut self.progress.joined, join.joined) == join.joined {
@@ -159,18 +161,18 @@ impl Search {
         }
     }
 
-    /// A round has brought all that the peer held at its start. So it counts only if the peer was
-    /// known to be settled before, which takes one more round to be sure of if the peer starts
-    /// them.
+    /// Records a peer as synced after enough rounds. A round brings what the peer held at its
+    /// start, so it counts only if the peer was known to be settled by then. If the peer starts the
+    /// rounds, it takes one more round to be sure of that.
     pub(crate) fn on_round_done(&mut self, link: &Link, cx: &mut Context) {
-        // A visitor has no state of its own.
+        // Ignore a peer that is not a member, because it has no state of its own.
         let Some(peer) = link.member() else { return };
         self.progress.has_met_peer = true;
         if link.is_outbound() && link.rounds() == 1 {
             if self.download == Some(link.id) {
                 self.part = None;
             }
-            // The scan of the ports then skips those of the members that this peer knows.
+            // Read the cards now, so that the port scan skips the members that this peer knows.
             if !self.phase.is_settled() && link.ends.is_local() {
                 cx.ask(Command::ReadCards);
             }
@@ -194,7 +196,7 @@ impl Search {
         }
     }
 
-    /// Asks for rounds with members that the last scan has shown to be settled.
+    /// Asks for rounds with members whose newly read cards show that they are settled.
     pub(crate) fn on_scanned(&self, cx: &mut Context) {
         if self.phase.is_settled() {
             return;
@@ -212,7 +214,7 @@ impl Search {
         is_current: bool,
         cx: &mut Context,
     ) -> Result<(), Error> {
-        // The program can rely on the id of a node that is ready.
+        // Do not become ready while the id is changing: programs rely on the id of a ready node.
         if identity.is_renaming() {
             return Ok(());
         }

@@ -11,7 +11,7 @@ use crate::wait::delivery::{Arrivals, Delivery};
 
 #[derive(Debug)]
 pub(super) enum Endpoint {
-    /// This node has opened the connection, and starts the rounds.
+    /// This node has opened the connection, and starts each round of gossip on it.
     Initiator(Stream),
     Responder(Exchange),
 }
@@ -37,7 +37,7 @@ impl Endpoint {
         }
     }
 
-    /// Records that the peer holds the state at `position`.
+    /// Records that the peer holds all that this host had at the moment `position`.
     pub(super) fn confirm(&mut self, position: Position) -> Result<(), Error> {
         let (Endpoint::Initiator(Stream { host, delivery, .. })
         | Endpoint::Responder(Exchange { host, delivery, .. })) = self;

@@ -1,4 +1,5 @@
-//! One open connection: this node's end of a stream, its deadline, and what its bytes show.
+//! One open connection: this node's end of a stream, its deadline, and what its bytes show. A
+//! *round* is one exchange that syncs two nodes. A *push* sends new changes between rounds.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -27,7 +28,7 @@ const MESSAGE_BYTES: usize = 256 << 10;
 pub(crate) enum Hold {
     /// The socket has yet to take some bytes.
     Socket,
-    /// The answer would replace an earlier process with this node's default id.
+    /// Answering would make this node replace an earlier process that has the same default id.
     Id,
     /// The answer would confirm a write that is not stored yet.
     Store,
@@ -72,11 +73,11 @@ pub(crate) enum Sign {
     Download,
     /// The connection can carry pushes from now on.
     Pushable,
-    /// A read has ended one or more rounds. `is_first` says whether the first was among them.
+    /// A read has ended one or more rounds. `is_first`: the connection's first is among them.
     RoundDone {
         is_first: bool,
     },
-    /// That was the peer's first message.
+    /// The peer's first message has arrived, so its id is now known.
     Introduced,
     /// A control message has arrived while the host was at this position.
     Control(Control, Position),
@@ -90,15 +91,15 @@ pub(crate) struct Link {
     pub(crate) ends: Ends,
     /// The address that this node has called, or else the caller's.
     pub(crate) address: SocketAddr,
-    /// The peer's generation, and its tag in that generation.
+    /// The peer's generation, and its *tag*: a hash of its id and that generation.
     tag: Option<(u64, Tag)>,
     /// The peer's short id, once the connection is ready for pushes.
     pub(crate) short: Option<ShortId>,
-    /// Whether the peer is a visitor, such as the command `plasmid`.
+    /// Whether the peer is a *visitor*, which never becomes a member, like the command `plasmid`.
     pub(crate) is_visitor: bool,
     /// Whether the peer has shown on this connection that it receives.
     pub(crate) is_proven: bool,
-    /// What the peer has last said about its relays and its shared memory.
+    /// What the peer has last said about who forwards its pushes, and about its shared memory.
     pub(crate) notice: Option<Notice>,
     holds: [bool; 4],
     pub(crate) opened_at: Duration,
@@ -198,7 +199,8 @@ impl Link {
         self.rounds() > 0 && (self.is_outbound() || self.short.is_some())
     }
 
-    /// Whether this node can watch the peer. Somebody must, also while it receives a large state.
+    /// Whether this node can monitor the peer's liveness. That includes a long first round, because
+    /// a peer that no node monitors would count as failed.
     pub(super) const fn can_watch(&self) -> bool {
         self.can_ask() || self.is_proven && self.rounds() == 0
     }
@@ -215,7 +217,7 @@ impl Link {
         self.is_visitor && !self.delivery().is_pulled && !has_pushes
     }
 
-    /// The peer's direct peers, if it has asked this node to be its relay.
+    /// If the peer has asked this node to forward its pushes: the nodes that it pushes to itself.
     pub(crate) fn request(&self) -> Option<&[ShortId]> {
         self.endpoint.pusher()?.peer_relay()
     }
@@ -248,7 +250,7 @@ impl Link {
 
     pub(super) fn release(&mut self, hold: Hold, now: Duration) {
         self.holds[hold as usize] = false;
-        // The peer was not the cause, or it reads and is only slow.
+        // Restart the timeouts: this node has caused the delay, or the peer reads and is only slow.
         self.deadline = self.deadline.max(now + GIVE_UP);
         self.asked_at = now;
     }
@@ -325,8 +327,8 @@ impl Link {
         MESSAGE_BYTES.max((self.message_len as f64 * factor) as usize)
     }
 
-    /// The part of that size for messages between members: what the connection carries in about
-    /// half a tick. So they delay no key for long.
+    /// The share of `message_bytes` for the messages that programs send: what the connection
+    /// carries in about half a tick. So a backlog of them delays no key for long.
     fn backlog_bytes(&self, now: Duration) -> usize {
         if self.ends.is_local() {
             return usize::MAX;
@@ -335,8 +337,8 @@ impl Link {
         (self.message_len as f64 * factor) as usize
     }
 
-    /// Tells what valid `arrivals` show, which have come after `rounds` rounds. Returns whether the
-    /// connection has something to send.
+    /// Updates the deadline after valid `arrivals`, and passes each resulting event to `tell`.
+    /// `rounds` is the count before they came. Returns whether there is something to send.
     pub(super) fn read_signs(
         &mut self,
         host: &Host,
@@ -351,21 +353,21 @@ impl Link {
         let is_agreed = pusher.is_agreed();
         let age = self.received.map_or(Duration::ZERO, |(first, _)| now - first);
         self.deadline = self.deadline.max(now + GIVE_UP);
-        // The first messages are small, so they also pass a path that drops large packets.
+        // The small first messages are no proof: they also pass a path that drops large packets.
         self.is_proven |= rounds > 0 || age >= TICK;
         if arrivals.has_round_message {
             (self.message_at, self.message_len) = (now, 0);
             tell(Sign::RoundMessage);
         }
 
-        // Pushes go on where only one direction works, so they answer nothing. But an answer may
-        // wait behind many bytes.
+        // A push is no answer, because pushes also arrive if only one direction works. A long
+        // transfer does count, because the answer may be queued behind it.
         let is_busy = !arrivals.has_message() || self.sent.1 > MIN_SPEED;
         let has_replied = has_answer || is_busy;
         if (has_replied || arrivals.has_round_message) && std::mem::take(&mut self.is_waiting) {
             tell(Sign::Answered(now.saturating_sub(self.asked_at)));
         }
-        // A peer that receives nothing large still pushes, pings, and asks for what it lacks.
+        // Rounds prove nothing while the peer lacks updates: large packets may not reach it.
         let is_current = rounds == 0 || !self.delivery().is_lacking();
         if self.is_proven && (has_replied || arrivals.has_round_message && is_current) {
             tell(Sign::Heard);

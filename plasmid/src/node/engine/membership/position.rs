@@ -1,4 +1,4 @@
-//! The order of the members by place: by zone, then by machine, and then by tag.
+//! Orders the members by zone, then by machine, and then by *tag*, a hash of id and generation.
 
 use plasmid_core::wire::short_id;
 
@@ -43,7 +43,8 @@ impl Position {
         other.0.wrapping_sub(self.0)
     }
 
-    /// The distance of `other` from a point in this zone. Each member has another point.
+    /// The XOR distance of `other` from a point in this zone that depends on this member's tag. So
+    /// the members of one machine find different machines nearest.
     pub(crate) const fn scattered_distance(self, other: Position) -> u128 {
         let point = self.0 >> ZONE << ZONE | (self.0 % (1 << MACHINE)) << MACHINE_BITS;
         point ^ other.0

@@ -1,4 +1,5 @@
-//! The present members with their parsed cards, as of the last scan of the host.
+//! The present members with their parsed cards, as of the last scan of the host. A *card* is the
+//! text that a node gossips about itself. A *report* on it says that some member does not answer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -31,8 +32,8 @@ pub(crate) struct Member {
     /// Changes whenever the member answers a report. An earlier release answers with any update.
     pub(crate) incarnation: Tag,
     pub(crate) card: Card,
-    /// The addresses on its card, and then those with its borrowed port. Only the first kind says
-    /// anything about the member if it refuses a call.
+    /// The addresses on the card, and then the same with the extra port that the member can give up
+    /// at any time. So a refused connection says something about the member only at the first kind.
     pub(crate) addresses: Vec<SocketAddr>,
     /// Whether any host is known to have heard from the member.
     pub(crate) is_heard: bool,
@@ -59,7 +60,7 @@ impl Member {
         !self.takes_part() && !self.text.is_empty()
     }
 
-    /// Whether its card shows a release that takes messages for keys.
+    /// Whether the member runs an old release that mistakes the messages of programs for keys.
     pub(crate) const fn predates_messages(&self) -> bool {
         self.is_earlier_node() || self.card.place.has_earlier_ring
     }
@@ -70,7 +71,7 @@ impl Member {
         Some(self.tag.in_incarnation(self.card.liveness.incarnation?.wrapping_sub(1)))
     }
 
-    /// The line of its card with its failure timeout.
+    /// The member's `failure_timeout`, if it is not the default.
     pub(crate) const fn timeout(&self) -> Option<Duration> {
         self.card.liveness.timeout
     }
@@ -79,7 +80,7 @@ impl Member {
         matches!(self.state, MemberState::Alive | MemberState::Suspect)
     }
 
-    /// Follows the host's copy. Returns whether the member has a new place.
+    /// Updates this entry from the host's copy. Returns whether the card's `place` has changed.
     fn update(&mut self, copy: &Participant<'_>, revision: u64, now: Duration) -> bool {
         if std::mem::replace(&mut self.state, copy.member_state()) != self.state {
             (self.state_at, self.revision) = (now, revision);
@@ -117,14 +118,14 @@ pub(crate) struct Roster {
     members: Vec<Member>,
     /// The tags in ascending order, each with the index of its member.
     tags: Vec<(Tag, usize)>,
-    /// Likewise for the short ids and the positions.
+    /// The same kind of index as `tags`, by short id and by position.
     shorts: Vec<(ShortId, usize)>,
     ring: Vec<(Position, usize)>,
-    /// This node's short id, tag and position. Even a visitor has them, which is no member.
+    /// This node's short id, tag and position. It has them even if it is not a member.
     short: ShortId,
     tag: Tag,
     position: Position,
-    /// This node's own entry. A visitor has none.
+    /// This node's own entry. `None` if it is not a member.
     own: Option<Member>,
     evicted: Vec<SocketAddr>,
     revision: u64,

@@ -1,21 +1,22 @@
 //! The questions with which a node has its state confirmed on one connection.
 //!
-//! One question is open at a time. If the peer has another state, a round follows, and then the
-//! next question. A peer of an earlier release gets only the rounds.
+//! A question asks whether the peer holds this node's state, and a *receipt* answers it. One is
+//! open at a time. If the states differ, a *round* of gossip syncs them, and the next question
+//! follows. A peer of an earlier release gets only the rounds.
 
 use plasmid_core::internal::Question;
 use plasmid_core::wire::ShortId;
 
 use crate::receipts::Position;
 
-/// The needs of the pending waits, for one peer.
+/// What the calls that wait for confirmation need from one peer. `ticket` numbers the newest call.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Wish {
     pub(super) ticket: u64,
     /// Whether the peer must hold the whole state, and not only a version of this node's map.
     pub(super) wants_round: bool,
     pub(super) wants_store: bool,
-    /// The members for which the peer should be the witness.
+    /// The members that the peer should ask on behalf of this node.
     pub(super) members: Vec<ShortId>,
 }
 
@@ -40,7 +41,7 @@ impl Wish {
 pub(super) struct Asked {
     number: u64,
     pub(super) wish: Wish,
-    /// The position of the host before the question was sent.
+    /// How far this host's state had advanced before the question was sent.
     pub(super) position: Position,
     /// The position that the peer was known to hold then.
     pub(super) held: Position,

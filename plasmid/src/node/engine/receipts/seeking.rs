@@ -1,4 +1,4 @@
-//! Chooses whom the pending waits ask.
+//! Chooses whom to ask for each *wait*: a pending call that needs peers to confirm a state.
 //!
 //! A wait first asks only as many peers as it needs. That number doubles with each [`MOMENT`], so a
 //! frozen peer costs milliseconds. Members without a connection are reached through a *witness*, a
@@ -46,12 +46,12 @@ struct Need<'a> {
 enum Origin<'a> {
     Anywhere,
     Here,
-    /// Neither this one nor these.
+    /// Any machine other than this node's and the listed ones, which have already confirmed.
     Beyond(&'a BTreeSet<Vec<u8>>),
 }
 
 impl Plan {
-    /// Adds what one goal of this age needs. Returns whether it is open.
+    /// Plans the requests for a wait that began `age` ago. Returns whether its goal is still unmet.
     pub(super) fn add(
         &mut self,
         (goal, age): (&Goal, Duration),
@@ -62,7 +62,7 @@ impl Plan {
         let links =
             cx.links.iter().filter(|it| it.can_ask() && it.delivery().sends && is_route(it));
         let links = links.filter_map(|link| Some((link, link.member()?)));
-        // First those that were asked for this goal, and last those that owe an older answer.
+        // Prefer peers already asked for this goal. Peers that owe an older answer come last.
         let order = |(link, _): &(&Link, _)| {
             let has_push = link.short.is_some_and(|it| layout.routes().is_target(it));
             let asked = asking.get(&link.id).map_or((0, false), |it| (it.ticket(), it.is_busy()));

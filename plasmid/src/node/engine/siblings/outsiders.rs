@@ -1,4 +1,5 @@
-//! Finds the live siblings that are not in a ring with this node, and explains why.
+//! Finds the *outsiders*: live nodes of this machine (*siblings*) that do not use this node's
+//! shared memory (its *ring*). Also explains why they do not.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,13 +21,13 @@ impl Outsiders {
         self.0.len() as u64
     }
 
-    /// Follows the members and the routes. `own` is the ring of this node.
+    /// Recomputes the outsiders. `own` is the ring of this node.
     pub(super) fn follow(&mut self, own: Mapped, layout: &Layout, cx: &Context) {
         let is_inside = |it: &Member| match it.card.mapped {
             _ if !matches!(own, Mapped::Ring(_)) => false,
             _ if layout.routes().reads_ring(it.short) => true,
             Some(mapped) => mapped == own,
-            // An earlier release names its ring only to its peers.
+            // An earlier release names its ring only when connected. Otherwise assume it is inside.
             None => it.card.place.shares_memory && layout.carrier(it.short).is_none(),
         };
         let since = |it: &Member| {

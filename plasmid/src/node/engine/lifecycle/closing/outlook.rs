@@ -1,4 +1,5 @@
-//! Where a closing node stands: what it can expect of its [`Peers`], and what is at [`Stake`].
+//! Where a closing node stands: what it can expect of its [`Peers`], and what is at [`Stake`]. A
+//! peer *confirms* by answering that it holds this node's state.
 
 use plasmid_core::{MemberState, Status};
 
@@ -28,7 +29,7 @@ pub(super) enum Peers {
     AnsweredNearby,
     /// Enough have confirmed, or all live ones have answered.
     Answered,
-    /// None stays, but one that leaves is about to confirm, and to get its own receipt.
+    /// All peers are leaving too, but this node still exchanges confirmations with one of them.
     Parting,
     /// The cluster ends with this node.
     Gone,
@@ -38,11 +39,11 @@ pub(super) enum Peers {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stake {
     Nothing,
-    /// Its departure or its own keys, which no connection can carry now.
+    /// The news that the node leaves, or its own keys. No connection can carry them now.
     Departure,
-    /// Shared writes that no member that stays is known to have, or no other machine.
+    /// Shared writes with no known copy on a member that stays, or none on another machine.
     Copies,
-    /// Messages, or shared writes of this node that no other one is known to have received.
+    /// The program's messages, or its shared writes that no other node is known to have received.
     Originals,
 }
 
@@ -61,7 +62,7 @@ pub(super) struct Outlook {
 impl Outlook {
     pub(super) fn new(seen: &WaitSeen, view: View<'_>, cx: &Context) -> Result<Self, Error> {
         let Answers { confirmed, missing_machines, objections, unanswered, .. } = seen.answers()?;
-        // A wait for all members needs none if the node is the last one.
+        // Require at least one peer: `needed` is 0 if the last member waits for all others.
         let is_confirmed = confirmed >= seen.confirmations()?.needed.max(1);
         let is_last_holder = cx.host.query(|host, receipts| receipts.is_last_holder(host))?;
         let survivor = survivor(view.discovery, cx)?;
@@ -103,12 +104,12 @@ impl Outlook {
         self.is_confirmed && self.is_last_holder
     }
 
-    /// Whether the search must go on. The peers so far may be new nodes that are about to end too.
+    /// Whether to keep looking for the cluster. The peers so far may be new nodes that end soon.
     pub(super) fn needs_more_peers(&self, search: &Search) -> bool {
         !search.is_over() && (!search.is_joined() || self.stake == Stake::Originals)
     }
 
-    /// Says how closing has gone. `store` is the request for the node's last changes.
+    /// Builds the final warnings. `store` numbers the storage request for the last changes.
     pub(super) fn ending(
         self,
         seen: &WaitSeen,
@@ -117,7 +118,7 @@ impl Outlook {
         cx: &Context,
     ) -> Result<Ending, Error> {
         let (storage, has_survivor) = (cx.storage, self.survivor.is_some());
-        // The writes that a disk has are not at risk, unless they are refused.
+        // Writes that are on disk are not at risk, unless peers refuse them.
         let loss = if !self.is_confirmed && !self.objections.is_empty() {
             Some(self.objections.join("; "))
         } else if storage.has_file() || storage.has_disk() && storage.result(store) == Some(true) {
