@@ -1,8 +1,8 @@
-//! Compares the limits of members. Each card lists those that differ from the defaults.
+//! Compares the limits of members. Each member publishes those that differ from the defaults.
 
 use plasmid_core::Limits;
 
-/// The id of a member, and the limits on its card.
+/// The id of a member, and the limits that it has published.
 pub(super) type Published = (Vec<u8>, Vec<(String, u64)>);
 
 /// The names and values of the limits that all members should agree on.
@@ -21,7 +21,7 @@ fn named(limits: &Limits) -> [(&'static str, u64); 10] {
     ]
 }
 
-/// Returns the limits for a card.
+/// Returns the limits that differ from the defaults.
 pub(super) fn changed(limits: &Limits) -> Vec<(String, u64)> {
     let pairs = named(limits).into_iter().zip(named(&Limits::default()));
     let changed = pairs.filter(|(own, default)| own != default);

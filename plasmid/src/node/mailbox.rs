@@ -1,6 +1,6 @@
 //! Where the program's threads leave their requests, and read what the engine has published.
 //!
-//! Only the driver stands on the other side. The engine never touches the mailbox.
+//! Only the node's event loop serves the other side. The engine never touches the mailbox.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -77,7 +77,7 @@ impl Mailbox {
 
     /// Asks the node to close. It waits up to `timeout` for its peers, or chooses that time itself.
     pub(crate) fn close(&self, timeout: Option<Duration>) {
-        // The peers confirm only the state at the start of closing, so a later write could be lost.
+        // Refuse writes from now on: peers confirm only the state at the start of closing.
         self.host.refuse_writes();
         self.send(self.state(), Request::Close(timeout));
     }
@@ -86,8 +86,8 @@ impl Mailbox {
         std::mem::take(&mut self.state().requests)
     }
 
-    /// Publishes a new status together with its events. Returns the texts that are new enough to
-    /// be logged. `at` is the wall-clock time.
+    /// Publishes a new status together with its events. Returns the texts to log, without those
+    /// that repeat a recent subject. `at` is the wall-clock time.
     pub(crate) fn publish(
         &self,
         status: Option<(Status, Counts)>,
@@ -131,8 +131,8 @@ impl Mailbox {
         self.wait_until(timeout, |state| state.status.progress.is_joined).map(drop)
     }
 
-    /// Waits for the end of the search, with all seeds of the program. Returns whether the node has
-    /// found any state.
+    /// Waits until the node has ended its search for the cluster, including at all addresses passed
+    /// to `join`. Returns whether the node has found any state.
     pub(crate) fn wait_ready(&self, timeout: Duration) -> Result<bool, Error> {
         let mut state =
             self.wait_until(timeout, |State { status, joined, has_told_ready, .. }| {

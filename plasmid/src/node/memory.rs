@@ -1,4 +1,4 @@
-//! The memory of a ring with its bells, on a real machine or a simulated one.
+//! The memory that the nodes of a real or simulated machine share. A *bell* wakes its readers.
 
 use std::ops::Deref;
 use std::sync::Arc;

@@ -20,7 +20,7 @@ struct Sample {
     own_keys: u64,
     member_keys: u64,
     shared_keys: u64,
-    /// The totals and the shares: how many there are, and their limit.
+    /// The count and the limit of totals (expiring sums), then of shares (a worker's part).
     totals: [(u64, u64); 2],
     memory: u64,
     failing_seeds: u64,

@@ -133,8 +133,8 @@ impl Driver {
         }
     }
 
-    /// Asks for a wakeup at the next local write, if the engine needs one. Returns whether it has
-    /// yet to hear of some.
+    /// Asks for a wakeup at the next local write, if the engine needs one. Returns whether there
+    /// are already writes that the engine has not seen.
     fn expect_writes(&self) -> Result<bool, Error> {
         let (Some(known), lock) = (self.engine.awaited_write(), self.host.lock()) else {
             return Ok(false);
@@ -148,7 +148,8 @@ impl Driver {
         })
     }
 
-    /// Likewise for the writes of the siblings, which a reader can need too.
+    /// Like `expect_writes`, for other nodes' writes to shared memory. A waiting thread of the
+    /// program can need this wakeup too.
     fn expect_siblings(&mut self) -> Result<bool, Error> {
         let (is_wanted, heard) = (self.awaits_siblings(), &self.host.lock().changes.is_bell_heard);
         let is_heard = heard.fetch_or(is_wanted, Ordering::SeqCst) || is_wanted;
@@ -329,7 +330,7 @@ impl Driver {
             }
         }
         let may_have_ended = event.is_read_closed() || event.is_error();
-        // Where a blocked read asks for the next event, a needless one would cause a busy loop.
+        // On Windows, a read that would block asks for a new event, so a needless read would spin.
         if MUST_READ_UNTIL_BLOCKED && !event.is_readable() && !may_have_ended {
             return Ok(());
         }

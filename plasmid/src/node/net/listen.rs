@@ -1,4 +1,5 @@
-//! Opens the port on which a node accepts connections.
+//! Opens the port on which a node accepts connections. A running node may *borrow* a free default
+//! port as a second one. It gives that back at a *knock*, a connection that sends nothing.
 
 use std::io::{self, Read as _};
 use std::net::{Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -124,8 +125,8 @@ fn claim(address: SocketAddr, time: Duration) -> io::Result<TcpListener> {
     })
 }
 
-/// Follows a [`claim`] of all addresses that has failed with `error`. A node that listens on one
-/// address hears no knock on loopback.
+/// Knocks at each specific address that listens on the port, after a [`claim`] of all addresses has
+/// failed with `error`. That claim knocked only on loopback, which such listeners do not hear.
 fn claim_everywhere(address: SocketAddr, error: io::Error) -> io::Result<TcpListener> {
     if !is_taken(&error) || !address.ip().is_unspecified() || !ports().contains(&address.port()) {
         return Err(error);
@@ -151,7 +152,7 @@ fn knock(mut address: SocketAddr, time: Duration) -> io::Result<usize> {
 
 /// Opens a non-blocking listener.
 pub(super) fn open(address: SocketAddr) -> io::Result<TcpListener> {
-    // Of two nodes with one port, the one on loopback would hide the other from the scan.
+    // Never share a port: a node on loopback would hide the other node from local port scans.
     if SHARES_PORTS && address.port() != 0 && port::is_in_use(address) {
         return Err(io::ErrorKind::AddrInUse.into());
     }

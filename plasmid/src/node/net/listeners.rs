@@ -1,4 +1,4 @@
-//! The listening sockets of a running node: its own, and one on a borrowed port.
+//! A node's listening sockets: its own, and one on a port *borrowed* until another node wants it.
 
 use std::io::{self, ErrorKind};
 

@@ -1,4 +1,4 @@
-//! Finds the addresses of seeds, in DNS and in files.
+//! Resolves *seeds*: the addresses, DNS names and files that tell a node where its cluster is.
 
 mod denial;
 pub(crate) mod seeds_file;

@@ -15,7 +15,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// The codes of the answers that say that a name has no address: NOERROR and NXDOMAIN.
 const DENIALS: [u8; 2] = [0, 3];
 
-/// Whether no failure of a name server hides behind the denial of `name`.
+/// Whether `name` really does not exist, as opposed to a name server having failed.
 pub(super) fn is_true(name: &str) -> bool {
     let read = |path| fs::read_to_string(path).ok();
     let Some(settings) = read("/etc/resolv.conf") else { return true };

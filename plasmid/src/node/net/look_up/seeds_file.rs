@@ -1,4 +1,4 @@
-//! Reads a seeds file.
+//! Reads a file of *seeds*: the addresses and DNS names at which a node looks for its cluster.
 
 #[cfg(test)]
 mod tests;
