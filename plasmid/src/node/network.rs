@@ -19,7 +19,8 @@ pub(super) struct Network {
     pub(super) seeds: Vec<Seed>,
     pub(super) listener: Option<TcpListener>,
     pub(super) port: Option<u16>,
-    /// Whether the node has taken the first free port, and other machines can reach its ports.
+    /// Whether the node may *borrow* a port: also listen on a lower default port that is free. It
+    /// must have chosen its own port automatically, and other machines must reach its ports.
     pub(super) can_borrow: bool,
     /// The port, if the option `listen` names it.
     pub(super) named_port: Option<u16>,
@@ -34,7 +35,7 @@ pub(super) struct Network {
 }
 
 impl Network {
-    /// Parses the options of these names, and starts to listen.
+    /// Parses the options `seeds`, `listen` and `advertise`, and starts to listen.
     pub(super) fn open(
         seeds: &[String],
         listen: Option<&str>,

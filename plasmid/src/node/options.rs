@@ -59,10 +59,11 @@ impl Default for NodeOptions {
     }
 }
 
-/// A host evicts only with four ticks in each period, and a node ticks once a second.
+/// The lowest `evict_after` that works. A host takes a gap between ticks of over a quarter of that
+/// time for a pause of its process, and postpones evictions. A node ticks once a second.
 const MIN_EVICT_AFTER: Duration = Duration::from_secs(5);
 
-/// Raises a time of eviction that would turn eviction off. Returns a warning if it has.
+/// Raises a nonzero `evict_after` to `MIN_EVICT_AFTER`. Returns a warning if it was lower.
 pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
     let given = config.evict_after.filter(|time| !time.is_zero() && *time < MIN_EVICT_AFTER)?;
     config.evict_after = Some(MIN_EVICT_AFTER);
@@ -70,7 +71,8 @@ pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
     Some(format!("evict_after_ms is {given}, but a node needs at least {least}, and uses that"))
 }
 
-/// The options that only the builder has. Programs build [`NodeOptions`], so it cannot get fields.
+/// The options that only the node's builder can set. A new field in [`NodeOptions`] would break
+/// programs that construct it with a struct literal.
 #[derive(Debug, Default)]
 pub(super) struct LaterOptions {
     pub(super) data_dir: Option<PathBuf>,
@@ -79,7 +81,7 @@ pub(super) struct LaterOptions {
     pub(super) place: Place,
 }
 
-/// Returns the place of a node on this machine. Refuses an invalid name of a zone.
+/// Returns where this node runs: its machine and its zone. Fails if the zone's name is invalid.
 pub(super) fn own_place(zone: Option<String>, is_preferred: bool) -> Result<Place, InvalidOption> {
     match zone {
         Some(name) if !is_zone(&name) => Err(InvalidOption(format!(
@@ -99,7 +101,7 @@ pub(super) fn own_place(zone: Option<String>, is_preferred: bool) -> Result<Plac
 pub(crate) const MIN_FAILURE_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) const MAX_FAILURE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Refuses a value outside of the range.
+/// Refuses a `failure_timeout_ms` outside of the range above.
 pub(super) fn check_failure_timeout(time: Option<Duration>) -> Result<(), InvalidOption> {
     match time {
         Some(time) if !(MIN_FAILURE_TIMEOUT..=MAX_FAILURE_TIMEOUT).contains(&time) => {

@@ -12,8 +12,9 @@ use crate::node::{Node, limits};
 
 impl Node {
     /// Returns a message for each current problem: a seed that fails, a file that cannot be
-    /// written, keys that are set aside, totals near their limit, or a mismatch of the cluster
-    /// name, the secrets or the limits.
+    /// written, old shared values that are hidden because the cluster has deleted or replaced them,
+    /// totals (expiring counters) near their limit, or a mismatch of the cluster name, the secrets
+    /// or the limits.
     pub fn problems(&self) -> Vec<String> {
         if self.is_forked() {
             return Vec::new();
@@ -32,7 +33,7 @@ impl Node {
         limits::disagreements(&self.published_limits().unwrap_or_default())
     }
 
-    /// Returns the id and the changed limits of each live member that publishes them.
+    /// Returns the id and the non-default limits of each live member that publishes them.
     fn published_limits(&self) -> Result<Vec<limits::Published>, Error> {
         self.host.read(|host| {
             let members = host.view().participants().into_iter();
@@ -40,7 +41,8 @@ impl Node {
                 one.status() == Status::Present && one.member_state() == MemberState::Alive
             });
             let cards = alive.filter_map(|one| Some((one.id().to_vec(), Card::parse(one.card()?))));
-            // The nodes of the second release have no pushes, and do not publish their limits.
+            // A card is the text that a node gossips about itself. One without `accepts_pushes`
+            // comes from an old release that does not publish its limits, so skip it.
             let known = cards.filter(|(_, card)| card.accepts_pushes);
             known.map(|(id, card)| (id, card.limits)).collect()
         })

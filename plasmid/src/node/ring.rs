@@ -5,24 +5,25 @@
 //! record := <previous> <writer> <length in bytes> [<subject>] <word>*
 //! ```
 //!
-//! A position counts the words since the ring was created, from 1. A writer reserves positions,
-//! fills them, and then makes its record the newest. A reader follows the records back to the last
-//! one that it has seen. Nobody waits, so a process can freeze or die at any step.
+//! A position counts the words since the ring was created, from 1. A *lap* is one pass through the
+//! memory, after which the words are reused. A writer reserves positions, fills them, and then
+//! makes its record the newest. A reader follows the records back to the last one that it has seen.
+//! Nobody waits, so a process can freeze or die at any step.
 //!
 //! A message with a *subject* replaces its writer's earlier ones with that subject. A reader skips
 //! those, so a hot key costs it one message however long it has slept.
 //!
-//! A reader that wants a wakeup adds 1 to `requested`, and then looks once more. A writer rings if
-//! `woken` differs from that, and makes them equal only afterwards. So the next writer rings for
-//! one that has died in between.
+//! A reader that wants a wakeup adds 1 to `requested`, and then checks for records once more. A
+//! writer wakes the readers if `woken` differs from `requested`, and makes the two equal only
+//! afterwards. So if a writer dies before the wakeup, the next writer sends it.
 //!
-//! All contents are a valid state. A reader that finds no way back reports a loss, and continues
-//! with the next record.
+//! Any contents of the memory are valid. A reader that cannot follow the records back to the last
+//! one it has seen reports a loss, and continues with the newer records.
 //!
 //! A writer that was frozen can find that its words belong to newer records. It then starts again
 //! at a new position. It replaces a word only if that is unchanged since it has checked its
-//! position. A newer record can have the same word as the lap before, and an earlier release checks
-//! nothing. So each message still needs a checksum of its own.
+//! position. That test misses a newer record that has stored the same value, and writers of an
+//! earlier release do not test at all. So each message still needs a checksum of its own.
 
 use std::collections::HashSet;
 use std::ops::{Deref, Range};
@@ -67,7 +68,7 @@ pub struct Batch {
     bytes: Vec<u8>,
     /// The newest comes first.
     messages: Vec<Range<usize>>,
-    /// The subjects of the messages, each mixed with its writer.
+    /// The subjects of the messages, each XORed with the number of its writer.
     subjects: HashSet<u64>,
     /// Whether earlier messages may be missing.
     pub has_loss: bool,
@@ -115,7 +116,7 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         let len = if subject.is_some() { len | HAS_SUBJECT } else { len };
         let words = words_of(len);
         let at = self.memory[RESERVED].fetch_add(words, Relaxed).wrapping_add(1);
-        // The stores of the last lap must precede these.
+        // `Acquire` orders the previous lap's stores to these words before this writer's stores.
         let mut previous = newest.load(Acquire);
         let (whole, rest) = message.as_chunks::<8>();
         let last = rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte));
@@ -123,7 +124,8 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
         let body = body.chain((!rest.is_empty()).then_some(last));
         self.store(at, [previous, self.writer, len].into_iter().chain(subject).chain(body))?;
         loop {
-            // The way to all earlier records leads through this one, so it must last for a while.
+            // Give up if this record is over half a lap behind the newest. It would soon be
+            // overwritten, and readers could reach the earlier records only through it.
             let lead = previous.wrapping_sub(at);
             if lead > self.capacity() / 2 && lead < self.capacity() && lead <= self.age(at) {
                 return None;
@@ -141,7 +143,8 @@ impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     /// Returns the number of requests for a wakeup, unless all are answered. Call this after a
     /// write, wake the readers, and then call [`on_woken`](Ring::on_woken).
     pub fn requests(&self) -> Option<u64> {
-        // Either this writer sees a request, or that reader sees the record.
+        // Pairs with the fence in `request_wakeup`: either this writer sees a reader's request, or
+        // the reader sees the new record.
         fence(SeqCst);
         let requested = self.memory[REQUESTED].load(Acquire);
         (self.memory[WOKEN].load(Relaxed) != requested).then_some(requested)

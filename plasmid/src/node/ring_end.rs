@@ -1,5 +1,7 @@
-//! One node's end of a [ring](crate::node::ring). Any thread of the process uses it: a write
-//! pushes into the ring, and a read pulls from it. The engine only collects the [`Findings`].
+//! One node's end of a [ring](crate::node::ring): the shared memory of the nodes of one machine. A
+//! thread that writes to the host adds a *push*, a message with its changes, to the ring. A thread
+//! that reads first *pulls*: it applies the pushes of other nodes. The node's event loop (*engine*)
+//! only collects the [`Findings`], and repairs losses with gossip *rounds* over TCP.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -29,8 +31,9 @@ pub(crate) struct RingEnd {
 
 #[derive(Default)]
 struct Reader {
-    /// The pushes that follow a gap, and their size. A round closes the gap, but ends before the
-    /// latest of them. Without them, a busy writer's next push would follow a gap again.
+    /// The pushes that could not be applied because earlier changes are missing, and their size.
+    /// They are retried after a round, which brings those changes but not the latest pushes. If
+    /// they were dropped, a busy writer's next push would fail in the same way.
     held: (Vec<Vec<u8>>, usize),
     pulled: Pulled,
 }
@@ -48,7 +51,7 @@ pub(crate) type Findings = (Pulled, Pushed);
 #[derive(Default)]
 pub(crate) struct Pulled {
     pub(crate) bytes: usize,
-    /// The writers of shared changes, each with the host's count after its last one.
+    /// For each node that has pushed shared keys, `shared_change_count` after its last such push.
     pub(crate) sources: BTreeMap<Vec<u8>, u64>,
     /// Whether this node lacks some change that was in the ring.
     pub(crate) needs_round: bool,
@@ -57,12 +60,12 @@ pub(crate) struct Pulled {
 #[derive(Default)]
 pub(crate) struct Pushed {
     pub(crate) bytes: usize,
-    /// Whether some change fits into no push.
+    /// Whether some change does not fit into a push, so that rounds must deliver it.
     pub(crate) needs_rounds: bool,
 }
 
 impl RingEnd {
-    /// Starts after all changes of the host and of the ring. `writer` marks this node's records.
+    /// Skips the existing changes of the host and of the ring. `writer` marks this node's records.
     pub(crate) fn new(host: &mut Host, memory: Memory, writer: u64) -> Self {
         let (ring, fanout) = (Ring::new(memory, writer), Fanout::new(host));
         let writer = Writer { fanout, skipped: BTreeSet::new(), pushed: Pushed::default() };
@@ -129,7 +132,7 @@ impl Siblings for RingEnd {
             pushed.bytes += push.len();
         }
         if fanout.take_need_for_rounds(host) {
-            // The alarm wakes this node's engine too.
+            // `Bell::Alarm` wakes all engines, including this node's, which must start the rounds.
             is_urgent |= !std::mem::replace(&mut pushed.needs_rounds, true);
         }
         if is_urgent {
@@ -170,7 +173,7 @@ impl fmt::Debug for RingEnd {
     }
 }
 
-/// A panic here also poisons the host's lock, which fails all later calls.
+/// Ignores poisoning: a panic here also poisons the host's lock, which fails all later calls.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

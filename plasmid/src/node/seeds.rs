@@ -24,10 +24,10 @@ pub(crate) const fn ports() -> Range<u16> {
     FIRST_PORT..FIRST_PORT + PORTS
 }
 
-/// The port of a seed that names a machine. Its nodes can have any of the default [`ports`].
+/// Marks a seed that was given without a port. Its nodes can have any of the default [`ports`].
 pub(crate) const ANY_PORT: u16 = 0;
 
-/// Returns the address at which a node first calls a seed.
+/// Returns the address at which a node first tries to connect to a seed.
 pub(crate) const fn first_address(mut seed: SocketAddr) -> SocketAddr {
     seed.set_port(first_port(seed.port()));
     seed
@@ -103,7 +103,7 @@ impl SeedParser {
         let port = address.port.unwrap_or(ANY_PORT);
         Ok(match address.machine {
             Machine::Name(name) => Seed::Name(name, port),
-            // The name can have an IPv4 and an IPv6 address.
+            // Keep `localhost` as a name, because it can have both an IPv4 and an IPv6 address.
             Machine::Localhost => Seed::Name("localhost".into(), port),
             other => Seed::Address(other.at(port).unwrap_or((Ipv4Addr::LOCALHOST, port).into())),
         })

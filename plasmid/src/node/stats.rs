@@ -9,7 +9,7 @@ use plasmid_core::RefusedMessages;
 pub struct Stats {
     /// The number of peers with which the node has a working connection.
     pub peers: u64,
-    /// The number of complete rounds.
+    /// The number of complete gossip rounds.
     pub rounds: u64,
     /// The number of bytes that the node has received.
     pub bytes_in: u64,
@@ -24,31 +24,32 @@ pub struct Stats {
 pub(crate) struct Judgements {
     /// The times that this node has found a member to have failed.
     pub(crate) verdicts: u64,
-    /// The reports that their members have answered, including this node.
+    /// The times that a member, or this node, was reported as silent and then proved to be alive.
     pub(crate) refuted: u64,
 }
 
-/// The traffic of a node's ring, and the exceptions to fresh reads.
+/// The traffic of a node's *ring*, the shared memory through which the nodes of one machine send
+/// each other their changes. Also counts the cases in which the ring could not deliver a change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RingCounts {
     pub(crate) bytes_in: u64,
     pub(crate) bytes_out: u64,
-    /// The times that a change of this node has fitted into no push.
+    /// The times that a change of this node did not fit into a message of the ring.
     pub(crate) too_large: u64,
-    /// The times that this node has lacked records, and has needed a round.
+    /// The times that this node has missed changes in the ring, and has needed a gossip round.
     pub(crate) gaps: u64,
     /// The live members of this machine that are not in a ring with this node.
     pub(crate) outsiders: u64,
 }
 
-/// All that the engine counts. Programs build [`Stats`] themselves, so it cannot get fields.
+/// All counters of a node. A new field in [`Stats`] would break the struct literals of programs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     pub(crate) network: Stats,
     pub(crate) judgements: Judgements,
     pub(crate) ring: RingCounts,
-    /// The time since the last complete round with a member, if there is any.
+    /// The time since the last complete round with a member. Zero if the node knows no member.
     pub(crate) behind: Duration,
-    /// The connections that the node has closed because it was full.
+    /// The connections that the node has closed because it had too many.
     pub(crate) dismissed: u64,
 }

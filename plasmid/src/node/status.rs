@@ -1,11 +1,11 @@
-//! The one status that the engine publishes, and that the program's threads read.
+//! The status that a node's background thread publishes, and that the program's threads read.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// The time for which an incident counts as a current problem. A misconfigured node retries its
-/// seeds more often than this, so its problem stays listed.
+/// The time for which an *incident*, a refused connection or update, counts as a current problem. A
+/// misconfigured node retries its seeds more often than this, so its problem stays listed.
 const INCIDENT_LIFETIME: Duration = Duration::from_secs(120);
 
 const NOBODY: &str = "no other node was found: start another one with the same cluster name and \
@@ -15,9 +15,9 @@ const NOBODY: &str = "no other node was found: start another one with the same c
 pub(crate) struct Status {
     pub(crate) progress: Progress,
     pub(crate) problems: Problems,
-    /// The addresses on the node's card.
+    /// The addresses that the node advertises to other members.
     pub(crate) addresses: Vec<SocketAddr>,
-    /// Whether the node pushes through shared memory.
+    /// Whether the node sends its changes to the other nodes of its machine through shared memory.
     pub(crate) has_ring: bool,
 }
 
@@ -26,19 +26,19 @@ pub(crate) struct Status {
 pub(crate) struct Progress {
     /// Whether the node has completed a round with any member.
     pub(crate) has_met_peer: bool,
-    /// Whether that counts as joining. A starting node of this machine does not, while a seed has
-    /// yet to answer.
+    /// Whether the node has met a peer that counts as its cluster. While a seed has yet to answer,
+    /// another starting node of this machine does not count.
     pub(crate) is_joined: bool,
-    /// Whether the node has ended its search.
+    /// Whether the node has ended its search for the cluster.
     pub(crate) is_settled: bool,
     /// Whether the node has started with shared keys, has received some, or has the state of a
     /// settled node.
     pub(crate) has_state: bool,
-    /// Whether the node still searches, and a state is on its way to it.
+    /// Whether the node still searches, and expects to receive the state of a peer.
     pub(crate) is_loading: bool,
     /// Whether every seed has closed the connection without an answer.
     pub(crate) is_rejected: bool,
-    /// The number of seeds from `join` that this result takes into account.
+    /// The number of seeds added by `Node::join` that this progress takes into account.
     pub(crate) joined: usize,
     /// What the search is waiting for.
     pub(crate) waits_for: String,
@@ -49,15 +49,15 @@ pub(crate) struct Progress {
 pub(crate) struct Problems {
     /// The message for each failing seed.
     pub(crate) seeds: BTreeMap<String, String>,
-    /// For each subject, the uptime and the message of the last refused connection or update. So
-    /// strangers with many addresses fill no memory.
+    /// For each kind of incident, the node's uptime at the last one, and its message. Keeping only
+    /// the last one means that senders with many addresses cannot fill the memory.
     pub(crate) incidents: BTreeMap<String, (Duration, String)>,
     pub(crate) data_dir: Vec<String>,
     /// The message about failed members whose connections open, and then carry nothing.
     pub(crate) stalled: Option<String>,
     /// The message about the live nodes of this machine, if they name different zones.
     pub(crate) zones: Option<String>,
-    /// The message about the siblings that are not in this node's ring.
+    /// The message about the nodes of this machine that share no memory with this node.
     pub(crate) ring: Option<String>,
     /// The message about the local nodes that have refused this node, while it is alone.
     pub(crate) neighbours: Option<String>,
@@ -70,7 +70,8 @@ impl Problems {
 
     pub(crate) fn list(&self) -> Vec<String> {
         let certain = self.certain();
-        // Neighbours often belong to other clusters, so any other problem is a better explanation.
+        // Other local nodes often belong to other clusters, so list their refusals only if there is
+        // no other problem.
         if certain.is_empty() { self.neighbours.iter().cloned().collect() } else { certain }
     }
 

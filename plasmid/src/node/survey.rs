@@ -39,8 +39,9 @@ impl Node {
         Ok((addresses, problems))
     }
 
-    /// Returns the address at which to call a result of [`look_up_seed`](Node::look_up_seed), given
-    /// the addresses of the live members.
+    /// Returns the address at which to connect to a result of [`look_up_seed`](Node::look_up_seed).
+    /// A seed without a port gets the lowest default port that one of the live `members` has at its
+    /// IP address, or else the first default port.
     #[doc(hidden)]
     pub fn seed_address(seed: SocketAddr, members: &[SocketAddr]) -> SocketAddr {
         if seed.port() != ANY_PORT {
@@ -63,8 +64,8 @@ impl Node {
         ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
     }
 
-    /// Returns the limits that a member publishes. `None` if it publishes none, like the nodes of
-    /// the second release.
+    /// Returns the limits that a member publishes. `None` if it publishes none, for example because
+    /// it runs an old release.
     ///
     /// # Errors
     ///
@@ -75,7 +76,7 @@ impl Node {
         Ok(card.filter(|card| card.accepts_pushes).map(|card| {
             let mut options = Options::default();
             for (name, value) in &card.limits {
-                // A later version can have more limits.
+                // Ignore unknown names, because a later release can have more limits.
                 let _ = options.set(name, *value);
             }
             options.config.limits

@@ -1,8 +1,10 @@
-//! Creates the memory of a ring, asks a sibling for it, and hands it to siblings that ask.
+//! Creates, requests and hands out the memory of a *ring*: the shared buffer through which the
+//! nodes of one machine (*siblings*) send each other their changes.
 //!
 //! A node takes such requests at its *door*, a datagram socket that any process of the machine can
-//! reach. Only members see [invitations](Invitation). So a request shows the invitation's password,
-//! and the answer shows the number of its ring.
+//! reach. Only members of the cluster see its [invitation](Invitation), which has the door's name,
+//! a password and the ring's random number. To prove membership, a request contains that password,
+//! and the answer contains that number.
 
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -14,7 +16,8 @@ use crate::node::engine::io::{Event, RingStep, Setback};
 use crate::node::memory::{Memory, RING_BYTES};
 use crate::sys::memory::{Door, Segment};
 
-/// The bell signals a write to those who have asked for that. The alarm wakes all nodes.
+/// The poll tokens of the ring's two eventfds, and of the door. The *bell* signals a write to the
+/// readers that have asked for a wakeup. The *alarm* wakes all nodes.
 pub(super) const BELL: Token = Token(usize::MAX - 2);
 pub(super) const ALARM: Token = Token(usize::MAX - 1);
 pub(super) const DOOR: Token = Token(usize::MAX - 3);
@@ -33,7 +36,7 @@ pub(super) struct SharedMemory {
     current: Option<(Arc<Segment>, Invitation)>,
     /// The ring for which this node has asked.
     wanted: Option<u64>,
-    /// Whether the poll has the bell. It always has the alarm.
+    /// Whether the bell is registered with the poll. The alarm of `current` always is.
     is_listening: bool,
 }
 
@@ -62,7 +65,8 @@ impl SharedMemory {
         result.err().map(failure)
     }
 
-    /// Returns the last failure of a bell. Reads are fresh without it, so the node keeps its ring.
+    /// Returns the last failure to signal or await a wakeup. It counts only as a shortage, and the
+    /// node keeps its ring, because each read checks the ring even without a wakeup.
     pub(super) fn take_failure(&self) -> Option<Event<'static>> {
         let (segment, _) = self.current.as_ref()?;
         Some(Event::RingFailed(Setback::Shortage, segment.take_failure()?))
@@ -79,7 +83,7 @@ impl SharedMemory {
                     errors.push(error);
                     break;
                 }
-                // An answer to a repeated request can lack descriptors that the first one has got.
+                // Keep the first answer. A repeated one may have lost the memory's descriptors.
                 (Ok(([ring, _], segment)), _) if self.wanted == Some(ring) => {
                     answer.get_or_insert((segment.unwrap_or_else(|| Err(withheld())), ring));
                 }
@@ -88,7 +92,7 @@ impl SharedMemory {
                 {
                     let send = |segment| door.send(sender, [own.ring, own.door], segment).err();
                     let error = send(Some(&**segment));
-                    // An answer without the memory ends the sibling's wait.
+                    // If the memory cannot be sent, answer without it to end the sibling's wait.
                     if error.as_ref().is_some_and(|it| setback(it) == Setback::Shortage) {
                         errors.extend(send(None));
                     }
@@ -102,8 +106,8 @@ impl SharedMemory {
         results.map(|result| result.unwrap_or_else(failure)).collect()
     }
 
-    /// Creates a ring. A second one for the cluster must be forced, because some nodes would have
-    /// to move, and would miss writes meanwhile.
+    /// Creates a ring. Returns `None` if the cluster has one on this machine already, unless
+    /// `is_forced`. With two rings, some nodes must switch, and miss writes meanwhile.
     fn create(&mut self, is_forced: bool, poll: &Registry) -> io::Result<Option<Event<'static>>> {
         let segment = match Segment::create(RING_BYTES, self.cluster)? {
             None if is_forced => Segment::create(RING_BYTES, getrandom::u64()?)?,

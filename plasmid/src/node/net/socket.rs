@@ -1,4 +1,4 @@
-//! A non-blocking TCP socket, with the bytes that it has yet to take.
+//! A non-blocking TCP socket, with a buffer for the bytes that the kernel has not accepted yet.
 
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::net::SocketAddr;
@@ -11,8 +11,9 @@ use crate::node::engine::io::{Ends, KEEP_ALIVE};
 use crate::node::net::close_on_fork::CloseOnFork;
 use crate::sys::net::{keep_alive, limit_unsent};
 
-/// The bytes that may wait in the kernel for each direction. Changes in a buffer only grow
-/// old. Those that wait in the host's state are replaced by newer ones, and are sent together.
+/// The bytes that may wait in the kernel for each direction. The limit is low, because a buffered
+/// change is sent even if it is outdated. Changes that wait in the host's state instead are
+/// replaced by newer ones, and are sent together.
 const BUFFER_BYTES: usize = 128 << 10;
 
 #[derive(Debug)]
@@ -54,7 +55,7 @@ impl Socket {
         let _ = self.tcp.set_nodelay(true);
         let socket = SockRef::from(&*self.tcp);
         limit_unsent(&socket, BUFFER_BYTES as u32);
-        // Neither a firewall nor any distance is between the nodes of one machine.
+        // Only remote connections need keep-alives (for firewalls) and large buffers (for latency).
         if ends(&self.tcp).is_ok_and(|ends| !ends.is_local()) {
             let _ = socket.set_tcp_keepalive(&keep_alive(KEEP_ALIVE));
         } else {

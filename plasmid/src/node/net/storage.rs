@@ -1,4 +1,5 @@
-//! Does the engine's jobs on the state file, the address file and the data directory.
+//! Does the disk I/O that a node's engine requests: on the state file (the host's whole state), the
+//! address file (the members' addresses) and the data directory (the shared keys).
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -39,13 +40,15 @@ pub(crate) fn sync(
     Ok(stored)
 }
 
-/// Ticks a host that has a file, which stores its own changes. `copies` adds all others.
+/// Ticks the host, which writes its own changes to its state file. With `copies`, this also stores
+/// what the host has received from other members.
 fn store_file(host: &Host, copies: bool, wall: Duration) -> Result<Stored, Error> {
     let result = host.tick_at(wall);
     let result =
         result.and_then(|()| if copies { host.with_store(Store::store_copies) } else { Ok(()) });
     match result {
-        // A host whose file has failed can still gossip. After a shortage, each tick tries again.
+        // A host whose file has failed can still gossip. After a temporary lack of resources, each
+        // tick tries the file again.
         Ok(()) | Err(Error::Host(_) | Error::File { .. }) => {
             let file_problem = host.file_problem().or(result.as_ref().err().map(Error::to_string));
             Ok(Stored { is_stored: result.is_ok(), file_problem, ..Stored::default() })
@@ -54,7 +57,8 @@ fn store_file(host: &Host, copies: bool, wall: Duration) -> Result<Stored, Error
     }
 }
 
-/// Turns an error of the data directory into a problem, unless it ends the node.
+/// Turns an error of the data directory into a text for the node's list of problems. An error that
+/// ends the node is passed on.
 fn problem(host: &Host, error: Error) -> Result<Vec<String>, Error> {
     if matches!(error, Error::Closed | Error::Panicked) {
         return Err(error);
@@ -63,7 +67,7 @@ fn problem(host: &Host, error: Error) -> Result<Vec<String>, Error> {
     Ok(vec![error.to_string()])
 }
 
-/// The files for which a thread waits.
+/// The state of the background thread that syncs a node's files.
 pub(super) struct Syncer {
     host: Host,
     has_file: bool,

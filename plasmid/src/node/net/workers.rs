@@ -19,7 +19,8 @@ use crate::node::seeds::Seed;
 use crate::sys::spawn;
 use crate::wait::news::News;
 
-/// The number of lines that wait for a slow logger. The node's events have the others too.
+/// The capacity of a worker's queue. If the logger is slow, further lines are dropped from the log,
+/// but the node's list of events still has them.
 const MAX_WAITING: usize = 256;
 
 type Outcome = Result<Event<'static>, Error>;
@@ -81,7 +82,7 @@ pub(crate) struct Workers {
     /// Appending has a thread of its own, so that it never waits behind a slow sync.
     append: Option<Worker<Job>>,
     sync: Option<Worker<Job>>,
-    /// Started for the first line that the program wants.
+    /// The logging thread. It starts at the first line that the program's log level lets through.
     log: Option<Worker<String>>,
     reporter: Reporter,
     /// Whether seeds may be on other machines.
@@ -142,7 +143,7 @@ impl Workers {
         self.reporter.outcomes().pop_front().transpose()
     }
 
-    /// Waits for the disk and for the logger. A lookup ends by itself.
+    /// Waits until the disk and logger threads are done. Lookup threads are not joined.
     pub(super) fn finish(self) {
         [self.append, self.sync].into_iter().flatten().for_each(Worker::finish);
         if let Some(worker) = self.log {

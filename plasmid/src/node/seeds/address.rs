@@ -84,7 +84,7 @@ impl Address {
     }
 }
 
-/// The cause for an IPv6 address with a port but without brackets.
+/// The error text for an IPv6 address with a port but without brackets.
 pub(crate) fn needs_brackets(meant: SocketAddr) -> String {
     format!("an IPv6 address needs brackets before a port, as in {meant}")
 }

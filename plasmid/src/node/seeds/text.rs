@@ -1,6 +1,6 @@
 //! Splits typed text into entries, and removes what surrounds them: comments, quotes and spaces.
 
-/// The number of characters of the input that a message repeats.
+/// The number of characters of the input that an error message quotes.
 const MAX_SHOWN: usize = 60;
 
 /// Whether a character has no glyph, such as a line end or a byte order mark. A plain space does
@@ -44,7 +44,7 @@ pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
 pub(crate) fn entries(line: &str) -> Vec<&str> {
     let line = trim(without_comment(line));
     if line.starts_with(';') && line.contains(char::is_alphanumeric) {
-        // The writer may have meant a comment, so the addresses after it must not be used.
+        // A leading `;` may be meant as a comment. Keep the line whole, so the parser refuses it.
         return vec![line];
     }
     let mut entries = Vec::new();
