@@ -15,7 +15,7 @@
 //! A constant such as `HAS_FILES` states what a platform lacks. So all platforms compile the same
 //! callers, and the linker drops the code that one of them cannot reach.
 //!
-//! An optimisation applies only to Linux, because the tests do not run on the other systems.
+//! Platform-specific optimisations are enabled only on Linux, because the tests run only there.
 //!
 //! This module imports nothing from the rest of the crate.
 

@@ -1,4 +1,4 @@
-//! The interface through which the state file, the data directory and their slots reach the disk.
+//! The interface through which the code for the state file and the data directory reaches the disk.
 //!
 //! [`RealFiles`](super::real_files::RealFiles) implements it for programs. The tests run the same
 //! callers on a fake disk.
@@ -40,7 +40,8 @@ pub(crate) trait FileSystem: Debug + Send + Sync + RefUnwindSafe {
     /// Renames a file, and replaces any file at `to`. Not every system can replace an open file.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
 
-    /// Like [`rename`](FileSystem::rename), but waits a moment for a program that is in the way.
+    /// Like [`rename`](FileSystem::rename), but retries briefly while another program has the file
+    /// open.
     fn rename_patiently(&self, from: &Path, to: &Path) -> io::Result<()>;
 
     fn remove(&self, path: &Path) -> io::Result<()>;
@@ -78,13 +79,14 @@ pub(crate) trait OpenFile: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Makes the contents durable.
     fn sync(&self) -> io::Result<()>;
 
-    /// Makes the name durable that this file has just got, and all other names in `directory`.
+    /// Makes this file's new name durable, and all other names in `directory`.
     fn sync_name(&self, directory: &Path) -> io::Result<()>;
 
     fn stat(&self) -> io::Result<Stat>;
 
-    /// A number that tells this file from all earlier and later ones with its identity, if the file
-    /// system has one. No program can set it. Where identities are never reused, any number does.
+    /// A number, such as the creation time, that distinguishes files that reuse one
+    /// `Stat::identity`. No program can set it. `None` if the file system has no such number. It
+    /// can be a constant where identities are never reused.
     fn birth(&self) -> Option<u64>;
 
     /// Takes the [claim](FileSystem::claim) of a file that this process has just created.
@@ -143,9 +145,10 @@ pub(crate) enum Rights<'a> {
 /// The free bytes of a volume.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FreeSpace {
-    /// Those that every user can write.
+    /// The bytes that every user can write.
     pub(crate) for_all: u64,
-    /// Those that the volume counts for root, if this process is root. It may not get all of them.
+    /// The free bytes including root's reserve, or 0 if this process has no such reserve. Root may
+    /// not get all of them.
     pub(crate) for_root: u64,
 }
 
@@ -201,7 +204,7 @@ pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
 /// Creates an empty file at `path`, with the owner and the permissions of the file `model`, if that
 /// exists. The contents may be confidential, and its owner must still be able to read them.
 pub(crate) fn create_like(fs: &dyn FileSystem, path: &Path, model: &Path) -> io::Result<File> {
-    // A file that a crash has left can be read-only, or another user's.
+    // Do not reuse a file that a crash has left: it can be read-only, or another user's.
     match fs.remove(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => fs.create(path, Rights::Like(model)),

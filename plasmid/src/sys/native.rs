@@ -28,9 +28,9 @@ pub(crate) fn fill_random(bytes: &mut [u8]) -> Option<()> {
     getrandom::fill(bytes).ok()
 }
 
-/// Shows a warning that no log of the program takes.
+/// Prints a warning to standard error, for programs whose logger does not receive it.
 pub(crate) fn show_warning(text: &str) {
-    // A closed standard error must not make the call fail that has the warning.
+    // Ignore errors: a closed standard error must not fail the operation that warns.
     let _ = writeln!(std::io::stderr(), "plasmid: {text}");
 }
 

@@ -40,7 +40,7 @@ impl FileSystem for RealFiles {
             (_, Some(model)) => files::copy_owner(&model, &file)?,
             (_, None) => {}
         }
-        // No process locks a state file itself, so a forked child may keep it open.
+        // Nobody locks such files (state and address files), so a forked child may keep them open.
         if matches!(rights, Rights::Like(_)) {
             return Ok(HeldFile::with(None, file));
         }
@@ -62,7 +62,8 @@ impl FileSystem for RealFiles {
     }
 
     fn resolve(&self, path: &Path) -> io::Result<PathBuf> {
-        // `fs::canonicalize` crashes in PHP with jemalloc: it frees memory of another allocator.
+        // Resolve links by hand. `fs::canonicalize` crashes when PHP with jemalloc loads this
+        // library, because it frees memory of another allocator.
         let mut real = PathBuf::new();
         let mut rest = std::path::absolute(path)?;
         let mut links = 0;

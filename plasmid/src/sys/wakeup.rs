@@ -7,7 +7,7 @@
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bell {
-    /// Wakes the waiting readers. Their requests for a wakeup are numbered, and this is the last.
+    /// Wakes the readers that have requested a wakeup. The value counts their requests so far.
     Waiters(u64),
     /// Wakes the threads of all nodes.
     Alarm,

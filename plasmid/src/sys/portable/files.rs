@@ -26,7 +26,7 @@ pub(crate) const fn lacks_descriptors(_: Option<i32>) -> bool {
     false
 }
 
-/// The numbers are those of Microsoft's C library.
+/// Converts an error of Windows to an `errno` of Microsoft's C library.
 pub(crate) const fn errno(kind: io::ErrorKind, code: i32) -> i32 {
     use io::ErrorKind as Kind;
     match (kind, code) {
@@ -74,7 +74,8 @@ fn for_directories() -> OpenOptions {
     options
 }
 
-/// NTFS never reuses the number of a file, so only another volume can have the same one.
+/// Distinguishes files with the same file number. NTFS never reuses a number within a volume, so
+/// the volume's serial number is enough.
 #[cfg(windows)]
 pub(crate) fn birth(file: &File) -> Option<u64> {
     Some(winapi_util::file::information(file).ok()?.volume_serial_number())
@@ -85,10 +86,11 @@ pub(crate) const fn birth(_: &File) -> Option<u64> {
     None
 }
 
-/// Only NTFS can replace an open file, and only if every program that has it open allows that.
+/// Renames with retries. Only NTFS can replace an open file, and only if every program that has it
+/// open allows that.
 pub(crate) fn rename_patiently(from: &Path, to: &Path) -> io::Result<()> {
     patiently(|| fs::rename(from, to)).map_err(|error| match error.raw_os_error() {
-        // Windows gives this code for an open target too. A writable target rules out the rest.
+        // This code can also mean that the target is open. If it is writable, that is the cause.
         Some(ACCESS_DENIED) if is_writable(to) => io::Error::from_raw_os_error(SHARING_VIOLATION),
         _ => error,
     })
@@ -115,7 +117,7 @@ fn patiently<T>(work: impl Fn() -> io::Result<T>) -> io::Result<T> {
     work()
 }
 
-/// A new file inherits the access rights of its directory.
+/// Does nothing, because a new file inherits the access rights of its directory.
 pub(crate) const fn make_private(_: &mut OpenOptions) {}
 
 pub(crate) const fn copy_owner(_: &Metadata, _: &File) -> io::Result<()> {
@@ -155,7 +157,8 @@ pub(crate) fn open_to_claim(path: &Path) -> io::Result<File> {
     }
 }
 
-/// Having the file open for writing is the claim. On Windows, a lock would keep readers out.
+/// Does nothing: having the file open for writing already makes `open_to_claim` fail in other
+/// processes. On Windows, a lock would keep readers out too.
 pub(crate) const fn claim(_: &File) -> io::Result<()> {
     Ok(())
 }
@@ -177,7 +180,7 @@ pub(crate) fn create_pipe(_: &Path) -> io::Result<()> {
 
 #[cfg(windows)]
 pub(crate) fn stat(file: &File) -> io::Result<Stat> {
-    // Wine forgets the volume of an open file when that is renamed.
+    // Use 0 for the volume, because Wine forgets the volume of an open file that is renamed.
     let identity = [0, winapi_util::file::information(file)?.file_index()];
     Ok(Stat { identity, ..Stat::portable(&file.metadata()?) })
 }

@@ -16,7 +16,7 @@ use crate::sys::file_system::{FreeSpace, Stat};
 /// The operating system's code for a directory in place of a file.
 pub(crate) const IS_A_DIRECTORY: i32 = Errno::EISDIR as i32;
 
-/// Whether an operation has failed because another program has the file open. That can pass.
+/// Whether an operation has failed because another program has the file open. Never on Unix.
 pub(crate) const fn is_held(_: Option<i32>) -> bool {
     false
 }
@@ -41,8 +41,8 @@ pub(crate) fn sync(file: &File) -> io::Result<()> {
     file.sync_data().or_else(|error| sync_plainly(file, error))
 }
 
-/// Makes the name durable that `_file` has just got in `directory`. Some file systems, such as
-/// shared folders, cannot sync a directory. Nothing more can be done there.
+/// Makes the new name of `_file` in `directory` durable. Some file systems, such as shared folders,
+/// cannot sync a directory. Nothing more can be done there.
 pub(crate) fn sync_name(_file: &File, directory: &Path) -> io::Result<()> {
     let directory = File::open(directory)?;
     let synced = directory.sync_all().or_else(|error| sync_plainly(&directory, error));
@@ -65,12 +65,13 @@ fn is_refusal(error: &io::Error) -> bool {
     error.raw_os_error().is_some_and(|code| refusals.contains(&Errno::from_raw(code)))
 }
 
-/// No open file is in the way of a rename here.
+/// A plain rename. On Unix, an open file never blocks it, so it needs no retries.
 pub(crate) fn rename_patiently(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)
 }
 
-/// Linux reuses the numbers of files. The standard library has no times of birth with musl.
+/// Returns the file's creation time, which distinguishes files that reuse one inode number. This
+/// calls `statx` directly, because the standard library has no creation times with musl.
 #[cfg(target_os = "linux")]
 pub(crate) fn birth(file: &File) -> Option<u64> {
     use rustix::fs::{AtFlags, StatxFlags, statx};
@@ -80,7 +81,8 @@ pub(crate) fn birth(file: &File) -> Option<u64> {
     is_known.then_some(time.as_nanos() as u64)
 }
 
-/// macOS never reuses the number of a file. Its times of birth can be set, so they would not help.
+/// macOS never reuses an inode number, so a constant is enough. Programs can set its creation
+/// times, so those would not help.
 #[cfg(not(target_os = "linux"))]
 pub(crate) const fn birth(_: &File) -> Option<u64> {
     if cfg!(target_vendor = "apple") { Some(0) } else { None }
@@ -108,7 +110,8 @@ pub(crate) fn copy_access(path: &Path, model: &Metadata, file: &File) -> io::Res
     try_chown(file, Some(model.uid()), None, is_privileged)
 }
 
-/// Anybody can now be in the group or outside it, so both classes get only what both had.
+/// The mode for a file whose group or access list could not be copied. Any user may have moved
+/// between the classes "group" and "others", so both get only the permissions that both had.
 const fn without_group(mode: u32) -> u32 {
     let common = mode & (mode >> 3) & 0o7;
     mode & !0o77 | common << 3 | common
@@ -120,7 +123,7 @@ fn status(name: &str) -> Option<String> {
     text.lines().find_map(|line| Some(line.strip_prefix(name)?.strip_prefix(':')?.trim().into()))
 }
 
-/// Whether the process may give files away. On Linux, that is its first capability.
+/// Whether the process may change a file's owner. On Linux, that is `CAP_CHOWN`, which is bit 0.
 fn is_privileged() -> bool {
     let capabilities = status("CapEff").and_then(|hex| u64::from_str_radix(&hex, 16).ok());
     capabilities.map_or_else(|| nix::unistd::geteuid().is_root(), |bits| bits & 1 == 1)
@@ -135,7 +138,7 @@ fn may_choose(group: u32) -> bool {
     is_member && !(is("Seccomp", "2") && is("NoNewPrivs", "1"))
 }
 
-/// Tries only what `is_allowed`, because a filter of system calls can kill a process for the try.
+/// Calls `fchown` only if `is_allowed`, because a seccomp filter can kill a process for trying.
 fn try_chown(
     file: &File,
     user: Option<u32>,
@@ -154,8 +157,8 @@ fn try_chown(
     })
 }
 
-/// With an access list, the group's bits of the mode are only a mask for its entries. A new file
-/// can also have inherited a list from its directory.
+/// Copies the POSIX access list of `model`, because with a list, the mode's group bits are only a
+/// mask for its entries. If `model` has none, this removes any list that `file` has inherited.
 #[cfg(target_os = "linux")]
 fn copy_access_list(model: &Path, file: &File) -> io::Result<()> {
     use rustix::fs::{XattrFlags, fremovexattr, fsetxattr, getxattr};
@@ -183,7 +186,8 @@ pub(crate) fn open_to_read(path: &Path) -> io::Result<File> {
     File::open(path)
 }
 
-/// The file may be another user's. Only network file systems need it open for writing to lock it.
+/// Falls back to read-only access, because the file may be another user's. That is enough to lock
+/// it, except on network file systems.
 pub(crate) fn open_to_write(path: &Path) -> io::Result<File> {
     match File::options().read(true).write(true).open(path) {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => File::open(path),
@@ -196,7 +200,7 @@ pub(crate) fn open_to_claim(path: &Path) -> io::Result<File> {
     open_to_write(path)
 }
 
-/// A lock keeps no reader out here, so it serves as the claim.
+/// Claims a file for this process alone. The lock is advisory, so others can still read the file.
 pub(crate) fn claim(file: &File) -> io::Result<()> {
     Ok(file.try_lock()?)
 }
@@ -254,13 +258,14 @@ pub(crate) fn free_space(path: &Path) -> Option<FreeSpace> {
     Some(FreeSpace { for_all: bytes(volume.blocks_available()).ok()?, for_root })
 }
 
-/// The root of a user namespace is an ordinary user to a volume. It does not own `/proc/sys`.
+/// Whether this process is the real root, which may use a volume's reserved blocks. The root of a
+/// user namespace may not, and is recognised by not owning `/proc/sys`.
 fn is_root_of_machine() -> bool {
     let is_foreign = fs::metadata("/proc/sys").is_ok_and(|it| it.uid() != 0);
     nix::unistd::geteuid().is_root() && !is_foreign
 }
 
-/// Btrfs keeps nothing for root. It counts the room for its metadata as free, which no file gets.
+/// Btrfs reserves no blocks for root. Its extra free blocks are for metadata, so no file gets them.
 #[cfg(target_os = "linux")]
 fn is_on_btrfs(path: &Path) -> bool {
     const MAGIC: u32 = 0x9123_683e;

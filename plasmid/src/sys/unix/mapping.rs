@@ -11,7 +11,7 @@ use rustix::fs::{SealFlags, fcntl_get_seals, fstat};
 use rustix::io::Errno;
 use rustix::mm::{MapFlags, ProtFlags, mmap, munmap};
 
-/// Adds the name of a system call to its error. Each shortage that can pass gets one kind.
+/// Adds the name of a system call to its error. Temporary shortages become `QuotaExceeded`.
 pub(super) fn failed(call: &'static str) -> impl Fn(Errno) -> io::Error {
     move |errno| {
         let kind = match errno {
@@ -32,11 +32,11 @@ pub(crate) struct Mapping {
 
 // SAFETY: The mapping belongs to the process, not to a thread, and holds only atomics.
 unsafe impl Send for Mapping {}
-// SAFETY: Likewise.
+// SAFETY: The mapping holds only atomics, which threads can share.
 unsafe impl Sync for Mapping {}
 
 impl Mapping {
-    /// Fails unless the file has this size for good. An access beyond its end would be fatal.
+    /// Fails unless the file has this size and cannot shrink. An access beyond its end is fatal.
     pub(super) fn new(file: BorrowedFd<'_>, bytes: usize) -> io::Result<Self> {
         let is_sealed = fcntl_get_seals(file).map_err(failed("fcntl"))?.contains(SealFlags::SHRINK);
         if !is_sealed || usize::try_from(fstat(file)?.st_size) != Ok(bytes) {
@@ -56,8 +56,9 @@ impl Deref for Mapping {
 
     #[inline]
     fn deref(&self) -> &[AtomicU64] {
-        // SAFETY: The pages are aligned and writable, and stay mapped until `drop`. The seal keeps
-        // the file behind them. An atomic can have any bits, and others may change it at any time.
+        // SAFETY: The pages are aligned and writable, and stay mapped until `drop`.
+        // `SealFlags::SHRINK` rules out truncation. An atomic can have any bits, and others may
+        // change it at any time.
         unsafe { slice::from_raw_parts(self.start, self.bytes / size_of::<AtomicU64>()) }
     }
 }

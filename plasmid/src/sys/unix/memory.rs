@@ -38,21 +38,21 @@ const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(4));
 pub(crate) struct Segment {
     _closed_on_fork: [Registration; 4],
     file: OwnedFd,
-    /// Nobody reads these counters. Each write is a new edge for every poll that has them.
+    /// Nobody reads the two eventfds. They are polled edge-triggered, so each write is a new event.
     bell: OwnedFd,
     alarm: OwnedFd,
-    /// A socket that keeps its name taken while any process has the memory.
+    /// A socket bound to the segment's name, so `create` finds the name taken while it is in use.
     claim: OwnedFd,
     /// The poll in which the readers of this process wait for the bell, once one has done so.
     readers: OnceLock<Option<(Registration, OwnedFd)>>,
-    /// The last failure of a call for the bells. Any thread can make those.
+    /// The last failure of any thread to signal or await the bell or the alarm.
     failure: Mutex<Option<io::Error>>,
 }
 
 impl Segment {
     /// Returns `None` while the machine has a segment with this name.
     pub(crate) fn create(bytes: usize, name: u64) -> io::Result<Option<Self>> {
-        // A stream socket that does not listen receives nothing.
+        // This socket only reserves the name. It never listens, so nobody can send to it.
         let flags = SocketFlags::CLOEXEC;
         let claim = rustix::net::socket_with(AddressFamily::UNIX, SocketType::STREAM, flags, None)
             .map_err(failed("socket"))?;
@@ -60,7 +60,7 @@ impl Segment {
             Err(Errno::ADDRINUSE) => return Ok(None),
             result => result.map_err(failed("bind"))?,
         }
-        // A larger file would get the process killed.
+        // Check the file size limit first, because exceeding it kills the process with `SIGXFSZ`.
         if usize::try_from(getrlimit(Resource::RLIMIT_FSIZE)?.0).is_ok_and(|limit| limit < bytes) {
             return Err(failed("ftruncate")(Errno::FBIG));
         }
@@ -99,14 +99,14 @@ impl Segment {
         result.map_err(failed(call)).map_err(keep).ok()
     }
 
-    /// Maps the memory, and lets the alarm make the poll of `registry` report `token`.
+    /// Maps the memory, and lets the alarm make `poll` report `token`.
     pub(crate) fn enter(&self, bytes: usize, poll: &Registry, token: Token) -> io::Result<Mapping> {
         let mapping = Mapping::new(self.file.as_fd(), bytes)?;
         poll.register(&mut SourceFd(&self.alarm.as_raw_fd()), token, Interest::READABLE)?;
         Ok(mapping)
     }
 
-    /// Lets the bell make the poll report `token`, or ends that.
+    /// Registers the bell with `poll` under `token`, or deregisters it for `None`.
     pub(crate) fn listen(&self, poll: &Registry, token: Option<Token>) -> io::Result<()> {
         let bell = &mut SourceFd(&self.bell.as_raw_fd());
         match token {
@@ -115,7 +115,7 @@ impl Segment {
         }
     }
 
-    /// Closing alone would leave the alarm in the poll, because other processes keep it open.
+    /// Removes the alarm from `poll`. Closing it would not, because other processes keep it open.
     pub(crate) fn leave(&self, poll: &Registry) -> io::Result<()> {
         poll.deregister(&mut SourceFd(&self.alarm.as_raw_fd()))
     }
@@ -140,7 +140,8 @@ impl Segment {
         if has_news() {
             return Some(Sleep::Rung);
         }
-        // `epoll_wait` would fail after `SIGCONT`, as if a handler had run.
+        // Block in `poll`: `epoll_wait` fails with `EINTR` after `SIGCONT`, as if a handler had
+        // run.
         let flag = flag.descriptor();
         let mut all = [PollFd::new(&flag, PollFlags::IN), PollFd::new(readers, PollFlags::IN)];
         let timeout = timeout.and_then(|time| Timespec::try_from(time).ok());
@@ -159,7 +160,7 @@ impl Segment {
     }
 }
 
-/// Two numbers, and any segment. That is an error if its descriptors were lost on the way.
+/// Two numbers, and the segment if one was sent. An `Err` means that its descriptors were lost.
 type Datagram = ([u64; 2], Option<io::Result<Segment>>);
 
 /// A Unix socket with an abstract name. Its datagrams have two numbers, and perhaps a segment.
@@ -177,7 +178,7 @@ impl Door {
         rustix::net::bind(&socket, &address(name)?).map_err(failed("bind"))?;
         poll.register(&mut SourceFd(&socket.as_raw_fd()), token, Interest::READABLE)?;
         let door = Door { _closed_on_fork: Registration::new(&socket), socket };
-        // A sandbox can refuse each of the calls.
+        // Send a test datagram to this socket itself, because a sandbox can forbid either call.
         door.send(name, [0; 2], None)?;
         door.receive()?.ok_or_else(|| io::Error::other("sendmsg or recvmsg has failed"))?;
         Ok(door)

@@ -68,8 +68,8 @@ fn listener(row: &str) -> Option<(IpAddr, u16)> {
     Some((ip.to_canonical(), u16::from_str_radix(port, 16).ok()?))
 }
 
-/// Limits the bytes that wait in the kernel, but not those that are under way. Other systems cannot
-/// tell these apart, and keep their own limits.
+/// On Linux, limits the unsent bytes in the kernel, but not the sent ones that await an
+/// acknowledgement. Other systems cannot tell these apart, and keep their own limits.
 pub(crate) fn limit_unsent(socket: &Socket, bytes: u32) {
     #[cfg(any(target_os = "linux", target_os = "android"))]
     let _ = socket.set_tcp_notsent_lowat(bytes);

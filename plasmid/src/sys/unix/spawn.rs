@@ -11,7 +11,7 @@ pub(crate) fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> io::Resu
     spawn_boxed(name, Box::new(run))
 }
 
-/// All threads share this copy of the standard library's large function.
+/// Takes a boxed closure, so that the large generic `Builder::spawn` is compiled only once.
 fn spawn_boxed(name: &str, run: Box<dyn FnOnce() + Send>) -> io::Result<JoinHandle<()>> {
     // The thread inherits the mask.
     let before = SigSet::all().thread_swap_mask(SigmaskHow::SIG_SETMASK);

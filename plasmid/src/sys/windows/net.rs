@@ -5,17 +5,18 @@ use std::time::Duration;
 
 use socket2::{Socket, TcpKeepalive};
 
-/// `SO_EXCLUSIVEADDRUSE` would prevent this in one order only. It would also keep a restarted node
-/// from its port while old connections linger.
+/// One socket can listen on all addresses while another has the same port on one address.
+/// `SO_EXCLUSIVEADDRUSE` would prevent this for only one order of the two binds. It would also keep
+/// a restarted node from its port while old connections linger.
 pub(crate) const SHARES_PORTS: bool = true;
 
-/// Windows repeats a refused handshake for up to two seconds.
+/// Connecting to a closed port fails slowly: Windows repeats the handshake for up to two seconds.
 pub(crate) const REFUSES_SLOWLY: bool = true;
 
-/// Hyper-V, WSL and Docker reserve blocks of ports.
+/// Hyper-V, WSL and Docker reserve blocks of ports, and binding such a port fails.
 pub(crate) const RESERVES_PORTS: bool = true;
 
-/// Windows has no limit of open files.
+/// The maximum number of inbound connections. It is fixed, as Windows has no limit of open files.
 pub(crate) const fn max_inbound() -> usize {
     16_384
 }
@@ -32,10 +33,11 @@ pub(crate) fn machine() -> Option<String> {
     Some(host_name())
 }
 
-/// Windows fits its buffer to the bytes that are under way.
+/// Does nothing, because Windows itself fits the send buffer to the bytes in flight.
 pub(crate) const fn limit_unsent(_: &Socket, _: u32) {}
 
-/// Windows allows this by default. Its `SO_REUSEADDR` would let two nodes listen on one port.
+/// Does nothing, because Windows lets a restarted node bind its port again by default. Its
+/// `SO_REUSEADDR` would let two nodes listen on one port.
 pub(crate) const fn allow_rebinding(_: &Socket) -> io::Result<()> {
     Ok(())
 }
