@@ -1,4 +1,5 @@
-//! The one record of who has this host's state: a receipt for each peer.
+//! Records which peers have this host's state. A *receipt* says how much of it one peer holds.
+//! Calls such as `Host::wait_seen` (*waits*) block until enough receipts cover their data.
 //!
 //! Only what a peer has shown or said is entered here, never what was merely sent to it. Each
 //! of the pending [`waiters`] has a [`goal`], which is a query on this table.
@@ -12,7 +13,7 @@ use std::collections::BTreeMap;
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Status};
 
-/// When the table has more peers than this, it drops those that are no members any more.
+/// When the table has this many more peers than the host knows, it drops the non-members.
 const MAX_PEERS: usize = 1024;
 
 /// A moment in the life of a host. A peer that holds it has all that the host had then.
@@ -22,14 +23,14 @@ pub(crate) struct Position {
     pub(crate) ticket: u64,
     /// The number of shared sets and deletes that the host had made.
     pub(crate) writes: u64,
-    /// The number of those that it had made or received.
+    /// The number of shared sets and deletes that the host had made or received.
     pub(crate) changes: u64,
     /// The generation and version of its own map.
     pub(crate) own: (u64, u64),
 }
 
 impl Position {
-    /// The position now. Read `ticket` before the host.
+    /// The current position. Read `ticket` first, so `host` has the data of all waits up to it.
     pub(crate) fn of(host: &Host, ticket: u64) -> Self {
         let (writes, changes) = (host.shared_write_count(), host.shared_change_count());
         Position { ticket, writes, changes, own: host.view().reached() }
@@ -47,11 +48,11 @@ pub(crate) struct Refused {
 /// What one peer holds, has stored, and has refused.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Receipt {
-    /// The generation of the peer. A later one may have started without its state.
+    /// The peer's *generation*, which identifies its run. A later run may have lost the state.
     generation: u64,
     /// The peer holds this position, except for what it `refuses`.
     pub(crate) holds: Position,
-    /// For each writer, one shared key and the own map, if the peer refuses them.
+    /// What the peer refuses. For each writer, this lists at most one shared key and its own map.
     pub(crate) refuses: Vec<Refused>,
     /// The last ticket whose state the peer has stored, or for which it has no disk.
     pub(crate) stored: u64,
@@ -62,7 +63,7 @@ pub(crate) struct Receipt {
 }
 
 impl Receipt {
-    /// Something of `writer` that the peer refuses.
+    /// Returns a shared key or the own map of `writer` that the peer refuses, if any.
     pub(crate) fn refused(&self, writer: ShortId) -> Option<ShortId> {
         self.refuses.iter().find(|one| one.writer == writer).map(|one| one.subject)
     }
@@ -178,7 +179,7 @@ impl Receipts {
         accepting.map(|receipt| receipt.holds.writes).max().unwrap_or(0)
     }
 
-    /// Whether a peer that stays has the last message of this process, or there is none.
+    /// Whether a running peer has this program's last broadcast message. True if it has sent none.
     #[cfg(feature = "node")]
     pub(crate) fn have_messages(&self, host: &Host) -> bool {
         let has_last = |receipt: &Receipt| receipt.holds.own.1 >= host.last_message();
@@ -186,8 +187,8 @@ impl Receipts {
             || self.peers.keys().filter_map(|it| self.get(host, it)).any(has_last)
     }
 
-    /// Whether the host may be the last one with some shared write. That is so for its own, and for
-    /// those from peers that have gone, until a peer that stays holds them.
+    /// Whether the host may be the last one with some shared write. This covers its own writes and
+    /// those from peers that have gone, until a running peer holds them.
     #[cfg(feature = "node")]
     pub(crate) fn is_last_holder(&self, host: &Host) -> bool {
         let gone = self.iter().filter(|(peer, _)| !stays(host, peer, u64::MAX));
@@ -205,7 +206,8 @@ fn machine_of<'a>(host: &'a Host, peer: &[u8]) -> Option<&'a [u8]> {
 }
 
 /// Whether the peer still runs in this generation, as far as the host knows. One that has left or
-/// stopped may not have passed the state on. A peer that has never written is no participant.
+/// stopped may not have passed the state on. A peer that has never written has no map, and counts
+/// as running unless it is a *visitor*: a client that never becomes a member.
 pub(crate) fn stays(host: &Host, peer: &[u8], generation: u64) -> bool {
     let Some(member) = host.participant(peer) else { return !host.is_visitor(peer) };
     member.status() == Status::Present

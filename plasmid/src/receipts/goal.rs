@@ -1,4 +1,5 @@
-//! What a wait needs, and how far the receipts are from that.
+//! Decides whether a *wait*, such as `Host::wait_seen`, has enough confirmations from peers. The
+//! input is the *receipts*, which record how much of this host's state each peer holds.
 
 use std::collections::BTreeSet;
 
@@ -12,17 +13,17 @@ use crate::receipts::quorum::{Peers, Quorum};
 /// The number of peers that a wait needs by default.
 const DEFAULT_PEERS: usize = 3;
 
-/// The query of one wait.
+/// The condition that ends one wait.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Goal {
-    /// The number of the wait. It needs the state that the host had when it began.
+    /// The wait's sequence number. Peers must hold the state that the host had when the wait began.
     pub(crate) ticket: u64,
     /// If set, the wait needs only the host's own map up to this version.
     pub(crate) version: Option<u64>,
     pub(crate) quorum: Quorum,
     /// Whether a peer with a disk must have stored the state.
     pub(crate) wants_store: bool,
-    /// Only a refusal of this writer's updates is an objection. `None` stands for this host.
+    /// The wait ignores refused updates unless they are from this writer. `None` means this host.
     pub(crate) writer: Option<ShortId>,
 }
 
@@ -34,18 +35,18 @@ pub(crate) type Verdict = Option<Result<(), Objection>>;
 pub(crate) struct Confirmations {
     /// The number of peers that have confirmed.
     pub(crate) holders: usize,
-    /// The number that must do so.
+    /// The number of peers that must confirm.
     pub(crate) needed: usize,
     /// The other machines on which a peer has confirmed, if the goal asks for any.
     pub(crate) machines: BTreeSet<Vec<u8>>,
-    /// The number of further ones that it needs.
+    /// The number of further machines on which a peer must confirm.
     pub(crate) missing_machines: usize,
-    /// Whether it needs a member of this machine, and one can still confirm.
+    /// Whether the wait still needs an answer from another member on this machine.
     pub(crate) lacks_sibling: bool,
     /// Whether the goal needs all members, and the node may not know them yet.
     pub(crate) is_searching: bool,
     pub(crate) objections: Vec<(Vec<u8>, Objection)>,
-    /// Whether the objections leave too few live members.
+    /// Whether so many peers refuse the data, or cannot store it, that the goal cannot be met.
     pub(crate) has_failed: bool,
 }
 
@@ -109,7 +110,8 @@ impl Goal {
         }
     }
 
-    /// Whether the peer has named the version in a message. This needs no stream.
+    /// Whether the peer has acknowledged `version` in gossip. Unlike receipts, this also works over
+    /// datagrams.
     fn is_acked(&self, host: &Host, peer: &[u8]) -> bool {
         self.version.is_some_and(|version| host.acked_version(peer) >= Some(version))
     }
@@ -151,7 +153,8 @@ impl Goal {
             count.lacks_sibling = !verdicts.is_empty() && verdicts.iter().all(Option::is_none);
         }
         let open_machines = self.count_machines(host, receipts, &mut count);
-        // A full disk does not keep the others from storing, so their answers still matter.
+        // A refusal can fail the wait early. A peer's disk error fails it only after all peers have
+        // answered, because the others may still store the data.
         count.has_failed = match count.is_refused() {
             _ if count.objections.is_empty() || count.is_met() => false,
             // This is the default wait of the command line, which fails at any refusal. A member
@@ -163,7 +166,7 @@ impl Goal {
         count
     }
 
-    /// Enters the machines into `count`. Returns the number of further ones that can still confirm.
+    /// Fills in the machines of `count`. Returns how many further machines can still confirm.
     fn count_machines(&self, host: &Host, receipts: &Receipts, count: &mut Confirmations) -> usize {
         let Quorum { machines, is_modest, .. } = self.quorum;
         if machines == 0 {
@@ -183,7 +186,7 @@ impl Goal {
         open
     }
 
-    /// The live members whose answers count and are still open, sorted by id.
+    /// The live members whose answers count, but that have not answered yet, sorted by id.
     pub(crate) fn unanswered<'a>(&self, host: &'a Host, receipts: &Receipts) -> Vec<&'a [u8]> {
         let members = Self::live_members(host).into_iter().map(|member| member.id());
         let members = members.filter(|id| self.concerns(host, id));

@@ -15,7 +15,7 @@ pub struct Quorum {
     pub(crate) peers: Peers,
     /// The number of machines other than this one.
     pub(crate) machines: usize,
-    /// Whether fewer machines are enough if no more have live members.
+    /// Whether `machines` is lowered to the number of machines with live members that can confirm.
     pub(crate) is_modest: bool,
 }
 

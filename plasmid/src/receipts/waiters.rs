@@ -1,4 +1,4 @@
-//! The registry of pending waits for receipts.
+//! The registry of pending *waits*: calls that block until peers confirm this host's data.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -10,7 +10,7 @@ use crate::waker::Waker;
 /// The pending waits of one host.
 #[derive(Debug, Default)]
 pub(crate) struct Waiters {
-    /// The number of waits that have ever begun.
+    /// The number of waits that have ever begun. A wait's sequence number is its *ticket*.
     tickets: AtomicU64,
     /// The length of `waiting`.
     len: AtomicUsize,
@@ -42,12 +42,12 @@ impl Waiters {
         self.len.store(waiting.len(), Ordering::SeqCst);
     }
 
-    /// Whether any wait is pending. This runs for every message, so it takes no lock.
+    /// Whether any wait is pending. This runs for every gossip message, so it takes no lock.
     pub(crate) fn is_any(&self) -> bool {
         self.len.load(Ordering::SeqCst) > 0
     }
 
-    /// The last ticket. A round that starts now counts for all waits up to it.
+    /// The last ticket. A gossip round that starts now can confirm all waits up to it.
     pub(crate) fn ticket(&self) -> u64 {
         self.tickets.load(Ordering::SeqCst)
     }

@@ -1,8 +1,9 @@
 //! Finds out from the rounds of one stream what its peer holds, and what it refuses.
 //!
-//! A complete round has offered the peer all that this host had at its start. If the peer lacked
-//! nothing, it holds that. Otherwise the next round decides: the peer has refused what it lacks
-//! again, and holds the rest. The result goes into the peer's *receipt*, which waits consult.
+//! A complete gossip round has offered the peer all that this host had at its start (a *position*).
+//! If the peer lacked nothing, it holds that position. Otherwise the next round decides: the peer
+//! has refused what it lacks again, and holds the rest. The result goes into the host's record for
+//! that peer, its *receipt*, which `Host::wait_seen` consults.
 //!
 //! A *subject* is what a peer can lack: the map of one participant, or one shared key.
 
@@ -20,14 +21,14 @@ use crate::receipts::{Position, Refused};
 #[derive(Debug, Default)]
 pub(crate) struct Delivery {
     peer: Option<Vec<u8>>,
-    /// The peer's generation in its last message.
+    /// The peer's *generation* in its last message. That number orders the runs of one id.
     pub(crate) peer_generation: u64,
     /// Whether the peer is another process with this host's id.
     pub(crate) has_same_id: bool,
-    /// The generation in which the peer knew this host's id as present, when it first said so.
+    /// The first generation of this host's id that the peer has acknowledged as a current member.
     pub(crate) held_generation: Option<u64>,
-    /// The generation of this host's id in the peer's last digest or sketch. These do not tell
-    /// whether that generation has left.
+    /// The generation of this host's id in the peer's last summary of its state. A summary does not
+    /// tell whether that generation has left.
     pub(crate) shown_generation: Option<u64>,
     /// Whether the peer has opened the stream only to pull.
     pub(crate) is_pulled: bool,
@@ -46,7 +47,7 @@ struct Round {
     start: Position,
     /// The highest version of a shared key at the first message. No later write is part of `start`.
     newest: Option<u64>,
-    /// What the peer has lacked. Of the later writes, the first one stands for all.
+    /// What the peer has lacked. Of the shared writes after `newest`, only the first is listed.
     lacks: Vec<Lack>,
     has_later_write: bool,
 }
@@ -73,7 +74,7 @@ pub(crate) struct Arrivals {
     pub(crate) has_round_message: bool,
     pub(crate) has_round_news: bool,
     pub(crate) has_push_news: bool,
-    /// Whether a push has brought nothing new.
+    /// Whether a push (a message with changes, outside of any round) has brought nothing new.
     pub(crate) has_stale_push: bool,
 }
 
@@ -176,7 +177,7 @@ impl Delivery {
     }
 }
 
-/// Returns the subjects of which the peer lacks in `next` what `last` has offered it.
+/// Returns the subjects that the round `last` has offered, and that the peer still lacks in `next`.
 fn refused(last: &Round, next: &Round) -> Vec<ShortId> {
     // A round offers at least what the host had when it first found the subject lacking.
     let lacks = next.lacks.iter().rev().map(|lack| (lack.subject, (lack.from, None)));

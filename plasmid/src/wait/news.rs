@@ -100,7 +100,8 @@ impl Host {
 pub struct News {
     host: Host,
     waker: Arc<Waker>,
-    /// The error that a wait has returned. It stays, although a closing node signals its end later.
+    /// The error that a wait has returned. Later waits repeat it, even if the handle is signalled
+    /// again, as a closing node does.
     end: OnceLock<Error>,
     /// Whether an event loop or a task has ever waited for this handle.
     is_polled: AtomicBool,
@@ -158,8 +159,8 @@ impl News {
         self.waker.wake_when_set(task);
     }
 
-    /// Makes the node's thread watch the shared memory for this handle from now on. An event loop
-    /// waits only for the handle's flag, and does not tell when it does so.
+    /// From now on, makes the node's thread watch for the writes of other nodes to shared memory.
+    /// An event loop cannot: it waits only for this handle's flag, and does not tell when.
     fn on_polled(&self) {
         if !self.is_polled.swap(true, Ordering::SeqCst) {
             let lock = self.host.lock();
@@ -190,7 +191,8 @@ impl News {
                 Some(Sleep::Over | Sleep::Interrupted) => {}
                 Some(Sleep::Rung) if pull() => return Ok(true),
                 Some(Sleep::Rung) if lock.changes.is_armed() => {}
-                // Nobody follows the changes, so they must not wake this thread.
+                // No reader awaits the next change, or the sleep has failed. Wait only for the flag
+                // below, so that the writes of other nodes do not keep waking this thread.
                 Some(Sleep::Rung) | None => break,
             }
         }
@@ -200,7 +202,7 @@ impl News {
             return Ok(false);
         }
         lock.changes.add_dependent();
-        // A host that has panicked reports that in every other call.
+        // Ignore the error. A host that has panicked reports that in every other call.
         let _ = self.host.expect_siblings();
         let result = self.waker.wait(left(), until_signal, || self.take());
         lock.changes.remove_dependent();
@@ -210,7 +212,7 @@ impl News {
     /// Resets this handle, and returns whether it was signalled.
     fn take(&self) -> Result<bool, Error> {
         self.host.check_process()?;
-        // In this order, so that the last changes are signalled before the end.
+        // Check for a close first, so that the last changes are signalled before the end.
         let (open, is_news) = (self.host.check_open(), self.waker.take());
         if let Some(error) = self.end.get() {
             return Err(error.clone());

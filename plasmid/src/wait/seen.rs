@@ -87,7 +87,7 @@ impl Host {
             let text = "only a node knows the machines of its peers: leave out `machines`";
             return Err(InvalidOption(text.into()).into());
         }
-        // Peers do not acknowledge single shared writes. The whole state includes the write.
+        // Peers do not acknowledge single shared writes. So wait for the whole state instead.
         let version = self.read(|host| version.filter(|at| !host.is_shared_version(*at)))?;
         Ok(self.announce_wait(Goal { version, ..Goal::new(quorum) }))
     }
@@ -127,7 +127,7 @@ impl Host {
         WaitSeen { host: self.clone(), waiter: self.waiters().register(goal) }
     }
 
-    /// Runs a query on the receipts.
+    /// Runs a query on the *receipts*, which record how much of this host's state each peer holds.
     pub(crate) fn query<R>(
         &self,
         query: impl FnOnce(&plasmid_core::Host, &Receipts) -> R,
@@ -167,7 +167,7 @@ pub struct Answers {
     pub missing_machines: usize,
     /// A sentence about each peer that has refused a write, or cannot store it.
     pub objections: Vec<String>,
-    /// Whether one of these has refused a write.
+    /// Whether any peer has refused a write.
     pub is_refused: bool,
     /// The ids of the live members that have not answered.
     pub unanswered: Vec<Vec<u8>>,
