@@ -10,8 +10,9 @@ use crate::sys::{self, wall_clock};
 
 /// Returns a fresh generation, nonce and random seed for a new host.
 ///
-/// The generation is the Unix time in milliseconds × 2¹⁶. Its low 16 bits hold the microseconds and
-/// a random number. So it increases with each restart, even within one millisecond.
+/// The *generation* orders the successive runs of a host. It is the Unix time in milliseconds ×
+/// 2¹⁶. Its low 16 bits hold the microseconds and a random number. So it increases with each
+/// restart, even within one millisecond.
 ///
 /// [`Host::new`](crate::Host::new) calls this function. Call it directly only to override a field.
 ///

@@ -30,8 +30,8 @@ pub fn new_secret() -> Result<String, Error> {
 }
 
 impl Host {
-    /// Replaces the secrets of a running host. The host then refuses unsealed messages, even if it
-    /// accepted them before.
+    /// Replaces the secrets of a running host. The host then refuses unencrypted messages, even if
+    /// it accepted them before.
     ///
     /// To rotate a secret, call this three times on every host: with `[old, new]`, `[new, old]` and
     /// `[new]`. Finish each step on all hosts before you start the next one.
@@ -42,7 +42,8 @@ impl Host {
     /// [`Error::Forked`] and [`Error::Panicked`].
     pub fn set_secrets(&self, secrets: Vec<Secret>) -> Result<(), Error> {
         self.check_open()?;
-        // A read applies the writes that wait in shared memory. They may need an old secret.
+        // Read first, which applies the writes that other local nodes have left in shared memory.
+        // They may be encrypted with a secret that this call removes.
         self.read(|_| ())?;
         Ok(self.lock().write(|host| host.set_secrets(secrets))??)
     }

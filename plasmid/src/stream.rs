@@ -73,7 +73,8 @@ impl Host {
         self.lock().write(work)
     }
 
-    /// Returns the terms for the next message, and a position that is not later than its contents.
+    /// Returns the settings (`Terms`) for the next message, and how far the host's state has come.
+    /// The position is read before the message is built, so it never overstates what the peer gets.
     fn terms_and_position(&self, terms: StreamTerms) -> Result<(Terms, Position), Error> {
         self.check_open()?;
         let ticket = self.waiters().ticket();
@@ -97,7 +98,7 @@ impl Host {
                 let mut answer =
                     self.respond(message, terms, |message| delivery.set_peer(message))?;
                 delivery.arrivals.add(&answer);
-                // A push confirms nothing, because the peer sends it without waiting for its turn.
+                // Only rounds show what the peer holds. A push answers no message of this host.
                 if !answer.is_for_push() {
                     delivery.start_round(position);
                     delivery.on_message(self, &mut answer)?;

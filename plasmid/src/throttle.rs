@@ -20,7 +20,7 @@ impl Throttle {
         Throttle { logged: BTreeMap::new() }
     }
 
-    /// Whether a message about `subject` may be logged at the time `now`. If so, it counts.
+    /// Whether a message about `subject` may be logged at the time `now`. If so, records that time.
     pub fn allows(&mut self, subject: &str, now: Duration) -> bool {
         // A clock that is set back must not silence the log.
         let is_recent = |at: &Duration| at.abs_diff(now) < REPEAT_AFTER;

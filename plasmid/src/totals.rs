@@ -1,4 +1,4 @@
-//! Totals that outlive their writers, for rate limits and quotas.
+//! Expiring counters (*totals*) that outlive their writers, for rate limits and quotas.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,9 +39,11 @@ impl Host {
         amount: i64,
         ttl: Duration,
     ) -> Result<i64, Error> {
-        // In a forked child, the lock may never be released.
+        // Fail in a forked child before taking the lock below, which may never be released there.
         self.check_open()?;
-        // A host that syncs its state file stores each add before any peer can get it.
+        // Add and save in one thread at a time, so that peers never get several unsaved adds. A
+        // host that syncs its state file needs no lock: it stores each add before any peer can get
+        // it.
         let _adding = match self.node_parts().data_dir() {
             Some(dir) if !self.syncs_writes() => Some(dir.lock_adds()),
             _ => None,
@@ -56,8 +58,8 @@ impl Host {
 
 /// Named sums to which every member can add, returned by [`Host::totals`].
 ///
-/// An amount stays when its process closes, is killed or is replaced. Every total ends, so a count
-/// that must never be lost belongs in a database.
+/// An amount stays when its process closes, is killed or is replaced. Every total expires, so a
+/// count that must never be lost belongs in a database.
 ///
 /// Without a node, call [`Host::tick`] about once a second, because only that advances the time.
 #[derive(Clone, Debug)]

@@ -16,7 +16,7 @@ pub(crate) struct Waker {
     catcher: AtomicU8,
     /// The task to wake when the flag is set next.
     task: Mutex<Option<task::Waker>>,
-    /// Whether a task has ever waited. Until then, [`wake`](Waker::wake) skips that lock.
+    /// Whether a task has ever waited. Until then, [`wake`](Waker::wake) does not lock `task`.
     has_tasks: AtomicBool,
 }
 

@@ -58,7 +58,7 @@ pub struct Watch {
     /// The position before `page`.
     cursor: Option<Vec<u8>>,
     page: Option<Arc<Changes>>,
-    /// The number of changes of `page` that the program has.
+    /// The number of changes of `page` that have been yielded.
     position: usize,
     pause: Pause,
     has_failed: bool,
@@ -132,7 +132,7 @@ impl Watch {
         if let Some(page) = self.page.take() {
             self.cursor = Some(page.cursor.clone());
         }
-        // Check first. Otherwise a write and the close could both come after the read.
+        // Check for a close before reading. Otherwise a last write just before it could be missed.
         let open = self.host.check_open();
         let filter = Filter { prefix: &self.prefix, participant: self.participant.as_deref() };
         let page = self.host.next_changes(self.cursor.as_deref(), PAGE_SIZE, filter)?;

@@ -86,7 +86,7 @@ impl OptionInfo {
         Some(self.defaults.0).filter(|text| !text.is_empty())
     }
 
-    /// Likewise, the default of a node.
+    /// The default of a node, in the same form as `host_default`.
     pub fn node_default(&self) -> Option<&'static str> {
         Some(self.defaults.1).filter(|text| !text.is_empty())
     }
@@ -223,7 +223,8 @@ const MAX_FILE_BYTES: u64 = 64 << 10;
 fn read_secrets(path: &Path) -> Result<Vec<Secret>, InvalidOption> {
     let refuse = |cause: String| InvalidOption(format!("the secrets file {path:?} {cause}"));
     let bytes = read_bytes(path).map_err(|error| refuse(format!("cannot be read: {error}")))?;
-    // Random bytes can contain line ends. Lines of text are longer than this.
+    // Try the file as one raw secret of 32 bytes before splitting it, because random bytes can
+    // contain line ends. A secret in text form is longer than that.
     if bytes.len() == 32
         && let Ok(secret) = Secret::parse(&bytes)
         && !bytes.is_ascii()
@@ -240,7 +241,7 @@ fn read_secrets(path: &Path) -> Result<Vec<Secret>, InvalidOption> {
             secrets.push(Secret::parse(line).map_err(invalid)?);
         }
     }
-    // A node would otherwise run without the protection that its operator has asked for.
+    // Refuse a file without secrets, or the node would silently run without encryption.
     if secrets.is_empty() { Err(refuse("has no secret".to_owned())) } else { Ok(secrets) }
 }
 

@@ -26,7 +26,7 @@ use crate::options::values::Values;
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    /// The defaults are filled in later, because they differ between hosts and nodes.
+    /// The options that were set. Defaults come later, because they differ between hosts and nodes.
     given: Vec<(&'static OptionInfo, OptionValue)>,
 }
 
@@ -86,8 +86,8 @@ impl Settings {
         self.given.retain(|(option, _)| option.name() != name);
     }
 
-    /// Returns the value that an option was set to. That of a choice is its index, and that of
-    /// `secrets_file` is the secrets.
+    /// Returns the value that an option was set to. For a choice among words, this is the word's
+    /// index. For `secrets_file`, it is the secrets in the file.
     pub fn get(&self, name: &str) -> Option<&OptionValue> {
         self.given.iter().find(|(option, _)| option.name() == name).map(|(_, value)| value)
     }

@@ -46,7 +46,7 @@ fn secrets(text: &str) -> Result<Vec<Secret>, InvalidOption> {
     };
     let secrets: Vec<_> =
         items(text, &[' ', '\t']).zip(1_u32..).map(parse).collect::<Result<_, _>>()?;
-    // For example, "$NEW,$OLD" with two unset variables.
+    // Refuse an empty list. It can come from "$NEW,$OLD" with two unset shell variables.
     let empty = || InvalidOption("the list has no secret".to_owned());
     if secrets.is_empty() { Err(empty()) } else { Ok(secrets) }
 }
@@ -58,7 +58,7 @@ fn number(name: &str, text: &str) -> Option<u64> {
         return Some(number);
     }
     if name.ends_with("_ms") {
-        // `10M` would be ten months.
+        // Refuse `M`: `humantime` reads `10M` as ten months, not ten minutes.
         if text.contains('M') {
             return None;
         }

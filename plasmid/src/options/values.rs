@@ -84,7 +84,7 @@ impl Values {
         config
     }
 
-    /// The time for which the host keeps its messages, if that is set.
+    /// How long the host keeps the program's broadcasts for members that lack them, if that is set.
     pub(crate) fn keep_messages(&self) -> Result<Option<Duration>, InvalidOption> {
         match self.keep_messages_ms {
             Some(ms) if !(1_000..=604_800_000).contains(&ms) => Err(InvalidOption(format!(
@@ -94,7 +94,7 @@ impl Values {
         }
     }
 
-    /// The state file, if there is a path. A platform without files has refused the option.
+    /// The state file, if there is a path. Without file support, `path` cannot have been set.
     pub(crate) fn state(&self) -> Option<DurableState> {
         if !sys::HAS_FILES {
             return None;

@@ -21,7 +21,7 @@ pub struct Follower {
     map: BTreeMap<Box<[u8]>, Box<[u8]>>,
     /// The copy of the last publisher's *mirror*: the host that has only the published keys.
     copy: Option<MirrorCopy>,
-    /// `None` before the greeting of the current connection.
+    /// `None` until the publisher's first message (its greeting) arrives on the current connection.
     stream: Option<Stream>,
 }
 
@@ -29,9 +29,9 @@ struct MirrorCopy {
     /// The random number that tells this mirror from others.
     epoch: u64,
     host: Host,
-    /// The position up to which the map has the changes of `host`.
+    /// The position in the change feed of `host` up to which the follower's map is updated.
     cursor: Option<Vec<u8>>,
-    /// Whether the map may have keys that the mirror has deleted without a trace.
+    /// Whether the follower's map may have stale keys for which the change feed reports no delete.
     has_leftovers: bool,
 }
 
@@ -89,7 +89,8 @@ impl Follower {
             return Vec::new();
         };
         let mut message = stream.transmit(&mut copy.host, usize::MAX);
-        // This end pushes nothing, but starts a round if a push of the publisher needs one.
+        // A follower has no changes to push. This call only starts a gossip round if a push from
+        // the publisher has failed, to fetch the missing changes.
         stream.push(&mut copy.host);
         message.extend(stream.transmit(&mut copy.host, usize::MAX));
         message
@@ -140,7 +141,7 @@ impl MirrorCopy {
             }
         }
         self.cursor = Some(page.cursor);
-        // An incomplete copy can lack a key only because its newest value is still on the way.
+        // Remove stale keys only once the copy is complete. Before, a value may still be under way.
         let copy = self.host.participant(mirror::ID);
         if self.has_leftovers && copy.is_none_or(|copy| copy.is_complete()) {
             self.has_leftovers = false;

@@ -1,4 +1,5 @@
-//! What a publisher and its followers agree on: the mirror's id, options and greeting.
+//! What a publisher and its followers agree on: the mirror's id, options and greeting. The *mirror*
+//! is a separate host with only the published keys. Followers are untrusted readers that copy it.
 
 use plasmid_core::{Config, Digests, Limits, LocalState};
 

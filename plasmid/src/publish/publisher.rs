@@ -137,7 +137,8 @@ impl Usage {
             mirror.participant(mirror::ID).map(|own| own.max_version())
         };
         let before = version(mirror);
-        // Compact before the writes. Prompt followers have everything then, and need not catch up.
+        // Compact before the writes, while fast followers have all updates. A follower that is
+        // behind at a compaction needs an extra repair.
         if self.garbage > self.live.max(MIN_GARBAGE_BYTES) {
             mirror.compact(None)?;
             self.garbage = 0;

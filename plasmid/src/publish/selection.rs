@@ -15,7 +15,7 @@ pub(super) type Entry = (Arc<[u8]>, Option<Arc<[u8]>>);
 /// The changes of the merged map.
 #[derive(Debug, Default)]
 pub(super) struct Changed {
-    /// The keys that may have changed, with their values. Each list is atomic.
+    /// The keys that may have changed, with their values. Each inner list is applied atomically.
     pub(super) groups: Vec<Vec<Entry>>,
     /// Whether `groups` has the whole map, so that all other keys are gone.
     pub(super) is_whole: bool,
@@ -26,7 +26,7 @@ pub(super) struct Changed {
 pub(super) struct Selection {
     prefix: Vec<u8>,
     view: Option<Followed>,
-    /// A key that has had several values at once.
+    /// A key that has had different values in several of the merged maps. It causes a warning.
     pub(super) clash: Option<Arc<[u8]>>,
 }
 

@@ -1,4 +1,4 @@
-//! The publisher's end of one connection, and the limits of a follower.
+//! The publisher's end of a connection to a *follower* (an untrusted reader), and its limits.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -84,8 +84,8 @@ impl Subscription {
             return Ok(greeting);
         }
         loop {
-            // The core's stream only returns bytes that are queued, and the outer `transmit` builds
-            // new pushes. That comes last, or a busy publisher would never get to a request.
+            // Send queued bytes first (the inner `transmit`), then handle requests, and only then
+            // send new changes (the outer one). Otherwise a busy publisher would starve requests.
             let queued = self.exchange.exchange.transmit(MAX_CHUNK_BYTES);
             if !queued.is_empty() {
                 return Ok(queued);
