@@ -259,7 +259,8 @@ impl Inbox {
             let kept_ms = self.recent.remove(short).map_or(KEPT_MS, |recent| recent.header.kept_ms);
             let sender = *view.copies.senders.entry(*short);
             view.copies.senders.entry(*short).is_needed = false;
-            // A peer can get the `Leave` without the messages, from a file or an earlier release.
+            // A peer can learn that the sender has left without getting its messages, from a file
+            // or an earlier release. So name the last message, and that peer's readers get a gap.
             if sender.is_needed
                 && let Some(copy) = view.copies.at(*short)
                 && copy.status == Status::Left

@@ -130,7 +130,7 @@ pub(crate) enum Request {
     Digest(usize),
     /// A digest that starts at this short id, to continue a round on a stream.
     Rest(ShortId),
-    /// A digest in a datagram, which starts at this short id unless it is complete.
+    /// A digest in a datagram: of all copies if they fit, or else of those from this short id on.
     Sweep(ShortId),
     /// A want for these participants.
     Want(Vec<Wanted>),

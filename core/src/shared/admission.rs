@@ -92,7 +92,7 @@ pub(super) enum Place {
     /// In the gossip. That always holds for a value without a TTL.
     Gossiped,
     /// Not in the gossip, but the value is live, and the host can keep it for its own readers. It
-    /// does so only for a write from a file, or one that wins.
+    /// does so only with a clock, and for a write from a file, or one that wins.
     LocalOnly,
     /// The value is live, but the host already has too many `LocalOnly` values.
     Nowhere,

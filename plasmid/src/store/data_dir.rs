@@ -262,7 +262,8 @@ impl DataDir {
         // Writes have gone to the old file meanwhile. No further one may come before the swap.
         let mut saving = self.saving();
         if !new.append(Limits::None, host)? {
-            // The host can no longer list those writes. Start again, and make new writes wait.
+            // The host has forgotten one of those writes, such as a delete. So copy all keys again.
+            // End the appends to the old file first, so that new writes wait.
             saving.give_up();
             drop((saving, new));
             new = OwnFile::create(&self.place, host, replaced)?;

@@ -364,7 +364,8 @@ impl Layout {
         all.into_iter().map(|(_, short)| short).collect()
     }
 
-    /// Chooses one bridge to each other tree, by rule 4. All earlier releases count as one tree.
+    /// Chooses one bridge to each other tree, by rule 4. Peers of earlier releases send no path, so
+    /// they count as one tree.
     fn find_bridges(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let is_root = self.path.is_empty();
         let is_shared = |member: &ShortId| *member == self.plan.own() || self.path.contains(member);

@@ -19,7 +19,8 @@
 //! has already waited for a ping's answer. That is 7.5 s by default. It counts from the start of
 //! the suspicion, and the other times count from the sign that has begun their stage. Except in row
 //! 7, they do not run while a proxy holds a call open. A later stage never gives an uncovered
-//! member more time than an earlier one has left. All times start again when it loses its cover.
+//! member more time than an earlier one has left. All times start again when it loses its cover,
+//! and that of row 9 when it gains one.
 //!
 //! These times keep the promises in "Member states" of `docs/reference/lifecycle.md`.
 //!
