@@ -1,7 +1,7 @@
 //! Snapshots: a whole host serialized into one byte string.
 //!
-//! `Snapshot := "plasmid" <version (Byte = 1)> <cluster (U64)> <now (Byte, Varint)> <count (Varint)>
-//! <Copy>+ <Expiry> <crc>`. The first copy is the host's own.
+//! `Snapshot := "plasmid" <version (Byte = 1)> <cluster (U64)> <now (Byte, Varint)>
+//! <count (Varint)> <Copy>+ <Expiry> <crc>`. The first copy is the host's own.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
