@@ -59,9 +59,9 @@ def build_sdist(sdist_directory: str, config_settings: Mapping[str, Any] | None 
         info: str = prepare_metadata_for_build_wheel(directory, config_settings)
         metadata = Path(directory, info, "METADATA").read_bytes()
     files = {path.as_posix(): path.read_bytes() for path in sdist_paths()} | {"PKG-INFO": metadata}
-    # Cargo refuses a workspace whose members are missing.
+    # Cargo refuses a workspace whose members or default members are missing.
     members = f"members = {json.dumps(SDIST_CRATES)}".encode()
-    files["Cargo.toml"] = re.sub(rb"(?ms)^members = \[.*?\]", members, files["Cargo.toml"])
+    files["Cargo.toml"] = re.sub(rb"(?s)\bmembers = \[.*?\]", members, files["Cargo.toml"])
 
     name = info.removesuffix(".dist-info")
     newest = max(int(path.stat().st_mtime) for path in sdist_paths())
