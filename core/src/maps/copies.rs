@@ -397,7 +397,7 @@ impl CopiesMut<'_> {
     }
 }
 
-// Who is alive.
+// Member states and signs of life.
 impl CopiesMut<'_> {
     /// Sets the member state of another participant that is present.
     pub(crate) fn mark(&mut self, id: &[u8], new: MemberState) {

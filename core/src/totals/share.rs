@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 /// The clock skew that even the shortest window tolerates in [`Window::has_begun`].
 const MAX_LEAD_MS: u64 = 1_000;
 
-/// So many low bits of a turn come from the nonce of its process. The others are a time.
+/// The number of low bits of a turn that come from the nonce of its process. The rest is a time.
 const TAG_BITS: u32 = 20;
 
 /// The time from the first add of a total to its end, in milliseconds since 1970. Windows sort by

@@ -2,7 +2,7 @@
 //!
 //! Both are synced once a tick. Received shared keys are appended to the data directory at once,
 //! but at most once per `MOMENT`. Keys that a *sibling*, another node of this machine, has stored
-//! there wait for the sync. Whoever must know that the state is stored makes a numbered request.
+//! there wait for the sync. A part that needs the state to be stored makes a numbered request.
 
 use std::net::SocketAddr;
 use std::time::Duration;
