@@ -80,8 +80,8 @@ impl Index {
         self.totals.iter().filter(|total| total.name().starts_with(prefix))
     }
 
-    /// Merges a share or a clear into the index. Returns the id of its record, unless the merge has
-    /// changed or dropped it. `is_packed` is whether it comes from a pack that the host keeps.
+    /// Merges a share or a clear into the index. Returns the id of its record, if the host still
+    /// needs that. `is_packed` is whether it comes from a pack that the host keeps.
     pub(super) fn merge(
         &mut self,
         name: Name<'_>,
@@ -121,7 +121,7 @@ impl Index {
                 &total.shares()[line]
             }
         };
-        let id = joined.iter().find(|it| it.fact == fact).map(|it| it.id);
+        let mut id = joined.iter().find(|it| it.fact == fact).map(|it| it.id);
         if is_packed && let Some(id) = id {
             self.records.on_packed(id);
         }
@@ -130,6 +130,13 @@ impl Index {
         let mut has_orphan = false;
         for record in joined {
             has_orphan |= self.records.list_if_orphan(record.id);
+        }
+        if has_orphan && is_packed && id.is_none() {
+            // An orphan has replaced the new fact itself.
+            let new = self.records.create(name.whole.into(), name.prefix_len, fact).id;
+            self.records.on_packed(new);
+            self.replaced.push(new);
+            id = Some(new);
         }
         for old in self.replaced.drain(..) {
             if has_orphan {

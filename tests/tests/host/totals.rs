@@ -321,6 +321,25 @@ fn a_full_pack_that_replaces_another_costs_neither_its_shares() {
     assert_eq!(stored(&a), 17);
 }
 
+/// The late share only raises that of its successor, so the index keeps neither as it was.
+#[test]
+fn the_upkeep_keeps_a_late_share_until_its_successor_is_written_again() {
+    let (mut late, mut next) = (host("a"), host("b"));
+    late.set_slot(7 << 32);
+    next.set_slot(7 << 32);
+    add(&mut late, 7);
+    sync(&mut next, &mut late);
+    add(&mut next, 10);
+    tick(&mut late, 1);
+    add(&mut late, 1);
+    sync(&mut next, &mut late);
+    for second in 1..30 {
+        tick(&mut next, second);
+        assert!(stored(&next) >= 8, "after {second} seconds");
+    }
+    assert_eq!(stored(&next), 18);
+}
+
 /// The new pack is usually still under way.
 #[test]
 fn a_share_that_the_upkeep_has_moved_is_written_again_only_after_a_while() {
