@@ -85,10 +85,10 @@ fn workers(machines: Range<usize>) -> Vec<usize> {
     machines.flat_map(|machine| machine * PER_MACHINE..machine * PER_MACHINE + WORKERS).collect()
 }
 
-/// Returns a disk for each machine. They have the manners of different platforms.
+/// Returns a disk for each machine. They differ in their platforms and their random numbers.
 fn new_disks(seed: u64) -> [FakeDisk; MACHINES] {
     let manners = |machine| Manners::ALL[(seed as usize + machine) % Manners::ALL.len()];
-    std::array::from_fn(|machine| FakeDisk::new(manners(machine), seed))
+    std::array::from_fn(|machine| FakeDisk::new(manners(machine), seed << 8 | machine as u64))
 }
 
 /// Three machines with workers. The first machine is the only seed.
