@@ -60,33 +60,8 @@ static void out_may_overlap_data(void) {
   plasmid_host_free(b);
 }
 
-static void the_message_limit_bounds_every_budget(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  plasmid_host *a = host_of("a", config);
-  OK(plasmid_config_set_max_message_bytes(config, 1000));
-  plasmid_host *b = host_of("b", config);
-  plasmid_config_free(config);
-  uint64_t bytes = 0;
-  OK(plasmid_host_max_message_bytes(a, &bytes));
-  CHECK(bytes == 16 << 20);
-  OK(plasmid_host_max_message_bytes(b, &bytes));
-  CHECK(bytes == 1000);
-
-  // A budget above the message limit is capped to that limit.
-  static char value[700];
-  for (int key = 0; key < 4; key++)
-    OK(plasmid_host_set(b, &key, sizeof key, value, sizeof value, NULL));
-  OK(plasmid_host_initiate(a, out, bytes, &len));
-  OK(plasmid_host_receive(b, out, len, out, sizeof out, &len, NULL));
-  CHECK(len > sizeof value && len <= bytes);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
 int main(void) {
   the_capacity_is_the_budget();
   out_may_overlap_data();
-  the_message_limit_bounds_every_budget();
   return 0;
 }

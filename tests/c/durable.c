@@ -65,29 +65,15 @@ static void change_byte(const char *name, long at, int to) {
   CHECK(fclose(file) == 0);
 }
 
-static void a_host_continues_from_its_file(void) {
-  plasmid_host *a = opened("again"), *b = host_of("b", NULL);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  OK(plasmid_host_set(b, BYTES("l"), BYTES("w"), NULL));
-  exchange(a, b);
-  const uint64_t before = generation_of(a);
+static void a_closed_host_releases_its_file_before_it_is_freed(void) {
+  plasmid_host *a = opened("again");
   OK(plasmid_host_close(a));
   OK(plasmid_host_close(a));
   CHECK_STATUS(PLASMID_CLOSED, plasmid_host_set(a, BYTES("k"), BYTES("w"), NULL));
   CHECK_STATUS(PLASMID_CLOSED, plasmid_host_initiate(a, out, sizeof out, &len));
   CHECK_STATUS(PLASMID_CLOSED, plasmid_host_tick(a, 1));
-  OK(plasmid_host_get(a, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("v", out, len));
-
-  plasmid_host *again = opened("again");
+  plasmid_host_free(opened("again"));
   plasmid_host_free(a);
-  CHECK(generation_of(again) == before);
-  OK(plasmid_host_get(again, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("v", out, len));
-  OK(plasmid_host_get_from(again, BYTES("b"), BYTES("l"), out, sizeof out, &len));
-  CHECK(IS("w", out, len));
-  plasmid_host_free(again);
-  plasmid_host_free(b);
 }
 
 static void files_are_refused(void) {
@@ -181,32 +167,6 @@ static void killed_processes_lose_nothing(void) {
   }
 }
 
-// A forked child cannot write. When it exits, the host of its parent is not affected.
-static void a_forked_child_does_not_change_the_file(int relaxed) {
-  plasmid_host *host = NULL;
-  OK(open_host("a", "forked", relaxed, &host));
-  OK(plasmid_host_set(host, BYTES("k"), BYTES("before"), NULL));
-  const pid_t pid = fork();
-  CHECK(pid >= 0);
-  if (pid == 0) {
-    CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_set(host, BYTES("k"), BYTES("child"), NULL));
-    CHECK_STATUS(PLASMID_CONFLICT, plasmid_shared_set(host, BYTES("k"), BYTES("child"), NULL));
-    CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_initiate(host, out, sizeof out, &len));
-    OK(plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
-    CHECK(IS("before", out, len));
-    plasmid_host_free(host);
-    _exit(0);
-  }
-  int status = 0;
-  CHECK(waitpid(pid, &status, 0) == pid && WIFEXITED(status) && WEXITSTATUS(status) == 0);
-  OK(plasmid_host_set(host, BYTES("k"), BYTES("parent"), NULL));
-  plasmid_host_free(host);
-  host = opened("forked");
-  OK(plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("parent", out, len));
-  plasmid_host_free(host);
-}
-
 static atomic_int should_stop;
 
 static void *write_until_stopped(void *argument) {
@@ -245,33 +205,15 @@ static void a_forked_child_does_not_wait_for_locks(void) {
   plasmid_host_free(shared);
 }
 
-static void options_are_checked(void) {
-  plasmid_config *config = NULL;
-  plasmid_host *host = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_path(config, BYTES("somewhere")));
-  CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_restore(BYTES("bytes"), config, &host));
-  plasmid_host_free(host);
-  // An empty path means that there is no file.
-  OK(plasmid_config_set_path(config, NULL, 0));
-  OK(plasmid_host_new(BYTES("a"), config, &host));
-  OK(plasmid_host_close(host));
-  CHECK_STATUS(PLASMID_CLOSED, plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
-  plasmid_host_free(host);
-  plasmid_config_free(config);
-}
-
 int main(int argc, char **argv) {
   CHECK(argc == 2);
   dir = argv[1];
-  const char *names[] = {"again", "refused", "threads", "killed", "relaxed", "forked", "waits"};
+  const char *names[] = {"again", "refused", "threads", "killed", "relaxed", "waits"};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) (void)remove(path_of(names[i]));
-  a_host_continues_from_its_file();
+  a_closed_host_releases_its_file_before_it_is_freed();
   files_are_refused();
   threads_share_a_file();
   killed_processes_lose_nothing();
-  for (int relaxed = 0; relaxed < 2; relaxed++) a_forked_child_does_not_change_the_file(relaxed);
   a_forked_child_does_not_wait_for_locks();
-  options_are_checked();
   return 0;
 }

@@ -101,8 +101,6 @@ static void config_errors_are_sticky(void) {
 // The error text for an invalid option lists the valid choices.
 static void options_by_name(void) {
   plasmid_config *config;
-  plasmid_host *host;
-  uint64_t bytes = 0;
   OK(plasmid_config_new(&config));
   INVALID(plasmid_config_set(config, BYTES("message_byte"), 1000));
   CHECK(ERROR_HAS("message_byte", config, config, PLASMID_INVALID_ARGUMENT));
@@ -110,13 +108,6 @@ static void options_by_name(void) {
   INVALID(plasmid_config_set(config, BYTES("ordering"), 2));
   CHECK(ERROR_HAS("0 (depth) or 1 (breadth)", config, config, PLASMID_INVALID_ARGUMENT));
   INVALID(plasmid_config_set_ordering(config, 2));
-  plasmid_config_free(config);
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set(config, BYTES("message_bytes"), 1000));
-  OK(plasmid_host_new(BYTES("a"), config, &host));
-  OK(plasmid_host_max_message_bytes(host, &bytes));
-  CHECK(bytes == 1000);
-  plasmid_host_free(host);
   plasmid_config_free(config);
 }
 

@@ -18,36 +18,17 @@ static uint64_t conflicts(const plasmid_host *host) {
   return count;
 }
 
-static void values_and_versions(void) {
+static void unknown_participants_and_empty_values(void) {
   plasmid_host *host = host_of("a", NULL);
-  uint64_t version = 0;
-  OK(plasmid_host_max_version(host, BYTES("a"), &version));
-  CHECK(version == 0);
-  OK(plasmid_host_set(host, BYTES("k"), BYTES("one"), &version));
-  CHECK(version == 1);
-  OK(plasmid_host_set(host, BYTES("k"), BYTES("one"), NULL));
-  OK(plasmid_host_max_version(host, BYTES("a"), &version));
-  CHECK(version == 2);
-
-  OK(plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("one", out, len));
-  OK(plasmid_host_get_from(host, BYTES("a"), BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("one", out, len));
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_get(host, BYTES("other"), out, sizeof out, &len));
-  CHECK_STATUS(PLASMID_NOT_FOUND,
-               plasmid_host_get_from(host, BYTES("b"), BYTES("k"), out, sizeof out, &len));
+  uint64_t version = 77;
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_max_version(host, BYTES("b"), &version));
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_key_count(host, BYTES("b"), &len));
-  CHECK(version == 2);
+  CHECK(version == 77);
 
   // Keys, ids and values can be any bytes, and a value can be empty.
   OK(plasmid_host_set(host, BYTES("\0\xff\0"), NULL, 0, NULL));
   OK(plasmid_host_get(host, BYTES("\0\xff\0"), NULL, 0, &len));
   CHECK(len == 0);
-  OK(plasmid_host_key_count(host, BYTES("a"), &len));
-  CHECK(len == 2);
-  OK(plasmid_host_id(host, out, sizeof out, &len));
-  CHECK(IS("a", out, len));
   plasmid_host_free(host);
 }
 
@@ -68,15 +49,11 @@ static void short_buffers(void) {
   plasmid_host_free(host);
 }
 
-static void both_hosts_receive_updates(void) {
+static void a_copy_can_be_read_as_bytes(void) {
   plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(a, BYTES("color"), BYTES("red"), NULL));
   OK(plasmid_host_set(b, BYTES("shape"), BYTES("round"), NULL));
   exchange(a, b);
-  OK(plasmid_host_get_from(a, BYTES("b"), BYTES("shape"), out, sizeof out, &len));
-  CHECK(IS("round", out, len));
-  OK(plasmid_host_get_from(b, BYTES("a"), BYTES("color"), out, sizeof out, &len));
-  CHECK(IS("red", out, len));
   plasmid_bytes *value = NULL;
   plasmid_slice color;
   OK(plasmid_host_get_bytes_from(b, BYTES("a"), BYTES("color"), &value));
@@ -86,7 +63,6 @@ static void both_hosts_receive_updates(void) {
   CHECK_STATUS(PLASMID_NOT_FOUND,
                plasmid_host_get_bytes_from(b, BYTES("a"), BYTES("shape"), &value));
   plasmid_bytes_free(value);
-  CHECK(conflicts(a) == 0 && conflicts(b) == 0);
   plasmid_host_free(a);
   plasmid_host_free(b);
 }
@@ -151,38 +127,14 @@ static void foreign_malformed_and_over_a_limit(void) {
   plasmid_config_free(config);
 }
 
-static void the_same_seed_gives_the_same_bytes(void) {
-  plasmid_config *config = NULL;
-  char first[4096], second[4096];
-  size_t first_len = 0, second_len = 0;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_ordering(config, PLASMID_ORDERING_BREADTH));
-
-  // If the generation and the nonce are not set, each host gets new ones.
-  plasmid_host *a = host_of("a", config), *b = host_of("a", config);
+static void every_host_gets_a_new_generation(void) {
+  plasmid_host *a = host_of("a", NULL), *b = host_of("a", NULL);
   uint64_t generation_a = 0, generation_b = 0;
   OK(plasmid_host_generation(a, &generation_a));
   OK(plasmid_host_generation(b, &generation_b));
   // The upper bits of a generation are a timestamp, here between 2020 and 2100.
   CHECK(generation_a >> 16 > 1577836800000 && generation_a >> 16 < 4102444800000);
   CHECK(generation_a != generation_b);
-  OK(plasmid_host_initiate(a, first, sizeof first, &first_len));
-  OK(plasmid_host_initiate(b, second, sizeof second, &second_len));
-  CHECK(first_len != second_len || memcmp(first, second, first_len) != 0);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-
-  OK(plasmid_config_set_seed(config, 1));
-  OK(plasmid_config_set_nonce(config, 2));
-  OK(plasmid_config_set_generation(config, 3));
-  a = host_of("a", config);
-  b = host_of("a", config);
-  plasmid_config_free(config);
-  OK(plasmid_host_generation(a, &generation_a));
-  CHECK(generation_a == 3);
-  OK(plasmid_host_initiate(a, first, sizeof first, &first_len));
-  OK(plasmid_host_initiate(b, second, sizeof second, &second_len));
-  CHECK(first_len == second_len && memcmp(first, second, first_len) == 0);
   plasmid_host_free(a);
   plasmid_host_free(b);
 }
@@ -323,11 +275,11 @@ static void iteration(void) {
 }
 
 int main(void) {
-  values_and_versions();
+  unknown_participants_and_empty_values();
   short_buffers();
-  both_hosts_receive_updates();
+  a_copy_can_be_read_as_bytes();
   foreign_malformed_and_over_a_limit();
-  the_same_seed_gives_the_same_bytes();
+  every_host_gets_a_new_generation();
   every_host_gets_a_new_seed();
   every_host_gets_a_new_nonce();
   the_state_can_have_any_limit();

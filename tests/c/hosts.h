@@ -8,7 +8,7 @@
 static char out[4096];
 static size_t len;
 
-static plasmid_host *host_of(const char *id, const plasmid_config *config) {
+static inline plasmid_host *host_of(const char *id, const plasmid_config *config) {
   plasmid_host *host = NULL;
   OK(plasmid_host_new(id, strlen(id), config, &host));
   return host;

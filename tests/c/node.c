@@ -1,38 +1,16 @@
-// Nodes: discovery, replication, options and monitoring.
+// Nodes: members, closing, options and monitoring.
 
 #include "nodes.h"
 
 static char out[4096];
 static size_t len;
 
-// Wait until the shared `key` has `value` at `host`.
-static void wait_for(plasmid_host *host, const char *key, const char *value) {
-  plasmid_news *news = NULL;
-  plasmid_changes *changes = NULL;
-  OK(plasmid_news_new(host, &news));
-  OK(plasmid_host_changes(host, NULL, &changes));
-  for (int is_there = 0; !is_there;) {
-    OK(plasmid_news_wait(news, TIMEOUT_MS));
-    plasmid_change change;
-    while (plasmid_changes_next(changes, &change) == PLASMID_OK)
-      if (change.kind == PLASMID_CHANGE_SET && change.is_shared &&
-          change.key.len == strlen(key) && memcmp(change.key.data, key, change.key.len) == 0 &&
-          change.value.len == strlen(value))
-        is_there = memcmp(change.value.data, value, change.value.len) == 0;
-  }
-  plasmid_news_free(news);
-  plasmid_changes_free(changes);
-}
-
-static void nodes_share_a_key(void) {
+static void a_node_describes_its_cluster_and_closes(void) {
   plasmid_node *a = start("a", cluster_config()), *b = start("b", cluster_config());
   plasmid_host *host_a = host_of(a), *host_b = host_of(b);
   OK(plasmid_node_wait_joined(a, TIMEOUT_MS));
   OK(plasmid_node_wait_joined(b, TIMEOUT_MS));
-  OK(plasmid_shared_set(host_a, BYTES("flag"), BYTES("on"), NULL));
-  wait_for(host_b, "flag", "on");
-  OK(plasmid_shared_set(host_b, BYTES("flag"), BYTES("off"), NULL));
-  wait_for(host_a, "flag", "off");
+  OK(plasmid_host_wait_seen(host_b, 0, 1, TIMEOUT_MS));
 
   // The member list contains both nodes.
   plasmid_members *members = NULL;
@@ -62,11 +40,10 @@ static void nodes_share_a_key(void) {
   CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_node_report(a, out, 10, &len));
   CHECK(len > 100);
 
-  // Closing a node sends its last changes to its peers. Its host remains readable.
+  // The host of a closed node remains readable.
   OK(plasmid_shared_set(host_a, BYTES("last"), BYTES("words"), NULL));
   OK(plasmid_node_close(a));
   OK(plasmid_node_close(a));
-  wait_for(host_b, "last", "words");
   CHECK_STATUS(PLASMID_CLOSED, plasmid_node_wait_joined(a, TIMEOUT_MS));
   plasmid_node_free(a);
   CHECK_STATUS(PLASMID_CLOSED, plasmid_host_set(host_a, BYTES("k"), BYTES("v"), NULL));
@@ -176,7 +153,7 @@ static void a_data_directory_keeps_the_shared_keys(const char *dir) {
 
 int main(int argc, char **argv) {
   CHECK(argc == 2);
-  nodes_share_a_key();
+  a_node_describes_its_cluster_and_closes();
   a_node_has_defaults_of_its_own();
   wrong_options();
   a_node_reports_why_it_is_alone();

@@ -81,21 +81,6 @@ static void secrets_are_replaced_in_three_steps(void) {
   plasmid_host_free(late);
 }
 
-static void a_cluster_starts_to_use_secrets(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_add_secret(config, BYTES(OLD)));
-  OK(plasmid_config_set_accept_unsealed(config, 1));
-  plasmid_host *before = host_of("before", NULL), *after = host_of("after", config);
-  exchange(before, after);
-  const plasmid_slice secret = SLICE(OLD);
-  OK(plasmid_host_set_secrets(after, &secret, 1));
-  refuses(after, before, PLASMID_UNSEALED);
-  plasmid_host_free(before);
-  plasmid_host_free(after);
-  plasmid_config_free(config);
-}
-
 static void a_new_secret_is_text(void) {
   char secret[PLASMID_SECRET_CHARS], other[PLASMID_SECRET_CHARS];
   OK(plasmid_new_secret(secret, sizeof secret, &len));
@@ -119,7 +104,6 @@ static void a_new_secret_is_text(void) {
 int main(void) {
   strangers_get_no_answer();
   secrets_are_replaced_in_three_steps();
-  a_cluster_starts_to_use_secrets();
   a_new_secret_is_text();
   return 0;
 }

@@ -1,4 +1,4 @@
-// Streams and exchanges: ownership, modes and errors.
+// Streams and exchanges: ownership, modes, pushes and errors.
 
 #include "check.h"
 
@@ -44,24 +44,12 @@ static int is_finished(const plasmid_stream *stream) {
   return (int)flag;
 }
 
-static int exchange_is_finished(const plasmid_exchange *exchange) {
-  uint32_t flag = 77;
-  OK(plasmid_exchange_is_finished(exchange, &flag));
-  CHECK(flag <= 1);
-  return (int)flag;
-}
-
 static uint64_t rounds(const plasmid_stream *stream, const plasmid_exchange *exchange) {
   uint64_t of_stream = 77, of_exchange = 78;
   OK(plasmid_stream_rounds(stream, &of_stream));
   OK(plasmid_exchange_rounds(exchange, &of_exchange));
   CHECK(of_stream == of_exchange);
   return of_stream;
-}
-
-static int knows(const plasmid_host *host, const char *participant) {
-  uint64_t version = 0;
-  return plasmid_host_max_version(host, participant, strlen(participant), &version) == PLASMID_OK;
 }
 
 // Both ends of a stream still work after both hosts were freed.
@@ -92,35 +80,36 @@ static void the_mode_is_set_first(void) {
   plasmid_host_free(a);
 }
 
-static void an_error_is_final(void) {
+static void pushes_survive_a_new_mode_but_need_an_open_host(void) {
   plasmid_host *a = host_of("a"), *b = host_of("b");
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  plasmid_stream *stream = stream_of(a, 1, PLASMID_PUSH_PULL);
+  plasmid_stream *stream = stream_of(a, 0, PLASMID_PULL);
   plasmid_exchange *exchange = exchange_of(b, 0);
-  OK(plasmid_stream_transmit(stream, out, sizeof out, &len));
-  out[len - 1] = (char)(out[len - 1] ^ 1);
-  CHECK_STATUS(PLASMID_MALFORMED, plasmid_exchange_receive(exchange, out, len));
-  char text[256] = {0};
-  size_t text_len = 0;
-  OK(plasmid_exchange_error(exchange, PLASMID_MALFORMED, text, sizeof text - 1, &text_len));
-  CHECK(strstr(text, "malformed") != NULL);
-  out[len - 1] = (char)(out[len - 1] ^ 1);
-  CHECK_STATUS(PLASMID_MALFORMED, plasmid_exchange_receive(exchange, out, len));
-  OK(plasmid_exchange_transmit(exchange, out, sizeof out, &len));
-  CHECK(len == 0 && !knows(b, "a") && !exchange_is_finished(exchange));
+  OK(plasmid_stream_enable_push(stream));
+  OK(plasmid_stream_set_mode(stream, PLASMID_PUSH_PULL));
+  OK(plasmid_exchange_enable_push(exchange));
+  OK(plasmid_stream_gossip(stream));
+  transfer(stream, exchange, sizeof out);
+  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
+  transfer(stream, exchange, sizeof out);
+  OK(plasmid_host_get_from(b, BYTES("a"), BYTES("k"), out, sizeof out, &len));
+  CHECK(rounds(stream, exchange) == 1);
 
-  // The host is still usable for a new connection.
-  plasmid_exchange_free(exchange);
+  OK(plasmid_host_close(a));
+  OK(plasmid_host_close(b));
+  CHECK_STATUS(PLASMID_CLOSED, plasmid_stream_enable_push(stream));
+  CHECK_STATUS(PLASMID_CLOSED, plasmid_exchange_enable_push(exchange));
   plasmid_stream_free(stream);
-  stream = stream_of(a, 1, PLASMID_PUSH_PULL);
-  exchange = exchange_of(b, 1);
-  transfer(stream, exchange, 1000);
-  CHECK(knows(b, "a"));
+  plasmid_exchange_free(exchange);
+  plasmid_host_free(a);
+  plasmid_host_free(b);
+}
 
+static void an_error_is_final(void) {
+  plasmid_host *a = host_of("a");
   // The stream has not started a round, so any incoming message is a protocol error.
   plasmid_stream *silent = stream_of(a, 0, PLASMID_PULL);
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_stream_receive(silent, BYTES("\1\0\1x")));
-  OK(plasmid_stream_error(silent, PLASMID_MALFORMED, text, sizeof text, &len));
+  OK(plasmid_stream_error(silent, PLASMID_MALFORMED, out, sizeof out, &len));
   CHECK(len > 0);
   // Only `_receive` returns the error again, even for 0 bytes.
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_stream_receive(silent, NULL, 0));
@@ -128,15 +117,13 @@ static void an_error_is_final(void) {
   OK(plasmid_stream_transmit(silent, out, sizeof out, &len));
   CHECK(len == 0 && !is_finished(silent));
   plasmid_stream_free(silent);
-  plasmid_stream_free(stream);
-  plasmid_exchange_free(exchange);
   plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 int main(void) {
   streams_can_outlive_their_hosts();
   the_mode_is_set_first();
+  pushes_survive_a_new_mode_but_need_an_open_host();
   an_error_is_final();
   return 0;
 }

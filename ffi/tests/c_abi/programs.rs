@@ -13,7 +13,7 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-pub(crate) const PROGRAMS: [(&str, Language); 39] = [
+pub(crate) const PROGRAMS: [(&str, Language); 38] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -41,7 +41,6 @@ pub(crate) const PROGRAMS: [(&str, Language); 39] = [
     ("tests/c/node_signals.c", C99),
     ("tests/c/options.c", C99),
     ("tests/c/presence.c", C99),
-    ("tests/c/push.c", C99),
     ("tests/c/secrets.c", C99),
     ("tests/c/shared.c", C99),
     ("tests/c/snapshot.c", C99),
