@@ -11,22 +11,10 @@ import plasmid
 RESET = plasmid.ParticipantChange("reset", "", None, None, 0, 0, False)
 
 
-def test_with_a_cursor_each_changed_key_comes_once() -> None:
-    host = plasmid.Host("a", generation=1)
-    host["k"] = "0"
-    host["gone"] = "v"
+def test_a_cursor_can_be_any_bytes_like_object() -> None:
+    host = plasmid.Host("a")
     _, cursor = host.changes()
-    for value in range(1, 4):
-        host["k"] = value
-    del host["gone"]
-    changes, later = host.changes(cursor)
-    assert changes == [
-        ("set", "a", "k", "3", 5, 1, False),
-        ("delete", "a", "gone", None, 6, 1, False),
-    ]
-    # A cursor can be reused, and passed as any bytes-like object.
-    assert host.changes(bytearray(cursor))[0] == changes
-    assert host.changes(memoryview(later))[0] == []
+    assert host.changes(bytearray(cursor))[0] == host.changes(memoryview(cursor))[0] == []
 
 
 def test_a_page_has_at_most_limit_changes() -> None:

@@ -257,29 +257,6 @@ def test_the_end_of_the_block_closes_the_host(path: Path) -> None:
     assert Host("a", state=DurableState(path))["k"] == "v"
 
 
-def test_many_threads_write_at_once(path: Path) -> None:
-    threads, rounds = 16, 20
-    with Host("a", state=DurableState(path)) as host:
-
-        def write(number: int) -> None:
-            for count in range(rounds):
-                version = host.set(f"{number}", count)
-                assert host[f"{number}"] == str(count)
-                assert host.max_version() >= version
-                with host.batch() as batch:
-                    batch.set(f"{number} a", count)
-                    batch.set(f"{number} b", count)
-                assert batch.version > version
-
-        run_concurrently(*(lambda number=number: write(number) for number in range(threads)))
-        held = host.updates()
-    assert [version for version, *_ in held] == sorted(version for version, *_ in held)
-    with Host("a", state=DurableState(path)) as host:
-        assert host.updates() == held
-        assert len(host) == 3 * threads
-        assert set(dict(host).values()) == {str(rounds - 1)}
-
-
 @pytest.mark.parametrize("times", [10, pytest.param(200, marks=pytest.mark.deep)])
 @pytest.mark.parametrize("relaxed", [False, True])
 def test_completed_writes_survive_a_concurrent_close(path: Path, relaxed: bool, times: int) -> None:

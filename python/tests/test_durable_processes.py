@@ -1,8 +1,6 @@
 """Hosts with a file in a process that forks."""
 
 import multiprocessing
-import os
-import signal
 from collections.abc import Callable
 from pathlib import Path
 
@@ -60,6 +58,7 @@ def test_a_forked_child_cannot_write_to_the_file(path: Path, relaxed: bool) -> N
         assert host.__exit__(None, None, None) is None  # type: ignore[func-returns-value]
         with pytest.raises(plasmid.InUseError):
             Host("a", state=DurableState(path))
+        assert str(path) in open_files()
         uses.clear()
         del host, batch, use
         assert str(path) not in open_files()
@@ -71,35 +70,6 @@ def test_a_forked_child_cannot_write_to_the_file(path: Path, relaxed: bool) -> N
     host.close()
     with Host("a", state=DurableState(path, relaxed=relaxed)) as host:
         assert (host["k"], host.generation) == ("x", generation)
-
-
-def test_a_forked_child_does_not_close_the_file_of_its_parent(path: Path) -> None:
-    # `middle` forks a child that drops the host, and then kills itself. If the child had marked the
-    # file as cleanly closed, the reopened host would keep its generation.
-    ours, theirs = FORK.Pipe()
-
-    def middle() -> None:
-        host = Host("a", state=DurableState(path, relaxed=True))
-        host["k"] = "v"
-        host.tick(1)
-
-        def child() -> None:
-            nonlocal host
-            with pytest.raises(plasmid.ConflictError):
-                host.close()
-            assert str(path) in open_files()
-            del host
-            assert str(path) not in open_files()
-
-        theirs.send((host.generation, in_child(child)))
-        os.kill(os.getpid(), signal.SIGKILL)
-
-    assert in_child(middle) == -signal.SIGKILL
-    generation, exitcode = ours.recv()
-    assert exitcode == 0
-    with Host("a", state=DurableState(path, relaxed=True)) as host:
-        assert host["k"] == "v"
-        assert host.generation > generation
 
 
 def test_a_forked_child_does_not_lock_a_closed_file(path: Path) -> None:

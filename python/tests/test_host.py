@@ -65,64 +65,36 @@ def test_a_host_can_change_during_an_iteration() -> None:
     assert len(host) == 2
 
 
-def test_copies_are_read_like_the_hosts_own_map() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    b["l"] = "1"
-    b["k"] = "2"
-    b["k"] = "3"
-    exchange(a, b)
-    assert a.participants() == ["a", "b"]
-    assert a.get("k", participant="b") == "3"
-    assert a.history("k", participant="b") == [(3, "3"), (2, "2")]
-    assert a.keys("b") == ["k", "l"]
-    assert a.values("b") == ["3", "1"]
-    assert a.items("b") == [("k", "3"), ("l", "1")]
-    assert a.updates("b") == [(1, "l", "1"), (2, "k", "2"), (3, "k", "3")]
-    assert a.max_version("b") == 3
-    assert a.max_version("nobody") == 0
-    assert a.items("nobody") == []
-    assert a.updates("nobody") == []
-    # Other hosts do not know a participant that has not written anything.
-    assert b.participants() == ["b"]
-    assert a.get("k") is None
-    assert len(a) == 0
-
-
 def test_the_empty_id_belongs_to_no_participant() -> None:
     host = plasmid.Host("a")
     host["k"] = "1"
     assert host.get("k", participant=b"") is None
     assert host.items("") == []
+    assert host.updates("") == []
 
 
-def test_the_same_seed_produces_the_same_messages() -> None:
-    def talk(seed: int) -> list[bytes]:
-        hosts = [
-            plasmid.Host(n, seed=seed, nonce=n, generation=1, ordering="breadth") for n in range(9)
-        ]
-        for host in hosts:
-            for version in range(40):
-                host[version] = "x" * 20
-            exchange(hosts[0], host)
-        late = plasmid.Host("late", seed=seed, nonce=99, generation=1)
-        return [hosts[0].receive(late.initiate(600), 600) for _ in range(5)]
+def test_an_evicted_participant_does_not_count_as_present() -> None:
+    a, b = plasmid.Host("a"), plasmid.Host("b")
+    b["k"] = "v"
+    exchange(a, b)
+    assert repr(a).endswith("participants=2)")
+    a.evict("b")
+    assert a.participants("present") == ["a"]
+    assert repr(a).endswith("participants=1)")
 
-    assert talk(1) == talk(1)
-    assert talk(1) != talk(2)
+
+@pytest.mark.parametrize("status", ["", "gone", "Present"])
+def test_an_unknown_status_is_refused(status: str) -> None:
+    host = plasmid.Host("a")
+    text = f"status is 'present' or 'left' or 'evicted', not '{status}'"
+    with pytest.raises(ValueError, match=text):
+        host.participants(status)  # type: ignore[arg-type]
 
 
 def test_the_generation_grows_with_time_and_is_an_option() -> None:
     # The bound is January 2020, in milliseconds since 1970.
     assert plasmid.Host("a").generation >> 16 > 1_577_836_800_000
     assert plasmid.Host("a", generation=7).generation == 7
-
-
-def test_an_empty_message_does_nothing() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a["k"] = "v"
-    b.receive(a.receive(b.receive(a.initiate())))
-    assert a.receive(b"") == b""
-    assert b.get("k", participant="a") == "v"
 
 
 def test_repr_contains_the_id_and_the_version() -> None:
@@ -171,4 +143,5 @@ def test_again_is_true_while_the_peer_has_more_updates() -> None:
         again = answer.again
     assert 4 < rounds < 10
     assert b.get("large", participant="a") == "\0" * 5000
+    assert b.receive(b"") == b""
     assert not b.receive(b"").again

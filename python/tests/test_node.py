@@ -1,6 +1,5 @@
 """Nodes: discovery, replication, closing and arguments."""
 
-import asyncio
 import json
 import logging
 import socket
@@ -88,16 +87,6 @@ def test_a_program_follows_changes(cluster: str) -> None:
         assert "set" not in [change.kind for change in changes]
     # The iterator keeps the node alive, although it holds the only reference.
     assert next(plasmid.Node(cluster, "a").changes()).kind == "join"
-
-
-async def test_a_task_follows_changes(cluster: str) -> None:
-    with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b") as b:
-        for value in range(3):
-            a["k"] = value
-            async with asyncio.timeout(TIMEOUT):
-                async for change in b.changes(participant="a"):
-                    if change.value == str(value):
-                        break
 
 
 def test_a_node_waits_until_others_have_its_writes(cluster: str) -> None:

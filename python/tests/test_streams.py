@@ -3,33 +3,15 @@
 import gc
 
 import pytest
-from common import pump, state
+from common import pump
 
 import plasmid
 
 
-def pair() -> tuple[plasmid.Host, plasmid.Host]:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a["k"], b["l"] = "1", "2"
-    return a, b
-
-
-def test_a_connection_can_carry_many_rounds() -> None:
-    a, b = pair()
-    stream, responder = (
-        a.create_stream(one_round=False, mode="push-pull"),
-        b.exchange(one_round=False),
-    )
-    assert stream.transmit() == b""
-    for number in range(5):
-        a["k"], b["l"] = number, number
-        stream.gossip()
-        responder.gossip()
-        pump(stream, responder)
-        assert state(a) == state(b)
-    assert stream.rounds == responder.rounds == 5
-    assert not stream.finished
-    assert not responder.finished
+def test_gossip_does_nothing_at_the_responder() -> None:
+    responder = plasmid.Host("a").exchange(one_round=False)
+    responder.gossip()
+    assert responder.transmit() == b""
 
 
 def test_repr_contains_the_number_of_rounds() -> None:
@@ -41,8 +23,7 @@ def test_repr_contains_the_number_of_rounds() -> None:
 
 
 def test_transmit_returns_at_most_max_bytes() -> None:
-    a, _ = pair()
-    stream = a.create_stream()
+    stream = plasmid.Host("a").create_stream()
     assert stream.transmit(0) == b""
     whole = [stream.transmit(3)]
     assert len(whole[0]) == 3

@@ -42,6 +42,7 @@ def test_a_host_can_return_bytes() -> None:
     assert host.get("l", participant="b") == value
     assert host.get_from_all("l") == {b"b": value}
     assert host.keys("b") == [b"l"]
+    assert host.values("b") == [value]
     assert host.items("b") == [(b"l", value)]
     assert host.history("l", participant="b") == [(3, value)]
     assert host.updates("b") == [(1, b"k", value), (2, b"k", None), (3, b"l", value)]

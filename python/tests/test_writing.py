@@ -20,8 +20,8 @@ def test_del_raises_a_key_error_for_a_missing_key() -> None:
     assert host.max_version() == 2
 
 
-def test_a_batch_has_one_version() -> None:
-    a, b = plasmid.Host("a", auto_compact=False), plasmid.Host("b")
+def test_a_batch_counts_its_keys_and_writes_at_the_end_of_its_block() -> None:
+    a = plasmid.Host("a", auto_compact=False)
     a["old"] = "v"
     with a.batch() as batch:
         assert repr(batch) == "plasmid.Batch(keys=0, version=None)"
@@ -32,10 +32,6 @@ def test_a_batch_has_one_version() -> None:
         assert len(batch) == 3
         assert a.max_version() == 1
     assert batch.version == a.max_version() == 2
-    assert a.items() == [("k", "2"), ("l", "3")]
-    exchange(a, b)
-    assert a.updates() == b.updates("a")
-    assert a.updates()[1:] == [(2, "k", "2"), (2, "l", "3"), (2, "old", None)]
     assert repr(batch) == "plasmid.Batch(keys=3, version=2)"
 
 
