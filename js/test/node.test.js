@@ -66,19 +66,6 @@ test('promises.close also makes a node leave the cluster', async (t) => {
   await until(() => b.status('a') === 'left')
 })
 
-test('a node continues from its file', async (t) => {
-  const options = { path: join(tempDir(t), 'state'), id: 'a' }
-  const first = start(t, 'file', options)
-  first.set('key', 'value')
-  await first.promises.set('other', 'value')
-  await first.close()
-  const second = start(t, 'file', options)
-  assert.equal(second.get('key'), 'value')
-  assert.equal(second.get('other'), 'value')
-  // Not every file system can delete a directory with an open file.
-  await second.close()
-})
-
 test('a node with another secret is refused with a warning', async (t) => {
   let warning
   process.once('warning', (first) => (warning = first))

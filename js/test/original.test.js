@@ -68,22 +68,6 @@ for (const [name, open] of Object.entries(transports)) {
   })
 }
 
-test('versions begin at 0 and grow by one, and the newest value of a key comes first', () => {
-  const host = new plasmid.Host(1)
-  assert.equal(host.maxVersion(), 0)
-  assert.deepEqual([host.set('a', 'x'), host.set('b', 'y'), host.set('a', 'z')], [1, 2, 3])
-  assert.deepEqual(host.history('a'), [
-    { version: 3, key: 'a', value: 'z' },
-    { version: 1, key: 'a', value: 'x' },
-  ])
-})
-
-test('numbers round-trip with the encoding json', () => {
-  const host = new plasmid.Host(1, { encoding: 'json' })
-  host.set('a', 17)
-  assert.equal(host.get('a'), 17)
-})
-
 test('unknown options are ignored', () => {
   const options = { ordering: 'breadth', interval: 100, then: null, nested: { end: [] } }
   assert.equal(new plasmid.Host(1, options).set('a', 'x'), 1)

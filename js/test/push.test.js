@@ -26,32 +26,6 @@ async function link(t, a, b) {
 const arrives = (writer, reader, key, value) =>
   until(() => reader.get(key, { participant: writer.id }) === value)
 
-test('every kind of write flows in both directions', async (t) => {
-  const [a, b] = [new Host('a'), new Host('b')]
-  const { stream } = await link(t, a, b)
-  const now = Date.now()
-  for (const writer of [a, b]) {
-    const reader = writer === a ? b : a
-    writer.set('k', 'v')
-    await arrives(writer, reader, 'k', 'v')
-    writer.delete('k')
-    await arrives(writer, reader, 'k', undefined)
-    writer.batch((batch) => batch.set('x', '1').set('y', '2'))
-    await arrives(writer, reader, 'x', '1')
-    assert.equal(reader.get('y', { participant: writer.id }), '2')
-    writer.shared.set(writer.id, 'on')
-    await until(() => reader.shared.get(writer.id) === 'on')
-    writer.shared.delete(writer.id)
-    await until(() => !reader.shared.has(writer.id))
-    writer.tick(now)
-    writer.set('lease', 'held', { ttl: 1000 })
-    await arrives(writer, reader, 'lease', 'held')
-    writer.tick(now + 2000)
-    await arrives(writer, reader, 'lease', undefined)
-  }
-  assert.equal(stream.rounds, 1)
-})
-
 test('a durable write flows once it is stored', async (t) => {
   const a = new Host('a', { state: new DurableState(join(tempDir(t), 'a')) })
   const b = new Host('b')

@@ -93,13 +93,6 @@ test('garbage on a socket fails only the stream of that connection', async (t) =
   assert.equal(p.get('key', { participant: q.id }), 'value')
 })
 
-test('garbage also fails the stream of an initiator', async () => {
-  const stream = new Host().createStream()
-  stream.write(Buffer.alloc(100))
-  const [error] = await once(stream, 'error')
-  assert.equal(error.code, 'ERR_PLASMID_MALFORMED')
-})
-
 test('a connection that ends before its round is complete is an error', async (t) => {
   const connect = await listen(
     t,
