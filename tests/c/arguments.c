@@ -143,15 +143,11 @@ static void limits_out_of_range(void) {
       {plasmid_config_set_generation, UINT64_MAX, "generation"},
   };
   for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
-    plasmid_config *odd = NULL;
+    plasmid_config *odd = new_config();
     plasmid_host *created = NULL;
-    OK(plasmid_config_new(&odd));
     OK(limits[i].set(odd, limits[i].wrong));
     CHECK_STATUS(PLASMID_LIMIT, plasmid_host_new(BYTES("h"), odd, &created));
-    size_t length = 0;
-    OK(plasmid_host_error(created, PLASMID_LIMIT, out, sizeof out - 1, &length));
-    out[length] = 0;
-    CHECK(strstr(out, limits[i].name) != NULL);
+    CHECK(ERROR_HAS(limits[i].name, host, created, PLASMID_LIMIT));
     plasmid_host_free(created);
     plasmid_config_free(odd);
   }

@@ -193,8 +193,7 @@ static void check_snapshots(void) {
 }
 
 static void check_files(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   INVALID(plasmid_config_set_path(NULL, BYTES("f")));
   INVALID(plasmid_config_set_path(config, NULL, 1));
   INVALID(plasmid_config_set_path(config, "f", TOO_LONG));

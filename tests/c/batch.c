@@ -8,14 +8,6 @@ static plasmid_batch *batch_of(plasmid_host *host) {
   return batch;
 }
 
-static int limit_error_contains(const plasmid_batch *batch, const char *word) {
-  char text[256];
-  size_t length = 0;
-  OK(plasmid_batch_error(batch, PLASMID_LIMIT, text, sizeof text - 1, &length));
-  text[length] = 0;
-  return strstr(text, word) != NULL;
-}
-
 static void a_batch_can_be_used_again(void) {
   plasmid_host *host = host_of("a", NULL);
   uint64_t version = 77;
@@ -38,8 +30,7 @@ static void a_batch_can_be_used_again(void) {
 }
 
 static void a_batch_that_fails_changes_nothing(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   OK(plasmid_config_set_max_key_bytes(config, 3));
   OK(plasmid_config_set_max_keys_per_participant(config, 2));
   plasmid_host *host = host_of("a", config);
@@ -54,7 +45,8 @@ static void a_batch_that_fails_changes_nothing(void) {
   OK(plasmid_batch_set(batch, BYTES("long"), BYTES("v")));
   for (int again = 0; again < 2; again++)
     CHECK_STATUS(PLASMID_LIMIT, plasmid_batch_commit(batch, &version));
-  CHECK(version == 77 && limit_error_contains(batch, "key_bytes") && version_of(host, "a") == 0);
+  CHECK(version == 77 && version_of(host, "a") == 0);
+  CHECK(ERROR_HAS("key_bytes", batch, batch, PLASMID_LIMIT));
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
   // The batch has the error text, not the host.
   OK(plasmid_host_error(host, PLASMID_LIMIT, out, sizeof out, &len));
@@ -66,7 +58,7 @@ static void a_batch_that_fails_changes_nothing(void) {
   OK(plasmid_batch_set(batch, BYTES("2"), BYTES("v")));
   OK(plasmid_batch_set(batch, BYTES("3"), BYTES("v")));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_batch_commit(batch, &version));
-  CHECK(limit_error_contains(batch, "keys_per_participant"));
+  CHECK(ERROR_HAS("keys_per_participant", batch, batch, PLASMID_LIMIT));
   OK(plasmid_batch_delete(batch, BYTES("3")));
   OK(plasmid_batch_commit(batch, &version));
   CHECK(version == 1);

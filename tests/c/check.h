@@ -1,4 +1,4 @@
-// Assertion macros, and shorthands for passing string literals.
+// Assertion macros, and shorthands for string literals and configs.
 
 #ifndef PLASMID_TEST_CHECK_H
 #define PLASMID_TEST_CHECK_H
@@ -41,5 +41,17 @@
 
 // Whether the slice equals the literal.
 #define SLICE_IS(literal, slice) ((slice).data && IS(literal, (slice).data, (slice).len))
+
+// Whether the handle's error text for `status` contains `word`. The text goes into the variables
+// `out` and `len`, which the caller must define.
+#define ERROR_HAS(word, type, handle, status)                                         \
+  (plasmid_##type##_error(handle, status, out, sizeof out - 1, &len) == PLASMID_OK && \
+   (out[len] = 0, strstr(out, word) != NULL))
+
+static inline plasmid_config *new_config(void) {
+  plasmid_config *config = NULL;
+  OK(plasmid_config_new(&config));
+  return config;
+}
 
 #endif

@@ -23,8 +23,7 @@ static const char *path_of(const char *name) {
 // Open the host `id` from the file `name` in the test directory. On failure, `*host` is NULL.
 static plasmid_status open_host(const char *id, const char *name, int relaxed,
                                 plasmid_host **host) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   const char *file = path_of(name);
   OK(plasmid_config_set_path(config, file, strlen(file)));
   OK(plasmid_config_set_relaxed(config, (uint32_t)relaxed));

@@ -8,11 +8,6 @@ static size_t len;
 
 #define LIMIT(call) CHECK_STATUS(PLASMID_LIMIT, call)
 
-// Whether the handle's error text for `status` contains `word`.
-#define ERROR_HAS(word, type, handle, status)                                         \
-  (plasmid_##type##_error(handle, status, out, sizeof out - 1, &len) == PLASMID_OK && \
-   (out[len] = 0, strstr(out, word) != NULL))
-
 // Errors propagate through a chain of handles, so a program can check only the last status.
 static void every_call_returns_the_first_error(void) {
   plasmid_host *host;
@@ -83,9 +78,8 @@ static void a_restored_host_has_its_own_error(void) {
 // The program wrongly includes the NUL in the length of the path, and ignores the error. It must
 // not get a host that silently runs without a file.
 static void config_errors_are_sticky(void) {
-  plasmid_config *config;
+  plasmid_config *config = new_config();
   plasmid_host *host;
-  OK(plasmid_config_new(&config));
   (void)plasmid_config_set_path(config, "a.state", sizeof "a.state");
   (void)plasmid_config_set_history(config, 7);
   OK(plasmid_config_set_path(config, NULL, 0));
@@ -100,8 +94,7 @@ static void config_errors_are_sticky(void) {
 
 // The error text for an invalid option lists the valid choices.
 static void options_by_name(void) {
-  plasmid_config *config;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   INVALID(plasmid_config_set(config, BYTES("message_byte"), 1000));
   CHECK(ERROR_HAS("message_byte", config, config, PLASMID_INVALID_ARGUMENT));
   CHECK(strstr(out, "history, ordering,") != NULL);

@@ -3,15 +3,6 @@
 #include "entries.h"
 #include "hosts.h"
 
-// Whether the host's error text for `status` contains `word`.
-static int error_has(const plasmid_host *host, plasmid_status status, const char *word) {
-  char text[256];
-  size_t length = 0;
-  OK(plasmid_host_error(host, status, text, sizeof text - 1, &length));
-  text[length] = 0;
-  return strstr(text, word) != NULL;
-}
-
 static uint64_t conflicts(const plasmid_host *host) {
   uint64_t count = 0;
   OK(plasmid_host_conflicts(host, &count));
@@ -68,8 +59,7 @@ static void a_copy_can_be_read_as_bytes(void) {
 }
 
 static void foreign_malformed_and_over_a_limit(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   OK(plasmid_config_set_cluster(config, BYTES("other")));
   OK(plasmid_config_set_max_key_bytes(config, 3));
   OK(plasmid_config_set_max_value_bytes(config, 3));
@@ -84,7 +74,6 @@ static void foreign_malformed_and_over_a_limit(void) {
   OK(plasmid_host_initiate(a, syn, sizeof syn, &syn_len));
   len = 77;
   CHECK_STATUS(PLASMID_FOREIGN, plasmid_host_receive(b, syn, syn_len, out, sizeof out, &len, NULL));
-  CHECK(error_has(b, PLASMID_FOREIGN, "cluster"));
 
   // Every truncated message and every message with a changed byte is refused, and changes nothing.
   for (size_t cut = 1; cut < syn_len; cut++)
@@ -95,7 +84,8 @@ static void foreign_malformed_and_over_a_limit(void) {
                  plasmid_host_receive(a, syn, syn_len, out, sizeof out, &len, NULL));
     syn[at] = (char)(syn[at] ^ 0x10);
   }
-  CHECK(error_has(a, PLASMID_MALFORMED, "malformed") && len == 77);
+  CHECK(len == 77 && ERROR_HAS("malformed", host, a, PLASMID_MALFORMED));
+  CHECK(ERROR_HAS("cluster", host, b, PLASMID_FOREIGN));
 
   // An empty message is ignored, and has no answer.
   uint32_t again = 77;
@@ -111,15 +101,16 @@ static void foreign_malformed_and_over_a_limit(void) {
 
   // An error with another status does not change the text.
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_get(a, BYTES("x"), out, sizeof out, &len));
-  CHECK(error_has(a, PLASMID_MALFORMED, "malformed"));
-  CHECK(error_has(a, PLASMID_NOT_FOUND, "no value"));
-  CHECK(!error_has(a, PLASMID_BUFFER_TOO_SHORT, "buffer"));
+  CHECK(ERROR_HAS("malformed", host, a, PLASMID_MALFORMED));
+  CHECK(ERROR_HAS("no value", host, a, PLASMID_NOT_FOUND));
+  OK(plasmid_host_error(a, PLASMID_BUFFER_TOO_SHORT, out, sizeof out, &len));
+  CHECK(len == 0);
 
   uint64_t version = 77;
   CHECK_STATUS(PLASMID_LIMIT, plasmid_host_set(b, BYTES("long"), BYTES("v"), &version));
-  CHECK(error_has(b, PLASMID_LIMIT, "key_bytes"));
+  CHECK(ERROR_HAS("key_bytes", host, b, PLASMID_LIMIT));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_host_set(b, BYTES("k"), BYTES("long"), &version));
-  CHECK(error_has(b, PLASMID_LIMIT, "value_bytes") && version == 77);
+  CHECK(ERROR_HAS("value_bytes", host, b, PLASMID_LIMIT) && version == 77);
   OK(plasmid_host_max_version(b, BYTES("b"), &version));
   CHECK(version == 0);
   plasmid_host_free(a);
@@ -151,8 +142,7 @@ static void every_host_gets_a_new_seed(void) {
     exchange(crowd, participant);
     plasmid_host_free(participant);
   }
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   OK(plasmid_config_set_nonce(config, 1));
   OK(plasmid_config_set_generation(config, 1));
   plasmid_host *a = host_of("a", config), *same = host_of("a", config);
@@ -177,8 +167,7 @@ static void every_host_gets_a_new_seed(void) {
 
 // The two hosts differ only in their default nonce, so a conflict shows that the nonces differ.
 static void every_host_gets_a_new_nonce(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   OK(plasmid_config_set_seed(config, 1));
   OK(plasmid_config_set_generation(config, 1));
   plasmid_host *a = host_of("twin", config), *b = host_of("twin", config);
@@ -194,8 +183,7 @@ static void every_host_gets_a_new_nonce(void) {
 static void the_state_can_have_any_limit(void) {
   const uint64_t limits[] = {0, 1, UINT64_MAX};
   for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
-    plasmid_config *config = NULL;
-    OK(plasmid_config_new(&config));
+    plasmid_config *config = new_config();
     OK(plasmid_config_set_max_state_bytes(config, limits[i]));
     plasmid_host *a = host_of("a", NULL), *b = host_of("b", config);
     plasmid_config_free(config);

@@ -25,6 +25,19 @@ static inline void exchange(plasmid_host *a, plasmid_host *b) {
   }
 }
 
+// Move bytes in both directions until neither end has any. Returns their number.
+static inline size_t transfer(plasmid_stream *stream, plasmid_exchange *responder) {
+  size_t total = 0, sent = 0, answered = 0;
+  do {
+    OK(plasmid_stream_transmit(stream, out, sizeof out, &sent));
+    OK(plasmid_exchange_receive(responder, out, sent));
+    OK(plasmid_exchange_transmit(responder, out, sizeof out, &answered));
+    OK(plasmid_stream_receive(stream, out, answered));
+    total += sent + answered;
+  } while (sent > 0 || answered > 0);
+  return total;
+}
+
 // The version of `host`'s copy of a participant, or 0 if the participant is unknown.
 static inline uint64_t version_of(const plasmid_host *host, const char *participant) {
   uint64_t version = 0;

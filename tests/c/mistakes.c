@@ -11,9 +11,7 @@ static char out[4096];
 static size_t len;
 
 static void says(const plasmid_host *host, plasmid_status status, const char *part) {
-  OK(plasmid_host_error(host, status, out, sizeof out - 1, &len));
-  out[len] = 0;
-  CHECK(strstr(out, part));
+  CHECK(ERROR_HAS(part, host, host, status));
 }
 
 static void check_seconds_and_truncation(void) {

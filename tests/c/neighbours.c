@@ -1,7 +1,7 @@
 // Links libplasmid with another Rust library, and with functions named like those of Zstandard. The
 // symbols must not clash: each library must call its own functions.
 
-#include "check.h"
+#include "hosts.h"
 
 // Defined in the other Rust library. If `b` is 0, it catches its own panic and returns -1.
 int neighbour_divide(int a, int b);
@@ -22,36 +22,21 @@ OWN(ZSTD_decompressDCtx)
 OWN(ZSTD_findFrameCompressedSize)
 OWN(ZSTD_isError)
 
-static plasmid_host *host_of(const char *id) {
-  plasmid_config *config = NULL;
-  plasmid_host *host = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_compression(config, 1));
-  OK(plasmid_host_new(id, strlen(id), config, &host));
-  plasmid_config_free(config);
-  return host;
-}
-
 int main(void) {
-  static char value[20000], read[sizeof value], out[8192];
+  static char value[20000], read[sizeof value];
   memset(value, 'v', sizeof value);
-  plasmid_host *a = host_of("a"), *b = host_of("b");
+  plasmid_config *config = new_config();
+  OK(plasmid_config_set_compression(config, 1));
+  plasmid_host *a = host_of("a", config), *b = host_of("b", config);
+  plasmid_config_free(config);
   OK(plasmid_host_set(b, BYTES("k"), value, sizeof value, NULL));
 
   plasmid_stream *stream = NULL;
   plasmid_exchange *exchange = NULL;
   OK(plasmid_stream_new(a, 1, &stream));
   OK(plasmid_exchange_new(b, 1, &exchange));
-  size_t sent = 0, answered = 0, bytes = 0;
-  do {
-    OK(plasmid_stream_transmit(stream, out, sizeof out, &sent));
-    OK(plasmid_exchange_receive(exchange, out, sent));
-    OK(plasmid_exchange_transmit(exchange, out, sizeof out, &answered));
-    OK(plasmid_stream_receive(stream, out, answered));
-    bytes += answered;
-  } while (sent > 0 || answered > 0);
+  const size_t bytes = transfer(stream, exchange);
 
-  size_t len = 0;
   OK(plasmid_host_get_from(a, BYTES("b"), BYTES("k"), read, sizeof read, &len));
   CHECK(len == sizeof value && memcmp(read, value, len) == 0);
   CHECK(bytes < sizeof value / 10);  // so the value was compressed

@@ -4,10 +4,10 @@
 
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <unistd.h>
 
 #include "hosts.h"
+#include "uninterrupted.h"
 
 #define TIMED_OUT(call) CHECK_STATUS(PLASMID_TIMED_OUT, call)
 
@@ -53,34 +53,15 @@ static void a_change_is_news_after_everything_was_read(void) {
   plasmid_news_free(news);
 }
 
-static void handle(int number) { (void)number; }
-
-static volatile int should_stop;
-
-// Signal `thread` repeatedly, because a single signal could arrive before the thread starts
-// waiting.
-static void *send_signals(void *thread) {
-  while (!should_stop) {
-    CHECK(pthread_kill(*(const pthread_t *)thread, SIGUSR1) == 0);
-    poll(NULL, 0, 1);
-  }
-  return NULL;
-}
-
 static void a_signal_ends_a_wait(void) {
   plasmid_host *host = host_of("a", NULL);
   plasmid_news *news = NULL;
   OK(plasmid_news_new(host, &news));
   OK(plasmid_news_wait(news, 0));
-  struct sigaction action = {0};
-  action.sa_handler = handle;
-  CHECK(sigaction(SIGUSR1, &action, NULL) == 0);
-  pthread_t self = pthread_self(), sender;
-  CHECK(pthread_create(&sender, NULL, send_signals, &self) == 0);
+  const pthread_t sender = start_signals();
   TIMED_OUT(plasmid_news_wait(news, UINT64_MAX));
   TIMED_OUT(plasmid_host_wait_seen(host, 0, 0, UINT64_MAX));
-  should_stop = 1;
-  CHECK(pthread_join(sender, NULL) == 0);
+  stop_signals(sender);
   plasmid_news_free(news);
   plasmid_host_free(host);
 }

@@ -95,9 +95,7 @@ static void wrong_options(void) {
       OK(plasmid_config_set_advertise(config, PLASMID_TEXT(wrong[i].advertise)));
     plasmid_node *node = NULL;
     CHECK_STATUS(wrong[i].status, plasmid_node_new(NULL, 0, config, &node));
-    OK(plasmid_node_error(node, wrong[i].status, out, sizeof out - 1, &len));
-    out[len] = 0;
-    CHECK(strstr(out, wrong[i].word) != NULL);
+    CHECK(ERROR_HAS(wrong[i].word, node, node, wrong[i].status));
 
     // A host handle from the failed node returns the same error.
     plasmid_host *host = NULL;

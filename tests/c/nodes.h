@@ -15,8 +15,7 @@ static const uint64_t TIMEOUT_MS = 600000;
 static inline plasmid_config *cluster_config(void) {
   static char name[64];
   if (!*name) snprintf(name, sizeof name, "test-%ld-%ld", (long)getpid(), (long)time(NULL));
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   OK(plasmid_config_set_cluster(config, PLASMID_TEXT(name)));
   return config;
 }

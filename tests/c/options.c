@@ -11,12 +11,6 @@
 static char out[4096];
 static size_t len;
 
-static plasmid_config *new_config(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  return config;
-}
-
 // Create a host. This frees the config.
 static plasmid_host *new_host(const char *id, plasmid_config *config) {
   plasmid_host *host = NULL;
@@ -65,9 +59,7 @@ static void invalid_text_gets_its_cause_and_sticks(void) {
   for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
     plasmid_config *config = new_config();
     INVALID(plasmid_config_set_text(config, PLASMID_TEXT(wrong[i][0]), PLASMID_TEXT(wrong[i][1])));
-    OK(plasmid_config_error(config, PLASMID_INVALID_ARGUMENT, out, sizeof out - 1, &len));
-    out[len] = 0;
-    CHECK(strstr(out, wrong[i][2]) != NULL);
+    CHECK(ERROR_HAS(wrong[i][2], config, config, PLASMID_INVALID_ARGUMENT));
     FAILS(host, plasmid_host_new(BYTES("a"), config, &created));
     plasmid_config_free(config);
   }
@@ -138,9 +130,7 @@ static void variables_override_the_defaults(void) {
 static void check_refused_variable(const char *name) {
   plasmid_node *node = NULL;
   INVALID(plasmid_node_from_env(NULL, &node));
-  OK(plasmid_node_error(node, PLASMID_INVALID_ARGUMENT, out, sizeof out - 1, &len));
-  out[len] = 0;
-  CHECK(strstr(out, name) != NULL);
+  CHECK(ERROR_HAS(name, node, node, PLASMID_INVALID_ARGUMENT));
   plasmid_node_free(node);
 }
 

@@ -3,9 +3,8 @@
 #define _POSIX_C_SOURCE 200809L
 
 #include <pthread.h>
-#include <unistd.h>
 
-#include "check.h"
+#include "nodes.h"
 
 static int must_race, counter;
 
@@ -15,7 +14,7 @@ static void *work(void *config) {
   if (must_race) counter++;
   OK(plasmid_node_new(NULL, 0, config, &node));
   OK(plasmid_node_host(node, &host));
-  OK(plasmid_node_wait_joined(node, 600000));
+  OK(plasmid_node_wait_joined(node, TIMEOUT_MS));
   for (int i = 0; i < 200; i++) {
     char value[sizeof i];
     size_t len;
@@ -29,11 +28,7 @@ static void *work(void *config) {
 int main(int argc, char **argv) {
   (void)argv;
   must_race = argc > 1;
-  char cluster[64];
-  snprintf(cluster, sizeof cluster, "sanitized-%ld", (long)getpid());
-  plasmid_config *config;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_cluster(config, PLASMID_TEXT(cluster)));
+  plasmid_config *config = cluster_config();
   pthread_t threads[2];
   void *nodes[2];
   for (int i = 0; i < 2; i++) CHECK(pthread_create(&threads[i], NULL, work, config) == 0);

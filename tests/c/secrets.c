@@ -7,8 +7,7 @@ static const char OLD[] = "07070707070707070707070707070707070707070707070707070
 static const unsigned char NEW[32] = {1, 2, 3};
 
 static plasmid_host *host_with(const char *id, const void *secret, size_t secret_len) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   OK(plasmid_config_add_secret(config, secret, secret_len));
   plasmid_host *host = host_of(id, config);
   plasmid_config_free(config);
@@ -92,9 +91,8 @@ static void a_new_secret_is_text(void) {
   CHECK(len == PLASMID_SECRET_CHARS);
 
   // After an invalid secret, creating a host must fail. Otherwise the host would run unprotected.
-  plasmid_config *config = NULL;
+  plasmid_config *config = new_config();
   plasmid_host *host = NULL;
-  OK(plasmid_config_new(&config));
   CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_config_add_secret(config, BYTES("short")));
   CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_new(BYTES("a"), config, &host));
   plasmid_host_free(host);

@@ -27,8 +27,7 @@ static void the_bytes_outlive_their_host_and_can_be_restored_twice(void) {
 }
 
 static void a_limit_out_of_range_is_refused(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   plasmid_host *host = host_of("a", NULL), *restored = NULL;
   plasmid_slice all;
   plasmid_bytes *bytes = snapshot_of(host, &all);
@@ -36,9 +35,7 @@ static void a_limit_out_of_range_is_refused(void) {
 
   OK(plasmid_config_set_max_message_bytes(config, 1));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_host_restore(all.data, all.len, config, &restored));
-  OK(plasmid_host_error(restored, PLASMID_LIMIT, out, sizeof out - 1, &len));
-  out[len] = 0;
-  CHECK(strstr(out, "message_bytes") != NULL);
+  CHECK(ERROR_HAS("message_bytes", host, restored, PLASMID_LIMIT));
   plasmid_host_free(restored);
   plasmid_bytes_free(bytes);
   plasmid_config_free(config);

@@ -1,15 +1,6 @@
 // Streams and exchanges: ownership, modes, pushes and errors.
 
-#include "check.h"
-
-static char out[8192];
-static size_t len;
-
-static plasmid_host *host_of(const char *id) {
-  plasmid_host *host = NULL;
-  OK(plasmid_host_new(id, strlen(id), NULL, &host));
-  return host;
-}
+#include "hosts.h"
 
 static plasmid_stream *stream_of(plasmid_host *host, uint32_t is_one_round, uint32_t mode) {
   plasmid_stream *stream = NULL;
@@ -22,19 +13,6 @@ static plasmid_exchange *exchange_of(plasmid_host *host, uint32_t is_one_round) 
   plasmid_exchange *exchange = NULL;
   OK(plasmid_exchange_new(host, is_one_round, &exchange));
   return exchange;
-}
-
-// Transfer bytes in both directions, at most `step` at a time, until neither end has any pending.
-static void transfer(plasmid_stream *stream, plasmid_exchange *exchange, size_t step) {
-  size_t sent = 0, answered = 0;
-  do {
-    OK(plasmid_stream_transmit(stream, out, step, &sent));
-    CHECK(sent <= step);
-    OK(plasmid_exchange_receive(exchange, out, sent));
-    OK(plasmid_exchange_transmit(exchange, out, step, &answered));
-    CHECK(answered <= step);
-    OK(plasmid_stream_receive(stream, out, answered));
-  } while (sent > 0 || answered > 0);
 }
 
 static int is_finished(const plasmid_stream *stream) {
@@ -54,20 +32,20 @@ static uint64_t rounds(const plasmid_stream *stream, const plasmid_exchange *exc
 
 // Both ends of a stream still work after both hosts were freed.
 static void streams_can_outlive_their_hosts(void) {
-  plasmid_host *a = host_of("a"), *b = host_of("b");
+  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
   plasmid_stream *stream = stream_of(a, 1, PLASMID_PUSH_PULL);
   plasmid_exchange *exchange = exchange_of(b, 1);
   plasmid_host_free(b);
   plasmid_host_free(a);
-  transfer(stream, exchange, sizeof out);
+  transfer(stream, exchange);
   CHECK(is_finished(stream) && rounds(stream, exchange) == 1);
   plasmid_stream_free(stream);
   plasmid_exchange_free(exchange);
 }
 
 static void the_mode_is_set_first(void) {
-  plasmid_host *a = host_of("a");
+  plasmid_host *a = host_of("a", NULL);
   plasmid_stream *stream = stream_of(a, 0, PLASMID_PUSH_PULL);
   OK(plasmid_stream_set_mode(stream, PLASMID_PULL));
   OK(plasmid_stream_gossip(stream));
@@ -81,16 +59,16 @@ static void the_mode_is_set_first(void) {
 }
 
 static void pushes_survive_a_new_mode_but_need_an_open_host(void) {
-  plasmid_host *a = host_of("a"), *b = host_of("b");
+  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   plasmid_stream *stream = stream_of(a, 0, PLASMID_PULL);
   plasmid_exchange *exchange = exchange_of(b, 0);
   OK(plasmid_stream_enable_push(stream));
   OK(plasmid_stream_set_mode(stream, PLASMID_PUSH_PULL));
   OK(plasmid_exchange_enable_push(exchange));
   OK(plasmid_stream_gossip(stream));
-  transfer(stream, exchange, sizeof out);
+  transfer(stream, exchange);
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  transfer(stream, exchange, sizeof out);
+  transfer(stream, exchange);
   OK(plasmid_host_get_from(b, BYTES("a"), BYTES("k"), out, sizeof out, &len));
   CHECK(rounds(stream, exchange) == 1);
 
@@ -105,7 +83,7 @@ static void pushes_survive_a_new_mode_but_need_an_open_host(void) {
 }
 
 static void an_error_is_final(void) {
-  plasmid_host *a = host_of("a");
+  plasmid_host *a = host_of("a", NULL);
   // The stream has not started a round, so any incoming message is a protocol error.
   plasmid_stream *silent = stream_of(a, 0, PLASMID_PULL);
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_stream_receive(silent, BYTES("\1\0\1x")));

@@ -35,8 +35,7 @@ static void *write_and_gossip(void *argument) {
 static void a_host_serves_many_threads(void) {
   // Disable compaction, which also consumes versions, so that the version equals the number of
   // writes.
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
+  plasmid_config *config = new_config();
   OK(plasmid_config_set_auto_compact(config, 0));
   OK(plasmid_host_new(BYTES("shared"), config, &shared));
   OK(plasmid_host_new(BYTES("other"), config, &other));

@@ -38,7 +38,7 @@ static void stop_signals(pthread_t sender) {
   CHECK(pthread_cancel(sender) == 0 && pthread_join(sender, NULL) == 0);
 }
 
-static double now_ms(void) {
+static inline double now_ms(void) {
   struct timespec now;
   CHECK(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
   return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
