@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import subprocess
 import sys
 import threading
 import time
@@ -30,12 +31,12 @@ def exchange(a: plasmid.Host[Any], b: plasmid.Host[Any], budget: int | None = No
         message = a.receive(b.receive(message, budget), budget)
 
 
-def pump(stream: plasmid.Stream, responder: plasmid.Exchange, chunk: int | None = None) -> None:
+def pump(stream: plasmid.Stream, responder: plasmid.Exchange) -> None:
     """Move bytes between the two ends of a stream until both have nothing to transmit."""
     while True:
-        there = stream.transmit(chunk)
+        there = stream.transmit()
         responder.receive(there)
-        back = responder.transmit(chunk)
+        back = responder.transmit()
         stream.receive(back)
         if not there and not back:
             return
@@ -77,6 +78,14 @@ def open_files() -> list[str]:
     if sys.platform != "linux":
         pytest.skip("SKIPPED: this test needs /proc")
     return sorted(os.readlink(file) for file in directory.iterdir() if file.exists())
+
+
+def run_python(*arguments: str | Path, **options: Any) -> "subprocess.CompletedProcess[str]":
+    """Run Python in a new process, which must succeed. The options go to `subprocess.run`."""
+    command = [sys.executable, *arguments]
+    result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, **options)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return result
 
 
 def run_concurrently(*works: Callable[[], None]) -> None:

@@ -4,6 +4,7 @@ import importlib
 import os
 import signal
 import uuid
+from pathlib import Path
 
 import pytest
 from platform_needs import UNUSABLE_FILES, missing_need
@@ -46,3 +47,9 @@ def cluster() -> str:
     With a common name, the nodes of different tests on this machine would find each other.
     """
     return f"test {uuid.uuid4()}"
+
+
+@pytest.fixture
+def path(tmp_path: Path) -> Path:
+    """Return the path for a state file, in an empty directory."""
+    return tmp_path / "a.state"

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from common import TIMEOUT, wait_until
+from common import run_python, wait_until
 
 import plasmid
 
@@ -55,12 +55,7 @@ def run(cluster: str, directory: Path, code: str, user: int | None = None, **env
     if user is not None:
         start += f"os.setgid({user}); os.setuid({user})\n"
     start += f"node = plasmid.Node({cluster!r}, data_dir={str(directory)!r})\n"
-    command = [sys.executable, "-c", start + code]
-    result = subprocess.run(
-        command, capture_output=True, text=True, timeout=TIMEOUT, env=os.environ | env
-    )
-    assert result.returncode == 0, result.stderr
-    return result.stdout.strip()
+    return run_python("-c", start + code, env=os.environ | env).stdout.strip()
 
 
 SHOW = "print(dict(node.shared), len(node.report()['problems']))"

@@ -2,15 +2,13 @@
 
 import inspect
 import pickle
-import subprocess
-import sys
 import typing
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, assert_type
 
 import pytest
-from common import exchange, pump
+from common import exchange, pump, run_python
 
 import plasmid
 from plasmid import DeleteChange, ParticipantChange, SetChange
@@ -29,10 +27,7 @@ def deprecation(text: str) -> Iterator[None]:
 
 
 def run(program: str) -> list[str]:
-    command = [sys.executable, "-W", "always", "-c", inspect.cleandoc(program)]
-    result = subprocess.run(command, capture_output=True, text=True)
-    assert result.returncode == 0, result.stderr
-    return result.stderr.splitlines()
+    return run_python("-W", "always", "-c", inspect.cleandoc(program)).stderr.splitlines()
 
 
 @pytest.mark.parametrize("end", [True, False])

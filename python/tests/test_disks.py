@@ -3,10 +3,9 @@
 import os
 import re
 import subprocess
-import sys
 from pathlib import Path
 
-from common import TIMEOUT
+from common import run_python
 
 HERE = Path(__file__).parent
 
@@ -16,14 +15,7 @@ def test_hosts_on_disks_that_hang_and_fail(tmp_path: Path) -> None:
     flags = ["-std=gnu11", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC"]
     subprocess.run(["cc", *flags, HERE / "disk.c", "-o", disk], check=True)
     # The timeout catches the deadlock of a thread that holds the GIL while the disk hangs.
-    result = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", HERE / "disk_faults.py"],
-        env=os.environ | {"LD_PRELOAD": str(disk)},
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        timeout=TIMEOUT,
-        check=False,
-    )
+    arguments = ["-m", "pytest", "-q", "-p", "no:cacheprovider"]
+    env = os.environ | {"LD_PRELOAD": str(disk)}
+    result = run_python(*arguments, HERE / "disk_faults.py", env=env)
     assert re.search(r"^[1-9]\d* passed in", result.stdout, re.MULTILINE), result.stdout
-    assert result.returncode == 0, result.stdout

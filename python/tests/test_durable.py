@@ -17,11 +17,6 @@ from plasmid import DurableState, Host, LocalState
 NOW = 1_700_000_000_000
 
 
-@pytest.fixture
-def path(tmp_path: Path) -> Path:
-    return tmp_path / "a.state"
-
-
 def test_durable_state_has_value_semantics(path: Path) -> None:
     durable = DurableState(path, relaxed=True)
     assert durable == DurableState(str(path), True, True)

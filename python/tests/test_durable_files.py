@@ -2,20 +2,16 @@
 
 import os
 import signal
-import subprocess
-import sys
 from pathlib import Path
 
-from common import TIMEOUT
+from common import run_python
 
 from plasmid import DurableState, Host
 
 
 def run(code: str, directory: Path) -> str:
-    command = [sys.executable, "-c", "import os, plasmid, resource, signal, time\n" + code]
-    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=TIMEOUT)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+    imports = "import os, plasmid, resource, signal, time\n"
+    return run_python("-c", imports + code, cwd=directory).stdout
 
 
 def test_writes_go_on_without_descriptors(tmp_path: Path) -> None:

@@ -13,11 +13,6 @@ from plasmid import DurableState, Host
 FORK = multiprocessing.get_context("fork")
 
 
-@pytest.fixture
-def path(tmp_path: Path) -> Path:
-    return tmp_path / "a.state"
-
-
 def in_child(work: Callable[[], None]) -> int | None:
     """Run `work` in a forked child, and return its exit code."""
     process = FORK.Process(target=work)

@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from common import TIMEOUT
+from common import TIMEOUT, run_python
 
 import plasmid
 
@@ -82,9 +82,7 @@ print("interrupted", flush=True)
 
 @pytest.mark.parametrize("start", STARTS.values(), ids=STARTS)
 def test_every_wait_lets_other_greenlets_run(start: str, cluster: str) -> None:
-    command = [sys.executable, "-c", start + WAITS, cluster]
-    run = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
-    assert run.returncode == 0, run.stderr
+    run_python("-c", start + WAITS, cluster)
 
 
 @pytest.mark.parametrize("library", ["gevent", "eventlet"])

@@ -4,13 +4,12 @@ import json
 import pickle
 import shutil
 import subprocess
-import sys
 from collections.abc import Callable
 from http import HTTPMethod, HTTPStatus
 from typing import Any
 
 import pytest
-from common import TIMEOUT, exchange, fuzz
+from common import TIMEOUT, exchange, fuzz, run_python
 from hypothesis import strategies as st
 
 import plasmid
@@ -203,8 +202,7 @@ for _ in range(4):
 started.wait()
 """
     for _ in range(5):
-        run = subprocess.run([sys.executable, "-c", code], capture_output=True, timeout=TIMEOUT)
-        assert (run.returncode, run.stderr) == (0, b"")
+        assert run_python("-c", code).stderr == ""
 
 
 def test_the_other_encodings_are_the_values_of_text() -> None:

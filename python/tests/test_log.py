@@ -2,12 +2,10 @@
 
 import logging
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-from common import exchange, pump
+from common import exchange, pump, run_python
 
 import plasmid
 
@@ -95,7 +93,7 @@ except KeyError:
     print("no such key")
 """
     path = tmp_path / "state"
-    run = subprocess.run([sys.executable, "-c", code, path], capture_output=True, text=True)
+    run = run_python("-c", code, path)
     assert run.stdout == "no such key\n"
     assert run.stderr.startswith(f"WARNING:plasmid:host 'a': cannot write to '{path}': ")
 

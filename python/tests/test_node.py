@@ -137,8 +137,7 @@ def test_leave_waits_until_peers_confirm(cluster: str) -> None:
         assert a.host.status("b") == "left"
 
 
-def test_a_node_with_a_file_continues_after_a_restart(cluster: str, tmp_path: Path) -> None:
-    path = tmp_path / "state"
+def test_a_node_with_a_file_continues_after_a_restart(cluster: str, path: Path) -> None:
     with plasmid.Node(cluster, path=path) as node:
         id = node.id
         node["k"] = "v"

@@ -13,17 +13,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import ROOT
+from common import ROOT, run_python
 
 import plasmid
 import plasmid.aio
 
 
 def python(*arguments: str) -> str:
-    run = subprocess.run(
-        [sys.executable, "-W", "error", *arguments], capture_output=True, text=True, check=True
-    )
-    return run.stdout
+    return run_python("-W", "error", *arguments).stdout
 
 
 def pip_install(*arguments: str) -> str:
@@ -60,6 +57,14 @@ def test_the_package_contains_the_licences_of_its_parts() -> None:
 def test_the_shortest_example_runs() -> None:
     lines = python(str(ROOT / "examples" / "two_hosts.py")).splitlines()
     assert lines == ["a knows that b's shape is round", "b knows that a's color is red"]
+
+
+def test_the_example_prints_what_the_page_shows(
+    cluster: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    exec((ROOT / "examples/hello.py").read_text().replace('"guide"', repr(cluster)), {})
+    printed = capsys.readouterr().out.strip()
+    assert f"examples/hello.py   # prints: {printed}\n" in (ROOT / "README.md").read_text()
 
 
 def test_the_readme_runs(cluster: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,4 +1,4 @@
-"""The option `push`, and pushes that asyncio drives."""
+"""The options `push` and `read_only`, and pushes that asyncio drives."""
 
 import asyncio
 import os
@@ -182,3 +182,24 @@ async def test_sync_refuses_bad_arguments() -> None:
             await sync(a, *near)
         near[1].write_eof()
         await served
+
+
+def test_read_only_needs_a_bool() -> None:
+    with pytest.raises(TypeError, match="bool"):
+        Host("a").exchange(read_only="no")  # type: ignore[arg-type]
+
+
+async def test_asyncio_pushes_only_towards_a_follower() -> None:
+    host, follower = Host("host"), Host("follower")
+    host["color"], host.shared["sale"] = "red", "on"
+    follower["shape"], follower.shared["extra"] = "round", "1"
+    async with connection() as (near, far), asyncio.TaskGroup() as group:
+        following = group.create_task(sync(follower, *near, interval=NEVER))
+        group.create_task(serve(host, *far, push=True, read_only=True))
+        await until(lambda: follower.get("color", participant="host") == "red")
+        follower.shared["sale"], host["color"] = "off", "green"
+        await until(lambda: follower.get("color", participant="host") == "green")
+        following.cancel()
+        # `serve` returns when it has read everything that the follower has sent.
+        near[1].write_eof()
+    assert (host.participants(), dict(host.shared)) == (["host"], {"sale": "on"})

@@ -2,7 +2,6 @@
 
 import ast
 import os
-import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -42,13 +41,6 @@ class Worker:
     def kill(self) -> None:
         with self.process:
             self.process.kill()
-
-    def pause(self) -> None:
-        self.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED)
-
-    def resume(self) -> None:
-        self.process.send_signal(signal.SIGCONT)
 
 
 Start = Callable[[str], Worker]

@@ -132,8 +132,8 @@ def test_other_types_are_refused(wrong: Any) -> None:
 
 
 @pytest.mark.parametrize("relaxed", [False, True])
-def test_a_file_keeps_the_shared_map(tmp_path: Path, relaxed: bool) -> None:
-    state = plasmid.DurableState(tmp_path / "state", relaxed=relaxed)
+def test_a_file_keeps_the_shared_map(path: Path, relaxed: bool) -> None:
+    state = plasmid.DurableState(path, relaxed=relaxed)
     with plasmid.Host("a", state=state) as host:
         host.shared.update(flag="on", gone="v", mode="new")
         del host.shared["gone"]

@@ -2,20 +2,17 @@
 
 import json
 import runpy
-import subprocess
-import sys
 from typing import Any
 
 import pytest
-from common import ROOT
+from common import ROOT, run_python
 from cryptography.exceptions import InvalidTag
 
 VECTORS = ROOT / "tests" / "vectors"
 
 
 def run(program: str, *arguments: str) -> Any:
-    command = [sys.executable, "-B", str(VECTORS / program), *arguments]
-    return json.loads(subprocess.check_output(command))
+    return json.loads(run_python("-B", VECTORS / program, *arguments).stdout)
 
 
 def test_the_decoder_agrees_with_every_vector() -> None:
