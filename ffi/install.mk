@@ -184,7 +184,7 @@ install: ## Installs the C library and the command below PREFIX
 	install -d $(lib)/pkgconfig $(lib)/cmake/plasmid $(DESTDIR)$(INCLUDEDIR) \
 		$(DESTDIR)$(DATADIR)/plasmid
 	install -m 644 $(PLASMID_BUILD)/libplasmid.a $(lib)
-	install -m 644 ffi/tsan.supp $(DESTDIR)$(DATADIR)/plasmid
+	install -m 644 ffi/tsan.supp ffi/valgrind.supp $(DESTDIR)$(DATADIR)/plasmid
 	@if [ -e $(PLASMID_BUILD)/$(plasmid_built) ]; then $(plasmid_install_shared); fi
 	install -m 644 $(wildcard include/*.h include/*.hpp) $(DESTDIR)$(INCLUDEDIR)
 	@$(plasmid_fill) ffi/plasmid.pc.in > $(lib)/pkgconfig/plasmid.pc

@@ -20,9 +20,11 @@ fn run_alone() -> MutexGuard<'static, ()> {
 
 /// Runs a program under valgrind, and panics on memory errors or leaks.
 fn run_in_valgrind(program: &Path, arguments: &[&Path]) {
+    let suppressions = prefix().join("share/plasmid/valgrind.supp");
     run(Command::new("valgrind")
         .args(["--quiet", "--error-exitcode=99", "--leak-check=full"])
         .args(["--errors-for-leak-kinds=definite,indirect", "--fair-sched=yes"])
+        .arg(format!("--suppressions={}", suppressions.display()))
         .arg(program)
         .args(arguments)
         // Printing a panic backtrace allocates memory that valgrind would report as leaked.
