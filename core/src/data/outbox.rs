@@ -78,7 +78,9 @@ impl Outbox {
     ) {
         if let Some(copy) = view.held(short).filter(|copy| Some(copy.reached()) != before) {
             let (generation, newest) = copy.reached();
-            let held = before.filter(|before| before.0 == generation).map_or(0, |held| held.1);
+            // With a `match`, the optimiser reads the content of a `None`, which valgrind reports.
+            let (old_generation, old_version) = before.unwrap_or_default();
+            let held = if old_generation == generation { old_version } else { 0 };
             self.add(Item { short, source, version: if copy.is_key() { newest } else { held } });
         }
     }
