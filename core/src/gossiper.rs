@@ -8,6 +8,7 @@
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
 //! | [`audits`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
+//! | [`problem`] | how to tell the program what is wrong |
 //!
 //! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
 //! a round or a ping that is repeated until it is answered. A *ticket* is a number for the state of
@@ -22,6 +23,7 @@ mod card;
 pub(crate) mod config;
 mod members;
 mod outlet;
+mod problem;
 mod pushes;
 mod seeds;
 
@@ -39,6 +41,7 @@ use crate::gossiper::calls::{Callee, Calls, Purpose};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
+use crate::gossiper::problem::Problem;
 use crate::gossiper::pushes::Pushes;
 use crate::gossiper::seeds::Seeds;
 use crate::ground::membership::Status;
@@ -57,7 +60,7 @@ use crate::wire::short::{ShortId, keyed_hash, short_id};
 /// The longest time between two ticks of the host.
 const TICK_MS: u64 = 1000;
 
-/// A seed or a failed member is tried in one of this many rounds.
+/// A silent seed or a failed member is tried in one of this many rounds.
 const LOST_EVERY: u64 = 5;
 
 /// By default, a host keeps the program's broadcasts for at least this many intervals.
@@ -132,8 +135,7 @@ impl Gossiper {
     /// for [`Host::initiate`].
     pub fn new(host: &mut Host, config: GossiperConfig) -> Result<Self, Error> {
         let pace = config.pace(host.view())?;
-        let mut seeds = Seeds::new(&config.address);
-        config.seeds.iter().try_for_each(|seed| seeds.add(seed))?;
+        let seeds = Seeds::new(&config)?;
         if host.view().own().status == Status::Left {
             host.renew()?;
         }
@@ -166,14 +168,21 @@ impl Gossiper {
         })
     }
 
-    /// Adds an address at which a member may be found. The next `transmit` calls it.
+    /// Adds an address at which a member may be found. The next `transmit` calls it, even if it is
+    /// a seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
     ///
     /// # Errors
     ///
-    /// [`Error::Limit`] unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+    /// [`Error::Limit`] unless the address has 1 to 255 bytes.
     pub fn add_seed(&mut self, address: &[u8]) -> Result<(), Error> {
         self.due = self.now;
         self.seeds.add(address)
+    }
+
+    /// Stops calling an address as a seed. A member at that address stays a member.
+    pub fn remove_seed(&mut self, address: &[u8]) {
+        self.seeds.remove(address);
+        self.calls.end_seed(address);
     }
 
     /// Handles a datagram from the address `sender`. Call [`transmit`](Gossiper::transmit) next.
@@ -229,7 +238,7 @@ impl Gossiper {
     /// Give the wait a deadline. A host that has written shared keys, totals or messages also
     /// waits for its failed members and its silent seeds, because it may itself be cut off.
     pub fn has_left(&self, host: &Host) -> bool {
-        let may_be_cut_off = self.members.has_failed_ones() || !self.seeds.have_answered();
+        let may_be_cut_off = self.members.has_failed_ones() || self.seeds.silent().next().is_some();
         let is_last = self.members.is_alone(host)
             && !self.is_searching(host)
             && !(may_be_cut_off
@@ -305,17 +314,21 @@ impl Gossiper {
         let (peer, section) = (message.sender.short, Extensions::call(&message));
         let call = self.calls.on_answer(&message, sender, self.now);
         if let Some(call) = &call {
-            self.seeds.on_answer(&call.address, peer, self.now);
+            self.seeds.on_answer(&call.callee.address, peer, self.now);
             self.members.on_answer(host, peer, self.now);
         } else {
             self.fit_answer(&mut terms, &message, sender);
         }
 
+        let refusals = host.view().shared.refusals().count;
         let Ok(answer) = take_steps(host, &message, &terms);
+        report_refused_updates(host, refusals);
         if peer == host.view().own_short() {
             // The called address leads to this host itself, or to another process with its id.
             if let Some(address) = self.calls.on_own_call(section) {
                 self.seeds.on_answer(&address, peer, self.now);
+            } else if answer.is_for_twin {
+                Problem::Twin(sender).report(host);
             }
             return Ok(());
         }
@@ -324,7 +337,7 @@ impl Gossiper {
         match &call {
             Some(call) if call.purpose == Purpose::Audit => self.audit(host.view(), &message),
             Some(call) if section.is_some() => {
-                self.members.meet(host.view(), peer, &call.address, self.now);
+                self.members.meet(host.view(), peer, &call.callee.address, self.now);
             }
             _ => {}
         }
@@ -343,7 +356,7 @@ impl Gossiper {
             reply = Some(signal(&mut host.data, &terms, pong));
         }
         if is_behind && !self.calls.is_pulling() {
-            self.pull(peer, sender, call.map(|call| call.address), reply.is_some());
+            self.pull(peer, sender, call.map(|call| call.callee.address), reply.is_some());
         }
         match (reply, terms.call) {
             (Some(long), Some(CallSection::Answer { token, .. }))
@@ -459,8 +472,15 @@ impl Gossiper {
         let silent = self.calls.take_silent(now);
         let mut doubted = self.members.follow(host, now, is_round_due || !silent.is_empty());
         for call in silent {
-            if let Some(callee) = self.members.on_silence(host, call) {
+            if let Some(callee) = self.members.on_silence(host, &call) {
                 doubted.push((callee, Purpose::Check));
+            }
+            // Warn of a seed after its first call, and again for as long as the host is alone.
+            let is_first = call.purpose == Purpose::Seed;
+            if (is_first || self.members.live_count() == 0)
+                && self.seeds.silent().any(|seed| seed == call.callee.address)
+            {
+                Problem::SilentSeed(&call.callee.address).report(host);
             }
         }
         self.audits.retain(|member| self.calls.is_auditing(member));
@@ -469,6 +489,7 @@ impl Gossiper {
         self.members.publish(host);
 
         while let Some(seed) = self.seeds.take_new() {
+            self.calls.end_seed(&seed);
             self.call(Callee::stranger(seed, &self.pace), Purpose::Seed);
         }
         if is_round_due {
@@ -501,16 +522,29 @@ impl Gossiper {
             callees.extend(self.members.pick(&mut self.rng, 2, |_| true));
         }
         callees.into_iter().for_each(|callee| self.call(callee, Purpose::Round));
+        self.call_outsiders(view.own_short(), interval);
+    }
 
-        if interval.is_multiple_of(LOST_EVERY) || self.members.live_count() == 0 {
-            let is_live = |short| short == view.own_short() || self.members.is_live(short);
-            let seed = self.seeds.next_lost(is_live).map(|seed| Callee::stranger(seed, &self.pace));
-            let failed = self.members.any_failed(&mut self.rng).or_else(|| {
-                Some(Callee::stranger(self.members.any_lost(&mut self.rng)?, &self.pace))
-            });
-            for callee in seed.into_iter().chain(failed) {
-                self.call(callee, Purpose::Once);
+    /// Looks for hosts beyond the live members, which heals partitions.
+    fn call_outsiders(&mut self, own: ShortId, interval: u64) {
+        // The members take turns, so that some member looks in every interval.
+        let count = self.members.live_count() as u64 + 1;
+        let rank = self.members.rank(own) as u64;
+        let is_in_reach = |short| short == own || self.members.is_in_reach(short);
+        let mut addresses = Vec::new();
+        // A working seed rarely leads to anybody new, so one call by the whole cluster is enough.
+        if count == 1 || (interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY) {
+            addresses.push(self.seeds.any_working(&mut self.rng, is_in_reach));
+        }
+        if (interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
+            addresses.push(self.seeds.next_lost(is_in_reach));
+            match self.members.any_failed(&mut self.rng) {
+                Some(failed) => self.call(failed, Purpose::Once),
+                None => addresses.push(self.members.any_evicted(&mut self.rng, self.now)),
             }
+        }
+        for address in addresses.into_iter().flatten() {
+            self.call(Callee::stranger(address, &self.pace), Purpose::Once);
         }
     }
 
@@ -533,8 +567,15 @@ impl Gossiper {
     fn send_calls(&mut self, host: &mut Host) {
         while self.outlet.has_room_for_call()
             && let Some(attempt) = self.calls.next_attempt(self.now)
-            && let Ok(mut terms) = host.view().syn_terms(self.pace.budget)
         {
+            // A secret that the program has added since the start takes a part of the budget.
+            let mut terms = match host.view().syn_terms(self.pace.budget) {
+                Ok(terms) => terms,
+                Err(error) => {
+                    Problem::CannotSend(error).report(host);
+                    continue;
+                }
+            };
             terms.call = Some(attempt.section);
             let datagram = if let Some(member) = attempt.audited
                 && let Some((out, ages)) = self.audits.question(member, host.view(), terms.budget)
@@ -568,6 +609,19 @@ impl Gossiper {
                 }
             }
         }
+    }
+}
+
+/// Warns if the last message had an update beyond a limit, or has told of a write from the future.
+/// `refusals` is the count of such writes before that message.
+fn report_refused_updates(host: &mut Host, refusals: u64) {
+    if let Some(excess) = host.reconciler.take_excess() {
+        Problem::Excess(excess).report(host);
+    }
+    if host.view().shared.refusals().count > refusals
+        && let Some(refusal) = host.view().shared.refusals().last.clone()
+    {
+        Problem::Refusal(&refusal).report(host);
     }
 }
 

@@ -20,6 +20,7 @@ pub(crate) mod protocol;
 pub(crate) mod steps;
 mod totals;
 mod unheard;
+mod warnings;
 
 use core::fmt;
 
@@ -27,6 +28,7 @@ use crate::data::Data;
 use crate::feed::Feed;
 use crate::host::ignored::{Ignored, RefusedMessages};
 use crate::host::unheard::Unheard;
+use crate::host::warnings::Warnings;
 use crate::maps::identity::Identity;
 use crate::maps::silence::Silence;
 use crate::messages::Messages;
@@ -47,6 +49,7 @@ pub struct Host {
     pub(crate) totals: Totals,
     unheard: Unheard,
     pub(crate) ignored: Ignored,
+    pub(crate) warnings: Warnings,
     /// Whether the networking layer is still looking for the first other members of the cluster.
     pub(crate) is_searching: bool,
     refused: RefusedMessages,

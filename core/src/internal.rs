@@ -231,7 +231,12 @@ impl Host {
             .ignored
             .take_warning(state)
             .or_else(|| state.shared_map.take_lost_writes(state.view.shared()));
-        warning.or_else(|| self.totals.take_warning(state))
+        warning.or_else(|| self.totals.take_warning(state)).or_else(|| self.warnings.take())
+    }
+
+    /// Adds a warning for `take_lost_writes`, unless the last one of its `kind` is too recent.
+    pub fn warn(&mut self, kind: &'static str, text: String) {
+        self.warnings.add(kind, text, self.data.state.env.elapsed_ms);
     }
 
     /// Describes the shared values that are *set aside*, if any: old values that this host keeps

@@ -48,6 +48,11 @@ impl Callee {
     pub(super) const fn stranger(address: Vec<u8>, pace: &Pace) -> Self {
         Callee { address, member: None, timeout_ms: pace.timeout_ms }
     }
+
+    /// The time for which a call waits for its answer.
+    const fn patience_ms(&self) -> u64 {
+        self.timeout_ms / 2
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,13 +88,10 @@ impl Purpose {
 
 #[derive(Clone, Debug)]
 pub(super) struct Call {
-    pub(super) address: Vec<u8>,
-    member: Option<ShortId>,
+    pub(super) callee: Callee,
     pub(super) purpose: Purpose,
     token: u64,
-    started: u64,
-    /// Half of the callee's failure timeout.
-    patience: u64,
+    pub(super) started: u64,
     deadline: u64,
     /// The time of the next attempt.
     due: u64,
@@ -104,13 +106,6 @@ impl Call {
     fn age_of(&self, token: u64, now: u64) -> Option<u64> {
         (now - self.started).checked_sub(token.wrapping_sub(self.token))
     }
-}
-
-/// A call to a member that has timed out.
-pub(super) struct Unanswered {
-    pub(super) member: ShortId,
-    pub(super) since: u64,
-    pub(super) is_check: bool,
 }
 
 /// A datagram that a call needs now.
@@ -154,20 +149,19 @@ impl Calls {
     }
 
     /// Starts a call, unless the same one is open.
-    pub(super) fn start(
-        &mut self,
-        Callee { address, member, timeout_ms }: Callee,
-        purpose: Purpose,
-        token: u64,
-        now: u64,
-    ) {
+    pub(super) fn start(&mut self, callee: Callee, purpose: Purpose, token: u64, now: u64) {
+        let (address, member) = (&callee.address, callee.member);
         let is_optional = matches!(purpose, Purpose::Once | Purpose::Pull | Purpose::Audit);
         let alike = || self.open.iter().filter(|it| it.purpose == purpose);
         // An audit has one question at a time, even if its member changes its address.
-        let is_same =
-            |it: &Call| it.member == member && (it.address == address || purpose == Purpose::Audit);
+        let is_same = |it: &Call| {
+            it.callee.member == member
+                && (it.callee.address == *address || purpose == Purpose::Audit)
+        };
         // Start no round or ping to a peer whose answer is late: it could worsen a congestion.
-        let is_late = |it: &Call| it.member == member && it.address == address && it.attempts > 2;
+        let is_late = |it: &Call| {
+            it.callee.member == member && it.callee.address == *address && it.attempts > 2
+        };
         let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping);
         if can_wait && self.open.iter().any(is_late)
             || is_optional && alike().count() >= MAX_OPTIONAL_CALLS
@@ -175,7 +169,7 @@ impl Calls {
         {
             return;
         }
-        let patience = timeout_ms / 2;
+        let patience = callee.patience_ms();
         let (due, deadline) = match purpose {
             // Extend the deadline: the member's refutation may need another round to arrive.
             Purpose::Check => {
@@ -184,12 +178,10 @@ impl Calls {
             _ => (now, now + patience),
         };
         self.open.push(Call {
-            address,
-            member,
+            callee,
             purpose,
             token,
             started: now,
-            patience,
             deadline,
             due,
             attempts: 0,
@@ -217,20 +209,21 @@ impl Calls {
         let may_be_queued = is_pull
             && call.attempts > 2
             && !call.has_last_segment
-            && self.answered.contains(&call.address);
+            && self.answered.contains(&call.callee.address);
         let is_round = call.attempts <= call.purpose.rounds() && !may_be_queued;
         if is_pull && is_round && call.attempts > 1 {
             self.window = self.window.div_ceil(2);
         }
         // The answer to a Syn can be large, so Syns back off exponentially. Pings keep a steady
         // pace, but at most one per round-trip time.
-        let ping_ms = (call.patience / ATTEMPTS).max(self.trip.map_or(1, |(mean, _)| 1 + mean / 8));
+        let ping_ms = (call.callee.patience_ms() / ATTEMPTS)
+            .max(self.trip.map_or(1, |(mean, _)| 1 + mean / 8));
         call.due = match call.purpose {
             Purpose::Once => call.deadline.max(now + 1),
             _ if is_round || may_be_queued => {
                 now + (retry_ms << (call.attempts - 1).min(16))
                     .min(ping_ms.max(4 * retry_ms))
-                    .min(call.patience.max(1))
+                    .min(call.callee.patience_ms().max(1))
             }
             _ if now < call.deadline => call.deadline.min(now + ping_ms),
             _ => now + ping_ms,
@@ -240,7 +233,7 @@ impl Calls {
             (call.segments, call.has_last_segment) = ((token, BTreeMap::new()), false);
         }
         let mut attempt = Attempt {
-            address: call.address.clone(),
+            address: call.callee.address.clone(),
             section: CallSection::Ask { token, window: if is_pull { self.window } else { 1 } },
             is_round,
             audited: None,
@@ -248,14 +241,14 @@ impl Calls {
             overdue: None,
         };
         if call.purpose == Purpose::Audit {
-            attempt.audited = call.member;
+            attempt.audited = call.callee.member;
         }
         if call.purpose != Purpose::Check && call.attempts == OVERDUE {
-            attempt.overdue = call.member;
+            attempt.overdue = call.callee.member;
         }
         if call.purpose == Purpose::Check
             && !is_round
-            && let Some(member) = call.member
+            && let Some(member) = call.callee.member
         {
             let seed = call.token ^ u64::from(call.attempts % WITNESSES);
             attempt.probe = Some((CallSection::Probe { token, member }, seed));
@@ -303,8 +296,11 @@ impl Calls {
         };
         let is_it = |call: &Call| {
             // Another host can have the address of a member that has gone.
-            call.member.is_none_or(|member| member == message.sender.short)
-                && token.map_or_else(|| call.address == sender, |it| call.age_of(it, now).is_some())
+            call.callee.member.is_none_or(|member| member == message.sender.short)
+                && token.map_or_else(
+                    || call.callee.address == sender,
+                    |it| call.age_of(it, now).is_some(),
+                )
         };
         let take = |calls: &mut Vec<Call>| Some(calls.swap_remove(calls.iter().position(is_it)?));
         let call = match take(&mut self.open) {
@@ -322,20 +318,15 @@ impl Calls {
         let is_lost = message.kind == Kind::Ack && token != Some(call.segments.0);
         if call.purpose == Purpose::Pull {
             // A slow answer also halves the window: a backlog would delay the peer's signs of life.
-            let is_slow = token.and_then(|token| call.age_of(token, now)) > Some(call.patience / 4);
+            let is_slow = token.and_then(|token| call.age_of(token, now))
+                > Some(call.callee.patience_ms() / 4);
             let (half, more) = (self.window.div_ceil(2), MAX_WINDOW.min(self.window + 1));
             self.window = if is_lost || is_slow { half } else { more };
         }
         if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
             // Restart the call with a token above all used ones, so no earlier answer matches it.
             let token = call.token.wrapping_add(now - call.started + 1);
-            let (address, timeout_ms) = (call.address.clone(), 2 * call.patience);
-            self.start(
-                Callee { address, member: call.member, timeout_ms },
-                call.purpose,
-                token,
-                now,
-            );
+            self.start(call.callee.clone(), call.purpose, token, now);
         }
         Some(call)
     }
@@ -345,44 +336,54 @@ impl Calls {
         let is_it =
             |call: &&Call| call.purpose == Purpose::Check && call.age_of(token, now).is_some();
         let call = self.open.iter().find(is_it)?;
-        if age_ms < token.wrapping_sub(call.token) { call.member } else { None }
+        if age_ms < token.wrapping_sub(call.token) { call.callee.member } else { None }
     }
 
     /// Ends a call whose address has turned out to lead to this host itself. Returns the address.
     pub(super) fn on_own_call(&mut self, section: Option<CallSection>) -> Option<Vec<u8>> {
         let CallSection::Ask { token, .. } = section? else { return None };
-        let at =
-            self.open.iter().position(|call| call.member.is_none() && call.segments.0 == token)?;
-        Some(self.open.swap_remove(at).address)
+        let at = self
+            .open
+            .iter()
+            .position(|call| call.callee.member.is_none() && call.segments.0 == token)?;
+        Some(self.open.swap_remove(at).callee.address)
     }
 
-    /// Ends the calls whose time is over. Returns those that went to members.
-    pub(super) fn take_silent(&mut self, now: u64) -> Vec<Unanswered> {
+    /// Ends the calls whose time is over, and returns them.
+    pub(super) fn take_silent(&mut self, now: u64) -> Vec<Call> {
         let is_over = |call: &mut Call| {
             let needed = if call.purpose == Purpose::Once { 1 } else { MIN_ATTEMPTS };
             call.due.max(call.deadline) <= now && call.attempts >= needed
         };
-        self.over.retain(|call| now < call.deadline + 2 * call.patience);
-        let mut silent = Vec::new();
-        for call in self.open.extract_if(.., is_over) {
-            let Some(member) = call.member else { continue };
-            let is_check = call.purpose == Purpose::Check;
-            silent.push(Unanswered { member, since: call.started, is_check });
-            self.over.push(Call { purpose: Purpose::Ping, segments: Default::default(), ..call });
+        self.over.retain(|call| now < call.deadline + 2 * call.callee.patience_ms());
+        let silent = Vec::from_iter(self.open.extract_if(.., is_over));
+        for call in silent.iter().filter(|call| call.callee.member.is_some()) {
+            self.over.push(Call {
+                purpose: Purpose::Ping,
+                segments: Default::default(),
+                ..call.clone()
+            });
         }
         silent
+    }
+
+    /// Ends the first call to a seed, if that is open.
+    pub(super) fn end_seed(&mut self, address: &[u8]) {
+        self.open.retain(|call| call.purpose != Purpose::Seed || call.callee.address != address);
     }
 
     /// Ends the checks that `is_needed` refuses. It gets the member and the start of the check.
     pub(super) fn retain_checks(&mut self, is_needed: impl Fn(ShortId, u64) -> bool) {
         self.open.retain(|call| {
             call.purpose != Purpose::Check
-                || call.member.is_some_and(|it| is_needed(it, call.started))
+                || call.callee.member.is_some_and(|it| is_needed(it, call.started))
         });
     }
 
     pub(super) fn is_auditing(&self, member: ShortId) -> bool {
-        self.open.iter().any(|call| (call.purpose, call.member) == (Purpose::Audit, Some(member)))
+        self.open
+            .iter()
+            .any(|call| (call.purpose, call.callee.member) == (Purpose::Audit, Some(member)))
     }
 
     pub(super) fn has_answered(&self, address: &[u8]) -> bool {
@@ -395,7 +396,7 @@ impl Calls {
     }
 
     pub(super) fn has_overdue(&self) -> bool {
-        self.open.iter().any(|call| call.member.is_some() && call.attempts >= OVERDUE - 1)
+        self.open.iter().any(|call| call.callee.member.is_some() && call.attempts >= OVERDUE - 1)
     }
 
     /// Whether a first round with a seed, or a pull, is open and may still discover members.

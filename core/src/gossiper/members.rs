@@ -13,9 +13,10 @@ use core::mem;
 
 use fastrand::Rng;
 
-use crate::gossiper::calls::{Callee, Purpose, Unanswered};
+use crate::gossiper::calls::{Call, Callee, Purpose};
 use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, tag_of};
 use crate::gossiper::config::Pace;
+use crate::gossiper::problem::Problem;
 use crate::ground::membership::{MemberState, Status};
 use crate::host::Host;
 use crate::maps::copy::Replica;
@@ -26,7 +27,11 @@ use crate::wire::short::{ShortId, keyed_hash};
 /// The number of further members that a host pings when one is *overdue*: slow to answer a call.
 const SPREAD: usize = 8;
 
-const MAX_LOST: usize = 16;
+const MAX_EVICTED: usize = 16;
+
+/// An evicted member is called for this many of its failure timeouts, by default for an hour. Later
+/// its address may belong to another program.
+const EVICTED_TIMEOUTS: u64 = 360;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Health {
@@ -81,9 +86,9 @@ pub(super) struct Members {
     all: BTreeMap<ShortId, Member>,
     /// The members that have not failed, in ascending order.
     live: Vec<ShortId>,
-    /// The addresses of the members that have failed most recently. They are kept for retries,
-    /// because a network partition can last until after these members are evicted.
-    lost: Vec<Vec<u8>>,
+    /// The addresses of the members that were evicted last, and until when to call them. A network
+    /// partition can outlast an eviction.
+    evicted: Vec<(Vec<u8>, u64)>,
     /// The doubts on all cards.
     doubts: BTreeSet<Tag>,
     own: Card,
@@ -101,7 +106,7 @@ impl Members {
         let mut members = Members {
             all: BTreeMap::new(),
             live: Vec::new(),
-            lost: Vec::new(),
+            evicted: Vec::new(),
             doubts: BTreeSet::new(),
             own,
             published: None,
@@ -181,6 +186,13 @@ impl Members {
         let members = view.copies.others().filter_map(|(short, copy)| {
             while known.next_if(|(other, _)| *other < short).is_some() {}
             let old = known.next_if(|(other, _)| *other == short).map(|(_, old)| old);
+            if copy.status == Status::Evicted
+                && let Some(Member { card, .. }) = &old
+            {
+                self.evicted.truncate(MAX_EVICTED - 1);
+                let until = now + EVICTED_TIMEOUTS * card.timeout_ms;
+                self.evicted.insert(0, (card.address.clone(), until));
+            }
             if copy.status != Status::Present {
                 return None;
             }
@@ -249,15 +261,19 @@ impl Members {
         let is_current =
             self.published.as_ref().is_some_and(|it| (&it.0, it.1) == (&self.own, generation));
         let is_doubted = !self.doubts.is_empty() && self.doubts.contains(&tag_of(own));
-        if (!is_current || is_doubted) && host.set_card(self.own.to_string().as_bytes()).is_ok() {
-            self.published = Some((self.own.clone(), generation));
+        if is_current && !is_doubted || own.status != Status::Present {
+            return;
+        }
+        match host.set_card(self.own.to_string().as_bytes()) {
+            Ok(_) => self.published = Some((self.own.clone(), generation)),
+            Err(error) => Problem::CannotPublish(error).report(host),
         }
     }
 
     pub(super) fn on_answer(&mut self, host: &mut Host, short: ShortId, now: u64) {
         let Some(member) = self.all.get_mut(&short) else { return };
         (member.answered_at, member.is_unreachable) = (Some(now), false);
-        self.lost.retain(|address| *address != member.card.address);
+        self.evicted.retain(|(address, _)| *address != member.card.address);
         self.on_sign_of_life(host, short, now);
     }
 
@@ -286,7 +302,7 @@ impl Members {
             Some(member) if !member.is_unreachable => member.is_unreachable = true,
             _ => return Vec::new(),
         }
-        let (before, after) = self.live.split_at(self.live.partition_point(|other| *other < short));
+        let (before, after) = self.live.split_at(self.rank(short));
         let others = after.iter().chain(before).filter_map(|short| {
             let member = self
                 .all
@@ -299,10 +315,10 @@ impl Members {
     }
 
     /// Records that a call has had no answer. Returns the member, if it now needs a check.
-    pub(super) fn on_silence(&mut self, host: &mut Host, call: Unanswered) -> Option<Callee> {
-        let Unanswered { member: short, since, is_check } = call;
+    pub(super) fn on_silence(&mut self, host: &mut Host, call: &Call) -> Option<Callee> {
+        let (short, is_check) = (call.callee.member?, call.purpose == Purpose::Check);
         let member = self.all.get_mut(&short)?;
-        if member.heard_at > Some(since) {
+        if member.heard_at > Some(call.started) {
             return None;
         }
         let (tag, callee) = (member.tag, member.callee(short));
@@ -316,8 +332,6 @@ impl Members {
             Health::Doubted if is_check => {
                 member.health = Health::Failed;
                 mark(host, short, MemberState::Failed);
-                self.lost.truncate(MAX_LOST - 1);
-                self.lost.insert(0, callee.address);
                 self.list_live();
             }
             // Publish the doubt again if no card has it, as its first publisher may have left. New
@@ -360,8 +374,14 @@ impl Members {
         Some(self.all.get(&short).filter(is_undoubted)?.callee(short))
     }
 
-    pub(super) fn is_live(&self, short: ShortId) -> bool {
-        self.live.binary_search(&short).is_ok()
+    /// Whether a member is live, and answers at its address.
+    pub(super) fn is_in_reach(&self, short: ShortId) -> bool {
+        self.live.binary_search(&short).is_ok() && !self.all[&short].is_unreachable
+    }
+
+    /// The number of live members with a lower short id.
+    pub(super) fn rank(&self, short: ShortId) -> usize {
+        self.live.partition_point(|other| *other < short)
     }
 
     pub(super) const fn live_count(&self) -> usize {
@@ -377,9 +397,7 @@ impl Members {
     /// So each member gets one call if the clocks agree.
     pub(super) fn for_interval(&self, own: ShortId, interval: u64) -> Option<Callee> {
         let places = keyed_hash(interval, 0, b"").checked_rem(self.live.len() as u64)? as usize;
-        self.callee(
-            self.live[(self.live.partition_point(|it| *it < own) + places) % self.live.len()],
-        )
+        self.callee(self.live[(self.rank(own) + places) % self.live.len()])
     }
 
     /// Returns up to `count` random live members that `is_wanted` accepts. It takes the unreachable
@@ -413,8 +431,9 @@ impl Members {
         self.live.len() < self.all.len()
     }
 
-    pub(super) fn any_lost(&self, rng: &mut Rng) -> Option<Vec<u8>> {
-        (!self.lost.is_empty()).then(|| self.lost[random::below(rng, self.lost.len())].clone())
+    pub(super) fn any_evicted(&mut self, rng: &mut Rng, now: u64) -> Option<Vec<u8>> {
+        self.evicted.retain(|(_, until)| now < *until);
+        random::choose(rng, &self.evicted).map(|(address, _)| address.clone())
     }
 
     pub(super) fn any_failed(&self, rng: &mut Rng) -> Option<Callee> {

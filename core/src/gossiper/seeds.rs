@@ -1,74 +1,125 @@
-//! The *seeds*: the addresses at which the program expects to find members.
+//! The *seeds*: the addresses at which the program expects to find members. A seed can lead to any
+//! member, to another one each time, or to this host itself. So no answer makes a seed needless.
 
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
+use fastrand::Rng;
+
 use crate::error::{Error, Limit};
-use crate::gossiper::config::check_address;
+use crate::gossiper::config::{GossiperConfig, check_address};
+use crate::random;
 use crate::wire::short::ShortId;
 
-const MAX_SEEDS: u64 = 1024;
+const MAX_SEEDS: usize = 1024;
 
-/// The host that has answered, and the time.
-type Answer = (ShortId, u64);
+/// A full list drops its oldest seed after this many. The first ones are usually configured, and
+/// the later ones come from members that have announced themselves.
+const LASTING_SEEDS: usize = 64;
+
+#[derive(Debug)]
+struct Seed {
+    address: Vec<u8>,
+    /// The host that has last answered there, and the time.
+    answer: Option<(ShortId, u64)>,
+}
+
+impl Seed {
+    fn leads_to(&self, is_wanted: impl Fn(ShortId) -> bool) -> bool {
+        self.answer.is_some_and(|(host, _)| is_wanted(host))
+    }
+}
 
 #[derive(Debug)]
 pub(super) struct Seeds {
     own: Vec<u8>,
-    /// Each address, and its last answer.
-    all: Vec<(Vec<u8>, Option<Answer>)>,
-    /// The number of seeds that have had their first call.
-    tried: usize,
-    /// The index of the seed that `next_lost` has returned last.
-    retried: usize,
+    /// The oldest is first. This includes the own address, if that is a seed.
+    all: Vec<Seed>,
+    /// The seeds that have not been called since they were last added.
+    new: VecDeque<Vec<u8>>,
+    /// The number of calls of `next_lost`.
+    retries: usize,
 }
 
 impl Seeds {
-    pub(super) fn new(own: &[u8]) -> Self {
-        Seeds { own: own.into(), all: Vec::new(), tried: 0, retried: 0 }
+    pub(super) fn new(config: &GossiperConfig) -> Result<Self, Error> {
+        let own = config.address.clone();
+        let mut seeds = Seeds { own, all: Vec::new(), new: VecDeque::new(), retries: 0 };
+        for address in &config.seeds {
+            if *address != seeds.own && !seeds.has(address) {
+                Limit::Seeds.check(seeds.new.len() as u64 + 1, 0, MAX_SEEDS as u64)?;
+            }
+            seeds.add(address)?;
+        }
+        Ok(seeds)
     }
 
     pub(super) fn add(&mut self, address: &[u8]) -> Result<(), Error> {
         check_address(address)?;
-        if address != self.own && !self.has(address) {
-            Limit::Seeds.check(self.all.len() as u64 + 1, 0, MAX_SEEDS)?;
-            self.all.push((address.into(), None));
+        if !self.has(address) {
+            self.all.push(Seed { address: address.into(), answer: None });
+        }
+        if self.others().count() > MAX_SEEDS {
+            self.remove(&self.all[LASTING_SEEDS].address.clone());
+        }
+        if address != self.own && !self.new.iter().any(|new| new == address) {
+            self.new.push_back(address.into());
         }
         Ok(())
     }
 
+    pub(super) fn remove(&mut self, address: &[u8]) {
+        self.all.retain(|seed| seed.address != address);
+        self.new.retain(|new| new != address);
+    }
+
     pub(super) fn has(&self, address: &[u8]) -> bool {
-        self.all.iter().any(|(seed, _)| seed == address)
+        self.all.iter().any(|seed| seed.address == address)
+    }
+
+    fn others(&self) -> impl Iterator<Item = &Seed> {
+        self.all.iter().filter(|seed| seed.address != self.own)
     }
 
     pub(super) fn on_answer(&mut self, address: &[u8], peer: ShortId, now: u64) {
-        if let Some((_, host)) = self.all.iter_mut().find(|(seed, _)| seed == address) {
-            *host = Some((peer, now));
+        if let Some(seed) = self.all.iter_mut().find(|seed| seed.address == address) {
+            seed.answer = Some((peer, now));
         }
     }
 
     pub(super) fn take_new(&mut self) -> Option<Vec<u8>> {
-        let (seed, _) = self.all.get(self.tried)?;
-        self.tried += 1;
-        Some(seed.clone())
+        self.new.pop_front()
     }
 
-    pub(super) const fn are_tried(&self) -> bool {
-        self.tried == self.all.len()
+    pub(super) fn are_tried(&self) -> bool {
+        self.new.is_empty()
     }
 
-    pub(super) fn have_answered(&self) -> bool {
-        self.all.iter().all(|(_, last)| last.is_some())
+    /// The seeds that have never answered.
+    pub(super) fn silent(&self) -> impl Iterator<Item = &[u8]> {
+        self.others().filter(|seed| seed.answer.is_none()).map(|seed| &*seed.address)
     }
 
     /// The hosts that have answered at a seed since a time.
     pub(super) fn heard_since(&self, since: u64) -> impl Iterator<Item = ShortId> {
-        self.all.iter().filter_map(move |(_, last)| last.filter(|it| it.1 >= since)).map(|it| it.0)
+        let answers = self.all.iter().filter_map(|seed| seed.answer);
+        answers.filter(move |(_, at)| *at >= since).map(|(host, _)| host)
     }
 
-    /// Returns the next seed to retry. Skips those of live members, which gossip reaches anyway.
-    pub(super) fn next_lost(&mut self, is_live: impl Fn(ShortId) -> bool) -> Option<Vec<u8>> {
-        let mut order = (1..=self.all.len()).map(|step| (self.retried + step) % self.all.len());
-        self.retried = order.find(|at| !self.all[*at].1.is_some_and(|(host, _)| is_live(host)))?;
-        Some(self.all[self.retried].0.clone())
+    /// Takes turns among the seeds that have not last led to a host in reach.
+    pub(super) fn next_lost(&mut self, is_in_reach: impl Fn(ShortId) -> bool) -> Option<Vec<u8>> {
+        self.retries = self.retries.wrapping_add(1);
+        let lost = Vec::from_iter(self.others().filter(|seed| !seed.leads_to(&is_in_reach)));
+        Some(lost[self.retries.checked_rem(lost.len())?].address.clone())
+    }
+
+    /// Picks one of the seeds that `next_lost` skips.
+    pub(super) fn any_working(
+        &self,
+        rng: &mut Rng,
+        is_in_reach: impl Fn(ShortId) -> bool,
+    ) -> Option<Vec<u8>> {
+        let working = Vec::from_iter(self.others().filter(|seed| seed.leads_to(&is_in_reach)));
+        Some(random::choose(rng, &working)?.address.clone())
     }
 }

@@ -11,6 +11,7 @@ use crate::feed::Feed;
 use crate::host::Host;
 use crate::host::ignored::{Ignored, RefusedMessages};
 use crate::host::unheard::Unheard;
+use crate::host::warnings::Warnings;
 use crate::maps::copy::Replica;
 use crate::maps::identity::Identity;
 use crate::maps::participant::Participant;
@@ -50,6 +51,7 @@ impl Host {
             totals: Totals::new(&state),
             unheard: Unheard::default(),
             ignored: Ignored::default(),
+            warnings: Warnings::default(),
             is_searching: false,
             refused: RefusedMessages::default(),
             learned: 0,

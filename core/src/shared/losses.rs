@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use crate::shared::refusal::Refusals;
 
 /// The minimum time between two warnings of one kind.
-const REPEAT_MS: u64 = 60_000;
+pub(crate) const REPEAT_MS: u64 = 60_000;
 
 /// A time in the year 1970 comes from no real clock.
 pub(crate) const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;

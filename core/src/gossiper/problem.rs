@@ -1,0 +1,56 @@
+//! What keeps a gossiper from its job, and the warnings that name the cause and the remedy.
+
+use alloc::format;
+use alloc::string::ToString;
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::round::Excess;
+use crate::shared::refusal::Refusal;
+
+pub(super) enum Problem<'a> {
+    SilentSeed(&'a [u8]),
+    /// Another process with this host's id has sent a datagram from this address.
+    Twin(&'a [u8]),
+    CannotSend(Error),
+    CannotPublish(Error),
+    Excess(Excess),
+    Refusal(&'a Refusal),
+}
+
+impl Problem<'_> {
+    pub(super) fn report(self, host: &mut Host) {
+        let (kind, text) = match self {
+            Problem::SilentSeed(address) => (
+                "seed",
+                format!(
+                    "the seed '{}' does not answer: check that a gossiper runs there, and that both \
+                     hosts have the same cluster name and the same secrets. Also check that the \
+                     network carries datagrams as large as the `budget`",
+                    address.escape_ascii()
+                ),
+            ),
+            Problem::Twin(address) => (
+                "twin",
+                format!(
+                    "another process at '{}' uses this host's id '{}': give each process its own id",
+                    address.escape_ascii(),
+                    host.id().escape_ascii()
+                ),
+            ),
+            Problem::CannotSend(error) => {
+                ("budget", format!("the gossiper cannot send, so raise its `budget`: {error}"))
+            }
+            Problem::CannotPublish(error) => (
+                "card",
+                format!(
+                    "the gossiper cannot publish its address and its signs of life, so the other \
+                     members may miss this host: {error}"
+                ),
+            ),
+            Problem::Excess(excess) => (excess.limit.name(), excess.to_string()),
+            Problem::Refusal(refusal) => ("refusal", refusal.to_string()),
+        };
+        host.warnings.add(kind, text, host.data.state.env.elapsed_ms);
+    }
+}
