@@ -2,9 +2,11 @@
 //!
 //! | Part | Decides |
 //! |---|---|
-//! | [`members`] | who is where and who is alive, from answers and gossiped [cards](card) |
+//! | [`members`] | who is alive, from answers and gossiped [cards](card) |
+//! | [`route`] | at which address to call a member, and whether its link has room |
 //! | [`seeds`] | which addresses to try beside those of the members |
-//! | [`calls`] | when to repeat a call, and how many datagrams its answer may have |
+//! | [`calls`] | when to repeat a call |
+//! | [`congestion`] | how many datagrams an answer may have, and when it counts as lost |
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
 //! | [`audits`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
@@ -21,10 +23,12 @@ pub(crate) mod audits;
 mod calls;
 mod card;
 pub(crate) mod config;
+mod congestion;
 mod members;
 mod outlet;
 mod problem;
 mod pushes;
+mod route;
 mod seeds;
 
 use alloc::sync::Arc;
@@ -37,7 +41,7 @@ use crate::config::millis;
 use crate::data::Data;
 use crate::error::Error;
 use crate::gossiper::audits::{Audits, Confirmation};
-use crate::gossiper::calls::{Callee, Calls, Purpose};
+use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
@@ -157,7 +161,7 @@ impl Gossiper {
             seeds,
             calls: Calls::new(pace),
             audits: Audits::default(),
-            outlet: Outlet::new(config.bytes_per_second, pace),
+            outlet: Outlet::new(pace),
             wall_ms: None,
             now: 0,
             due: 0,
@@ -309,14 +313,20 @@ impl Gossiper {
 impl Gossiper {
     fn on_message(&mut self, host: &mut Host, bytes: &[u8], sender: &[u8]) -> Result<(), Error> {
         let mut terms = host.view().datagram_terms(self.pace.budget)?;
-        let bytes = terms.unpack(bytes)?;
-        let message = terms.decode(&bytes)?;
+        let opened = terms.unpack(bytes)?;
+        let message = terms.decode(&opened)?;
         let (peer, section) = (message.sender.short, Extensions::call(&message));
-        let call = self.calls.on_answer(&message, sender, self.now);
+        let call = self.calls.on_answer(&message, bytes.len(), sender, self.now);
         if let Some(call) = &call {
-            self.seeds.on_answer(&call.callee.address, peer, self.now);
-            self.members.on_answer(host, peer, self.now);
+            self.on_answer(host, call, peer);
         } else {
+            // A call to a member has reached another host, or has come back to this one.
+            if let Some(CallSection::Answer { token, .. } | CallSection::Ask { token, .. }) =
+                section
+                && let Some(called) = self.calls.called(token, self.now)
+            {
+                self.members.on_wrong_host(called, self.now);
+            }
             self.fit_answer(&mut terms, &message, sender);
         }
 
@@ -355,8 +365,16 @@ impl Gossiper {
         {
             reply = Some(signal(&mut host.data, &terms, pong));
         }
+        if call.is_none() && self.challenge(peer, sender, section.is_some(), reply.is_some()) {
+            reply = None;
+        }
         if is_behind && !self.calls.is_pulling() {
             self.pull(peer, sender, call.map(|call| call.callee.address), reply.is_some());
+        }
+        if message.kind == Kind::SynAck
+            && let Some(ack) = &reply
+        {
+            self.members.charge(Some(peer), ack.len(), self.now);
         }
         match (reply, terms.call) {
             (Some(long), Some(CallSection::Answer { token, .. }))
@@ -369,6 +387,42 @@ impl Gossiper {
             (None, _) => {}
         }
         Ok(())
+    }
+
+    /// Records that `peer` has answered a call, which proves its life and its address.
+    fn on_answer(&mut self, host: &mut Host, call: &Call, peer: ShortId) {
+        let address = &call.callee.address;
+        self.seeds.on_answer(address, peer, self.now);
+        if self.members.on_answer(host, peer, &call.callee, self.now) {
+            self.calls.redirect(peer, address);
+        }
+        if call.loses_all_rounds() {
+            Problem::OnlySmallDatagrams(address).report(host);
+        }
+    }
+
+    /// Pings the source of a member's datagram, if the member is not known to answer anywhere.
+    ///
+    /// Returns whether that ping takes the place of the reply. A source can be forged, so it gets
+    /// one datagram for each that it sends. A message that `is_call` comes again.
+    fn challenge(&mut self, peer: ShortId, sender: &[u8], is_call: bool, has_reply: bool) -> bool {
+        let (Some(member), Some(route)) = (self.members.callee(peer), self.members.route(peer))
+        else {
+            return false;
+        };
+        let has_failed = self.members.has_failed(peer);
+        let is_other = member.address != sender;
+        let is_needed = if !is_other {
+            has_failed
+        } else if has_reply {
+            is_call && (has_failed || route.is_broken())
+        } else {
+            route.is_broken() || route.answered_at().is_none()
+        };
+        let source = Callee { address: sender.into(), ..member };
+        is_needed
+            && self.calls.start(source, Purpose::Challenge, self.rng.u64(..), self.now)
+            && is_other
     }
 
     /// Handles the section `call` of a message that the round does not answer, such as a ping.
@@ -432,7 +486,10 @@ impl Gossiper {
         let mut callee = self.members.callee(peer);
         if let Some(called) = called
             && (self.calls.has_answered(sender) || self.seeds.has(&called))
-            && callee.as_ref().is_none_or(|member| member.address != called)
+            && self
+                .members
+                .route(peer)
+                .is_none_or(|it| it.address() != called && it.answered_at().is_none())
         {
             callee = Some(stranger(called));
         }
@@ -493,7 +550,7 @@ impl Gossiper {
             self.call(Callee::stranger(seed, &self.pace), Purpose::Seed);
         }
         if is_round_due {
-            self.start_rounds(host.view());
+            self.start_rounds(host);
         }
         if host.view().own().status == Status::Left && self.farewell != Some(farewell_ticket(host))
         {
@@ -510,19 +567,24 @@ impl Gossiper {
     }
 
     /// Starts the rounds of one interval. They also test whether the called members are alive.
-    fn start_rounds(&mut self, view: &View) {
-        let Pace { interval_ms, .. } = self.pace;
+    fn start_rounds(&mut self, host: &mut Host) {
+        let (interval_ms, own) = (self.pace.interval_ms, host.view().own_short());
         // The first interval is random, so that hosts which start together do not stay in step.
         let len = if self.next_round == 0 { self.rng.u64(1..=interval_ms) } else { interval_ms };
         self.next_round = (self.next_round + len).max(self.now + len.div_ceil(2));
         let interval = self.wall_ms.unwrap_or(0) / interval_ms;
-        let mut callees = Vec::from_iter(self.members.for_interval(view.own_short(), interval));
+        let mut callees = Vec::from_iter(self.members.for_interval(own, interval));
         // Some calls are unanswered, so the chosen member may be down too. Call two more.
         if self.calls.has_overdue() {
             callees.extend(self.members.pick(&mut self.rng, 2, |_| true));
         }
-        callees.into_iter().for_each(|callee| self.call(callee, Purpose::Round));
-        self.call_outsiders(view.own_short(), interval);
+        for callee in callees {
+            let Some(member) = callee.member else { continue };
+            self.members.check_address(host, member);
+            let has_room = self.calls.has_room(self.now) && self.has_room_at(member);
+            self.call(callee, if has_room { Purpose::Round } else { Purpose::Ping });
+        }
+        self.call_outsiders(own, interval);
     }
 
     /// Looks for hosts beyond the live members, which heals partitions.
@@ -548,6 +610,12 @@ impl Gossiper {
         }
     }
 
+    /// Whether this host's share of a member's link has room for a round or a push.
+    fn has_room_at(&self, member: ShortId) -> bool {
+        let backlog_ms = self.members.route(member).map_or(0, |route| route.backlog_ms(self.now));
+        backlog_ms <= self.pace.interval_ms
+    }
+
     fn push(&mut self, data: &mut Data) {
         let Some(push) = self.pushes.next(data, &self.pace, self.now, self.calls.is_pulling())
         else {
@@ -559,7 +627,10 @@ impl Gossiper {
         // same id would conclude that this process has crashed.
         let fanout = if push.is_departure { usize::MAX } else { fanout };
         let fanout = fanout.min(self.outlet.spare_bytes() / 2 / push.message.len());
-        for callee in self.members.pick(&mut self.rng, fanout, |short| Some(short) != push.source) {
+        let mut rng = self.rng.fork();
+        let is_wanted = |it| Some(it) != push.source && (push.is_departure || self.has_room_at(it));
+        for callee in self.members.pick(&mut rng, fanout, is_wanted) {
+            self.members.charge(callee.member, push.message.len(), self.now);
             self.outlet.add(&callee.address, push.message.clone());
         }
     }
@@ -577,7 +648,8 @@ impl Gossiper {
                 }
             };
             terms.call = Some(attempt.section);
-            let datagram = if let Some(member) = attempt.audited
+            let datagram = if attempt.purpose == Purpose::Audit
+                && let Some(member) = attempt.callee.member
                 && let Some((out, ages)) = self.audits.question(member, host.view(), terms.budget)
             {
                 let own = host.data.state.own();
@@ -594,7 +666,10 @@ impl Gossiper {
             } else {
                 signal(&mut host.data, &terms, attempt.section)
             };
-            self.outlet.add(&attempt.address, datagram);
+            if attempt.purpose == Purpose::Round {
+                self.members.charge(attempt.callee.member, datagram.len(), self.now);
+            }
+            self.outlet.add(&attempt.callee.address, datagram);
             if let Some((probe, seed)) = attempt.probe {
                 let is_undoubted = |short| self.members.undoubted(short).is_some();
                 for witness in self.members.pick(&mut Rng::with_seed(seed), 1, is_undoubted) {

@@ -9,8 +9,9 @@ use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::gossiper::config::Pace;
-use crate::wire::call::{CallSection, MAX_WINDOW, Segment};
+use crate::gossiper::config::{Pace, transfer_ms};
+use crate::gossiper::congestion::Congestion;
+use crate::wire::call::{CallSection, Segment};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
@@ -24,6 +25,9 @@ const MIN_ATTEMPTS: u32 = 8;
 
 /// A member is *overdue* once a call to it has needed this many attempts.
 const OVERDUE: u32 = 6;
+
+/// A call gives up after this many lost rounds. At 30 % loss, one call in a million does so.
+const MAX_LOST_ROUNDS: u32 = 20;
 
 /// The number of *witnesses*: other members that are asked in turn to ping a suspected member.
 const WITNESSES: u32 = 3;
@@ -41,12 +45,14 @@ pub(super) struct Callee {
     pub(super) member: Option<ShortId>,
     /// Its failure timeout.
     pub(super) timeout_ms: u64,
+    /// The speed of its link. 0 is no limit.
+    pub(super) bytes_per_second: u64,
 }
 
 impl Callee {
     /// An unknown host at an address.
     pub(super) const fn stranger(address: Vec<u8>, pace: &Pace) -> Self {
-        Callee { address, member: None, timeout_ms: pace.timeout_ms }
+        Callee { address, member: None, timeout_ms: pace.timeout_ms, bytes_per_second: 0 }
     }
 
     /// The time for which a call waits for its answer.
@@ -69,6 +75,8 @@ pub(super) enum Purpose {
     Once,
     /// Asks only for a sign of life.
     Ping,
+    /// A ping that is not repeated, to the source of a datagram. That source can be forged.
+    Challenge,
     /// The last call to a suspected member before it counts as failed. It starts late, because
     /// most members refute the suspicion by themselves.
     Check,
@@ -79,10 +87,14 @@ impl Purpose {
     /// because a host without a gossiper answers no ping.
     const fn rounds(self) -> u32 {
         match self {
-            Purpose::Ping => 0,
+            Purpose::Ping | Purpose::Challenge => 0,
             Purpose::Once | Purpose::Check | Purpose::Round => 1,
             Purpose::Audit | Purpose::Pull | Purpose::Seed => u32::MAX,
         }
+    }
+
+    const fn is_repeated(self) -> bool {
+        !matches!(self, Purpose::Once | Purpose::Challenge)
     }
 }
 
@@ -96,12 +108,23 @@ pub(super) struct Call {
     /// The time of the next attempt.
     due: u64,
     attempts: u32,
+    /// How often in a row the callee has answered a ping, but not the Syn before it.
+    lost_rounds: u32,
     /// The token of the last Syn, and the segments (datagrams) of its answer that have arrived.
     segments: (u64, BTreeMap<u8, Vec<u8>>),
     has_last_segment: bool,
 }
 
 impl Call {
+    /// Whether only small datagrams pass between this host and the callee.
+    pub(super) const fn loses_all_rounds(&self) -> bool {
+        self.lost_rounds == MAX_LOST_ROUNDS
+    }
+
+    const fn is_overdue(&self) -> bool {
+        self.attempts >= OVERDUE || self.lost_rounds >= OVERDUE
+    }
+
     /// Returns the time since the attempt with this token, if it belongs to this call.
     fn age_of(&self, token: u64, now: u64) -> Option<u64> {
         (now - self.started).checked_sub(token.wrapping_sub(self.token))
@@ -110,12 +133,11 @@ impl Call {
 
 /// A datagram that a call needs now.
 pub(super) struct Attempt {
-    pub(super) address: Vec<u8>,
+    pub(super) callee: Callee,
+    pub(super) purpose: Purpose,
     pub(super) section: CallSection,
     /// Whether it is a Syn, and not a ping.
     pub(super) is_round: bool,
-    /// The called member, if the purpose is `Audit`.
-    pub(super) audited: Option<ShortId>,
     /// The member, if it has just become overdue.
     pub(super) overdue: Option<ShortId>,
     /// For a `Check`: the request to ping the member, and a random seed that picks the witness.
@@ -128,10 +150,7 @@ pub(super) struct Calls {
     open: Vec<Call>,
     /// The calls whose time is over. On a congested link, their answers can still arrive.
     over: Vec<Call>,
-    /// The mean round-trip time and its mean deviation, in eighths of a millisecond.
-    trip: Option<(u64, u64)>,
-    /// How many datagrams the answer to a `Pull` may have. Grows by one, and halves at a loss.
-    window: u8,
+    congestion: Congestion,
     /// The addresses from which answers have come, newest first.
     answered: VecDeque<Vec<u8>>,
 }
@@ -142,16 +161,16 @@ impl Calls {
             pace,
             open: Vec::new(),
             over: Vec::new(),
-            trip: None,
-            window: 2,
+            congestion: Congestion::new(pace),
             answered: VecDeque::new(),
         }
     }
 
-    /// Starts a call, unless the same one is open.
-    pub(super) fn start(&mut self, callee: Callee, purpose: Purpose, token: u64, now: u64) {
+    /// Starts a call, unless the same one is open. Returns whether it has.
+    pub(super) fn start(&mut self, callee: Callee, purpose: Purpose, token: u64, now: u64) -> bool {
         let (address, member) = (&callee.address, callee.member);
-        let is_optional = matches!(purpose, Purpose::Once | Purpose::Pull | Purpose::Audit);
+        let is_optional =
+            !purpose.is_repeated() || matches!(purpose, Purpose::Pull | Purpose::Audit);
         let alike = || self.open.iter().filter(|it| it.purpose == purpose);
         // An audit has one question at a time, even if its member changes its address.
         let is_same = |it: &Call| {
@@ -167,14 +186,17 @@ impl Calls {
             || is_optional && alike().count() >= MAX_OPTIONAL_CALLS
             || purpose != Purpose::Once && alike().any(is_same)
         {
-            return;
+            return false;
         }
         let patience = callee.patience_ms();
+        let free_at = self.congestion.free_at().max(now);
         let (due, deadline) = match purpose {
             // Extend the deadline: the member's refutation may need another round to arrive.
             Purpose::Check => {
                 (now + patience / 2, now + patience + self.pace.interval_ms.min(1000) * 3 / 2)
             }
+            Purpose::Challenge => (now, now + self.pace.interval_ms / 2),
+            Purpose::Pull => (free_at, free_at + patience),
             _ => (now, now + patience),
         };
         self.open.push(Call {
@@ -185,15 +207,38 @@ impl Calls {
             deadline,
             due,
             attempts: 0,
+            lost_rounds: 0,
             segments: Default::default(),
             has_last_segment: false,
         });
+        true
     }
 
-    /// The time after which an attempt is probably lost.
-    fn retry_ms(&self) -> u64 {
-        self.trip
-            .map_or(self.pace.retry_ms(), |(mean, deviation)| (2 * mean + 4 * deviation) / 8 + 10)
+    /// Starts a call again whose round was lost. The pause before it grows with each loss.
+    fn restart(&mut self, call: &Call, now: u64) {
+        // Use a token above all earlier ones, so that no earlier answer matches.
+        let token = call.token.wrapping_add(now - call.started + 1);
+        if self.start(call.callee.clone(), call.purpose, token, now)
+            && let Some(again) = self.open.last_mut()
+        {
+            let pause_ms =
+                (self.pace.retry_ms() * u64::from(call.lost_rounds / 4)).min(self.pace.interval_ms);
+            again.lost_rounds = call.lost_rounds;
+            again.due += pause_ms;
+            again.deadline += pause_ms;
+        }
+    }
+
+    /// Sends the further attempts of all calls to a member to its new address.
+    pub(super) fn redirect(&mut self, member: ShortId, address: &[u8]) {
+        for call in self.open.iter_mut().filter(|call| call.callee.member == Some(member)) {
+            call.callee.address = address.into();
+        }
+    }
+
+    /// Whether the host's link has room for the answer to a round.
+    pub(super) const fn has_room(&self, now: u64) -> bool {
+        self.congestion.free_at() <= now
     }
 
     pub(super) fn due(&self) -> Option<u64> {
@@ -201,9 +246,10 @@ impl Calls {
     }
 
     pub(super) fn next_attempt(&mut self, now: u64) -> Option<Attempt> {
-        let retry_ms = self.retry_ms();
         let call =
             self.open.iter_mut().filter(|call| call.due <= now).min_by_key(|call| call.due)?;
+        let retry_ms = self.congestion.retry_ms()
+            + transfer_ms(self.pace.budget, call.callee.bytes_per_second);
         let is_pull = call.purpose == Purpose::Pull;
         call.attempts += 1;
         let may_be_queued = is_pull
@@ -212,14 +258,13 @@ impl Calls {
             && self.answered.contains(&call.callee.address);
         let is_round = call.attempts <= call.purpose.rounds() && !may_be_queued;
         if is_pull && is_round && call.attempts > 1 {
-            self.window = self.window.div_ceil(2);
+            self.congestion.halve();
         }
         // The answer to a Syn can be large, so Syns back off exponentially. Pings keep a steady
         // pace, but at most one per round-trip time.
-        let ping_ms = (call.callee.patience_ms() / ATTEMPTS)
-            .max(self.trip.map_or(1, |(mean, _)| 1 + mean / 8));
+        let ping_ms = (call.callee.patience_ms() / ATTEMPTS).max(1 + self.congestion.trip_ms());
         call.due = match call.purpose {
-            Purpose::Once => call.deadline.max(now + 1),
+            Purpose::Once | Purpose::Challenge => call.deadline.max(now + 1),
             _ if is_round || may_be_queued => {
                 now + (retry_ms << (call.attempts - 1).min(16))
                     .min(ping_ms.max(4 * retry_ms))
@@ -233,16 +278,16 @@ impl Calls {
             (call.segments, call.has_last_segment) = ((token, BTreeMap::new()), false);
         }
         let mut attempt = Attempt {
-            address: call.callee.address.clone(),
-            section: CallSection::Ask { token, window: if is_pull { self.window } else { 1 } },
+            callee: call.callee.clone(),
+            purpose: call.purpose,
+            section: CallSection::Ask {
+                token,
+                window: if is_pull { self.congestion.window() } else { 1 },
+            },
             is_round,
-            audited: None,
             probe: None,
             overdue: None,
         };
-        if call.purpose == Purpose::Audit {
-            attempt.audited = call.callee.member;
-        }
         if call.purpose != Purpose::Check && call.attempts == OVERDUE {
             attempt.overdue = call.callee.member;
         }
@@ -263,11 +308,11 @@ impl Calls {
         now: u64,
         max_len: u64,
     ) -> Option<Vec<u8>> {
-        let retry_ms = self.retry_ms();
+        let retry_ms = self.congestion.retry_ms();
         let is_it = |call: &&mut Call| {
             call.purpose == Purpose::Pull && call.attempts > 0 && call.segments.0 == segment.token
         };
-        let Call { segments: (_, parts), due, has_last_segment, .. } =
+        let Call { callee, segments: (_, parts), due, has_last_segment, .. } =
             self.open.iter_mut().find(is_it)?;
         let len = parts.values().map(Vec::len).sum::<usize>() + segment.bytes.len();
         if len as u64 > max_len || parts.contains_key(&segment.index) {
@@ -276,15 +321,17 @@ impl Calls {
         parts.insert(segment.index, segment.bytes.into());
         // After the last segment, only reordered ones can come, so retry sooner.
         *has_last_segment |= segment.index + 1 == segment.count;
-        *due = now + if *has_last_segment { retry_ms / 4 } else { retry_ms };
+        let next_ms = retry_ms + transfer_ms(self.pace.budget, callee.bytes_per_second);
+        *due = now + if *has_last_segment { retry_ms / 4 } else { next_ms };
         let is_whole = parts.len() == usize::from(segment.count);
         is_whole.then(|| Vec::from_iter(mem::take(parts).into_values()).concat())
     }
 
-    /// Ends the call that a message answers, and returns it.
+    /// Ends the call that a message of `len` bytes answers, and returns it.
     pub(super) fn on_answer(
         &mut self,
         message: &Message<'_>,
+        len: usize,
         sender: &[u8],
         now: u64,
     ) -> Option<Call> {
@@ -303,14 +350,15 @@ impl Calls {
                 )
         };
         let take = |calls: &mut Vec<Call>| Some(calls.swap_remove(calls.iter().position(is_it)?));
-        let call = match take(&mut self.open) {
+        let mut call = match take(&mut self.open) {
             Some(call) => call,
             None if token.is_some() => take(&mut self.over)?,
             None => return None,
         };
-        if let Some(trip) = token.and_then(|token| call.age_of(token, now)).map(|ms| 8 * ms) {
-            let (mean, deviation) = self.trip.unwrap_or((trip, trip / 4));
-            self.trip = Some(((7 * mean + trip) / 8, (3 * deviation + mean.abs_diff(trip)) / 4));
+        let trip_ms = token.and_then(|token| call.age_of(token, now));
+        self.congestion.on_received(len, now);
+        if let Some(trip_ms) = trip_ms {
+            self.congestion.on_trip(trip_ms);
             self.answered.retain(|address| address != sender);
             self.answered.truncate(MAX_ANSWERED - 1);
             self.answered.push_front(sender.into());
@@ -318,17 +366,24 @@ impl Calls {
         let is_lost = message.kind == Kind::Ack && token != Some(call.segments.0);
         if call.purpose == Purpose::Pull {
             // A slow answer also halves the window: a backlog would delay the peer's signs of life.
-            let is_slow = token.and_then(|token| call.age_of(token, now))
-                > Some(call.callee.patience_ms() / 4);
-            let (half, more) = (self.window.div_ceil(2), MAX_WINDOW.min(self.window + 1));
-            self.window = if is_lost || is_slow { half } else { more };
+            if is_lost || trip_ms > Some(call.callee.patience_ms() / 4) {
+                self.congestion.halve();
+            } else {
+                self.congestion.widen();
+            }
         }
         if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
-            // Restart the call with a token above all used ones, so no earlier answer matches it.
-            let token = call.token.wrapping_add(now - call.started + 1);
-            self.start(call.callee.clone(), call.purpose, token, now);
+            call.lost_rounds += 1;
+            if !call.loses_all_rounds() {
+                self.restart(&call, now);
+            }
         }
         Some(call)
+    }
+
+    /// Returns the member to which the open call with this token goes.
+    pub(super) fn called(&self, token: u64, now: u64) -> Option<&Callee> {
+        Some(&self.open.iter().find(|call| call.age_of(token, now).is_some())?.callee)
     }
 
     /// Returns the suspected member, if it has answered the witness since its `Check` began.
@@ -352,7 +407,7 @@ impl Calls {
     /// Ends the calls whose time is over, and returns them.
     pub(super) fn take_silent(&mut self, now: u64) -> Vec<Call> {
         let is_over = |call: &mut Call| {
-            let needed = if call.purpose == Purpose::Once { 1 } else { MIN_ATTEMPTS };
+            let needed = if call.purpose.is_repeated() { MIN_ATTEMPTS } else { 1 };
             call.due.max(call.deadline) <= now && call.attempts >= needed
         };
         self.over.retain(|call| now < call.deadline + 2 * call.callee.patience_ms());
@@ -392,7 +447,7 @@ impl Calls {
 
     /// Whether the host is fetching updates. Two pulls at a time would fetch the same ones.
     pub(super) fn is_pulling(&self) -> bool {
-        self.open.iter().any(|call| call.purpose == Purpose::Pull && call.attempts < OVERDUE)
+        self.open.iter().any(|call| call.purpose == Purpose::Pull && !call.is_overdue())
     }
 
     pub(super) fn has_overdue(&self) -> bool {

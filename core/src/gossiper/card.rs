@@ -2,7 +2,7 @@
 //! It has the member's address, and a *doubt* for each other member that has not answered it.
 //!
 //! ```text
-//! gossiper <address in hexadecimal> <failure timeout in milliseconds>
+//! gossiper <address in hexadecimal> <failure timeout in milliseconds> <bytes per second>?
 //! doubts <tag in hexadecimal> ...
 //! ```
 
@@ -28,6 +28,8 @@ pub(super) fn tag_of(copy: &Replica) -> Tag {
 pub(super) struct Card {
     pub(super) address: Vec<u8>,
     pub(super) timeout_ms: u64,
+    /// The speed of the member's link. 0 is no limit.
+    pub(super) bytes_per_second: u64,
     /// The members that have not answered the owner of the card, oldest first.
     pub(super) doubts: Vec<Tag>,
 }
@@ -44,9 +46,10 @@ impl Card {
         let address: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
         check_address(&address).ok()?;
         let timeout_ms = head.next()?.parse::<u64>().ok()?.min(MAX_TIMEOUT_MS);
+        let bytes_per_second = head.next().and_then(|word| word.parse().ok()).unwrap_or(0);
         let doubts = words("doubts ").into_iter().flatten().take(MAX_DOUBTS);
         let doubts = doubts.filter_map(|tag| Tag::from_str_radix(tag, 16).ok()).collect();
-        Some(Card { address, timeout_ms, doubts })
+        Some(Card { address, timeout_ms, bytes_per_second, doubts })
     }
 }
 
@@ -54,7 +57,10 @@ impl fmt::Display for Card {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("gossiper ")?;
         self.address.iter().try_for_each(|byte| write!(f, "{byte:02x}"))?;
-        writeln!(f, " {}", self.timeout_ms)?;
+        match self.bytes_per_second {
+            0 => writeln!(f, " {}", self.timeout_ms)?,
+            rate => writeln!(f, " {} {rate}", self.timeout_ms)?,
+        }
         if self.doubts.is_empty() {
             return Ok(());
         }

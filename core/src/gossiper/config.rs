@@ -12,6 +12,10 @@ const DAY_MS: u64 = 24 * 3600 * 1000;
 /// The highest failure timeout.
 pub(super) const MAX_TIMEOUT_MS: u64 = 30 * DAY_MS;
 
+/// The other members together may fill one of this many parts of a member's link with what it has
+/// not asked for. The rest is for the answers to its own calls.
+pub(super) const LINK_PARTS: u64 = 4;
+
 /// The maximum length of an address of a [`Gossiper`](crate::Gossiper), in bytes.
 pub const MAX_ADDRESS_BYTES: usize = 255;
 
@@ -27,7 +31,8 @@ pub struct GossiperConfig {
     pub budget: usize,
     /// The time between two rounds that this member starts. Default: a second.
     pub interval: Duration,
-    /// The limit on this member's average sending rate. Default: 0, which is no limit.
+    /// The most that this member sends on average, and about the most that the others send to it.
+    /// Default: 0, which is no limit.
     pub bytes_per_second: u64,
     /// For how long this member can be silent before the others show it as failed. By default, that
     /// is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
@@ -63,11 +68,11 @@ impl GossiperConfig {
         let budget = view.syn_terms(self.budget)?.budget + view.env.config.seal_len();
         let interval_ms = millis(self.interval);
         Limit::Interval.check(interval_ms, 10, DAY_MS)?;
-        let datagram_ms = (budget as u64 * 1000).checked_div(self.bytes_per_second).unwrap_or(0);
+        let datagram_ms = transfer_ms(budget, self.bytes_per_second);
         let usual_ms = (10 * interval_ms.max(datagram_ms)).clamp(10_000, MAX_TIMEOUT_MS);
         let timeout_ms = self.failure_timeout.map_or(usual_ms, millis);
         Limit::FailureTimeout.check(timeout_ms, 2 * interval_ms, MAX_TIMEOUT_MS)?;
-        Ok(Pace { budget, interval_ms, timeout_ms })
+        Ok(Pace { budget, interval_ms, timeout_ms, bytes_per_second: self.bytes_per_second })
     }
 
     pub(super) fn eviction(&self, pace: &Pace) -> Option<Duration> {
@@ -80,12 +85,18 @@ pub(super) fn check_address(address: &[u8]) -> Result<(), Error> {
     Limit::AddressBytes.check(address.len() as u64, 1, MAX_ADDRESS_BYTES as u64)
 }
 
+/// The time that a link needs for `len` bytes. A speed of 0 is no limit.
+pub(super) fn transfer_ms(len: usize, bytes_per_second: u64) -> u64 {
+    (len as u64 * 1000).checked_div(bytes_per_second).unwrap_or(0)
+}
+
 /// The checked options that the parts of a gossiper need.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pace {
     pub(super) budget: usize,
     pub(super) interval_ms: u64,
     pub(super) timeout_ms: u64,
+    pub(super) bytes_per_second: u64,
 }
 
 impl Pace {

@@ -15,8 +15,9 @@ use fastrand::Rng;
 
 use crate::gossiper::calls::{Call, Callee, Purpose};
 use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, tag_of};
-use crate::gossiper::config::Pace;
+use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
 use crate::gossiper::problem::Problem;
+use crate::gossiper::route::Route;
 use crate::ground::membership::{MemberState, Status};
 use crate::host::Host;
 use crate::maps::copy::Replica;
@@ -50,33 +51,30 @@ struct Member {
     known_since: u64,
     /// The time of its last answer or new version.
     heard_at: Option<u64>,
-    /// The time of its last answer to this host.
-    answered_at: Option<u64>,
-    /// Whether a call has been overdue since its last answer.
-    is_unreachable: bool,
+    route: Route,
     /// Until this time, `on_overdue` does not pick this member for another ping.
     spared_until: u64,
 }
 
 impl Member {
-    const fn new(card: Card, tag: Tag, known_since: u64) -> Self {
+    fn new(card: Card, tag: Tag, known_since: u64) -> Self {
         Member {
+            route: Route::new(&card.address),
             card,
             tag,
             health: Health::Alive,
             known_since,
             heard_at: None,
-            answered_at: None,
-            is_unreachable: false,
             spared_until: 0,
         }
     }
 
     fn callee(&self, short: ShortId) -> Callee {
         Callee {
-            address: self.card.address.clone(),
+            address: self.route.address().into(),
             member: Some(short),
             timeout_ms: self.card.timeout_ms,
+            bytes_per_second: self.card.bytes_per_second,
         }
     }
 }
@@ -102,7 +100,8 @@ pub(super) struct Members {
 
 impl Members {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: Pace) -> Self {
-        let own = Card { address, timeout_ms: pace.timeout_ms, doubts: Vec::new() };
+        let Pace { timeout_ms, bytes_per_second, .. } = pace;
+        let own = Card { address, timeout_ms, bytes_per_second, doubts: Vec::new() };
         let mut members = Members {
             all: BTreeMap::new(),
             live: Vec::new(),
@@ -211,14 +210,13 @@ impl Members {
             if copy.extras.member_state != MemberState::Alive {
                 unproven.push(short);
             }
-            let is_unreachable = old.as_ref().is_some_and(|old| {
-                old.is_unreachable
-                    && old.health != Health::Failed
-                    && old.card.address == card.address
-            });
-            let (health, heard_at) = (Health::Alive, Some(now));
             let member = match old {
-                Some(old) => Member { card, tag, health, heard_at, is_unreachable, ..old },
+                Some(mut old) => {
+                    if old.health == Health::Failed || old.card.address != card.address {
+                        old.route = Route::new(&card.address);
+                    }
+                    Member { card, tag, health: Health::Alive, heard_at: Some(now), ..old }
+                }
                 None => Member::new(card, tag, now),
             };
             Some((short, member))
@@ -270,16 +268,47 @@ impl Members {
         }
     }
 
-    pub(super) fn on_answer(&mut self, host: &mut Host, short: ShortId, now: u64) {
-        let Some(member) = self.all.get_mut(&short) else { return };
-        (member.answered_at, member.is_unreachable) = (Some(now), false);
-        self.evicted.retain(|(address, _)| *address != member.card.address);
+    /// Records that a member has answered a call to `called`. Returns whether its address changes.
+    pub(super) fn on_answer(
+        &mut self,
+        host: &mut Host,
+        short: ShortId,
+        called: &Callee,
+        now: u64,
+    ) -> bool {
+        let Some(Member { route, card, .. }) = self.all.get_mut(&short) else { return false };
+        let is_other = route.address() != called.address;
+        // A seed may lead to another member next time, so it replaces no address that works.
+        let is_proof = !is_other || called.member.is_some() || route.is_broken();
+        if is_proof {
+            route.on_answer(&called.address, now);
+        }
+        self.evicted.retain(|(address, _)| *address != card.address);
         self.on_sign_of_life(host, short, now);
+        is_proof && is_other
+    }
+
+    /// Records that another host has got a call to `called`.
+    pub(super) fn on_wrong_host(&mut self, called: &Callee, now: u64) {
+        if let Some(member) = called.member.and_then(|short| self.all.get_mut(&short)) {
+            member.route.on_wrong_host(&called.address, now);
+        }
+    }
+
+    /// Warns if a member is alive well after its address has begun to lead to another host. That a
+    /// new process takes over the address of a dead one is normal.
+    pub(super) fn check_address(&mut self, host: &mut Host, short: ShortId) {
+        if let Some(Member { route, card, heard_at: Some(heard_at), .. }) = self.all.get_mut(&short)
+            && route.take_misleading(heard_at.saturating_sub(card.timeout_ms / 2))
+            && let Some(id) = host.view().copies.at(short).map(|copy| copy.id.clone())
+        {
+            Problem::WrongHost { id: &id, address: &card.address }.report(host);
+        }
     }
 
     /// The time since a member's last answer to this host.
     pub(super) fn silence_ms(&self, short: ShortId, now: u64) -> Option<u64> {
-        Some(now - self.all.get(&short)?.answered_at?)
+        Some(now - self.all.get(&short)?.route.answered_at()?)
     }
 
     pub(super) fn on_sign_of_life(&mut self, host: &mut Host, short: ShortId, now: u64) {
@@ -296,29 +325,36 @@ impl Members {
         mark(host, short, MemberState::Alive);
     }
 
-    /// Records that a member is overdue. Returns further members to ping, which may be down too.
+    /// Records that a member is overdue. Returns whom to ping: that member at another address, and
+    /// further members, which may be down too.
     pub(super) fn on_overdue(&mut self, short: ShortId, now: u64) -> Vec<Callee> {
-        match self.all.get_mut(&short) {
-            Some(member) if !member.is_unreachable => member.is_unreachable = true,
-            _ => return Vec::new(),
+        let mut callees = Vec::new();
+        let Some(member) = self.all.get_mut(&short) else { return callees };
+        let was_broken = member.route.is_broken();
+        if let Some(address) = member.route.on_overdue() {
+            callees.push(Callee { address: address.into(), ..member.callee(short) });
+        }
+        if was_broken {
+            return callees;
         }
         let (before, after) = self.live.split_at(self.rank(short));
         let others = after.iter().chain(before).filter_map(|short| {
             let member = self
                 .all
                 .get_mut(short)
-                .filter(|it| !it.is_unreachable && it.spared_until <= now)?;
+                .filter(|it| !it.route.is_broken() && it.spared_until <= now)?;
             member.spared_until = now + member.card.timeout_ms;
             Some(member.callee(*short))
         });
-        others.take(SPREAD).collect()
+        callees.extend(others.take(SPREAD));
+        callees
     }
 
     /// Records that a call has had no answer. Returns the member, if it now needs a check.
     pub(super) fn on_silence(&mut self, host: &mut Host, call: &Call) -> Option<Callee> {
         let (short, is_check) = (call.callee.member?, call.purpose == Purpose::Check);
         let member = self.all.get_mut(&short)?;
-        if member.heard_at > Some(call.started) {
+        if member.heard_at > Some(call.started) || call.purpose == Purpose::Challenge {
             return None;
         }
         let (tag, callee) = (member.tag, member.callee(short));
@@ -376,7 +412,7 @@ impl Members {
 
     /// Whether a member is live, and answers at its address.
     pub(super) fn is_in_reach(&self, short: ShortId) -> bool {
-        self.live.binary_search(&short).is_ok() && !self.all[&short].is_unreachable
+        self.live.binary_search(&short).is_ok() && !self.all[&short].route.is_broken()
     }
 
     /// The number of live members with a lower short id.
@@ -415,7 +451,7 @@ impl Members {
             let short = rest.swap_remove(random::below(rng, rest.len()));
             match &self.all[&short] {
                 _ if !is_wanted(short) => {}
-                member if member.is_unreachable => unreachable = Some(short),
+                member if member.route.is_broken() => unreachable = Some(short),
                 member => picked.push(member.callee(short)),
             }
         }
@@ -442,7 +478,26 @@ impl Members {
             return None;
         }
         let mut failed = self.all.iter().filter(|(_, member)| member.health == Health::Failed);
-        failed.nth(random::below(rng, count)).map(|(short, member)| member.callee(*short))
+        let (short, member) = failed.nth(random::below(rng, count))?;
+        let address = if rng.bool() { member.route.address() } else { &member.card.address };
+        Some(Callee { address: address.into(), ..member.callee(*short) })
+    }
+
+    pub(super) fn route(&self, short: ShortId) -> Option<&Route> {
+        Some(&self.all.get(&short)?.route)
+    }
+
+    pub(super) fn has_failed(&self, short: ShortId) -> bool {
+        self.all.get(&short).is_some_and(|member| member.health == Health::Failed)
+    }
+
+    /// Counts a datagram that a member has not asked for towards this host's share of its link.
+    pub(super) fn charge(&mut self, short: Option<ShortId>, len: usize, now: u64) {
+        if let Some(member) = short.and_then(|short| self.all.get_mut(&short)) {
+            let shares = LINK_PARTS as usize * self.live.len();
+            let ms = transfer_ms(len.saturating_mul(shares), member.card.bytes_per_second);
+            member.route.occupy(ms, now);
+        }
     }
 }
 

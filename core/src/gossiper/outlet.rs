@@ -26,7 +26,7 @@ pub(super) struct Outlet {
 }
 
 impl Outlet {
-    pub(super) fn new(bytes_per_second: u64, Pace { budget, interval_ms, .. }: Pace) -> Self {
+    pub(super) fn new(Pace { budget, interval_ms, bytes_per_second, .. }: Pace) -> Self {
         let most = budget.saturating_mul(MAX_DATAGRAMS / 4).min(1 << 28);
         let burst = match bytes_per_second.saturating_mul(interval_ms) {
             0 => most,

@@ -10,6 +10,13 @@ use crate::shared::refusal::Refusal;
 
 pub(super) enum Problem<'a> {
     SilentSeed(&'a [u8]),
+    /// The address that a live member has published leads to another host.
+    WrongHost {
+        id: &'a [u8],
+        address: &'a [u8],
+    },
+    /// The host at this address answers pings, but no rounds.
+    OnlySmallDatagrams(&'a [u8]),
     /// Another process with this host's id has sent a datagram from this address.
     Twin(&'a [u8]),
     CannotSend(Error),
@@ -27,6 +34,24 @@ impl Problem<'_> {
                     "the seed '{}' does not answer: check that a gossiper runs there, and that both \
                      hosts have the same cluster name and the same secrets. Also check that the \
                      network carries datagrams as large as the `budget`",
+                    address.escape_ascii()
+                ),
+            ),
+            Problem::WrongHost { id, address } => (
+                "address",
+                format!(
+                    "the member '{}' has the address '{}', but that leads to another host: give \
+                     each gossiper an `address` at which the others reach it alone",
+                    id.escape_ascii(),
+                    address.escape_ascii()
+                ),
+            ),
+            Problem::OnlySmallDatagrams(address) => (
+                "mtu",
+                format!(
+                    "the peer at '{}' answers pings, but no updates get through: probably the \
+                     network drops large packets, so check the MTU on both machines, or lower the \
+                     `budget` of all gossipers",
                     address.escape_ascii()
                 ),
             ),

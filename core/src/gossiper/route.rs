@@ -1,0 +1,74 @@
+//! The way to one member: at which address to call it, and how much its link can take.
+//!
+//! A member publishes an address, but that can be private, wrong or outdated. So the host calls the
+//! address at which the member has last answered. An answer repeats a random token of its call, so
+//! neither a replay nor a forged source can change the address.
+
+use alloc::vec::Vec;
+
+#[derive(Debug, Default)]
+pub(super) struct Route {
+    published: Vec<u8>,
+    /// The address at which the member has last answered, unless that is the published one.
+    detour: Option<Vec<u8>>,
+    answered_at: Option<u64>,
+    /// Whether a call has been overdue since the last answer.
+    is_broken: bool,
+    /// The time since which another host answers at the published address.
+    misleads_since: Option<u64>,
+    /// The time at which this host's share of the member's link has carried all that it was given.
+    busy_until: u64,
+}
+
+impl Route {
+    pub(super) fn new(published: &[u8]) -> Self {
+        Route { published: published.into(), ..Route::default() }
+    }
+
+    pub(super) fn address(&self) -> &[u8] {
+        self.detour.as_ref().unwrap_or(&self.published)
+    }
+
+    pub(super) const fn answered_at(&self) -> Option<u64> {
+        self.answered_at
+    }
+
+    pub(super) const fn is_broken(&self) -> bool {
+        self.is_broken
+    }
+
+    pub(super) fn on_answer(&mut self, called: &[u8], now: u64) {
+        (self.answered_at, self.is_broken) = (Some(now), false);
+        if called == self.published {
+            (self.detour, self.misleads_since) = (None, None);
+        } else {
+            self.detour = Some(called.into());
+        }
+    }
+
+    /// Records that a call is overdue. Returns another address to try, if there is one.
+    pub(super) fn on_overdue(&mut self) -> Option<&[u8]> {
+        self.is_broken = true;
+        self.detour.is_some().then_some(&self.published)
+    }
+
+    /// Records that another host has answered a call to the member.
+    pub(super) fn on_wrong_host(&mut self, called: &[u8], now: u64) {
+        if called == self.published {
+            self.misleads_since.get_or_insert(now);
+        }
+    }
+
+    /// Returns once whether the published address has led to another host since `before`.
+    pub(super) fn take_misleading(&mut self, before: u64) -> bool {
+        self.misleads_since.take_if(|since| *since < before).is_some()
+    }
+
+    pub(super) const fn backlog_ms(&self, now: u64) -> u64 {
+        self.busy_until.saturating_sub(now)
+    }
+
+    pub(super) fn occupy(&mut self, ms: u64, now: u64) {
+        self.busy_until = self.busy_until.max(now) + ms;
+    }
+}
