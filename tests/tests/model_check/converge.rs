@@ -14,23 +14,21 @@ const MAX_PASSES: u32 = 40;
 /// Runs rounds between all pairs until nothing changes, and checks that the hosts are in sync.
 ///
 /// Messages in flight are ignored. Within each pair, the same host always initiates. The check is
-/// repeated for each possible [`Opening`]. Returns the maximum number of rounds with a change.
+/// repeated for each possible [`Opening`].
 pub(crate) fn converge(
     state: &State,
     config: &Config,
     rules: Rules,
     backwards: bool,
-) -> Result<u32, Box<Divergence<State>>> {
+) -> Result<(), Box<Divergence<State>>> {
     let halves = config.widths.contains(&Width::Half);
     let narrow = if halves { Width::Half } else { Width::Narrow };
     let width = if backwards { Width::Wide } else { narrow };
-    let mut max = 0;
     for opening in Opening::all(config.readings) {
         let round = Round { rules, opening: *opening, width };
         let mut state = *state;
         match passes(&mut state, round, config.hosts as u8, backwards) {
-            Ok(rounds) => {
-                max = max.max(rounds);
+            Ok(()) => {
                 if let Some(why) = difference(&state, config) {
                     return Err(divergence(&why, state));
                 }
@@ -40,7 +38,7 @@ pub(crate) fn converge(
             Err(_) => {}
         }
     }
-    Ok(max)
+    Ok(())
 }
 
 const LIVELOCK: &str = "the hosts never stop changing";
@@ -49,9 +47,8 @@ fn divergence(why: &str, end: State) -> Box<Divergence<State>> {
     Box::new(Divergence { why: format!("invariant 10: {why}"), end })
 }
 
-/// Runs rounds between all pairs until nothing changes. Returns the number of rounds with a change.
-fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result<u32, String> {
-    let mut rounds = 0;
+/// Runs rounds between all pairs until nothing changes.
+fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result<(), String> {
     let hosts = u8::from(!state.alive)..hosts;
     let mut pairs: Vec<(u8, u8)> = Vec::new();
     for a in hosts.clone() {
@@ -74,9 +71,7 @@ fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result
                     state.step(Action::Entry(from, to), round.rules)?;
                 }
             }
-            let changed = before != (state.copies, state.evictions_received);
-            rounds += u32::from(changed);
-            moved |= changed;
+            moved |= before != (state.copies, state.evictions_received);
         }
         if !moved {
             // Hosts eventually discard the fragments of a stalled transfer.
@@ -84,7 +79,7 @@ fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result
             moved = held.map(|copy| copy.fragment = 0).count() > 0;
         }
         if !moved && (is_stalled || round.opening.later() == round.opening) {
-            return Ok(rounds);
+            return Ok(());
         }
         is_stalled = !moved;
     }

@@ -76,8 +76,8 @@ impl Model for Copies<'_> {
     }
 
     /// Checks convergence twice, with the pairs of hosts in opposite orders.
-    fn converge(&self, state: &State) -> Result<u32, Box<Divergence<State>>> {
-        let forwards = converge(state, self.config, self.rules, false)?;
-        Ok(forwards.max(converge(state, self.config, self.rules, true)?))
+    fn converge(&self, state: &State) -> Result<(), Box<Divergence<State>>> {
+        converge(state, self.config, self.rules, false)?;
+        converge(state, self.config, self.rules, true)
     }
 }

@@ -25,7 +25,7 @@ fn trace(_: &Forgotten, violation: &Violation<Forgotten>) -> String {
 
 fn counterexample(model: Forgotten, rule: Rule) -> String {
     let model = Forgotten { rule, ..model };
-    trace(&model, &explore(&model).violation.expect("the rule is wrong"))
+    trace(&model, &explore(&model).expect_err("the rule is wrong"))
 }
 
 #[test]

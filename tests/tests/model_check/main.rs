@@ -61,10 +61,7 @@ const MIN_STATES: usize = 300_000;
 /// only advance: every order terminates, and all orders reach the same result.
 fn check(configs: &[Config]) -> usize {
     let models = configs.iter().map(|config| Copies { config, rules: Rules::ALL });
-    let trace = |model: &Copies<'_>, violation: &_| {
-        trace::of_violation(model.config, Rules::ALL, violation)
-    };
-    search::explore_all(models, trace)
+    search::explore_all(models, trace::of_violation)
 }
 
 #[test]

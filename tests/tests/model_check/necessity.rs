@@ -39,18 +39,16 @@ const SKETCHES_AFTER_RESTART: Config = Config {
 /// Searches with `guards` disabled. Asserts that there is a violation whose message starts with
 /// `why`, and that its trace matches `tests/counterexamples/<file>.txt`.
 fn without(guards: &[Guard], file: &str, config: &Config, why: &str) {
-    let rules = Rules::without(guards);
-    let report = explore(&Copies { config, rules });
-    let violation = report.violation.expect("disabling the guard should cause a violation");
+    let model = Copies { config, rules: Rules::without(guards) };
+    let violation = explore(&model).expect_err("disabling the guard should cause a violation");
     assert!(violation.why.starts_with(why), "{}", violation.why);
     let mut text = String::from("# A shortest counterexample without these guards:\n");
     for guard in guards {
         text += &format!("#   {}\n", guard.text());
     }
     text += "# README.md explains the notation.\n\n";
-    text += &trace::of_violation(config, rules, &violation);
+    text += &trace::of_violation(&model, &violation);
     compare(file, &text);
-    println!("without {guards:?}: {} steps, {} states", violation.steps.len(), report.states);
 }
 
 #[test]
@@ -93,8 +91,7 @@ fn a_late_delta_from_before_the_compaction_brings_deleted_keys_back() {
 fn the_senders_half_of_rule_2_is_only_an_optimization() {
     let config = Config { counts: Counts { sets: 2, ..CATCHING_UP.counts }, ..CATCHING_UP };
     let rules = Rules::without(&[Guard::MissedSendsNothing]);
-    let report = explore(&Copies { config: &config, rules });
-    assert!(report.violation.is_none());
+    assert!(explore(&Copies { config: &config, rules }).is_ok());
 }
 
 #[test]
@@ -213,7 +210,7 @@ fn a_keep_list_for_an_earlier_generation_would_cause_a_false_conflict() {
     let counts = Counts { sets: 8, compacts: 2, restarts: 1, ..Counts::NONE };
     let prelude = &WANTED_FROM_AN_EARLIER_GENERATION;
     let config = Config { misdelivery: true, counts, prelude, ..SKETCHES };
-    assert!(explore(&Copies { config: &config, rules: Rules::ALL }).violation.is_none());
+    assert!(explore(&Copies { config: &config, rules: Rules::ALL }).is_ok());
     let guards = [Guard::EmptyDeltaProvesNothing];
     without(&guards, "empty_delta_proves_nothing", &config, "invariant 9");
 }

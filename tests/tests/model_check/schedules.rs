@@ -264,7 +264,8 @@ fn without_its_owner_a_copy_may_never_catch_up() {
     assert!(state.copies[A as usize].catch_up.is_some());
     assert_eq!((state.copies[A as usize].shown(1), state.copies[B as usize].shown(1)), (2, 0));
     state.step(Evict, Rules::ALL).expect("an eviction violates nothing");
-    assert!(converge(&state, &FOUR, Rules::ALL, false).is_ok_and(|rounds| rounds > 0));
+    assert!(!state.copies[B as usize].evicted);
+    assert_converges(&state, Rules::ALL);
     gossip(&mut state, Rules::ALL);
     assert!([A, B, C].iter().all(|host| state.copies[*host as usize].evicted));
 }

@@ -17,11 +17,8 @@ use crate::state::{Message, State};
 const HOSTS: [&str; 4] = ["W", "A", "B", "C"];
 
 /// Formats the steps that lead to a violation, including the prelude.
-pub(crate) fn of_violation(
-    config: &Config,
-    rules: Rules,
-    violation: &Violation<Copies<'_>>,
-) -> String {
+pub(crate) fn of_violation(model: &Copies<'_>, violation: &Violation<Copies<'_>>) -> String {
+    let Copies { config, rules } = *model;
     let mut state = State::new(config.counts);
     let mut text = String::new();
     for action in config.prelude.iter().chain(&violation.steps) {

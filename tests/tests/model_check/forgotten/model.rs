@@ -194,17 +194,17 @@ impl Model for Forgotten {
     }
 
     /// The hosts must end up gossiping the same writes, so that none is sent again.
-    fn converge(&self, state: &State) -> Result<u32, Box<Divergence<State>>> {
+    fn converge(&self, state: &State) -> Result<(), Box<Divergence<State>>> {
         let mut end = *state;
-        for round in 0..4 {
+        for _ in 0..4 {
             let gossiped = |at: u8| [0, 1].map(|key| end.hosts[at as usize].gossiped(key));
             if (1..self.hosts).all(|at| gossiped(at) == gossiped(0)) {
-                return Ok(round);
+                return Ok(());
             }
             for (from, to) in self.pairs() {
                 if (0..KEYS as u8).any(|key| self.send(&mut end, from, to, key).is_err()) {
                     // The search reaches this violation too, and reports it with all its steps.
-                    return Ok(round);
+                    return Ok(());
                 }
             }
         }

@@ -19,14 +19,13 @@ enum Form {
     Digest,
 }
 
-/// Gossips until no host sends a write, and checks the result. Returns the number of passes over
-/// all pairs.
+/// Gossips until no host sends a write, and checks the result.
 pub(crate) fn converge(
     state: &State,
     config: &Config,
     rules: Rules,
     backwards: bool,
-) -> Result<u32, Box<Divergence<State>>> {
+) -> Result<(), Box<Divergence<State>>> {
     let mut state = *state;
     let divergence =
         |why: &str, end| Err(Box::new(Divergence { why: format!("check 4: {why}"), end }));
@@ -76,7 +75,7 @@ pub(crate) fn converge(
             _ => {}
         }
     }
-    Ok(passes)
+    Ok(())
 }
 
 /// Gossips while the clocks still disagree about an expiry. Describes a value that a host then

@@ -73,8 +73,8 @@ impl Model for Shared<'_> {
         fingerprint::of((state.hosts, fingerprint::of_unordered(state.writes.iter().flatten())))
     }
 
-    fn converge(&self, state: &State) -> Result<u32, Box<Divergence<State>>> {
-        let forwards = converge(state, self.config, self.rules, false)?;
-        Ok(forwards.max(converge(state, self.config, self.rules, true)?))
+    fn converge(&self, state: &State) -> Result<(), Box<Divergence<State>>> {
+        converge(state, self.config, self.rules, false)?;
+        converge(state, self.config, self.rules, true)
     }
 }

@@ -13,12 +13,10 @@ use crate::search::explore;
 /// `why`, and that its trace matches `tests/counterexamples/shared_<file>.txt`.
 fn without(rule: Rule, file: &str, config: &Config, why: &str) {
     let model = Shared { config, rules: Rules::without(rule) };
-    let report = explore(&model);
-    let violation = report.violation.expect("disabling the rule should cause a violation");
+    let violation = explore(&model).expect_err("disabling the rule should cause a violation");
     let trace = of_violation(&model, &violation);
     let head = "# A shortest counterexample without this rule:";
     compare(&format!("shared_{file}"), &format!("{head}\n#   {}\n{LEGEND}\n{trace}", rule.text()));
-    println!("without {rule:?}: {} steps, {} states", violation.steps.len(), report.states);
     assert!(violation.why.starts_with(why), "{}", violation.why);
 }
 
@@ -174,6 +172,6 @@ fn one_clock_jump_would_destroy_the_last_copy_of_a_value() {
 fn skipping_writes_that_would_be_forgotten_is_only_an_optimization() {
     let rules = Rules::without(Rule::ForgottenIsSkipped);
     for config in &QUICK {
-        assert!(explore(&Shared { config, rules }).violation.is_none(), "{}", config.name);
+        assert!(explore(&Shared { config, rules }).is_ok(), "{}", config.name);
     }
 }
