@@ -6,8 +6,10 @@ use crate::replica::{EVICTED, KEYS, Replica};
 use crate::state::{GENERATIONS, VERSIONS};
 
 /// The operation of the owner that produced a version.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Op {
+    /// The owner started the generation. This is version 0.
+    Start,
     /// The owner set a key.
     Set(u8),
     /// The owner deleted a key.
@@ -19,55 +21,34 @@ pub(crate) enum Op {
 }
 
 impl Op {
-    /// Encodes the operation as a nonzero byte.
-    fn byte(self) -> u8 {
-        match self {
-            Op::Set(key) => 0x10 | key,
-            Op::Delete(key) => 0x20 | key,
-            Op::Compact(up_to) => 0x30 | up_to,
-            Op::Leave => 0x40,
-        }
-    }
-
-    fn of(byte: u8) -> Option<Op> {
-        match byte >> 4 {
-            0 => None,
-            1 => Some(Op::Set(byte & 15)),
-            2 => Some(Op::Delete(byte & 15)),
-            3 => Some(Op::Compact(byte & 15)),
-            _ => Some(Op::Leave),
-        }
-    }
-
     /// Returns whether the operation changes `key`.
     fn concerns(self, key: usize) -> bool {
         match self {
             Op::Set(it) | Op::Delete(it) => it as usize == key,
-            Op::Compact(_) => false,
+            Op::Start | Op::Compact(_) => false,
             Op::Leave => true,
         }
     }
 }
 
-/// All operations of the owner, indexed by generation and version. The slot of version 0 is nonzero
-/// if the generation has been used.
+/// All operations of the owner, indexed by generation and version.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct History {
-    ops: [[u8; VERSIONS]; GENERATIONS],
+    ops: [[Option<Op>; VERSIONS]; GENERATIONS],
 }
 
 impl History {
     /// Creates a history with one empty generation.
     pub(crate) fn new(generation: u8) -> History {
-        let mut history = History { ops: [[0; VERSIONS]; GENERATIONS] };
+        let mut history = History { ops: [[None; VERSIONS]; GENERATIONS] };
         history.start(generation);
         history
     }
 
     /// Records that the owner starts a generation with an empty map.
     pub(crate) fn start(&mut self, generation: u8) {
-        self.ops[generation as usize] = [0; VERSIONS];
-        self.ops[generation as usize][0] = 1;
+        self.ops[generation as usize] = [None; VERSIONS];
+        self.record(generation, 0, Op::Start);
     }
 
     /// Records that the owner moves to generation `to` and keeps its map.
@@ -76,22 +57,22 @@ impl History {
     }
 
     pub(crate) fn record(&mut self, generation: u8, version: u8, op: Op) {
-        self.ops[generation as usize][version as usize] = op.byte();
+        self.ops[generation as usize][version as usize] = Some(op);
     }
 
     /// Returns the highest generation used so far.
     pub(crate) fn newest(&self) -> u8 {
-        let taken = self.ops.iter().rposition(|ops| ops[0] != 0);
+        let taken = self.ops.iter().rposition(|ops| ops[0].is_some());
         taken.expect("the owner has a generation") as u8
     }
 
     /// Returns whether key 0 was set in `generation`.
     pub(crate) fn has_set_first(&self, generation: u8) -> bool {
-        self.ops[generation as usize].contains(&Op::Set(0).byte())
+        self.ops[generation as usize].contains(&Some(Op::Set(0)))
     }
 
     fn op(&self, generation: u8, version: u8) -> Option<Op> {
-        if version == 0 { None } else { Op::of(self.ops[generation as usize][version as usize]) }
+        self.ops[generation as usize][version as usize]
     }
 
     /// Returns the last operation that changed `key`, and its version.
@@ -113,14 +94,13 @@ impl History {
 
     /// Returns whether a correct copy can have this generation and version.
     pub(crate) fn has_reached(&self, (generation, version): (u8, u8)) -> bool {
-        let is_taken = self.ops[generation as usize][0] != 0;
+        let is_taken = self.ops[generation as usize][0].is_some();
         is_taken && (version == EVICTED || version <= self.written(generation))
     }
 
     /// Returns the last version written in `generation`.
     fn written(&self, generation: u8) -> u8 {
-        let versions = &self.ops[generation as usize][1..];
-        versions.iter().rposition(|op| *op != 0).map_or(0, |last| last as u8 + 1)
+        self.ops[generation as usize].iter().rposition(Option::is_some).unwrap_or(0) as u8
     }
 }
 
