@@ -22,18 +22,24 @@ pub(crate) const SMALL: Config = Config {
 const SKETCHES: Config =
     Config { readings: Reading::OF_SKETCHES, wants: true, late_requests: true, ..SMALL };
 
+/// An owner that deletes a key and compacts, so that copies must catch up.
+const CATCH_UP: Counts = Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE };
+
+/// An owner that restarts in a higher generation, and in a lower one.
+const GENERATIONS: Counts = Counts { sets: 2, restarts: 1, setbacks: 1, ..Counts::NONE };
+
+/// An owner that leaves, dies, is evicted and comes back.
+const DEPARTURES: Counts =
+    Counts { sets: 1, restarts: 1, leaves: 1, deaths: 1, evictions: 1, ..Counts::NONE };
+
 /// The configurations that every run explores.
 pub(crate) const QUICK: [Config; 7] = [
-    Config {
-        name: "catching up",
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
-        ..SMALL
-    },
+    Config { name: "catching up", counts: CATCH_UP, ..SMALL },
     Config {
         name: "catching up with two compactions, nothing late",
         late: 0,
         widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 2, deletes: 1, compacts: 2, ..Counts::NONE },
+        counts: Counts { compacts: 2, ..CATCH_UP },
         ..SMALL
     },
     Config {
@@ -41,29 +47,9 @@ pub(crate) const QUICK: [Config; 7] = [
         counts: Counts { sets: 2, compacts: 1, restarts: 1, forgets: 1, ..Counts::NONE },
         ..SMALL
     },
-    Config {
-        name: "leaving and evicting",
-        counts: Counts {
-            sets: 1,
-            restarts: 1,
-            leaves: 1,
-            deaths: 1,
-            evictions: 1,
-            forgets: 1,
-            ..Counts::NONE
-        },
-        ..SMALL
-    },
-    Config {
-        name: "sketches and wants",
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
-        ..SKETCHES
-    },
-    Config {
-        name: "sketches and wants with several generations",
-        counts: Counts { sets: 2, restarts: 1, setbacks: 1, ..Counts::NONE },
-        ..SKETCHES
-    },
+    Config { name: "leaving and evicting", counts: Counts { forgets: 1, ..DEPARTURES }, ..SMALL },
+    Config { name: "sketches and wants", counts: CATCH_UP, ..SKETCHES },
+    Config { name: "sketches and wants with several generations", counts: GENERATIONS, ..SKETCHES },
     Config {
         name: "updates in fragments",
         readings: &[Reading::Whole],
@@ -80,7 +66,7 @@ pub(crate) const DEEP: [Config; 14] = [
         name: "catching up with two compactions and three sets, nothing late",
         late: 0,
         widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, deletes: 1, compacts: 2, ..Counts::NONE },
+        counts: Counts { sets: 3, compacts: 2, ..CATCH_UP },
         ..SMALL
     },
     Config {
@@ -88,77 +74,50 @@ pub(crate) const DEEP: [Config; 14] = [
         readings: &[Reading::Whole],
         wants: true,
         widths: &[Width::Half],
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
+        counts: CATCH_UP,
         ..SMALL
     },
     Config {
         name: "catching up, digests late and answers misdelivered",
         late_requests: true,
         misdelivery: true,
-        counts: Counts { sets: 3, deletes: 1, compacts: 1, ..Counts::NONE },
+        counts: Counts { sets: 3, ..CATCH_UP },
         ..SMALL
     },
     Config {
         name: "catching up, two late messages",
         late: 2,
         late_requests: true,
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
+        counts: CATCH_UP,
         ..SMALL
     },
     Config {
         name: "catching up with two compactions",
         widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 2, deletes: 1, compacts: 2, ..Counts::NONE },
+        counts: Counts { compacts: 2, ..CATCH_UP },
         ..SMALL
     },
-    Config {
-        name: "three copies",
-        hosts: 4,
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
-        ..SMALL
-    },
+    Config { name: "three copies", hosts: 4, counts: CATCH_UP, ..SMALL },
     Config {
         name: "a restart without state, misdelivered messages",
         misdelivery: true,
-        counts: Counts {
-            sets: 2,
-            deletes: 1,
-            compacts: 1,
-            restarts: 1,
-            forgets: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { restarts: 1, forgets: 1, ..CATCH_UP },
         ..SMALL
     },
     Config {
         name: "restarts, one with a clock that was set back",
-        counts: Counts {
-            sets: 2,
-            compacts: 1,
-            restarts: 1,
-            setbacks: 1,
-            forgets: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { compacts: 1, forgets: 1, ..GENERATIONS },
         ..SMALL
     },
     Config {
         name: "leaving and evicting, misdelivered messages",
         misdelivery: true,
-        counts: Counts {
-            sets: 1,
-            restarts: 1,
-            leaves: 1,
-            deaths: 1,
-            evictions: 2,
-            forgets: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { evictions: 2, forgets: 1, ..DEPARTURES },
         ..SMALL
     },
     Config {
         name: "evicting while catching up",
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, evictions: 1, ..Counts::NONE },
+        counts: Counts { evictions: 1, ..CATCH_UP },
         ..SMALL
     },
     Config {
@@ -166,32 +125,24 @@ pub(crate) const DEEP: [Config; 14] = [
         wants: true,
         late_requests: true,
         misdelivery: true,
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
+        counts: CATCH_UP,
         ..SMALL
     },
     Config {
         name: "sketches and wants, misdelivered messages",
         misdelivery: true,
         widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
+        counts: CATCH_UP,
         ..SKETCHES
     },
     Config {
         name: "sketches and wants, compactions and several generations",
-        counts: Counts { sets: 2, compacts: 1, restarts: 1, setbacks: 1, ..Counts::NONE },
+        counts: Counts { compacts: 1, ..GENERATIONS },
         ..SKETCHES
     },
     Config {
         name: "sketches and wants, leaving and evicting",
-        counts: Counts {
-            sets: 1,
-            restarts: 1,
-            leaves: 1,
-            deaths: 1,
-            evictions: 1,
-            forgets: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { forgets: 1, ..DEPARTURES },
         ..SKETCHES
     },
 ];
@@ -201,34 +152,26 @@ pub(crate) const DEEPEST: [Config; 13] = [
     Config {
         name: "sketches and wants with several generations, two late messages",
         late: 2,
-        counts: Counts { sets: 2, restarts: 1, setbacks: 1, ..Counts::NONE },
+        counts: GENERATIONS,
         ..SKETCHES
     },
     Config {
         name: "sketches and wants with several generations, and hosts that forget",
-        counts: Counts {
-            sets: 2,
-            deletes: 1,
-            compacts: 1,
-            restarts: 1,
-            setbacks: 1,
-            forgets: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { deletes: 1, compacts: 1, forgets: 1, ..GENERATIONS },
         ..SKETCHES
     },
     Config {
         name: "sketches and wants with three sets, misdelivered messages",
         misdelivery: true,
         widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, deletes: 1, compacts: 1, ..Counts::NONE },
+        counts: Counts { sets: 3, ..CATCH_UP },
         ..SKETCHES
     },
     Config {
         name: "updates in fragments, several generations",
         late_requests: false,
         widths: &[Width::Half],
-        counts: Counts { sets: 2, compacts: 1, restarts: 1, setbacks: 1, ..Counts::NONE },
+        counts: Counts { compacts: 1, ..GENERATIONS },
         ..SKETCHES
     },
     Config {
@@ -236,84 +179,48 @@ pub(crate) const DEEPEST: [Config; 13] = [
         late_requests: true,
         misdelivery: true,
         widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, deletes: 1, compacts: 1, ..Counts::NONE },
+        counts: Counts { sets: 3, ..CATCH_UP },
         ..SMALL
     },
     Config {
         name: "two compactions and two deletes, nothing late",
         late: 0,
         widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, deletes: 2, compacts: 2, ..Counts::NONE },
+        counts: Counts { sets: 3, deletes: 2, compacts: 2, ..CATCH_UP },
         ..SMALL
     },
     Config {
         name: "several generations, misdelivered messages",
         misdelivery: true,
-        counts: Counts {
-            sets: 2,
-            deletes: 1,
-            compacts: 1,
-            restarts: 1,
-            setbacks: 1,
-            forgets: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { deletes: 1, compacts: 1, forgets: 1, ..GENERATIONS },
         ..SMALL
     },
     Config {
         name: "everything that removes a participant",
         misdelivery: true,
-        counts: Counts {
-            sets: 1,
-            restarts: 1,
-            setbacks: 1,
-            leaves: 1,
-            deaths: 1,
-            evictions: 2,
-            forgets: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { setbacks: 1, evictions: 2, forgets: 1, ..DEPARTURES },
         ..SMALL
     },
     Config {
         name: "two compactions and three sets",
-        counts: Counts { sets: 3, deletes: 1, compacts: 2, ..Counts::NONE },
+        counts: Counts { sets: 3, compacts: 2, ..CATCH_UP },
         ..SMALL
     },
     Config {
         name: "two compactions, two late messages",
         late: 2,
-        counts: Counts { sets: 2, deletes: 1, compacts: 2, ..Counts::NONE },
+        counts: Counts { compacts: 2, ..CATCH_UP },
         ..SMALL
     },
     Config {
         name: "evicting and leaving while catching up",
-        counts: Counts {
-            sets: 2,
-            deletes: 1,
-            compacts: 1,
-            evictions: 1,
-            leaves: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { evictions: 1, leaves: 1, ..CATCH_UP },
         ..SMALL
     },
     Config {
         name: "dying while catching up",
-        counts: Counts {
-            sets: 2,
-            deletes: 1,
-            compacts: 1,
-            deaths: 1,
-            evictions: 1,
-            ..Counts::NONE
-        },
+        counts: Counts { deaths: 1, evictions: 1, ..CATCH_UP },
         ..SMALL
     },
-    Config {
-        name: "evicted by one of three",
-        hosts: 4,
-        counts: Counts { sets: 1, restarts: 1, leaves: 1, deaths: 1, evictions: 1, ..Counts::NONE },
-        ..SMALL
-    },
+    Config { name: "evicted by one of three", hosts: 4, counts: DEPARTURES, ..SMALL },
 ];
