@@ -7,6 +7,7 @@
 //! | [`seeds`] | which addresses to try beside those of the members |
 //! | [`calls`] | when to repeat a call |
 //! | [`congestion`] | how many datagrams an answer may have, and when it counts as lost |
+//! | [`lane`] | which shared keys to compare next, if two hosts differ in many |
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
 //! | [`audits`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
@@ -24,6 +25,7 @@ mod calls;
 mod card;
 pub(crate) mod config;
 mod congestion;
+mod lane;
 mod members;
 mod outlet;
 mod problem;
@@ -41,8 +43,9 @@ use crate::config::millis;
 use crate::data::Data;
 use crate::error::Error;
 use crate::gossiper::audits::{Audits, Confirmation};
-use crate::gossiper::calls::{Call, Callee, Calls, Purpose};
+use crate::gossiper::calls::{Call, Callee, Calls, Purpose, Subject};
 use crate::gossiper::config::{GossiperConfig, Pace, check_address};
+use crate::gossiper::lane::Lane;
 use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::problem::Problem;
@@ -53,12 +56,15 @@ use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::host::protocol::take_steps;
 use crate::maps::copy::Replica;
+use crate::round::context::Context;
+use crate::round::describe::Request;
 use crate::round::terms::Terms;
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::{CallSection, Segment};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Writer};
+use crate::wire::part::Part;
 use crate::wire::short::{ShortId, keyed_hash, short_id};
 
 /// The longest time between two ticks of the host.
@@ -114,6 +120,8 @@ pub struct Gossiper {
     audits: Audits,
     pushes: Pushes,
     outlet: Outlet,
+    /// The distance between differing shared keys that a [`Lane`] has last measured.
+    gap: u64,
     /// The program's time at the last call.
     wall_ms: Option<u64>,
     now: u64,
@@ -162,6 +170,7 @@ impl Gossiper {
             calls: Calls::new(pace),
             audits: Audits::default(),
             outlet: Outlet::new(pace),
+            gap: u64::MAX,
             wall_ms: None,
             now: 0,
             due: 0,
@@ -330,6 +339,8 @@ impl Gossiper {
             self.fit_answer(&mut terms, &message, sender);
         }
 
+        terms.part = Some(own_part(host, Extensions::part(&message).unwrap_or(Part::All)));
+
         let refusals = host.view().shared.refusals().count;
         let Ok(answer) = take_steps(host, &message, &terms);
         report_refused_updates(host, refusals);
@@ -368,8 +379,14 @@ impl Gossiper {
         if call.is_none() && self.challenge(peer, sender, section.is_some(), reply.is_some()) {
             reply = None;
         }
-        if is_behind && !self.calls.is_pulling() {
-            self.pull(peer, sender, call.map(|call| call.callee.address), reply.is_some());
+        if let Some(call) = &call
+            && message.kind == Kind::SynAck
+        {
+            self.pull_keys(host, call, &message, &answer.cx);
+        }
+        let is_lane = call.is_some() && terms.slice().is_some();
+        if is_behind && !is_lane && !self.calls.is_pulling() {
+            self.pull(&message, sender, call.map(|call| call.callee.address), reply.is_some());
         }
         if message.kind == Kind::SynAck
             && let Some(ack) = &reply
@@ -481,7 +498,14 @@ impl Gossiper {
 
     /// Starts another round with a peer that has more updates. `called` is the address at which it
     /// has just answered.
-    fn pull(&mut self, peer: ShortId, sender: &[u8], called: Option<Vec<u8>>, has_replied: bool) {
+    fn pull(
+        &mut self,
+        message: &Message<'_>,
+        sender: &[u8],
+        called: Option<Vec<u8>>,
+        has_replied: bool,
+    ) {
+        let peer = message.sender.short;
         let stranger = |address| Callee::stranger(address, &self.pace);
         let mut callee = self.members.callee(peer);
         if let Some(called) = called
@@ -494,10 +518,34 @@ impl Gossiper {
             callee = Some(stranger(called));
         }
         if let Some(callee) = callee {
-            self.call(callee, Purpose::Pull);
+            let has_parts = Extensions::part(message).is_some();
+            self.call(callee, Purpose::Pull(if has_parts { Subject::Maps } else { Subject::All }));
         } else if !has_replied {
             // The address could be forged, so send it at most one datagram for each that came.
             self.call(stranger(sender.to_vec()), Purpose::Once);
+        }
+    }
+
+    /// Starts to compare the shared keys if a pull of the maps shows that they differ, or goes on.
+    fn pull_keys(&mut self, host: &mut Host, call: &Call, answer: &Message<'_>, cx: &Context) {
+        let mut lanes = Vec::new();
+        if let Purpose::Pull(Subject::Keys(lane)) = call.purpose
+            && let Some(step) = lane.follow(host.view(), answer, cx)
+        {
+            self.gap = step.gap;
+            let _ = step.settled;
+            if let Some(lane) = step.next {
+                lanes = lane.split(self.calls.spare_lanes());
+            }
+        } else if let Some(theirs @ Part::Maps { .. }) = Extensions::part(answer)
+            && theirs != own_part(host, theirs)
+            && !self.calls.has_lanes()
+        {
+            self.calls.end_lanes();
+            lanes.push(Lane::new(self.gap));
+        }
+        for lane in lanes {
+            self.call(call.callee.clone(), Purpose::Pull(Subject::Keys(lane)));
         }
     }
 
@@ -617,8 +665,8 @@ impl Gossiper {
     }
 
     fn push(&mut self, data: &mut Data) {
-        let Some(push) = self.pushes.next(data, &self.pace, self.now, self.calls.is_pulling())
-        else {
+        let is_behind = self.calls.is_pulling();
+        let Some(push) = self.pushes.next(data, &self.pace, self.now, is_behind) else {
             return;
         };
         // With this fanout, a change misses some host of the cluster in about one of twenty cases.
@@ -662,7 +710,7 @@ impl Gossiper {
                     Extensions { padded_len, call, ages, ..Extensions::default() },
                 )
             } else if attempt.is_round {
-                host.build_syn(&terms)
+                syn(host, attempt.purpose, terms.clone())
             } else {
                 signal(&mut host.data, &terms, attempt.section)
             };
@@ -703,6 +751,34 @@ fn report_refused_updates(host: &mut Host, refusals: u64) {
 /// The ticket of a host that has left. It changes if the host still writes shared keys.
 fn farewell_ticket(host: &Host) -> u64 {
     FAREWELL | keyed_hash(host.generation(), host.shared_write_count(), b"")
+}
+
+/// Prepares the host to compare a part of its state. Returns the section that it sends for that.
+fn own_part(host: &mut Host, part: Part) -> Part {
+    let view = &mut host.data.state.view;
+    match part {
+        Part::All => part,
+        Part::Maps { .. } => Part::Maps { fingerprint: view.fingerprint_of_keys() },
+        Part::Keys(_) => {
+            view.track_key_sketches();
+            part
+        }
+    }
+}
+
+fn syn(host: &mut Host, purpose: Purpose, mut terms: Terms) -> Vec<u8> {
+    match purpose {
+        Purpose::Pull(Subject::Keys(lane)) => {
+            let (slice, cells) = lane.next_slice(host.view(), terms.budget);
+            terms.part = Some(own_part(host, Part::Keys(slice)));
+            host.build_syn_with(Request::Slice { slice, cells }, &terms)
+        }
+        Purpose::Pull(Subject::Maps) => {
+            terms.part = Some(own_part(host, Part::Maps { fingerprint: 0 }));
+            host.build_syn(&terms)
+        }
+        _ => host.build_syn(&terms),
+    }
 }
 
 /// Builds a ping or its answer: an Ack that has only the section `call`.

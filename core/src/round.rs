@@ -83,6 +83,13 @@ pub(crate) struct Plan {
     pub(crate) seed: u64,
 }
 
+impl Plan {
+    /// The plan for a Syn with a request that the caller has chosen.
+    pub(crate) const fn of(request: Request, seed: u64) -> Self {
+        Plan { request, sweeps: false, held: None, seed }
+    }
+}
+
 /// How far a host relies on the sender of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
@@ -198,7 +205,7 @@ pub(crate) fn compare<'a>(
     seed: u64,
 ) -> Comparison<'a> {
     let sample = Sample::new(terms.budget, terms.policy, seed);
-    let mut found = Comparison::new(view, message, sample);
+    let mut found = Comparison::new(view, message, sample, terms.slice());
     found.missing.retain(|missing| !terms.stream.is_pull && grant.allows(view, missing));
     found
 }

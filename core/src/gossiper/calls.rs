@@ -11,6 +11,7 @@ use core::mem;
 
 use crate::gossiper::config::{Pace, transfer_ms};
 use crate::gossiper::congestion::Congestion;
+use crate::gossiper::lane::Lane;
 use crate::wire::call::{CallSection, Segment};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -68,7 +69,7 @@ pub(super) enum Purpose {
     /// The first round with a seed.
     Seed,
     /// A round with a peer that has more updates. Its answer can have several datagrams.
-    Pull,
+    Pull(Subject),
     /// A question of an [audit](super::audits): does the member hold all that this host has?
     Audit,
     /// A round that is not repeated.
@@ -82,14 +83,33 @@ pub(super) enum Purpose {
     Check,
 }
 
+/// What a pull compares.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Subject {
+    /// The whole state, for a peer that cannot compare a part of it.
+    All,
+    /// The participants' maps, which tell who the members are.
+    Maps,
+    /// The next slice of the shared keys.
+    Keys(Lane),
+}
+
 impl Purpose {
+    const fn is_pull(self) -> bool {
+        matches!(self, Purpose::Pull(_))
+    }
+
+    const fn is_lane(self) -> bool {
+        matches!(self, Purpose::Pull(Subject::Keys(_)))
+    }
+
     /// How many attempts send a Syn before the call changes to pings. Some calls keep sending Syns,
     /// because a host without a gossiper answers no ping.
     const fn rounds(self) -> u32 {
         match self {
             Purpose::Ping | Purpose::Challenge => 0,
             Purpose::Once | Purpose::Check | Purpose::Round => 1,
-            Purpose::Audit | Purpose::Pull | Purpose::Seed => u32::MAX,
+            Purpose::Audit | Purpose::Pull(_) | Purpose::Seed => u32::MAX,
         }
     }
 
@@ -170,7 +190,7 @@ impl Calls {
     pub(super) fn start(&mut self, callee: Callee, purpose: Purpose, token: u64, now: u64) -> bool {
         let (address, member) = (&callee.address, callee.member);
         let is_optional =
-            !purpose.is_repeated() || matches!(purpose, Purpose::Pull | Purpose::Audit);
+            !purpose.is_repeated() || matches!(purpose, Purpose::Pull(_) | Purpose::Audit);
         let alike = || self.open.iter().filter(|it| it.purpose == purpose);
         // An audit has one question at a time, even if its member changes its address.
         let is_same = |it: &Call| {
@@ -196,7 +216,7 @@ impl Calls {
                 (now + patience / 2, now + patience + self.pace.interval_ms.min(1000) * 3 / 2)
             }
             Purpose::Challenge => (now, now + self.pace.interval_ms / 2),
-            Purpose::Pull => (free_at, free_at + patience),
+            Purpose::Pull(_) => (free_at, free_at + patience),
             _ => (now, now + patience),
         };
         self.open.push(Call {
@@ -246,11 +266,12 @@ impl Calls {
     }
 
     pub(super) fn next_attempt(&mut self, now: u64) -> Option<Attempt> {
+        let lanes = self.lanes().count().max(1) as u8;
         let call =
             self.open.iter_mut().filter(|call| call.due <= now).min_by_key(|call| call.due)?;
         let retry_ms = self.congestion.retry_ms()
             + transfer_ms(self.pace.budget, call.callee.bytes_per_second);
-        let is_pull = call.purpose == Purpose::Pull;
+        let is_pull = call.purpose.is_pull();
         call.attempts += 1;
         let may_be_queued = is_pull
             && call.attempts > 2
@@ -277,13 +298,15 @@ impl Calls {
         if is_round {
             (call.segments, call.has_last_segment) = ((token, BTreeMap::new()), false);
         }
+        let window = match call.purpose {
+            Purpose::Pull(Subject::Keys(_)) => self.congestion.window().div_ceil(lanes),
+            Purpose::Pull(_) => self.congestion.window(),
+            _ => 1,
+        };
         let mut attempt = Attempt {
             callee: call.callee.clone(),
             purpose: call.purpose,
-            section: CallSection::Ask {
-                token,
-                window: if is_pull { self.congestion.window() } else { 1 },
-            },
+            section: CallSection::Ask { token, window },
             is_round,
             probe: None,
             overdue: None,
@@ -310,7 +333,7 @@ impl Calls {
     ) -> Option<Vec<u8>> {
         let retry_ms = self.congestion.retry_ms();
         let is_it = |call: &&mut Call| {
-            call.purpose == Purpose::Pull && call.attempts > 0 && call.segments.0 == segment.token
+            call.purpose.is_pull() && call.attempts > 0 && call.segments.0 == segment.token
         };
         let Call { callee, segments: (_, parts), due, has_last_segment, .. } =
             self.open.iter_mut().find(is_it)?;
@@ -364,7 +387,7 @@ impl Calls {
             self.answered.push_front(sender.into());
         }
         let is_lost = message.kind == Kind::Ack && token != Some(call.segments.0);
-        if call.purpose == Purpose::Pull {
+        if call.purpose.is_pull() {
             // A slow answer also halves the window: a backlog would delay the peer's signs of life.
             if is_lost || trip_ms > Some(call.callee.patience_ms() / 4) {
                 self.congestion.halve();
@@ -372,7 +395,7 @@ impl Calls {
                 self.congestion.widen();
             }
         }
-        if is_lost && matches!(call.purpose, Purpose::Pull | Purpose::Round) {
+        if is_lost && matches!(call.purpose, Purpose::Pull(_) | Purpose::Round) {
             call.lost_rounds += 1;
             if !call.loses_all_rounds() {
                 self.restart(&call, now);
@@ -445,9 +468,29 @@ impl Calls {
         self.answered.iter().any(|it| it == address)
     }
 
-    /// Whether the host is fetching updates. Two pulls at a time would fetch the same ones.
+    /// Whether the host is fetching maps. Two pulls at a time would fetch the same updates.
     pub(super) fn is_pulling(&self) -> bool {
-        self.open.iter().any(|call| call.purpose == Purpose::Pull && !call.is_overdue())
+        self.open
+            .iter()
+            .any(|call| call.purpose.is_pull() && !call.purpose.is_lane() && !call.is_overdue())
+    }
+
+    fn lanes(&self) -> impl Iterator<Item = &Call> {
+        self.open.iter().filter(|call| call.purpose.is_lane())
+    }
+
+    /// Whether the host is fetching shared keys, from a peer that still answers.
+    pub(super) fn has_lanes(&self) -> bool {
+        self.lanes().any(|call| !call.is_overdue())
+    }
+
+    /// The number of further lanes that fit into the window, with two datagrams for each.
+    pub(super) fn spare_lanes(&self) -> usize {
+        usize::from(self.congestion.window() / 2).saturating_sub(self.lanes().count())
+    }
+
+    pub(super) fn end_lanes(&mut self) {
+        self.open.retain(|call| !call.purpose.is_lane());
     }
 
     pub(super) fn has_overdue(&self) -> bool {
@@ -456,6 +499,6 @@ impl Calls {
 
     /// Whether a first round with a seed, or a pull, is open and may still discover members.
     pub(super) fn is_searching(&self) -> bool {
-        self.open.iter().any(|call| matches!(call.purpose, Purpose::Seed | Purpose::Pull))
+        self.open.iter().any(|call| matches!(call.purpose, Purpose::Seed | Purpose::Pull(_)))
     }
 }

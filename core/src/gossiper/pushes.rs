@@ -14,6 +14,7 @@ use crate::stream::pusher::{Mark, put_outbox, put_own};
 use crate::wire::ages::{AgeLine, Ages};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, More, Writer};
+use crate::wire::part::Part;
 use crate::wire::short::ShortId;
 
 /// The rate limit for pushes, in full datagrams per gossip interval. A push counts once, however
@@ -21,7 +22,7 @@ use crate::wire::short::ShortId;
 const BUDGETS_PER_INTERVAL: u64 = 2;
 
 /// The bytes of a push that are reserved for the section `more` and the other sections' headers.
-const RESERVED_LEN: usize = More::LEN + 6 + Ages::BARE_LEN;
+const RESERVED_LEN: usize = More::LEN + 8 + Ages::BARE_LEN;
 
 pub(super) struct News {
     pub(super) message: Vec<u8>,
@@ -95,7 +96,8 @@ impl Pushes {
         if out.len() == start || from != end && is_behind {
             return None;
         }
-        Extensions { ages: Ages::of(ages), ..Extensions::default() }.put(&mut out);
+        let part = (from != end).then_some(Part::All);
+        Extensions { ages: Ages::of(ages), part, ..Extensions::default() }.put(&mut out);
         data.state.own_map.sent.add(view.own().max_version, view.own().log.checksum());
         let len = if from == end { out.len() } else { pace.budget } as u64;
         let cost_ms = (pace.interval_ms * len).div_ceil(BUDGETS_PER_INTERVAL * pace.budget as u64);

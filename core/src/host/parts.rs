@@ -211,6 +211,7 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
     Extensions {
         scope: if terms.policy.allows_scope { view.own_scope.as_ref() } else { None },
         call: terms.call,
+        part: terms.part,
         keeps_lasting: sections::keeps_lasting(view.shared()),
         ..Extensions::default()
     }
@@ -226,7 +227,8 @@ pub(super) fn extend_syn<'a>(view: &'a View, opening: &Opening, terms: &Terms) -
         out.rates = opening.rates;
     }
     if !visitors::has_prefix(view.id()) {
-        out.ledger = sections::for_syn(view.shared(), !terms.stream.is_pull, opening.plan.seed);
+        let sends_keys = !terms.stream.is_pull && terms.is_whole();
+        out.ledger = sections::for_syn(view.shared(), sends_keys, opening.plan.seed);
     }
     out.ages = opening.facts.section(view, None, false, opening.plan.seed);
     out.objections.clone_from(&opening.objections);
@@ -272,7 +274,7 @@ pub(super) fn extend_answer<'a>(
     }
     let has_lines = found.missing.iter().any(|missing| missing.label.is_some());
     out.ages = applied.facts.section(view, Some(message.sender.short), has_lines, applied.cx.seed);
-    answer.has_all_shared = is_syn && found.lacks_no_shared_key();
+    answer.has_all_shared = is_syn && terms.is_whole() && found.lacks_no_shared_key();
     if terms.is_read_only() {
         return out;
     }
@@ -283,7 +285,7 @@ pub(super) fn extend_answer<'a>(
     if is_syn && !visitors::has_prefix(message.sender.id) {
         // A visitor (a host that never joins the cluster) sends only its own writes. There,
         // `missing` is not all that the peer lacks.
-        let is_all = found.is_complete() && !visitors::is_visiting(view);
+        let is_all = found.is_complete() && terms.is_whole() && !visitors::is_visiting(view);
         let lacked = is_all.then(|| found.missing.iter().filter_map(|missing| missing.copy.key()));
         out.ledger =
             sections::for_answer(view.shared(), message, lacked, terms.budget, applied.cx.seed);

@@ -95,9 +95,14 @@ fn note_findings(
     cx.policy = terms.policy;
     cx.budget = terms.full_budget;
     cx.own = summary.own;
-    cx.differences = differences(message, summary);
-    cx.is_complete_syn = message.kind == Kind::Syn && summary.coverage == Coverage::Complete;
     cx.again = cx.is_news && message.more.is_some();
+    // A slice says nothing about the next round of the whole state.
+    if terms.slice().is_some() {
+        return;
+    }
+    cx.differences = differences(message, summary);
+    cx.is_complete_syn =
+        message.kind == Kind::Syn && summary.coverage == Coverage::Complete && terms.is_whole();
     if terms.policy.sweeps {
         let found = Found {
             coverage: summary.coverage,

@@ -22,6 +22,7 @@ use crate::wire::bounds::{EVICTED, MAX_GENERATION};
 use crate::wire::digest::{Digest, DigestLine};
 use crate::wire::lines::{CatchUpLine, FragmentLine, Lines};
 use crate::wire::message::{Kind, Message};
+use crate::wire::part::Slice;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::Sketch;
 use crate::wire::swept::Swept;
@@ -62,7 +63,7 @@ pub(crate) enum Coverage {
     Nothing,
     /// The sketch was only partly decoded. About `undecoded` differences remain.
     PartialSketch { undecoded: usize },
-    /// Only a range of short ids was compared with the digest.
+    /// Only a range of short ids was compared.
     PartialDigest,
     /// All differences were found.
     Complete,
@@ -152,8 +153,14 @@ struct Comparer<'a, 'm> {
 }
 
 impl<'a> Comparison<'a> {
-    /// Compares the copies in `view` with the digest, sketch or want in `message`.
-    pub(crate) fn new(view: &'a View, message: &Message<'_>, sample: Sample) -> Self {
+    /// Compares the copies in `view` with the digest, sketch or want in `message`. With a `slice`,
+    /// it compares only the shared keys in that.
+    pub(crate) fn new(
+        view: &'a View,
+        message: &Message<'_>,
+        sample: Sample,
+        slice: Option<Slice>,
+    ) -> Self {
         let mut comparer = Comparer {
             view,
             peer: message.sender.short,
@@ -162,7 +169,11 @@ impl<'a> Comparison<'a> {
             is_sketch: message.sketch.is_some(),
             found: Comparison::default(),
         };
-        if let Some(digest) = message.digest {
+        if let Some(slice) = slice
+            && message.kind == Kind::Syn
+        {
+            comparer.slice(message, slice, sample);
+        } else if let Some(digest) = message.digest {
             comparer.digest(digest, sample, sample.is_sweep(message, &digest));
         } else if let Some(sketch) = message.sketch {
             let catch_ups = message.catch_up.into_iter().flatten().map(|line| line.short);
@@ -363,6 +374,29 @@ impl<'a> Comparer<'a, '_> {
             self.found.summary.coverage =
                 Coverage::PartialSketch { undecoded: peeled.undecoded.max(1) };
         }
+    }
+
+    /// Compares the shared keys in a slice with the peer's digest or sketch of them.
+    fn slice(&mut self, message: &Message<'_>, slice: Slice, sample: Sample) {
+        let view = self.view;
+        if let Some(digest) = message.digest {
+            self.digest(digest, sample, true);
+        } else if let Some(theirs) = message.sketch
+            && let Some((sketches, mine)) = view.slice_sketch(slice, theirs.size())
+        {
+            let peeled = peel(&sketches.salt, difference(theirs.cells(), &mine));
+            for by in peeled.differences {
+                let key = view.held(by.short);
+                if let Ok(reached) = add_difference(key, by) {
+                    self.participant(by.short, key, reached, |short| short);
+                }
+            }
+            let next = if peeled.is_complete { slice.end } else { slice.first };
+            self.found.summary.swept = Some(Swept { first: slice.first, next });
+        }
+        self.found.missing.retain(|missing| missing.copy.is_key());
+        self.found.wants.retain(|wanted| !wanted.is_map);
+        self.found.summary.coverage = Coverage::PartialDigest;
     }
 
     /// Finds the updates that the peer requests.

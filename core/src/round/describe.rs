@@ -19,8 +19,9 @@ use crate::wire::bounds::MAX_VERSION;
 use crate::wire::digest::{self, DigestLine, Range};
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, RequestKind, Writer};
+use crate::wire::part::Slice;
 use crate::wire::short::ShortId;
-use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
+use crate::wire::sketch::{CELL_LEN, Cell, MAX_CELLS};
 use crate::wire::want;
 
 /// A digest of up to this many bytes is preferred even to a smaller sketch, because decoding a
@@ -132,6 +133,8 @@ pub(crate) enum Request {
     Rest(ShortId),
     /// A digest in a datagram: of all copies if they fit, or else of those from this short id on.
     Sweep(ShortId),
+    /// A sketch of the shared keys in a slice. With 0 cells, a digest of as much of it as fits.
+    Slice { slice: Slice, cells: usize },
     /// A want for these participants.
     Want(Vec<Wanted>),
 }
@@ -158,9 +161,11 @@ impl Request {
         match self {
             Request::Nothing => true,
             Request::Want(wanted) => wanted.is_empty(),
-            Request::Sketch { .. } | Request::Digest(_) | Request::Rest(_) | Request::Sweep(_) => {
-                false
-            }
+            Request::Sketch { .. }
+            | Request::Digest(_)
+            | Request::Rest(_)
+            | Request::Sweep(_)
+            | Request::Slice { .. } => false,
         }
     }
 
@@ -202,6 +207,14 @@ impl Request {
                 .unwrap_or_else(|| digest(rng, usize::MAX)),
             Request::Digest(max_len) => digest(rng, *max_len),
             Request::Rest(from) => digest_from(*from),
+            Request::Slice { slice, cells } => {
+                if let Some((_, cells)) = view.slice_sketch(*slice, *cells)
+                    && let Some(sketch) = sketch_of(view, &cells, slice.range(), space)
+                {
+                    return Some(sketch);
+                }
+                digest_of(view, slice.range(), space).0
+            }
             Request::Sweep(first) => {
                 complete_digest(view, space).unwrap_or_else(|| partial_digest(view, *first, space))
             }
@@ -226,11 +239,16 @@ fn sketch(
     if view.env.config.digests == Digests::Plain {
         return None;
     }
-    let (_, cells) = view.sketch(size)?;
+    sketch_of(view, &view.sketch(size)?.1, Range::COMPLETE, space)
+}
+
+/// Encodes a sketch, and the progress of the incomplete copies in its range, if they fit.
+fn sketch_of(view: &View, cells: &[Cell], range: Range, space: usize) -> Option<RequestSections> {
+    let mut unfinished = view.summary.unfinished.range(range.first..=range.last);
     let mut lines = RequestSections::new(RequestKind::Sketch, space);
     let cells = |out: &mut Vec<u8>| cells.iter().for_each(|cell| cell.put(out));
-    let fits = lines.add(None, cells)
-        && view.summary.unfinished.iter().all(|short| lines.add(Some((*short, view)), |_| {}));
+    let fits =
+        lines.add(None, cells) && unfinished.all(|short| lines.add(Some((*short, view)), |_| {}));
     fits.then_some(lines)
 }
 

@@ -33,6 +33,8 @@ pub(crate) struct Omitted {
     pub(crate) largest: usize,
     /// In a datagram, the lowest `Order::rank` of the omitted updates that need no fragments.
     pub(crate) rank: Option<u64>,
+    /// In a datagram, the lowest rank of the updates of which it has nothing, not even a fragment.
+    pub(crate) untouched_rank: Option<u64>,
 }
 
 /// The space for the delta in a message.
@@ -153,6 +155,10 @@ fn datagram(
     for (missing, fit) in missing.iter().zip(fits) {
         if fit != Fit::All {
             omitted.add(missing);
+            if !missing.is_put.get() {
+                let lowest = omitted.untouched_rank.unwrap_or(u64::MAX);
+                omitted.untouched_rank = Some(order.rank(missing).min(lowest));
+            }
             let next = missing.next_len();
             if next > max_delta {
                 omitted.largest = omitted.largest.max(next);

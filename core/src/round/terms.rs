@@ -13,6 +13,7 @@ use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::CallSection;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
+use crate::wire::part::{Part, Slice};
 use crate::wire::push::{Features, Push};
 use crate::wire::short::ShortId;
 
@@ -36,6 +37,8 @@ pub struct Terms {
     pub(crate) stream: StreamTerms,
     /// The section `call` to send, if any. It lets a `Gossiper` match an answer with its request.
     pub(crate) call: Option<CallSection>,
+    /// The section `part` to send, if any. The round compares only that part of the state.
+    pub(crate) part: Option<Part>,
 }
 
 /// The state of a stream that is needed to handle its next message. A [`Stream`](crate::Stream) or
@@ -150,6 +153,7 @@ impl View {
             policy,
             stream,
             call: None,
+            part: None,
         }
     }
 }
@@ -184,6 +188,19 @@ impl Terms {
     /// Whether the message arrives on a [read-only exchange](crate::Host::read_only_exchange).
     pub fn is_read_only(&self) -> bool {
         self.stream.is_read_only
+    }
+
+    /// Whether the round covers the whole state. Only then can it prove what a host lacks.
+    pub(crate) const fn is_whole(&self) -> bool {
+        matches!(self.part, None | Some(Part::All))
+    }
+
+    pub(crate) const fn is_for_maps(&self) -> bool {
+        matches!(self.part, Some(Part::Maps { .. }))
+    }
+
+    pub(crate) const fn slice(&self) -> Option<Slice> {
+        if let Some(Part::Keys(slice)) = self.part { Some(slice) } else { None }
     }
 
     /// Returns the section `push` of a message, if the stream carries pushes and this is one.

@@ -12,6 +12,7 @@ use crate::wire::doubts;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
 use crate::wire::notice::{Invitation, Notice};
+use crate::wire::part::Part;
 use crate::wire::push::{Features, Push};
 use crate::wire::rates::Rates;
 use crate::wire::reader::Reader;
@@ -59,6 +60,7 @@ pub(crate) struct Extensions<'a> {
     /// The ages of the messages that programs send each other. The lines about the enclosed updates
     /// come first, and space is reserved for them.
     pub(crate) ages: Option<Ages>,
+    pub(crate) part: Option<Part>,
 }
 
 // Reading.
@@ -150,6 +152,10 @@ impl Extensions<'_> {
         Ages::read(body(message, tag::AGES)?).ok()
     }
 
+    pub(crate) fn part(message: &Message<'_>) -> Option<Part> {
+        Part::read(body(message, tag::PART)?)
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
         message.skipped.retain(|section| ![tag::OBJECTIONS, tag::AGES].contains(&section.0));
@@ -187,6 +193,11 @@ impl Extensions<'_> {
                 let of_delta = ages.lines.iter().filter(|line| line.gone.is_empty());
                 ages.head_len() + of_delta.map(AgeLine::len).sum::<usize>()
             })
+            + self.len_after_ages()
+    }
+
+    fn len_after_ages(&self) -> usize {
+        self.part.map_or(0, Part::len)
     }
 }
 
@@ -234,7 +245,12 @@ impl Extensions<'_> {
         put(out, tag::SWEPT, self.swept.as_ref(), Swept::put);
         put(out, tag::CALL, self.call.as_ref(), CallSection::put);
         if let Some(ages) = &self.ages {
-            out.section(tag::AGES, usize::MAX, 1, |out, space| ages.put(out, space));
+            let room = out.remaining().saturating_sub(self.len_after_ages());
+            out.section(tag::AGES, room, 1, |out, space| ages.put(out, space));
+        }
+        match self.part {
+            Some(Part::All) => out.flag(tag::PART),
+            part => put(out, tag::PART, part, Part::put),
         }
     }
 }

@@ -51,6 +51,7 @@ pub(super) mod tag {
     pub(crate) const SWEPT: u64 = 52;
     pub(crate) const CALL: u64 = 54;
     pub(crate) const AGES: u64 = 56;
+    pub(crate) const PART: u64 = 58;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.
