@@ -11,7 +11,8 @@
 //! | [`pushes`] | when to send new changes to members that have not asked for them |
 //! | [`audits`] | whether a member holds all that this host has |
 //! | [`outlet`] | when the next datagram may leave |
-//! | [`problem`] | how to tell the program what is wrong |
+//! | [`readiness`] | whether the host has the state of its cluster |
+//! | [`report`], [`problem`] | what to tell the program |
 //!
 //! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
 //! a round or a ping that is repeated until it is answered. A *ticket* is a number for the state of
@@ -30,6 +31,8 @@ mod members;
 mod outlet;
 mod problem;
 mod pushes;
+mod readiness;
+pub(crate) mod report;
 mod route;
 mod seeds;
 
@@ -50,6 +53,8 @@ use crate::gossiper::members::Members;
 use crate::gossiper::outlet::Outlet;
 use crate::gossiper::problem::Problem;
 use crate::gossiper::pushes::Pushes;
+use crate::gossiper::readiness::Readiness;
+use crate::gossiper::report::{GossiperMember, Traffic};
 use crate::gossiper::seeds::Seeds;
 use crate::ground::membership::Status;
 use crate::host::Host;
@@ -61,7 +66,7 @@ use crate::round::describe::Request;
 use crate::round::terms::Terms;
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::call::{CallSection, Segment};
+use crate::wire::call::{CallSection, Segment, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Writer};
 use crate::wire::part::Part;
@@ -120,6 +125,8 @@ pub struct Gossiper {
     audits: Audits,
     pushes: Pushes,
     outlet: Outlet,
+    readiness: Readiness,
+    traffic: Traffic,
     /// The distance between differing shared keys that a [`Lane`] has last measured.
     gap: u64,
     /// The program's time at the last call.
@@ -170,6 +177,8 @@ impl Gossiper {
             calls: Calls::new(pace),
             audits: Audits::default(),
             outlet: Outlet::new(pace),
+            readiness: Readiness::new(pace),
+            traffic: Traffic::default(),
             gap: u64::MAX,
             wall_ms: None,
             now: 0,
@@ -213,6 +222,8 @@ impl Gossiper {
     ) -> Result<(), Error> {
         self.tick(host, now);
         (self.due, self.confirmation) = (self.now, None);
+        self.traffic.datagrams_in += 1;
+        self.traffic.bytes_in += datagram.len() as u64;
         let result = check_address(sender).and_then(|()| match Segment::read(datagram) {
             None => self.on_message(host, datagram, sender),
             Some(segment) => {
@@ -232,10 +243,13 @@ impl Gossiper {
     /// [timeout](Gossiper::timeout).
     pub fn transmit(&mut self, host: &mut Host, now: Duration) -> Option<(Vec<u8>, Vec<u8>)> {
         self.tick(host, now);
-        self.outlet.take().or_else(|| {
+        let (address, datagram) = self.outlet.take().or_else(|| {
             self.work(host);
             self.outlet.take()
-        })
+        })?;
+        self.traffic.datagrams_out += 1;
+        self.traffic.bytes_out += datagram.len() as u64;
+        Some((address, datagram))
     }
 
     /// The time from the last call until [`transmit`](Gossiper::transmit) has work, if nothing
@@ -243,6 +257,25 @@ impl Gossiper {
     pub fn timeout(&self) -> Duration {
         let wait_ms = self.due.saturating_sub(self.now).min(TICK_MS);
         Duration::from_millis(self.outlet.wait_ms().map_or(wait_ms, |it| it.min(wait_ms)))
+    }
+
+    /// Whether the host has the members and the keys of its cluster. It stays ready.
+    ///
+    /// The first hosts of a cluster are ready after three intervals. A host whose seeds are all
+    /// silent does not become ready, unless it is one of its seeds.
+    pub fn is_ready(&self) -> bool {
+        self.readiness.stage() == Stage::Ready
+    }
+
+    /// Returns all members that have not left or been evicted, including this host, sorted by id.
+    pub fn members(&self, host: &Host) -> Vec<GossiperMember> {
+        report::members(host.view(), &self.members)
+    }
+
+    /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
+    /// `bytes_in`. Later versions can add names.
+    pub fn counters(&self, host: &Host) -> Vec<(&'static str, u64)> {
+        report::counters(host, &self.traffic, self.seeds.silent().count())
     }
 
     /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
@@ -341,6 +374,7 @@ impl Gossiper {
 
         terms.part = Some(own_part(host, Extensions::part(&message).unwrap_or(Part::All)));
 
+        terms.stage = self.readiness.stage();
         let refusals = host.view().shared.refusals().count;
         let Ok(answer) = take_steps(host, &message, &terms);
         report_refused_updates(host, refusals);
@@ -355,6 +389,7 @@ impl Gossiper {
         }
 
         self.members.on_unheard(host, Extensions::unheard(&message).unwrap_or_default());
+        self.members.on_failed(host, Extensions::failed(&message).unwrap_or_default(), self.now);
         match &call {
             Some(call) if call.purpose == Purpose::Audit => self.audit(host.view(), &message),
             Some(call) if section.is_some() => {
@@ -362,10 +397,25 @@ impl Gossiper {
             }
             _ => {}
         }
+        if message.kind != Kind::Ack && (call.is_some() || section.is_some()) {
+            self.readiness.on_peer(Extensions::stage(&message), self.now);
+        }
+        if let Some(call) = &call
+            && message.kind == Kind::SynAck
+        {
+            self.traffic.rounds += 1;
+            if !answer.cx.has_skipped {
+                self.readiness.on_answer(&message, terms.part, self.now);
+            }
+            self.pull_keys(host, call, &message, &answer.cx);
+        }
+        let is_loading =
+            answer.cx.is_news && self.readiness.is_loading(self.now) && !self.calls.has_lanes();
         // A push leaves the host behind if the push omits updates, or if some cannot be applied.
         let is_push = message.kind == Kind::Ack && message.heard.is_none();
-        let is_behind =
-            answer.again || is_push && (message.more.is_some() || answer.cx.has_skipped);
+        let is_behind = answer.again
+            || is_loading
+            || is_push && (message.more.is_some() || answer.cx.has_skipped);
         let can_confirm = message.kind == Kind::Ack && host.view().own().is_running();
         let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
         let mut reply = answer.message;
@@ -378,11 +428,6 @@ impl Gossiper {
         }
         if call.is_none() && self.challenge(peer, sender, section.is_some(), reply.is_some()) {
             reply = None;
-        }
-        if let Some(call) = &call
-            && message.kind == Kind::SynAck
-        {
-            self.pull_keys(host, call, &message, &answer.cx);
         }
         let is_lane = call.is_some() && terms.slice().is_some();
         if is_behind && !is_lane && !self.calls.is_pulling() {
@@ -533,7 +578,7 @@ impl Gossiper {
             && let Some(step) = lane.follow(host.view(), answer, cx)
         {
             self.gap = step.gap;
-            let _ = step.settled;
+            self.readiness.on_slice(answer, step.settled, self.now);
             if let Some(lane) = step.next {
                 lanes = lane.split(self.calls.spare_lanes());
             }
@@ -542,6 +587,7 @@ impl Gossiper {
             && !self.calls.has_lanes()
         {
             self.calls.end_lanes();
+            self.readiness.on_first_slice();
             lanes.push(Lane::new(self.gap));
         }
         for lane in lanes {
@@ -605,6 +651,11 @@ impl Gossiper {
             self.ask(farewell_ticket(host), FAREWELLS, |_| true);
         }
         host.is_searching = host.is_searching && self.is_searching(host);
+        if !self.is_ready() {
+            let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
+            let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
+            self.readiness.update(has_searched, self.members.is_alone(host), now);
+        }
         self.push(&mut host.data);
         self.send_calls(host);
 
@@ -617,8 +668,15 @@ impl Gossiper {
     /// Starts the rounds of one interval. They also test whether the called members are alive.
     fn start_rounds(&mut self, host: &mut Host) {
         let (interval_ms, own) = (self.pace.interval_ms, host.view().own_short());
-        // The first interval is random, so that hosts which start together do not stay in step.
-        let len = if self.next_round == 0 { self.rng.u64(1..=interval_ms) } else { interval_ms };
+        let len = if self.next_round == 0 {
+            // Hosts that start together must not stay in step.
+            self.rng.u64(1..=interval_ms)
+        } else if self.readiness.stage() == Stage::Searched && self.members.live_count() == 0 {
+            // The seeds may have led to this host only by chance.
+            self.pace.retry_ms()
+        } else {
+            interval_ms
+        };
         self.next_round = (self.next_round + len).max(self.now + len.div_ceil(2));
         let interval = self.wall_ms.unwrap_or(0) / interval_ms;
         let mut callees = Vec::from_iter(self.members.for_interval(own, interval));
@@ -643,7 +701,8 @@ impl Gossiper {
         let is_in_reach = |short| short == own || self.members.is_in_reach(short);
         let mut addresses = Vec::new();
         // A working seed rarely leads to anybody new, so one call by the whole cluster is enough.
-        if count == 1 || (interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY) {
+        let is_new = count == 1 || !self.is_ready();
+        if is_new || (interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY) {
             addresses.push(self.seeds.any_working(&mut self.rng, is_in_reach));
         }
         if (interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
@@ -695,7 +754,7 @@ impl Gossiper {
                     continue;
                 }
             };
-            terms.call = Some(attempt.section);
+            (terms.call, terms.stage) = (Some(attempt.section), self.readiness.stage());
             let datagram = if attempt.purpose == Purpose::Audit
                 && let Some(member) = attempt.callee.member
                 && let Some((out, ages)) = self.audits.question(member, host.view(), terms.budget)
@@ -707,7 +766,13 @@ impl Gossiper {
                     out,
                     &mut host.data,
                     &terms,
-                    Extensions { padded_len, call, ages, ..Extensions::default() },
+                    Extensions {
+                        padded_len,
+                        call,
+                        ages,
+                        stage: terms.stage,
+                        ..Extensions::default()
+                    },
                 )
             } else if attempt.is_round {
                 syn(host, attempt.purpose, terms.clone())

@@ -85,6 +85,7 @@ pub use feed::change::{Change, Filter, Origin};
 pub use feed::cursor::MAX_CURSOR_BYTES;
 pub use gossiper::Gossiper;
 pub use gossiper::config::{GossiperConfig, MAX_ADDRESS_BYTES};
+pub use gossiper::report::GossiperMember;
 pub use ground::membership::MemberState;
 pub use ground::membership::Status;
 pub use host::Host;

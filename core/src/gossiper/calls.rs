@@ -497,6 +497,10 @@ impl Calls {
         self.open.iter().any(|call| call.callee.member.is_some() && call.attempts >= OVERDUE - 1)
     }
 
+    pub(super) fn awaits_seed(&self) -> bool {
+        self.open.iter().any(|call| call.purpose == Purpose::Seed)
+    }
+
     /// Whether a first round with a seed, or a pull, is open and may still discover members.
     pub(super) fn is_searching(&self) -> bool {
         self.open.iter().any(|call| matches!(call.purpose, Purpose::Seed | Purpose::Pull(_)))

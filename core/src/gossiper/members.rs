@@ -246,6 +246,21 @@ impl Members {
         }
     }
 
+    /// Takes over a peer's verdicts on new members. If one is wrong, the member's next version or
+    /// its next call corrects it.
+    pub(super) fn on_failed(&mut self, host: &mut Host, shorts: Vec<ShortId>, now: u64) {
+        for short in shorts {
+            if !self.all.contains_key(&short)
+                && let Some(copy) = host.view().copies.other(short)
+                && let Some(card) = card_of(host.view(), copy)
+            {
+                let member = Member::new(card, tag_of(copy), now);
+                self.all.insert(short, Member { health: Health::Failed, ..member });
+                mark(host, short, MemberState::Failed);
+            }
+        }
+    }
+
     fn list_live(&mut self) {
         let live = self.all.iter().filter(|(_, member)| member.health != Health::Failed);
         self.live = live.map(|(short, _)| *short).collect();

@@ -95,6 +95,14 @@ impl Seeds {
         self.new.is_empty()
     }
 
+    /// Whether some seed has last led to a wanted host, or is this host itself. Also true without
+    /// any seeds.
+    pub(super) fn lead_to(&self, is_wanted: impl Fn(ShortId) -> bool) -> bool {
+        self.all.is_empty()
+            || self.has(&self.own)
+            || self.all.iter().any(|it| it.leads_to(&is_wanted))
+    }
+
     /// The seeds that have never answered.
     pub(super) fn silent(&self) -> impl Iterator<Item = &[u8]> {
         self.others().filter(|seed| seed.answer.is_none()).map(|seed| &*seed.address)

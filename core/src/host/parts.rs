@@ -27,7 +27,7 @@ use crate::shared::{revivals, sections};
 use crate::state::State;
 use crate::state::view::View;
 use crate::visitors;
-use crate::wire::call::CallSection;
+use crate::wire::call::{CallSection, Stage};
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message, Sender};
@@ -212,6 +212,7 @@ fn extend<'a>(view: &'a View, terms: &Terms) -> Extensions<'a> {
         scope: if terms.policy.allows_scope { view.own_scope.as_ref() } else { None },
         call: terms.call,
         part: terms.part,
+        stage: terms.stage,
         keeps_lasting: sections::keeps_lasting(view.shared()),
         ..Extensions::default()
     }
@@ -264,8 +265,18 @@ pub(super) fn extend_answer<'a>(
     {
         out.rates = applied.rates;
     }
-    if Extensions::call(message).is_some() {
+    // The gossipers that send one of these sections also read the section `failed`.
+    let takes_verdicts =
+        Extensions::part(message).is_some() || Extensions::stage(message) != Stage::Ready;
+    if takes_verdicts || Extensions::call(message).is_some() {
+        let count = found.missing.len();
         out.unheard = Unheard::in_datagram(view, &mut found.missing, terms.budget);
+        answer.cx.may_lack_more |= found.missing.len() < count;
+    }
+    if takes_verdicts {
+        let state = |short| view.copies.at(short).map(|copy| copy.extras.member_state);
+        out.failed =
+            out.unheard.extract_if(.., |it| state(*it) == Some(MemberState::Failed)).collect();
     }
     if let Some(CallSection::Answer { lacks, .. }) = &mut out.call {
         let count = if found.is_complete() { found.wants.len() } else { usize::MAX };

@@ -10,7 +10,7 @@ use crate::round::policy::Policy;
 use crate::round::resume::{Position, Progress};
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::call::CallSection;
+use crate::wire::call::{CallSection, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
 use crate::wire::part::{Part, Slice};
@@ -39,6 +39,8 @@ pub struct Terms {
     pub(crate) call: Option<CallSection>,
     /// The section `part` to send, if any. The round compares only that part of the state.
     pub(crate) part: Option<Part>,
+    /// The section `stage` to send.
+    pub(crate) stage: Stage,
 }
 
 /// The state of a stream that is needed to handle its next message. A [`Stream`](crate::Stream) or
@@ -154,6 +156,7 @@ impl View {
             stream,
             call: None,
             part: None,
+            stage: Stage::Ready,
         }
     }
 }

@@ -6,6 +6,7 @@
 //!          | <1 (Byte)> <token (U64)> <lacks (Varint)>?
 //!          | <2 (Byte)> <token (U64)> <member (ShortId)>
 //!          | <3 (Byte)> <token (U64)> <age (Varint)>
+//! stage   := <0 (Byte)> | <1 (Byte)>
 //! Segment := <3 (Byte)> <token (U64)> <index (Byte)> <count (Byte)> <a part of the message>
 //! ```
 
@@ -71,6 +72,29 @@ impl CallSection {
             CallSection::Probe { member, .. } => out.extend(member.to_be_bytes()),
             CallSection::Witness { age_ms, .. } => varint::put(out, age_ms),
         }
+    }
+}
+
+/// How far a gossiper has got since its start. A message without the section says `Ready`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Stage {
+    /// It waits for its seeds, or for the state of a ready peer.
+    Starting,
+    /// Its seeds have led to no ready host, so the cluster may be new.
+    Searched,
+    /// It has the members and the keys of its cluster.
+    #[default]
+    Ready,
+}
+
+impl Stage {
+    /// The size of the section, in bytes.
+    pub(super) const fn len(self) -> usize {
+        if matches!(self, Stage::Ready) { 0 } else { 3 }
+    }
+
+    pub(super) fn read(mut body: Reader<'_>) -> Self {
+        if body.byte() == Ok(Stage::Searched as u8) { Stage::Searched } else { Stage::Starting }
     }
 }
 

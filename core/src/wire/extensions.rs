@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::wire::ages::{AgeLine, Ages};
-use crate::wire::call::CallSection;
+use crate::wire::call::{CallSection, Stage};
 use crate::wire::doubts;
 use crate::wire::ledger::{LedgerSection, MAX_LINE_LEN, Objection, Span};
 use crate::wire::message::{CRC_LEN, Kind, Message, Writer, tag};
@@ -61,6 +61,9 @@ pub(crate) struct Extensions<'a> {
     /// come first, and space is reserved for them.
     pub(crate) ages: Option<Ages>,
     pub(crate) part: Option<Part>,
+    pub(crate) stage: Stage,
+    /// Like `unheard`, for the members that the sender has found to have failed.
+    pub(crate) failed: Vec<ShortId>,
 }
 
 // Reading.
@@ -156,6 +159,14 @@ impl Extensions<'_> {
         Part::read(body(message, tag::PART)?)
     }
 
+    pub(crate) fn stage(message: &Message<'_>) -> Stage {
+        body(message, tag::STAGE).map_or(Stage::Ready, Stage::read)
+    }
+
+    pub(crate) fn failed(message: &Message<'_>) -> Option<Vec<ShortId>> {
+        body(message, tag::FAILED).map(unheard::read)
+    }
+
     /// Removes the sections that would change the receiver's data.
     pub(crate) fn remove_changes(message: &mut Message<'_>) {
         message.skipped.retain(|section| ![tag::OBJECTIONS, tag::AGES].contains(&section.0));
@@ -197,7 +208,7 @@ impl Extensions<'_> {
     }
 
     fn len_after_ages(&self) -> usize {
-        self.part.map_or(0, Part::len)
+        self.part.map_or(0, Part::len) + self.stage.len() + unheard::len(&self.failed)
     }
 }
 
@@ -251,6 +262,12 @@ impl Extensions<'_> {
         match self.part {
             Some(Part::All) => out.flag(tag::PART),
             part => put(out, tag::PART, part, Part::put),
+        }
+        if self.stage != Stage::Ready {
+            put(out, tag::STAGE, Some(self.stage), |stage, out| out.push(stage as u8));
+        }
+        if !self.failed.is_empty() {
+            put(out, tag::FAILED, Some(&*self.failed), unheard::put);
         }
     }
 }

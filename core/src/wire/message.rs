@@ -52,6 +52,8 @@ pub(super) mod tag {
     pub(crate) const CALL: u64 = 54;
     pub(crate) const AGES: u64 = 56;
     pub(crate) const PART: u64 = 58;
+    pub(crate) const STAGE: u64 = 60;
+    pub(crate) const FAILED: u64 = 62;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.
