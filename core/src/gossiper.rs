@@ -64,6 +64,7 @@ use crate::maps::copy::Replica;
 use crate::round::context::Context;
 use crate::round::describe::Request;
 use crate::round::terms::Terms;
+use crate::shared::losses::FIRST_REAL_MS;
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::{CallSection, Segment, Stage};
@@ -404,6 +405,7 @@ impl Gossiper {
             && message.kind == Kind::SynAck
         {
             self.traffic.rounds += 1;
+            follow_corrected_clock(host, &message);
             if !answer.cx.has_skipped {
                 self.readiness.on_answer(&message, terms.part, self.now);
             }
@@ -798,6 +800,23 @@ impl Gossiper {
             }
         }
     }
+}
+
+/// Starts a generation of the present if the host has begun with a clock that was far ahead. The
+/// sender of `answer` must agree with the host's clock, which could otherwise be the wrong one.
+fn follow_corrected_clock(host: &mut Host, answer: &Message<'_>) {
+    let env = &host.view().env;
+    if env.is_too_far_ahead(host.data.own().generation)
+        && !env.is_too_far_ahead(answer.sender.generation)
+        && answer.acked.is_none()
+        && let Some(clock) = env.clock
+        && clock.wall_ms >= FIRST_REAL_MS
+        && host.data.state.own_map.acks.all(&host.view().copies).all(|version| version == 0)
+        && let Err(error) = host.identity.renew_at(&mut host.data.writer(), clock.wall_ms)
+    {
+        Problem::CannotPublish(error).report(host);
+    }
+    host.pass_on();
 }
 
 /// Warns if the last message had an update beyond a limit, or has told of a write from the future.

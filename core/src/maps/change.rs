@@ -36,11 +36,15 @@ impl OwnChange<'_> {
                 is_next && own.status == Status::Present && entry.body != Body::Leave
             }
             OwnChange::Membership { generation, status, leave_entry } => {
+                // A generation falls only at a present host whose clock was corrected.
+                let may_fall = *status == Status::Present && own.status == Status::Present;
                 let leaves = *status == Status::Left && own.status == Status::Present;
                 let is_valid_leave = leave_entry.is_none_or(|leave_entry| {
                     leave_entry.body == Body::Leave && leave_entry.version > own.max_version
                 });
-                *generation >= own.generation && leaves == leave_entry.is_some() && is_valid_leave
+                (*generation >= own.generation || may_fall)
+                    && leaves == leave_entry.is_some()
+                    && is_valid_leave
             }
             OwnChange::Start { .. } => true,
             OwnChange::Rename { generation, .. } => *generation > own.generation,
@@ -53,7 +57,7 @@ impl OwnChange<'_> {
         match self {
             OwnChange::Entry(entry) => append(own, entry, settings),
             OwnChange::Membership { generation, status, leave_entry } => {
-                let first = own.first_generation();
+                let first = own.first_generation().min(*generation);
                 own.generation = *generation;
                 if own.status != *status {
                     own.depart(*status, settings.hasher);

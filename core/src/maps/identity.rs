@@ -313,6 +313,19 @@ impl Identity {
         Ok(generation)
     }
 
+    /// Replaces a generation from the far future, which no peer accepts, by one of the present.
+    pub(crate) fn renew_at(
+        &mut self,
+        writer: &mut OwnWriter<'_, impl OwnSink>,
+        wall_ms: u64,
+    ) -> Result<(), Error> {
+        writer.check_writable()?;
+        let generation = generation_above(writer, wall_ms << 16)?;
+        self.seen = (0, 0);
+        self.take_generation(writer, generation, Status::Present);
+        Ok(())
+    }
+
     pub(crate) fn rename(
         &mut self,
         writer: &mut OwnWriter<'_, impl OwnSink>,
