@@ -23,7 +23,7 @@
 
 pub(crate) mod audits;
 mod calls;
-mod card;
+pub(crate) mod card;
 pub(crate) mod config;
 mod congestion;
 mod lane;
@@ -140,8 +140,10 @@ pub struct Gossiper {
     asking: (u64, u64),
     /// The confirmation of a ticket that the last received datagram has completed, if any.
     pub(crate) confirmation: Option<Confirmation>,
-    /// The ticket with which a member has last confirmed this host's `Leave`.
+    /// The ticket with which a member has last confirmed that this host has left or stopped.
     farewell: Option<u64>,
+    /// The time at which the gossiper has noticed that its host is closed.
+    stopped_at: Option<u64>,
 }
 
 impl Gossiper {
@@ -188,6 +190,7 @@ impl Gossiper {
             asking: (0, 0),
             confirmation: None,
             farewell: None,
+            stopped_at: None,
         })
     }
 
@@ -290,10 +293,18 @@ impl Gossiper {
             && !self.is_searching(host)
             && !(may_be_cut_off
                 && (host.unexpired_write_count() > 0 || host.has_unacked_messages()));
-        host.view().own().status != Status::Present
-            && !self.pushes.has_news(&host.data)
+        !stays(host)
+            && (is_last && host.has_stopped || !self.pushes.has_news(&host.data))
             && self.outlet.wait_ms().is_none()
             && (self.farewell == Some(farewell_ticket(host)) || is_last)
+    }
+
+    /// Whether the gossiper of a closed host should go on, so that its members learn of that.
+    pub(crate) fn is_in_last_moments(&self) -> bool {
+        match self.stopped_at {
+            Some(at) => self.now < at + 2 * self.pace.interval_ms.max(1000),
+            None => self.members.live_count() > 0,
+        }
     }
 
     /// Whether the host may still discover members through its seed addresses.
@@ -306,7 +317,7 @@ impl Gossiper {
         let has_all = |short| {
             host.data.state.own_map.acks.of(&host.view().copies, short)
                 == Some(host.view().own().max_version)
-                && !host.view().own().is_running()
+                && !stays(host)
                 && host.unexpired_write_count() == 0
         };
         let is_known = |it| it == host.view().own_short() || has_ended(it) || has_all(it);
@@ -370,7 +381,7 @@ impl Gossiper {
             {
                 self.members.on_wrong_host(called, self.now);
             }
-            self.fit_answer(&mut terms, &message, sender);
+            self.fit_answer(host, &mut terms, &message, sender);
         }
 
         terms.part = Some(own_part(host, Extensions::part(&message).unwrap_or(Part::All)));
@@ -418,7 +429,7 @@ impl Gossiper {
         let is_behind = answer.again
             || is_loading
             || is_push && (message.more.is_some() || answer.cx.has_skipped);
-        let can_confirm = message.kind == Kind::Ack && host.view().own().is_running();
+        let can_confirm = message.kind == Kind::Ack && stays(host);
         let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
         let mut reply = answer.message;
         if reply.is_none()
@@ -518,7 +529,7 @@ impl Gossiper {
     }
 
     /// Sets the size and the section `call` of the answer to a message.
-    fn fit_answer(&mut self, terms: &mut Terms, message: &Message<'_>, sender: &[u8]) {
+    fn fit_answer(&mut self, host: &Host, terms: &mut Terms, message: &Message<'_>, sender: &[u8]) {
         let (token, window) = match Extensions::call(message) {
             Some(CallSection::Ask { token, window }) => (token, usize::from(window)),
             // Add the section to every SynAck, so the peer can tell that this host has a gossiper.
@@ -526,7 +537,7 @@ impl Gossiper {
             _ => (0, 0),
         };
         if window > 0 {
-            terms.call = Some(CallSection::Answer { token, lacks: None });
+            terms.call = Some(CallSection::Answer { token, lacks: stays(host).then_some(0) });
         }
         if !self.outlet.has_room_for_answer() {
             (terms.budget, terms.full_budget) = (0, 0);
@@ -648,8 +659,11 @@ impl Gossiper {
         if is_round_due {
             self.start_rounds(host);
         }
-        if host.view().own().status == Status::Left && self.farewell != Some(farewell_ticket(host))
-        {
+        if host.has_stopped {
+            self.stopped_at.get_or_insert(now);
+        }
+        let is_going = host.has_stopped || host.view().own().status == Status::Left;
+        if is_going && self.farewell != Some(farewell_ticket(host)) {
             self.ask(farewell_ticket(host), FAREWELLS, |_| true);
         }
         host.is_searching = host.is_searching && self.is_searching(host);
@@ -709,8 +723,8 @@ impl Gossiper {
         }
         if (interval + rank).is_multiple_of(LOST_EVERY.min(count)) {
             addresses.push(self.seeds.next_lost(is_in_reach));
-            match self.members.any_failed(&mut self.rng) {
-                Some(failed) => self.call(failed, Purpose::Once),
+            match self.members.any_absent(&mut self.rng) {
+                Some(member) => self.call(member, Purpose::Once),
                 None => addresses.push(self.members.any_evicted(&mut self.rng, self.now)),
             }
         }
@@ -832,9 +846,19 @@ fn report_refused_updates(host: &mut Host, refusals: u64) {
     }
 }
 
-/// The ticket of a host that has left. It changes if the host still writes shared keys.
+/// Whether the host has neither left nor stopped. Otherwise it confirms nobody's state.
+fn stays(host: &Host) -> bool {
+    host.view().own().is_running() && !host.has_stopped
+}
+
+/// The ticket of a host that has left or stopped. It changes with each further write.
 fn farewell_ticket(host: &Host) -> u64 {
-    FAREWELL | keyed_hash(host.generation(), host.shared_write_count(), b"")
+    FAREWELL
+        | keyed_hash(
+            host.generation(),
+            host.shared_write_count() + host.view().own().max_version,
+            b"",
+        )
 }
 
 /// Prepares the host to compare a part of its state. Returns the section that it sends for that.

@@ -52,6 +52,8 @@ pub struct Host {
     pub(crate) warnings: Warnings,
     /// Whether the networking layer is still looking for the first other members of the cluster.
     pub(crate) is_searching: bool,
+    /// Whether the host was closed, and its gossiper only hands over its last changes.
+    pub(crate) has_stopped: bool,
     refused: RefusedMessages,
     /// The value of [`Host::learned_count`].
     learned: u64,

@@ -15,6 +15,7 @@ use core::time::Duration;
 
 use crate::error::{Error, Limit};
 use crate::gossiper::Gossiper;
+use crate::gossiper::card::announce_stop;
 use crate::ground::clock::TimeSource;
 use crate::host::Host;
 use crate::host::steps::Answer;
@@ -110,6 +111,11 @@ impl Host {
     /// does so.
     pub fn prepare_to_stop(&mut self) {
         self.hand_over();
+    }
+
+    /// Tells the members of a gossiper's cluster that this host closes, and may return.
+    pub fn announce_stop(&mut self) -> Result<(), Error> {
+        announce_stop(self)
     }
 
     /// Makes this process add to totals under the identity `slot`, which outlasts processes. It
@@ -455,6 +461,11 @@ impl Gossiper {
     /// same ticket before each `transmit`, until enough have confirmed.
     pub fn confirm(&mut self, ticket: u64, count: usize, members: &BTreeSet<ShortId>) {
         self.ask(ticket, count, |member| members.contains(&member));
+    }
+
+    /// Whether a closed host still has to tell its members that it has stopped.
+    pub fn is_stopping(&self, host: &Host) -> bool {
+        host.has_stopped && self.is_in_last_moments()
     }
 
     /// Takes the confirmation in the last received datagram.

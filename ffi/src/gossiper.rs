@@ -209,7 +209,7 @@ pub unsafe extern "C" fn plasmid_gossiper_transmit(
     };
     gossiper.call(|mut state| {
         let (out, address) = (out.check()?, address.check_as("address", "address_len")?);
-        state.gossiper.host().check_open()?;
+        state.gossiper.check_open()?;
         let now = checked_time(state.gossiper.host(), now_ms)?;
         if state.pending.is_empty() {
             state.pending = state.gossiper.transmit_at(now)?.into();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plasmid_core::{GossiperConfig, persist};
+use plasmid_core::{GossiperConfig, GossiperMember, persist};
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
@@ -75,13 +75,62 @@ impl Gossiper {
         &self.host
     }
 
-    /// Adds an address at which a member may be found. The next `transmit` sends to it.
+    /// Adds an address at which a member may be found. The next `transmit` calls it, even if it is
+    /// a seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
     ///
     /// # Errors
     ///
-    /// [`Error::Host`] unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+    /// [`Error::Host`] unless the address has 1 to 255 bytes.
     pub fn add_seed(&mut self, address: impl AsRef<[u8]>) -> Result<(), Error> {
         Ok(self.core.add_seed(address.as_ref())?)
+    }
+
+    /// Stops calling an address as a seed. A member at that address stays a member.
+    pub fn remove_seed(&mut self, address: impl AsRef<[u8]>) {
+        self.core.remove_seed(address.as_ref());
+    }
+
+    /// Whether the host has the members and the keys of its cluster. It stays ready.
+    ///
+    /// The first hosts of a cluster are ready after three intervals. A host whose seeds are all
+    /// silent does not become ready, unless it is one of its seeds.
+    pub fn is_ready(&self) -> bool {
+        self.core.is_ready()
+    }
+
+    /// Returns all members that have not left or been evicted, including this host, sorted by id.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`].
+    pub fn members(&self) -> Result<Vec<GossiperMember>, Error> {
+        self.host.read(|host| self.core.members(host))
+    }
+
+    /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
+    /// `bytes_in`. Later versions can add names.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`].
+    pub fn counters(&self) -> Result<Vec<(&'static str, u64)>, Error> {
+        self.host.read(|host| self.core.counters(host))
+    }
+
+    /// Fails if the host is closed. But after a host with a file has closed, its gossiper goes on for
+    /// two intervals and at least two seconds, so that the members show the host as stopped.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`receive`](Gossiper::receive).
+    #[doc(hidden)]
+    pub fn check_open(&self) -> Result<(), Error> {
+        let Err(Error::Closed) = self.host.check_open() else { return self.host.check_process() };
+        if self.host.read(|host| self.core.is_stopping(host))? {
+            Ok(())
+        } else {
+            Err(Error::Closed)
+        }
     }
 
     /// Handles a datagram from the address `sender`. Call [`transmit`](Gossiper::transmit) next.
@@ -91,7 +140,8 @@ impl Gossiper {
     ///
     /// # Errors
     ///
-    /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
+    /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`]. If the host has a file and
+    /// live members, `Closed` comes only two intervals and at least two seconds after the close.
     pub fn receive(&mut self, datagram: &[u8], sender: impl AsRef<[u8]>) -> Result<(), Error> {
         self.receive_at(datagram, sender, now()?)
     }
@@ -107,8 +157,8 @@ impl Gossiper {
         sender: impl AsRef<[u8]>,
         now: Duration,
     ) -> Result<(), Error> {
+        self.check_open()?;
         let Gossiper { host, core, .. } = self;
-        host.check_open()?;
         host.lock().write(|inner| core.receive(inner, datagram, sender.as_ref(), now).ok())?;
         if let Some(peer) = core.take_confirmation() {
             let holds = Position { ticket: peer.ticket, ..Position::default() };
@@ -129,8 +179,8 @@ impl Gossiper {
     ///
     /// # Errors
     ///
-    /// Same as [`receive`](Gossiper::receive). A host whose file fails keeps gossiping, and its
-    /// next write reports the error.
+    /// Same as [`receive`](Gossiper::receive). A host whose file fails keeps gossiping. It warns,
+    /// and its next write reports the error.
     pub fn transmit(&mut self) -> Result<Vec<Datagram>, Error> {
         self.transmit_at(now()?)
     }
@@ -141,7 +191,7 @@ impl Gossiper {
     ///
     /// Same as [`transmit`](Gossiper::transmit).
     pub fn transmit_at(&mut self, now: Duration) -> Result<Vec<Datagram>, Error> {
-        self.host.check_open()?;
+        self.check_open()?;
         let mut datagrams = Vec::new();
         // Gossiping can change the host's own membership data. A host with a file shows such a
         // change to peers only once it is stored, so save it at once.
@@ -149,7 +199,12 @@ impl Gossiper {
         let must_save = has_written || now.abs_diff(self.saved_at) >= SAVE_EVERY;
         if must_save {
             self.saved_at = now;
-            let _ = self.host.tick_at(now);
+            if let Err(error) = self.host.tick_at(now)
+                && !matches!(error, Error::Closed)
+            {
+                let text = format!("the gossiper cannot save its host: {error}");
+                self.host.lock().write(|host| host.warn("file", text))?;
+            }
         }
         if self.ask_for_confirmations()? || must_save {
             self.drain(now, &mut datagrams)?;
@@ -197,8 +252,9 @@ impl Gossiper {
         self.core.timeout()
     }
 
-    /// Whether the program can stop after [`Host::leave`]. That is so when a member that stays has
-    /// confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
+    /// Whether the program can stop after [`Host::leave`], or after [`Host::close`] of a host with
+    /// a file. That is so when a member that stays has confirmed the host's whole state, or when
+    /// nobody is left to tell. Set a deadline.
     ///
     /// # Errors
     ///

@@ -302,6 +302,10 @@ impl Host {
     /// [`Error::File`] if the file cannot be written. The host is closed anyway.
     pub fn close(&self) -> Result<(), Error> {
         self.check_process()?;
+        if self.inner.committer().is_some() && !self.is_closed() {
+            // If this fails, the members show the host as failed. Closing reports a file's error.
+            let _ = self.lock().write(plasmid_core::Host::announce_stop);
+        }
         if self.inner.is_closed.swap(true, Ordering::SeqCst) {
             // Another thread may be closing the file. Wait for it.
             return self.with_store(|_, _| Ok(()));

@@ -77,9 +77,9 @@ pub mod deprecated;
 
 pub use plasmid_core::{
     self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, GossiperConfig,
-    Limit, Limits, LocalState, MAX_ADDRESS_BYTES, MAX_CURSOR_BYTES, MAX_ID_BYTES, MIN_BUDGET,
-    MemberState, Message, MessageKind, Mode, Ordering, Origin, Participant, Process, Refusal,
-    RefusedMessages, Rounds, Secret, SecretError, Status, Update, View,
+    GossiperMember, Limit, Limits, LocalState, MAX_ADDRESS_BYTES, MAX_CURSOR_BYTES, MAX_ID_BYTES,
+    MIN_BUDGET, MemberState, Message, MessageKind, Mode, Ordering, Origin, Participant, Process,
+    Refusal, RefusedMessages, Rounds, Secret, SecretError, Status, Update, View,
 };
 
 pub use crate::changes::Changes;

@@ -4,13 +4,18 @@
 //! ```text
 //! gossiper <address in hexadecimal> <failure timeout in milliseconds> <bytes per second>?
 //! doubts <tag in hexadecimal> ...
+//! stopped
 //! ```
 
+use alloc::string::ToString;
 use alloc::vec::Vec;
 use core::fmt;
 
+use crate::error::Error;
 use crate::gossiper::config::{MAX_TIMEOUT_MS, check_address};
+use crate::host::Host;
 use crate::maps::copy::Replica;
+use crate::state::view::View;
 use crate::wire::short::keyed_hash;
 
 /// This many doubts fit on a card beside the longest address.
@@ -24,6 +29,22 @@ pub(super) fn tag_of(copy: &Replica) -> Tag {
     keyed_hash(copy.generation, copy.max_version, &copy.id)
 }
 
+pub(super) fn card_of(view: &View, copy: &Replica) -> Option<Card> {
+    Card::parse(copy.log.card(&view.copies.hasher)?)
+}
+
+/// Lets the host's card say that it has stopped, if the card is that of a gossiper.
+pub(crate) fn announce_stop(host: &mut Host) -> Result<(), Error> {
+    if let Some(card) = card_of(host.view(), host.data.own())
+        && !card.is_stopped
+    {
+        host.hand_over();
+        host.set_card(Card { is_stopped: true, ..card }.to_string().as_bytes())?;
+        host.has_stopped = true;
+    }
+    Ok(())
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Card {
     pub(super) address: Vec<u8>,
@@ -32,6 +53,8 @@ pub(super) struct Card {
     pub(super) bytes_per_second: u64,
     /// The members that have not answered the owner of the card, oldest first.
     pub(super) doubts: Vec<Tag>,
+    /// Whether the member's host was closed. It has a file, so it may return.
+    pub(super) is_stopped: bool,
 }
 
 impl Card {
@@ -49,7 +72,8 @@ impl Card {
         let bytes_per_second = head.next().and_then(|word| word.parse().ok()).unwrap_or(0);
         let doubts = words("doubts ").into_iter().flatten().take(MAX_DOUBTS);
         let doubts = doubts.filter_map(|tag| Tag::from_str_radix(tag, 16).ok()).collect();
-        Some(Card { address, timeout_ms, bytes_per_second, doubts })
+        let is_stopped = text.lines().any(|line| line == "stopped");
+        Some(Card { address, timeout_ms, bytes_per_second, doubts, is_stopped })
     }
 }
 
@@ -60,6 +84,9 @@ impl fmt::Display for Card {
         match self.bytes_per_second {
             0 => writeln!(f, " {}", self.timeout_ms)?,
             rate => writeln!(f, " {} {rate}", self.timeout_ms)?,
+        }
+        if self.is_stopped {
+            return writeln!(f, "stopped");
         }
         if self.doubts.is_empty() {
             return Ok(());

@@ -14,7 +14,7 @@ use core::mem;
 use fastrand::Rng;
 
 use crate::gossiper::calls::{Call, Callee, Purpose};
-use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, tag_of};
+use crate::gossiper::card::{Card, MAX_DOUBTS, Tag, card_of, tag_of};
 use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
 use crate::gossiper::problem::Problem;
 use crate::gossiper::route::Route;
@@ -41,6 +41,13 @@ enum Health {
     /// The member was doubted, but has since shown a sign of life without writing a new version.
     Cleared,
     Failed,
+    Stopped,
+}
+
+impl Health {
+    const fn is_live(self) -> bool {
+        !matches!(self, Health::Failed | Health::Stopped)
+    }
 }
 
 #[derive(Debug)]
@@ -82,7 +89,7 @@ impl Member {
 #[derive(Debug)]
 pub(super) struct Members {
     all: BTreeMap<ShortId, Member>,
-    /// The members that have not failed, in ascending order.
+    /// The members that have neither failed nor stopped, in ascending order.
     live: Vec<ShortId>,
     /// The addresses of the members that were evicted last, and until when to call them. A network
     /// partition can outlast an eviction.
@@ -101,7 +108,7 @@ pub(super) struct Members {
 impl Members {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: Pace) -> Self {
         let Pace { timeout_ms, bytes_per_second, .. } = pace;
-        let own = Card { address, timeout_ms, bytes_per_second, doubts: Vec::new() };
+        let own = Card { address, timeout_ms, bytes_per_second, ..Card::default() };
         let mut members = Members {
             all: BTreeMap::new(),
             live: Vec::new(),
@@ -154,7 +161,10 @@ impl Members {
             }
         }
         for (short, member) in &mut self.all {
-            if member.health == Health::Alive && self.doubts.contains(&member.tag) {
+            if member.card.is_stopped {
+                member.health = Health::Stopped;
+                mark(host, *short, MemberState::Stopped);
+            } else if member.health == Health::Alive && self.doubts.contains(&member.tag) {
                 member.health = Health::Doubted;
                 // Mark a newly discovered member as suspect at once: the doubt may be very old.
                 if member.heard_at.is_none()
@@ -207,12 +217,12 @@ impl Members {
                 }
                 (None, _) => return None,
             };
-            if copy.extras.member_state != MemberState::Alive {
+            if copy.extras.member_state != MemberState::Alive && !card.is_stopped {
                 unproven.push(short);
             }
             let member = match old {
                 Some(mut old) => {
-                    if old.health == Health::Failed || old.card.address != card.address {
+                    if !old.health.is_live() || old.card.address != card.address {
                         old.route = Route::new(&card.address);
                     }
                     Member { card, tag, health: Health::Alive, heard_at: Some(now), ..old }
@@ -262,7 +272,7 @@ impl Members {
     }
 
     fn list_live(&mut self) {
-        let live = self.all.iter().filter(|(_, member)| member.health != Health::Failed);
+        let live = self.all.iter().filter(|(_, member)| member.health.is_live());
         self.live = live.map(|(short, _)| *short).collect();
     }
 
@@ -274,7 +284,7 @@ impl Members {
         let is_current =
             self.published.as_ref().is_some_and(|it| (&it.0, it.1) == (&self.own, generation));
         let is_doubted = !self.doubts.is_empty() && self.doubts.contains(&tag_of(own));
-        if is_current && !is_doubted || own.status != Status::Present {
+        if is_current && !is_doubted || own.status != Status::Present || host.has_stopped {
             return;
         }
         match host.set_card(self.own.to_string().as_bytes()) {
@@ -331,6 +341,8 @@ impl Members {
         member.heard_at = Some(now);
         match member.health {
             Health::Alive | Health::Cleared => {}
+            // It still answers for a moment. If it returns, it writes a new card.
+            Health::Stopped => return,
             Health::Doubted => member.health = Health::Cleared,
             Health::Failed => {
                 member.health = Health::Cleared;
@@ -388,7 +400,7 @@ impl Members {
             // Publish the doubt again if no card has it, as its first publisher may have left. New
             // hosts must still see the doubt, and so must the member, to refute it when it returns.
             Health::Failed => self.add_doubt(tag),
-            Health::Alive | Health::Cleared | Health::Doubted => {}
+            Health::Alive | Health::Cleared | Health::Doubted | Health::Stopped => {}
         }
         None
     }
@@ -479,7 +491,7 @@ impl Members {
     }
 
     pub(super) fn has_failed_ones(&self) -> bool {
-        self.live.len() < self.all.len()
+        self.all.values().any(|member| member.health == Health::Failed)
     }
 
     pub(super) fn any_evicted(&mut self, rng: &mut Rng, now: u64) -> Option<Vec<u8>> {
@@ -487,13 +499,14 @@ impl Members {
         random::choose(rng, &self.evicted).map(|(address, _)| address.clone())
     }
 
-    pub(super) fn any_failed(&self, rng: &mut Rng) -> Option<Callee> {
+    /// Picks a member that has failed or stopped.
+    pub(super) fn any_absent(&self, rng: &mut Rng) -> Option<Callee> {
         let count = self.all.len() - self.live.len();
         if count == 0 {
             return None;
         }
-        let mut failed = self.all.iter().filter(|(_, member)| member.health == Health::Failed);
-        let (short, member) = failed.nth(random::below(rng, count))?;
+        let mut absent = self.all.iter().filter(|(_, member)| !member.health.is_live());
+        let (short, member) = absent.nth(random::below(rng, count))?;
         let address = if rng.bool() { member.route.address() } else { &member.card.address };
         Some(Callee { address: address.into(), ..member.callee(*short) })
     }
@@ -518,10 +531,6 @@ impl Members {
 
 const fn is_arriving(copy: &Replica) -> bool {
     copy.max_version < copy.horizon
-}
-
-fn card_of(view: &View, copy: &Replica) -> Option<Card> {
-    Card::parse(copy.log.card(&view.copies.hasher)?)
 }
 
 fn mark(host: &mut Host, short: ShortId, state: MemberState) {

@@ -53,6 +53,7 @@ impl Host {
             ignored: Ignored::default(),
             warnings: Warnings::default(),
             is_searching: false,
+            has_stopped: false,
             refused: RefusedMessages::default(),
             learned: 0,
             reported_keys: None,

@@ -278,10 +278,9 @@ pub(super) fn extend_answer<'a>(
         out.failed =
             out.unheard.extract_if(.., |it| state(*it) == Some(MemberState::Failed)).collect();
     }
-    if let Some(CallSection::Answer { lacks, .. }) = &mut out.call {
+    if let Some(CallSection::Answer { lacks: Some(lacks), .. }) = &mut out.call {
         let count = if found.is_complete() { found.wants.len() } else { usize::MAX };
-        // A host that is about to stop confirms nothing, because its copies end with it.
-        *lacks = view.own().is_running().then_some(count.try_into().unwrap_or(u16::MAX));
+        *lacks = count.try_into().unwrap_or(u16::MAX);
     }
     let has_lines = found.missing.iter().any(|missing| missing.label.is_some());
     out.ages = applied.facts.section(view, Some(message.sender.short), has_lines, applied.cx.seed);
