@@ -56,12 +56,12 @@ impl Member {
     }
 
     /// Whether the member is a node of an earlier release.
-    pub(crate) const fn is_earlier_node(&self) -> bool {
-        !self.takes_part() && !self.text.is_empty()
+    pub(crate) fn is_earlier_node(&self) -> bool {
+        !self.takes_part() && !self.text.is_empty() && !self.text.starts_with(b"gossiper ")
     }
 
     /// Whether the member runs an old release that mistakes the messages of programs for keys.
-    pub(crate) const fn predates_messages(&self) -> bool {
+    pub(crate) fn predates_messages(&self) -> bool {
         self.is_earlier_node() || self.card.place.has_earlier_ring
     }
 
