@@ -23,7 +23,7 @@ mod simulated {
 mod tables;
 
 const USUAL: Case = Case { hosts: 64, loss_percent: 0, budget: 1200, delay_ms: 10 };
-const PARTS: [&str; 5] = ["hosts", "loss", "budget", "delay", "transfer"];
+const PARTS: [&str; 6] = ["hosts", "loss", "budget", "delay", "transfer", "steady"];
 const LIBRARIES: [&str; 3] = [Plasmid::NAME, Chitchat::NAME, Foca::NAME];
 
 /// Returns the cases of a part, or the single case `HOSTS,LOSS,BUDGET,DELAY`.
@@ -33,6 +33,7 @@ fn cases(part: &str) -> Option<Vec<Case>> {
         "loss" => [10, 20, 30].map(|loss_percent| Case { loss_percent, ..USUAL }).into(),
         "budget" => [512, 8192, 65_507].map(|budget| Case { budget, ..USUAL }).into(),
         "delay" => [1, 100].map(|delay_ms| Case { delay_ms, ..USUAL }).into(),
+        "steady" => [0, 5].map(|loss_percent| Case { hosts: 6, loss_percent, ..USUAL }).into(),
         "transfer" => {
             let all = [vec![USUAL], cases("loss")?, cases("budget")?, cases("delay")?].concat();
             all.into_iter().map(|case| Case { hosts: 2, ..case }).collect()
@@ -82,7 +83,14 @@ fn main() -> ExitCode {
         return ExitCode::FAILURE;
     }
     for part in parts {
-        print(&cases(part).unwrap_or_default(), &libraries, part == "transfer");
+        let cases = cases(part).unwrap_or_default();
+        if part == "steady" {
+            // The other libraries have no shared keys.
+            tables::head(tables::STEADY);
+            cases.into_iter().for_each(tables::steady);
+        } else {
+            print(&cases, &libraries, part == "transfer");
+        }
     }
     ExitCode::SUCCESS
 }

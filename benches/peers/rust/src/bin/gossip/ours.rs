@@ -8,7 +8,7 @@ use crate::library::{Case, Library, NEWS, Store};
 use crate::simulated::datagrams::{Member, Process, options};
 
 pub(crate) struct Plasmid {
-    member: Member,
+    pub(crate) member: Member,
     /// The last result of `live_count`, after the host's count of member changes at that time.
     live: Cell<Option<(u64, usize)>>,
 }

@@ -3,11 +3,13 @@
 use fastrand::Rng;
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::library::{Case, Library, Store};
+use crate::library::{Case, Library, NEWS, Store};
+use crate::ours::Plasmid;
 use crate::simulated::datagrams::Network;
 
 const WRITES: usize = 7;
 const IDLE_S: u64 = 30;
+const STEADY_MS: u64 = 15_000;
 
 /// The figures of one run. Bytes and processor times are those of one host.
 pub(crate) struct Run {
@@ -139,4 +141,58 @@ fn transfer<L: Store>(case: Case, seed: u64, count: usize, len: usize, is_shared
     }
     network.pump(0);
     seconds(network.until(900_000, |host| keys.iter().rev().all(|key| host.has(key, is_shared))))
+}
+
+/// Steady writes of random keys. Each key has one writer.
+#[derive(Clone, Copy)]
+pub(crate) struct Load {
+    pub(crate) keys: usize,
+    pub(crate) per_second: u64,
+    /// At least 5, and at most the length of [`NEWS`].
+    pub(crate) value_len: usize,
+}
+
+/// Returns the delays of some of the writes, and the bytes that a host sends in a second.
+pub(crate) fn steady(case: Case, load: Load, is_shared: bool) -> (Vec<f64>, f64) {
+    let (network, mut rng) = (&mut network::<Plasmid>(case, 1), Rng::with_seed(1));
+    let value = |ms: u64| format!("{ms:05}{}", &NEWS[5..load.value_len]);
+    let has = |Plasmid { member, .. }: &Plasmid, key: usize, ms| {
+        let name = format!("flag/{key}");
+        let found = match is_shared {
+            true => member.host.view().get_shared(name.as_bytes()),
+            false => member.get(key % case.hosts, &name),
+        };
+        found >= Some(value(ms).as_bytes())
+    };
+    join(network, case);
+    for key in 0..load.keys {
+        network.processes[key % case.hosts].set(&format!("flag/{key}"), &value(0), is_shared);
+    }
+    network.run(120_000);
+
+    let (mut open, mut delays_s, mut written) = (Vec::new(), Vec::new(), 0);
+    let ((), used) = metered(network, case, |network| {
+        for ms in 1..=STEADY_MS {
+            while written < ms * load.per_second / 1000 {
+                let key = rng.usize(..load.keys);
+                network.processes[key % case.hosts].set(
+                    &format!("flag/{key}"),
+                    &value(ms),
+                    is_shared,
+                );
+                network.pump(key % case.hosts);
+                written += 1;
+                if ms % 30 == 0 && (STEADY_MS / 3..STEADY_MS * 2 / 3).contains(&ms) {
+                    open.push((key, ms));
+                }
+            }
+            network.run(1);
+            let has_arrived =
+                |(key, at): &mut _| network.processes.iter().all(|it| has(it, *key, *at));
+            delays_s
+                .extend(open.extract_if(.., has_arrived).map(|(_, at)| seconds(Some(ms + 1 - at))));
+        }
+    });
+    delays_s.extend(open.iter().map(|_| seconds(None)));
+    (delays_s, used.bytes / used.seconds)
 }

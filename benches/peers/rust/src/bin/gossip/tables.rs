@@ -1,7 +1,8 @@
 //! Repeats the runs with several seeds, and prints their rows.
 
 use crate::library::{Case, Library, Store};
-use crate::runs::{self, Run};
+use crate::ours::Plasmid;
+use crate::runs::{self, Load, Run};
 
 pub(crate) const CLUSTER: &[&str] = &[
     "Write, s",
@@ -17,6 +18,9 @@ pub(crate) const CLUSTER: &[&str] = &[
 ];
 
 pub(crate) const TRANSFER: &[&str] = &["1 MB, s", "10,000 own keys, s", "10,000 shared keys, s"];
+
+pub(crate) const STEADY: &[&str] =
+    &["  Keys", "Writes/s", "Value", "Own, s", "Its KB/s", "Shared, s", "Its KB/s"];
 
 const CASE: &[&str] = &["Hosts", "Loss, %", "Budget", "Delay, ms", " Library"];
 const TRANSFER_SEEDS: u64 = 5;
@@ -81,4 +85,18 @@ pub(crate) fn transfer<L: Store>(case: Case) {
     let megabyte = median((1..=TRANSFER_SEEDS).map(|seed| runs::megabyte::<L>(case, seed)), 1);
     let shared = if L::HAS_SHARED_KEYS { keys(true) } else { "has none".into() };
     row::<L>(case, TRANSFER, &[megabyte, keys(false), shared]);
+}
+
+pub(crate) fn steady(case: Case) {
+    for (keys, value_len) in [(1_000, 40), (20_000, 40), (60_000, 40), (20_000, 5)] {
+        for per_second in [100, 400, 2_000] {
+            let mut figures = vec![keys.to_string(), per_second.to_string(), value_len.to_string()];
+            for is_shared in [false, true] {
+                let (delays_s, bytes) =
+                    runs::steady(case, Load { keys, per_second, value_len }, is_shared);
+                figures.extend([median(delays_s.into_iter(), 2), shown(bytes / 1e3, 0)]);
+            }
+            row::<Plasmid>(case, STEADY, &figures);
+        }
+    }
 }
