@@ -60,6 +60,7 @@ use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::host::ignored::Reason;
 use crate::host::protocol::take_steps;
+use crate::host::steps::Answer;
 use crate::maps::copy::Replica;
 use crate::round::context::Context;
 use crate::round::describe::Request;
@@ -385,7 +386,6 @@ impl Gossiper {
         }
 
         terms.part = Some(own_part(host, Extensions::part(&message).unwrap_or(Part::All)));
-
         terms.stage = self.readiness.stage();
         let refusals = host.view().shared.refusals().count;
         let Ok(answer) = take_steps(host, &message, &terms);
@@ -422,46 +422,65 @@ impl Gossiper {
             }
             self.pull_keys(host, call, &message, &answer.cx);
         }
-        let is_loading =
-            answer.cx.is_news && self.readiness.is_loading(self.now) && !self.calls.has_lanes();
-        // A push leaves the host behind if the push omits updates, or if some cannot be applied.
+        let is_behind = self.is_behind(&message, &answer);
+        let has_replied = self.reply(host, &message, sender, answer, &terms);
+        if is_behind && !self.calls.is_pulling() {
+            self.pull(&message, sender, call.map(|call| call.callee.address), has_replied);
+        }
+        Ok(())
+    }
+
+    /// Whether the sender of a message has more updates, which no call fetches yet.
+    fn is_behind(&self, message: &Message<'_>, answer: &Answer) -> bool {
+        if message.kind == Kind::SynAck && matches!(Extensions::part(message), Some(Part::Keys(_)))
+        {
+            return false;
+        }
+        let is_loading = self.readiness.is_loading(self.now) && !self.calls.has_lanes();
         let is_push = message.kind == Kind::Ack && message.heard.is_none();
-        let is_behind = answer.again
-            || is_loading
-            || is_push && (message.more.is_some() || answer.cx.has_skipped);
+        answer.again
+            || is_loading && answer.cx.is_news
+            || is_push && (message.more.is_some() || answer.cx.has_skipped)
+    }
+
+    /// Sends the reply to a message. Returns whether its source gets a datagram.
+    fn reply(
+        &mut self,
+        host: &mut Host,
+        message: &Message<'_>,
+        sender: &[u8],
+        answer: Answer,
+        terms: &Terms,
+    ) -> bool {
+        let (section, mut reply) = (Extensions::call(message), answer.message);
+        let is_call = matches!(section, Some(CallSection::Ask { .. }));
+        // A gossiper repeats a call that gets no reply, so another datagram can take its place.
+        if (is_call || reply.is_none()) && self.challenge(message.sender.short, sender) {
+            return true;
+        }
+        if is_call && message.kind == Kind::Ack && host.view().count() == 1 {
+            // The members of a host that has lost its state may send it nothing but pings.
+            self.call(Callee::stranger(sender.into(), &self.pace), Purpose::Once);
+            return true;
+        }
         let can_confirm = message.kind == Kind::Ack && stays(host);
         let lacks = can_confirm.then_some(answer.cx.has_skipped.into());
-        let mut reply = answer.message;
         if reply.is_none()
             && let Some(section) = section
             && let Some(pong) = self.on_signal(host, section, lacks)
             && self.outlet.has_room_for_pong()
         {
-            reply = Some(signal(&mut host.data, &terms, pong));
+            reply = Some(signal(&mut host.data, terms, pong));
         }
-        if call.is_none() && self.challenge(peer, sender, section.is_some(), reply.is_some()) {
-            reply = None;
-        }
-        let is_lane = call.is_some() && terms.slice().is_some();
-        if is_behind && !is_lane && !self.calls.is_pulling() {
-            self.pull(&message, sender, call.map(|call| call.callee.address), reply.is_some());
-        }
-        if message.kind == Kind::SynAck
-            && let Some(ack) = &reply
-        {
-            self.members.charge(Some(peer), ack.len(), self.now);
-        }
-        match (reply, terms.call) {
-            (Some(long), Some(CallSection::Answer { token, .. }))
-                if long.len() > self.pace.budget =>
-            {
-                Segment::cut(&long, token, self.pace.budget)
+        let Some(reply) = reply else { return false };
+        match terms.call {
+            Some(CallSection::Answer { token, .. }) if reply.len() > self.pace.budget => {
+                Segment::cut(&reply, token, self.pace.budget)
                     .for_each(|it| self.outlet.add(sender, it));
             }
-            (Some(reply), _) => self.outlet.add(sender, reply),
-            (None, _) => {}
+            _ => self.outlet.add(sender, reply),
         }
-        Ok(())
+        true
     }
 
     /// Records that `peer` has answered a call, which proves its life and its address.
@@ -479,21 +498,14 @@ impl Gossiper {
     /// Pings the source of a member's datagram, if the member is not known to answer anywhere.
     ///
     /// Returns whether that ping takes the place of the reply. A source can be forged, so it gets
-    /// one datagram for each that it sends. A message that `is_call` comes again.
-    fn challenge(&mut self, peer: ShortId, sender: &[u8], is_call: bool, has_reply: bool) -> bool {
+    /// one datagram for each that it sends.
+    fn challenge(&mut self, peer: ShortId, sender: &[u8]) -> bool {
         let (Some(member), Some(route)) = (self.members.callee(peer), self.members.route(peer))
         else {
             return false;
         };
-        let has_failed = self.members.has_failed(peer);
         let is_other = member.address != sender;
-        let is_needed = if !is_other {
-            has_failed
-        } else if has_reply {
-            is_call && (has_failed || route.is_broken())
-        } else {
-            route.is_broken() || route.answered_at().is_none()
-        };
+        let is_needed = self.members.has_failed(peer) || is_other && route.is_broken();
         let source = Callee { address: sender.into(), ..member };
         is_needed
             && self.calls.start(source, Purpose::Challenge, self.rng.u64(..), self.now)
@@ -703,7 +715,8 @@ impl Gossiper {
         for callee in callees {
             let Some(member) = callee.member else { continue };
             self.members.check_address(host, member);
-            let has_room = self.calls.has_room(self.now) && self.has_room_at(member);
+            let has_room = self.calls.has_room(self.now)
+                && self.members.spend(member, self.pace.budget, self.now);
             self.call(callee, if has_room { Purpose::Round } else { Purpose::Ping });
         }
         self.call_outsiders(own, interval);
@@ -733,12 +746,6 @@ impl Gossiper {
         }
     }
 
-    /// Whether this host's share of a member's link has room for a round or a push.
-    fn has_room_at(&self, member: ShortId) -> bool {
-        let backlog_ms = self.members.route(member).map_or(0, |route| route.backlog_ms(self.now));
-        backlog_ms <= self.pace.interval_ms
-    }
-
     fn push(&mut self, data: &mut Data) {
         let is_behind = self.calls.is_pulling();
         let Some(push) = self.pushes.next(data, &self.pace, self.now, is_behind) else {
@@ -750,11 +757,11 @@ impl Gossiper {
         // same id would conclude that this process has crashed.
         let fanout = if push.is_departure { usize::MAX } else { fanout };
         let fanout = fanout.min(self.outlet.spare_bytes() / 2 / push.message.len());
-        let mut rng = self.rng.fork();
-        let is_wanted = |it| Some(it) != push.source && (push.is_departure || self.has_room_at(it));
-        for callee in self.members.pick(&mut rng, fanout, is_wanted) {
-            self.members.charge(callee.member, push.message.len(), self.now);
-            self.outlet.add(&callee.address, push.message.clone());
+        for callee in self.members.pick(&mut self.rng, fanout, |short| Some(short) != push.source) {
+            let Some(member) = callee.member else { continue };
+            if push.is_departure || self.members.spend(member, push.message.len(), self.now) {
+                self.outlet.add(&callee.address, push.message.clone());
+            }
         }
     }
 
@@ -795,9 +802,6 @@ impl Gossiper {
             } else {
                 signal(&mut host.data, &terms, attempt.section)
             };
-            if attempt.purpose == Purpose::Round {
-                self.members.charge(attempt.callee.member, datagram.len(), self.now);
-            }
             self.outlet.add(&attempt.callee.address, datagram);
             if let Some((probe, seed)) = attempt.probe {
                 let is_undoubted = |short| self.members.undoubted(short).is_some();

@@ -9,7 +9,7 @@ use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::gossiper::config::{Pace, transfer_ms};
+use crate::gossiper::config::Pace;
 use crate::gossiper::congestion::Congestion;
 use crate::gossiper::lane::Lane;
 use crate::wire::call::{CallSection, Segment};
@@ -46,14 +46,14 @@ pub(super) struct Callee {
     pub(super) member: Option<ShortId>,
     /// Its failure timeout.
     pub(super) timeout_ms: u64,
-    /// The speed of its link. 0 is no limit.
-    pub(super) bytes_per_second: u64,
+    /// The time that a round trip to it may take, or 0 if that is unknown.
+    pub(super) trip_ms: u64,
 }
 
 impl Callee {
     /// An unknown host at an address.
     pub(super) const fn stranger(address: Vec<u8>, pace: &Pace) -> Self {
-        Callee { address, member: None, timeout_ms: pace.timeout_ms, bytes_per_second: 0 }
+        Callee { address, member: None, timeout_ms: pace.timeout_ms, trip_ms: 0 }
     }
 
     /// The time for which a call waits for its answer.
@@ -141,6 +141,10 @@ impl Call {
         self.lost_rounds == MAX_LOST_ROUNDS
     }
 
+    const fn is_pulling_maps(&self) -> bool {
+        self.purpose.is_pull() && !self.purpose.is_lane() && !self.is_overdue()
+    }
+
     const fn is_overdue(&self) -> bool {
         self.attempts >= OVERDUE || self.lost_rounds >= OVERDUE
     }
@@ -202,7 +206,10 @@ impl Calls {
             it.callee.member == member && it.callee.address == *address && it.attempts > 2
         };
         let can_wait = matches!(purpose, Purpose::Round | Purpose::Ping);
+        // A round would fetch the same updates as a pull from that peer.
+        let is_pulled = |it: &Call| it.callee.member == member && it.is_pulling_maps();
         if can_wait && self.open.iter().any(is_late)
+|| purpose == Purpose::Round && self.open.iter().any(is_pulled)
             || is_optional && alike().count() >= MAX_OPTIONAL_CALLS
             || purpose != Purpose::Once && alike().any(is_same)
         {
@@ -269,16 +276,21 @@ impl Calls {
         let lanes = self.lanes().count().max(1) as u8;
         let call =
             self.open.iter_mut().filter(|call| call.due <= now).min_by_key(|call| call.due)?;
-        let retry_ms = self.congestion.retry_ms()
-            + transfer_ms(self.pace.budget, call.callee.bytes_per_second);
+        let retry_ms = self.congestion.retry_ms(call.callee.trip_ms);
         let is_pull = call.purpose.is_pull();
+        // A single loss need not mean congestion. Only repeated ones halve the window.
+        if is_pull && call.attempts == 1 {
+            self.congestion.narrow();
+        }
+        // The end of the last answer has come, so nothing waits in a queue.
+        if call.has_last_segment {
+            call.attempts = 0;
+        }
         call.attempts += 1;
-        let may_be_queued = is_pull
-            && call.attempts > 2
-            && !call.has_last_segment
-            && self.answered.contains(&call.callee.address);
+        let may_be_queued =
+            is_pull && call.attempts > 2 && self.answered.contains(&call.callee.address);
         let is_round = call.attempts <= call.purpose.rounds() && !may_be_queued;
-        if is_pull && is_round && call.attempts > 1 {
+        if is_pull && is_round && call.attempts > 2 {
             self.congestion.halve();
         }
         // The answer to a Syn can be large, so Syns back off exponentially. Pings keep a steady
@@ -331,7 +343,6 @@ impl Calls {
         now: u64,
         max_len: u64,
     ) -> Option<Vec<u8>> {
-        let retry_ms = self.congestion.retry_ms();
         let is_it = |call: &&mut Call| {
             call.purpose.is_pull() && call.attempts > 0 && call.segments.0 == segment.token
         };
@@ -344,8 +355,8 @@ impl Calls {
         parts.insert(segment.index, segment.bytes.into());
         // After the last segment, only reordered ones can come, so retry sooner.
         *has_last_segment |= segment.index + 1 == segment.count;
-        let next_ms = retry_ms + transfer_ms(self.pace.budget, callee.bytes_per_second);
-        *due = now + if *has_last_segment { retry_ms / 4 } else { next_ms };
+        let retry_ms = self.congestion.retry_ms(callee.trip_ms);
+        *due = now + if *has_last_segment { self.congestion.jitter_ms() } else { retry_ms };
         let is_whole = parts.len() == usize::from(segment.count);
         is_whole.then(|| Vec::from_iter(mem::take(parts).into_values()).concat())
     }
@@ -382,6 +393,7 @@ impl Calls {
         self.congestion.on_received(len, now);
         if let Some(trip_ms) = trip_ms {
             self.congestion.on_trip(trip_ms);
+            call.callee.trip_ms = trip_ms;
             self.answered.retain(|address| address != sender);
             self.answered.truncate(MAX_ANSWERED - 1);
             self.answered.push_front(sender.into());
@@ -472,7 +484,7 @@ impl Calls {
     pub(super) fn is_pulling(&self) -> bool {
         self.open
             .iter()
-            .any(|call| call.purpose.is_pull() && !call.purpose.is_lane() && !call.is_overdue())
+            .any(Call::is_pulling_maps)
     }
 
     fn lanes(&self) -> impl Iterator<Item = &Call> {

@@ -23,10 +23,17 @@ impl Congestion {
         self.trip.map_or(0, |(mean, _)| mean / 8)
     }
 
-    /// The time after which a request or its answer is probably lost.
-    pub(super) fn retry_ms(&self) -> u64 {
-        self.trip
-            .map_or(self.pace.retry_ms(), |(mean, deviation)| (2 * mean + 4 * deviation) / 8 + 10)
+    /// The time after which a request or its answer is probably lost. A round trip to that peer may
+    /// take `peer_ms`, which can be far more than the mean.
+    pub(super) fn retry_ms(&self, peer_ms: u64) -> u64 {
+        let usual_ms = self.trip.map(|(mean, deviation)| (2 * mean + 4 * deviation) / 8 + 10);
+        let own_ms = transfer_ms(self.pace.budget, self.pace.bytes_per_second);
+        usual_ms.unwrap_or(self.pace.retry_ms()).max(2 * peer_ms) + own_ms
+    }
+
+    /// The time by which one datagram may overtake another.
+    pub(super) fn jitter_ms(&self) -> u64 {
+        self.trip.map_or(0, |(_, deviation)| 4 * deviation / 8) + 2
     }
 
     pub(super) fn on_trip(&mut self, ms: u64) {
@@ -44,6 +51,10 @@ impl Congestion {
 
     pub(super) fn widen(&mut self) {
         self.window = MAX_WINDOW.min(self.window + 1);
+    }
+
+    pub(super) fn narrow(&mut self) {
+        self.window = 1.max(self.window - 1);
     }
 
     pub(super) const fn halve(&mut self) {

@@ -63,7 +63,8 @@ impl Lane {
     /// The number of sketches with so many cells that the rest needs.
     fn slices(&self, cells: usize) -> u64 {
         let width = self.gap.saturating_mul((cells / CELLS_PER_DIFFERENCE) as u64);
-        self.rest.width().div_ceil(width)
+        // A sketch that is a little too full costs less than two that are half empty.
+        self.rest.width().saturating_sub(width / 3).div_ceil(width).max(1)
     }
 
     /// Reads the answer to the last slice, after the host has applied it.

@@ -23,6 +23,7 @@ use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::random;
 use crate::state::view::View;
+use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::short::{ShortId, keyed_hash};
 
 /// The number of further members that a host pings when one is *overdue*: slow to answer a call.
@@ -81,7 +82,7 @@ impl Member {
             address: self.route.address().into(),
             member: Some(short),
             timeout_ms: self.card.timeout_ms,
-            bytes_per_second: self.card.bytes_per_second,
+            trip_ms: self.route.trip_ms().max(transfer_ms(MIN_BUDGET, self.card.bytes_per_second)),
         }
     }
 }
@@ -306,7 +307,7 @@ impl Members {
         // A seed may lead to another member next time, so it replaces no address that works.
         let is_proof = !is_other || called.member.is_some() || route.is_broken();
         if is_proof {
-            route.on_answer(&called.address, now);
+            route.on_answer(&called.address, called.trip_ms, now);
         }
         self.evicted.retain(|(address, _)| *address != card.address);
         self.on_sign_of_life(host, short, now);
@@ -519,13 +520,18 @@ impl Members {
         self.all.get(&short).is_some_and(|member| member.health == Health::Failed)
     }
 
-    /// Counts a datagram that a member has not asked for towards this host's share of its link.
-    pub(super) fn charge(&mut self, short: Option<ShortId>, len: usize, now: u64) {
-        if let Some(member) = short.and_then(|short| self.all.get_mut(&short)) {
-            let shares = LINK_PARTS as usize * self.live.len();
-            let ms = transfer_ms(len.saturating_mul(shares), member.card.bytes_per_second);
-            member.route.occupy(ms, now);
+    /// Takes `len` bytes that a member has not asked for from this host's share of its link.
+    /// Returns whether they fit. A member that is at least as fast as this host needs no shares,
+    /// because this host's own limit protects it.
+    pub(super) fn spend(&mut self, short: ShortId, len: usize, now: u64) -> bool {
+        let Some(Member { card, route, .. }) = self.all.get_mut(&short) else { return false };
+        if (1..=card.bytes_per_second).contains(&self.own.bytes_per_second) {
+            return true;
         }
+        let shares = LINK_PARTS as usize * self.live.len();
+        let ms = transfer_ms(len.saturating_mul(shares), card.bytes_per_second);
+        // If all senders use their whole burst at once, the member still answers in time.
+        route.occupy(ms, card.timeout_ms / 2, now)
     }
 }
 

@@ -12,6 +12,8 @@ pub(super) struct Route {
     /// The address at which the member has last answered, unless that is the published one.
     detour: Option<Vec<u8>>,
     answered_at: Option<u64>,
+    /// The last round-trip time.
+    trip_ms: u64,
     /// Whether a call has been overdue since the last answer.
     is_broken: bool,
     /// The time since which another host answers at the published address.
@@ -33,11 +35,16 @@ impl Route {
         self.answered_at
     }
 
+    pub(super) const fn trip_ms(&self) -> u64 {
+        self.trip_ms
+    }
+
     pub(super) const fn is_broken(&self) -> bool {
         self.is_broken
     }
 
-    pub(super) fn on_answer(&mut self, called: &[u8], now: u64) {
+    pub(super) fn on_answer(&mut self, called: &[u8], trip_ms: u64, now: u64) {
+        self.trip_ms = trip_ms;
         (self.answered_at, self.is_broken) = (Some(now), false);
         if called == self.published {
             (self.detour, self.misleads_since) = (None, None);
@@ -64,11 +71,13 @@ impl Route {
         self.misleads_since.take_if(|since| *since < before).is_some()
     }
 
-    pub(super) const fn backlog_ms(&self, now: u64) -> u64 {
-        self.busy_until.saturating_sub(now)
-    }
-
-    pub(super) fn occupy(&mut self, ms: u64, now: u64) {
-        self.busy_until = self.busy_until.max(now) + ms;
+    /// Occupies this host's share of the link for `ms`, unless that exceeds the longest burst.
+    pub(super) fn occupy(&mut self, ms: u64, burst_ms: u64, now: u64) -> bool {
+        let until = self.busy_until.max(now) + ms;
+        let fits = until <= now + burst_ms;
+        if fits {
+            self.busy_until = until;
+        }
+        fits
     }
 }
