@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Gossiper, GossiperConfig, Host, MemberState};
 
-pub use network::{Datagram, Network, Process};
+pub use network::{Datagram, Network, Process, SERVICE};
 
 /// A host and its program.
 pub struct Member {
@@ -57,6 +57,11 @@ impl Member {
     /// The value of a key of the member `name(id)`.
     pub fn get(&self, id: usize, key: &str) -> Option<&[u8]> {
         self.host.participant(&name(id))?.get(key.as_bytes())
+    }
+
+    /// Whether its gossiper is ready.
+    pub fn is_ready(&self) -> bool {
+        self.gossiper.as_ref().is_some_and(Gossiper::is_ready)
     }
 
     fn time(&self, now_ms: u64) -> Duration {

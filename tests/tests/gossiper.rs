@@ -1,21 +1,28 @@
 //! Gossipers on a simulated network, in virtual time.
 
+mod addresses;
 mod failures;
 mod leaving;
 mod membership;
+mod readiness;
+mod search;
 mod strangers;
 mod traffic;
 mod waiting;
+mod warnings;
 mod world;
 
-use plasmid_core::{Config, GossiperConfig, MemberState};
-use plasmid_tests::datagrams::{Member, Network, options};
+use plasmid_core::{Config, Gossiper, GossiperConfig, MemberState};
+use plasmid_tests::datagrams::{Member, Network, name, options};
 use plasmid_tests::seeds::{Coverage, run_all};
 
 type Cluster = Network<Member>;
 
 /// The default failure timeout, and the five seconds that a verdict may take beyond it.
 const VERDICT_MS: u64 = 15_000;
+
+/// An address at which nobody runs.
+const NOBODY: usize = 99;
 
 /// Runs a test with some seeds.
 fn seeds(count: u64, test: impl Fn(u64) + Sync) {
@@ -46,6 +53,34 @@ fn cluster_with(
     net.until(20 * interval_ms, |it| it.host.view().count() == count).expect("all have joined");
     net.run(3 * interval_ms);
     net
+}
+
+/// Starts a member at the next address.
+fn join(net: &mut Cluster, change: impl FnOnce(&mut GossiperConfig)) {
+    let at = net.processes.len();
+    let mut options = options(at);
+    change(&mut options);
+    net.add(Member::new(at, net.now_ms, Config::default(), options));
+}
+
+fn gossiper(net: &mut Cluster, at: usize) -> &mut Gossiper {
+    net.processes[at].gossiper.as_mut().expect("a gossiper")
+}
+
+/// Counts the datagrams to an address in some time.
+fn calls_to(net: &mut Cluster, to: usize, ms: u64) -> usize {
+    net.log = Some(Vec::new());
+    net.run(ms);
+    net.log.take().iter().flatten().filter(|it| it.to == to).count()
+}
+
+/// Sets shared keys to the present time.
+fn fill(net: &mut Cluster, at: usize, keys: std::ops::Range<usize>) {
+    let value = net.now_ms.to_be_bytes();
+    for key in keys {
+        net.processes[at].host.set_shared(&name(key), &value, None).expect("a write");
+    }
+    net.pump(at);
 }
 
 fn set(net: &mut Cluster, at: usize, key: &str, value: &[u8]) {

@@ -27,6 +27,58 @@ pub struct Datagram {
     pub bytes: Vec<u8>,
 }
 
+/// The name of a service. Each datagram to it reaches a random running process.
+pub const SERVICE: usize = 9_000;
+
+/// NAT admits the datagrams of an address for this long after the last datagram to it.
+const NAT_MS: u64 = 30_000;
+
+/// What connects one process with the network. By default, it has no limits.
+#[derive(Clone, Debug, Default)]
+pub struct Link {
+    /// The bytes that leave in a second. The rest waits in a queue without a limit.
+    pub upload: Option<u64>,
+    /// Likewise, the bytes that arrive.
+    pub download: Option<u64>,
+    /// Longer datagrams are lost in both directions.
+    pub mtu: Option<usize>,
+    /// Whether only the addresses to which the process has recently sent can reach it.
+    pub has_nat: bool,
+    /// The times at which the two queues are empty.
+    uploads_until: u64,
+    downloads_until: u64,
+    /// Behind NAT, the time of the last datagram to each address.
+    sent_at: BTreeMap<usize, u64>,
+}
+
+impl Link {
+    /// Returns the time at which a datagram has left, unless it is lost.
+    fn send(&mut self, datagram: &Datagram, now_ms: u64) -> Option<u64> {
+        if self.has_nat {
+            self.sent_at.insert(datagram.to, now_ms);
+        }
+        self.uploads_until =
+            self.uploads_until.max(now_ms) + self.time_ms(datagram, self.upload)?;
+        Some(self.uploads_until)
+    }
+
+    /// Returns the time at which a datagram has arrived, unless it is lost.
+    fn receive(&mut self, datagram: &Datagram, now_ms: u64) -> Option<u64> {
+        if self.has_nat && self.sent_at.get(&datagram.from)? + NAT_MS < now_ms {
+            return None;
+        }
+        self.downloads_until =
+            self.downloads_until.max(now_ms) + self.time_ms(datagram, self.download)?;
+        Some(self.downloads_until)
+    }
+
+    fn time_ms(&self, datagram: &Datagram, speed: Option<u64>) -> Option<u64> {
+        let len = datagram.bytes.len();
+        let ms = speed.map_or(0, |speed| len as u64 * 1000 / speed);
+        self.mtu.is_none_or(|mtu| len <= mtu).then_some(ms)
+    }
+}
+
 /// Processes, and the datagrams between them. The same seed gives the same run.
 pub struct Network<P> {
     /// Call [`pump`](Network::pump) after a change of one.
@@ -37,15 +89,12 @@ pub struct Network<P> {
     pub delay_ms: (u64, u64),
     /// The probability that a datagram from one address to another is lost.
     pub loss: Box<dyn Fn(usize, usize) -> f64>,
-    /// The speed of the link of each process, whose queue has no limit. 0 is no limit.
-    pub bytes_per_second: u64,
     /// The bytes that each process has sent.
     pub sent: Vec<u64>,
     /// If set, this collects all datagrams.
     pub log: Option<Vec<Datagram>>,
     rng: Rng,
-    /// The time at which the queue of each link is empty.
-    busy_until: BTreeMap<usize, u64>,
+    links: BTreeMap<usize, Link>,
     /// The datagrams under way, by their time of arrival and a serial number.
     flying: BTreeMap<(u64, u64), Datagram>,
     serial: u64,
@@ -64,8 +113,7 @@ impl<P: Process> Network<P> {
             loss: Box::new(|_, _| 0.0),
             sent: Vec::new(),
             log: None,
-            bytes_per_second: 0,
-            busy_until: BTreeMap::new(),
+            links: BTreeMap::new(),
             rng: Rng::with_seed(seed),
             flying: BTreeMap::new(),
             serial: 0,
@@ -105,15 +153,24 @@ impl<P: Process> Network<P> {
         self.timers.insert((due, from));
     }
 
+    /// The link at an address.
+    pub fn link(&mut self, at: usize) -> &mut Link {
+        self.links.entry(at).or_default()
+    }
+
     /// Puts a datagram on its way.
-    pub fn send(&mut self, datagram: Datagram) {
+    pub fn send(&mut self, mut datagram: Datagram) {
         self.log.iter_mut().for_each(|log| log.push(datagram.clone()));
-        if self.rng.f64() >= (self.loss)(datagram.from, datagram.to) {
+        if datagram.to == SERVICE {
+            datagram.to = self.rng.choice(self.due.keys()).copied().unwrap_or(datagram.from);
+        }
+        let now_ms = self.now_ms;
+        if self.rng.f64() >= (self.loss)(datagram.from, datagram.to)
+            && let Some(sent_at) = self.link(datagram.from).send(&datagram, now_ms)
+            && let Some(received_at) = self.link(datagram.to).receive(&datagram, now_ms)
+        {
             self.serial += 1;
-            let busy_ms = (datagram.bytes.len() as u64 * 1000).checked_div(self.bytes_per_second);
-            let sent_at = self.busy_until.entry(datagram.from).or_default();
-            *sent_at = self.now_ms.max(*sent_at) + busy_ms.unwrap_or(0);
-            let at = *sent_at + self.rng.u64(self.delay_ms.0..=self.delay_ms.1);
+            let at = sent_at.max(received_at) + self.rng.u64(self.delay_ms.0..=self.delay_ms.1);
             self.flying.insert((at, self.serial), datagram);
         }
     }

@@ -101,19 +101,6 @@ fn a_step_of_the_clock_neither_causes_nor_delays_a_verdict() {
 }
 
 #[test]
-fn a_new_host_learns_who_has_failed() {
-    seeds(2, |seed| {
-        let mut net = cluster(seed, 30);
-        net.stop(1);
-        net.run(60_000);
-        net.add(Member::new(30, net.now_ms, Config::default(), options(30)));
-        net.until(2_000, |it| it.state(1).is_some_and(|it| it != MemberState::Alive))
-            .expect("a doubt");
-        net.until(VERDICT_MS, has_failed(1)).expect("a verdict");
-    });
-}
-
-#[test]
 fn members_from_a_snapshot_are_suspect_until_they_answer() {
     let mut net = cluster(1, 3);
     net.stop(1);
@@ -176,7 +163,7 @@ fn the_queue_of_a_slow_link_fails_no_member() {
     seeds(4, |seed| {
         let limit = if seed == 0 { 2_800 } else { 0 };
         let mut net = cluster_with(seed, 5, &Config::default(), |it| it.bytes_per_second = limit);
-        net.bytes_per_second = 3_000;
+        (0..5).for_each(|at| net.link(at).upload = Some(3_000));
         set(&mut net, 1, "large", &vec![1; 100_000]);
         stay_alive(&mut net, 0, 400_000);
         net.until(0, |it| it.get(1, "large").is_some()).expect("the value");
@@ -199,14 +186,19 @@ fn a_member_fails_that_dies_before_its_card_has_arrived() {
 }
 
 #[test]
-fn a_newcomer_never_shows_a_failed_member_as_alive() {
+fn a_newcomer_takes_over_the_verdicts_on_the_dead() {
     seeds(3, |seed| {
         let mut net = cluster(seed, 30);
         (10..30).for_each(|at| net.stop(at));
         net.run(60_000);
         net.add(Member::new(30, net.now_ms, Config::default(), options(30)));
-        net.watch(VERDICT_MS + 5_000, |_, it| assert!(!(10..30).any(|id| is_alive(id)(it))));
-        assert!((10..30).all(|id| has_failed(id)(&net.processes[30])));
+        net.log = Some(Vec::new());
+        for ms in [1_000, VERDICT_MS + 5_000] {
+            net.watch(ms, |_, it| assert!(!(10..30).any(|id| is_alive(id)(it))));
+            assert!((10..30).all(|id| has_failed(id)(&net.processes[30])));
+        }
+        let calls = net.log.iter().flatten().filter(|it| it.from == 30 && it.to >= 10);
+        assert!(calls.count() < 10);
     });
 }
 

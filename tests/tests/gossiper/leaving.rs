@@ -1,9 +1,9 @@
 //! `has_left` does not hide a write that nobody has.
 
 use plasmid_core::{Config, Digests, Host, Status};
-use plasmid_tests::datagrams::{Member, name, options, process};
+use plasmid_tests::datagrams::{Member, options, process};
 
-use super::{Cluster, cluster, cluster_with, has_shared, seeds, share};
+use super::{Cluster, cluster, cluster_with, fill, has_shared, seeds, share};
 
 fn leave(net: &mut Cluster, at: usize) {
     net.processes[at].host.leave().expect("a present host");
@@ -77,14 +77,6 @@ fn a_new_gossiper_brings_a_host_back_that_has_left() {
     let is_back =
         |it: &Member| it.host.participant(b"h1").is_some_and(|it| it.status() == Status::Present);
     net.until(5_000, is_back).expect("a return");
-}
-
-fn fill(net: &mut Cluster, at: usize, keys: std::ops::Range<usize>) {
-    let value = net.now_ms.to_be_bytes();
-    for key in keys {
-        net.processes[at].host.set_shared(&name(key), &value, None).expect("a write");
-    }
-    net.pump(at);
 }
 
 #[test]

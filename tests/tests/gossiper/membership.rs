@@ -84,3 +84,21 @@ fn the_last_member_can_leave() {
     assert!(leave(&mut net, 0).is_some_and(|ms| (20..100).contains(&ms)));
     assert_eq!(leave(&mut net, 1), Some(0));
 }
+
+#[test]
+fn a_member_appears_when_its_clock_is_corrected() {
+    let (mut net, years_ms) = (cluster(1, 2), 730 * 86_400_000);
+    let mut member = Member::new(2, net.now_ms + years_ms, Config::default(), options(2));
+    member.skew_ms = years_ms as i64;
+    net.add(member);
+    set(&mut net, 2, "news", b"1");
+    assert_eq!(net.until(30_000, is_alive(2)), None);
+    net.processes[2].skew_ms = 0;
+    net.until(5_000, |it| it.get(2, "news").is_some()).expect("the member");
+
+    // Now its clock is the wrong one, so it keeps its generation.
+    let generation = net.processes[2].host.generation();
+    net.processes[2].skew_ms = -(years_ms as i64);
+    net.run(30_000);
+    assert_eq!(net.processes[2].host.generation(), generation);
+}

@@ -3,10 +3,7 @@
 use plasmid_core::{Config, Host, MemberState};
 use plasmid_tests::datagrams::{Datagram, Member, Process as _, name, options, process};
 
-use super::{Cluster, VERDICT_MS, cluster, cluster_with, has_failed, set, stay_alive};
-
-/// An address at which nobody runs.
-const NOBODY: usize = 99;
+use super::{Cluster, NOBODY, VERDICT_MS, cluster, cluster_with, has_failed, set, stay_alive};
 
 /// Returns the datagrams of all kinds that the member 1 sends in a busy time.
 fn record(net: &mut Cluster) -> Vec<Datagram> {
@@ -41,6 +38,18 @@ fn an_address_that_has_never_answered_gets_one_datagram_for_each() {
             assert!(sent.filter(|(to, _)| *to == NOBODY).count() <= 1);
         }
     }
+}
+
+#[test]
+fn replays_from_elsewhere_do_not_move_a_silent_member() {
+    let mut net = cluster(1, 2);
+    let recorded = record(&mut net);
+    net.stop(1);
+    for datagram in recorded {
+        net.send(Datagram { from: NOBODY, ..datagram });
+        assert!(super::calls_to(&mut net, NOBODY, 1_000) <= 1);
+    }
+    assert_eq!(super::calls_to(&mut net, NOBODY, 30_000), 0);
 }
 
 #[test]

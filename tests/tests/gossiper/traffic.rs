@@ -5,7 +5,7 @@ use std::time::Duration;
 use plasmid_core::{Config, LocalState, Secret};
 use plasmid_tests::datagrams::{Member, name, options};
 
-use super::{cluster, cluster_with, has_failed, seeds, set, stay_alive};
+use super::{cluster, cluster_with, fill, has_failed, join, seeds, set, stay_alive};
 
 #[test]
 fn a_write_spreads_in_a_few_hops_and_an_idle_member_sends_little() {
@@ -133,4 +133,45 @@ fn the_rest_of_a_lost_value_does_not_delay_a_newer_one() {
     net.run(20_000);
     super::share(&mut net, 0, "large", &[2; 10_000]);
     net.until(900, super::has_shared("large")).expect("the value");
+}
+
+#[test]
+fn the_cost_of_steady_shared_writes_does_not_follow_the_number_of_keys() {
+    let [few, many] = [2_000, 20_000].map(|keys| {
+        let net = &mut cluster(1, 4);
+        fill(net, 0, 0..keys);
+        net.run(20_000);
+        net.loss = Box::new(|_, _| 0.02);
+        let mut bytes = 0;
+        for key in 0..2_000 {
+            fill(net, key % 4, key..key + 1);
+            bytes += net.run(2);
+            // The write of 1.5 seconds ago is everywhere.
+            let old = name(key.wrapping_sub(750));
+            let values =
+                Vec::from_iter(net.processes.iter().map(|it| it.host.view().get_shared(&old)));
+            assert!(values.iter().all(|value| *value == values[0]), "at {key} of {keys}");
+        }
+        bytes
+    });
+    assert!(many < few * 3 / 2, "{many} bytes instead of {few}");
+}
+
+#[test]
+fn fast_members_keep_to_the_rate_of_a_slow_one() {
+    for len in [8, 300] {
+        let net = &mut cluster(1, 10);
+        (net.link(10).upload, net.link(10).download) = (Some(1_000), Some(1_000));
+        join(net, |it| it.bytes_per_second = 800);
+        net.run(30_000);
+        net.log = Some(Vec::new());
+        for tenth in 0..600 {
+            set(net, tenth % 10, "second", &vec![(tenth / 10) as u8; len]);
+            stay_alive(net, 0, 100);
+        }
+        let received = net.log.iter().flatten().filter(|it| it.to == 10);
+        let rate = received.map(|it| it.bytes.len()).sum::<usize>() / 60;
+        assert!(rate <= 1_000, "{rate} bytes a second");
+        assert!(len > 8 || (0..10).all(|id| net.processes[10].get(id, "second") > Some(&[55])));
+    }
 }

@@ -1,0 +1,72 @@
+//! A ready gossiper has the members and the keys of its cluster.
+
+use plasmid_core::Config;
+use plasmid_tests::datagrams::{Member, SERVICE, name, options};
+
+use super::{Cluster, NOBODY, cluster, fill, has_shared, is_alive, join, seeds, set, share};
+
+#[test]
+fn a_newcomer_gets_the_members_first_and_is_ready_with_the_keys() {
+    seeds(2, |seed| {
+        let net = &mut cluster(seed, 5);
+        fill(net, 0, 0..10_000);
+        net.run(10_000);
+        net.loss = Box::new(|_, _| 0.02);
+        // The name can lead a newcomer to itself, or to the other one.
+        (5..7).for_each(|_| join(net, |it| it.seeds = vec![name(SERVICE)]));
+        for step in 0..500 {
+            fill(net, step % 5, step * 5..step * 5 + 5);
+            net.watch(10, |_, it| {
+                let keys = it.host.view().held_count() - it.host.view().count();
+                assert!(keys < 2_000 || (0..5).all(|id| is_alive(id)(it)));
+                assert!(!it.is_ready() || keys == 10_000, "ready with {keys} keys");
+            });
+        }
+        assert!(net.processes.iter().all(Member::is_ready));
+    });
+}
+
+#[test]
+fn a_newcomer_becomes_ready_although_all_maps_change_all_the_time() {
+    let net = &mut cluster(1, 100);
+    for step in 0..3_000 {
+        if step == 500 {
+            join(net, |_| {});
+        }
+        set(net, step % 100, "load", &name(step));
+        net.run(2);
+        if let Some(new) = net.processes.get(100)
+            && new.is_ready()
+        {
+            return assert_eq!(new.host.view().get_from_all(b"load").len(), 100);
+        }
+    }
+    panic!("the newcomer is not ready");
+}
+
+#[test]
+fn a_new_cluster_becomes_ready_unless_its_seeds_are_silent() {
+    let cases =
+        [([0, 0, 0], true), ([1, 2, 0], true), ([SERVICE; 3], true), ([NOBODY, 0, 0], false)];
+    for (seeds, is_ready) in cases {
+        let net = &mut Cluster::new(1);
+        seeds.into_iter().for_each(|seed| join(net, |it| it.seeds = vec![name(seed)]));
+        net.run(if is_ready { 6_000 } else { 60_000 });
+        assert!(net.processes.iter().all(|it| it.is_ready() == is_ready), "{seeds:?}");
+    }
+}
+
+#[test]
+fn the_only_seed_waits_for_its_cluster_after_a_restart() {
+    seeds(8, |seed| {
+        let net = &mut cluster(seed, 2 + seed as usize % 8);
+        share(net, 1, "flag", b"on");
+        net.run(3_000);
+        net.stop(0);
+        net.run(seed % 8 * 4_000);
+        net.processes[0] = Member::new(0, net.now_ms, Config::default(), options(0));
+        net.pump(0);
+        net.until(5_000, Member::is_ready).expect("readiness");
+        assert!(has_shared("flag")(&net.processes[0]));
+    });
+}

@@ -1,0 +1,85 @@
+//! A gossiper warns if it cannot do its job, and only then.
+
+use plasmid_core::{Config, Secret};
+use plasmid_tests::datagrams::{Member, name, options};
+
+use super::{Cluster, NOBODY, cluster, cluster_with, join, set, share};
+
+fn warnings(net: &mut Cluster, at: usize) -> String {
+    std::iter::from_fn(|| net.processes[at].host.take_lost_writes()).collect()
+}
+
+#[track_caller]
+fn expect_warning(net: &mut Cluster, at: usize, text: &str) {
+    net.run(70_000);
+    let warnings = warnings(net, at);
+    assert!(warnings.contains(text), "{warnings:?}");
+}
+
+#[test]
+fn losses_deaths_and_reused_addresses_cause_no_warning() {
+    let net = &mut cluster(1, 5);
+    net.loss = Box::new(|_, _| 0.3);
+    set(net, 2, "large", &vec![7; 100_000]);
+    net.stop(0);
+    net.processes[1] = Member::new(9, net.now_ms, Config::default(), options(1));
+    net.run(300_000);
+    (2..5).for_each(|at| assert_eq!(warnings(net, at), ""));
+}
+
+#[test]
+fn a_silent_seed() {
+    let net = &mut Cluster::new(1);
+    join(net, |it| it.seeds = vec![name(NOBODY)]);
+    (0..2).for_each(|_| expect_warning(net, 0, "the seed 'h99' does not answer"));
+}
+
+#[test]
+fn an_address_that_leads_to_another_host() {
+    let net = &mut cluster(1, 2);
+    join(net, |it| it.address = name(1));
+    (0..2).for_each(|at| expect_warning(net, at, "the member 'h2' has the address 'h1'"));
+}
+
+#[test]
+fn a_link_that_drops_large_datagrams() {
+    let net = &mut cluster(1, 2);
+    net.link(1).mtu = Some(1_072);
+    set(net, 0, "large", &[7; 3_000]);
+    expect_warning(net, 1, "the peer at 'h0' answers pings, but no updates");
+    assert!(net.run(60_000) < 60 * 5_000);
+}
+
+#[test]
+fn a_second_process_with_the_same_id() {
+    let net = &mut cluster(1, 1);
+    net.add(Member::new(0, net.now_ms, Config::default(), options(1)));
+    expect_warning(net, 0, "another process at 'h1' uses this host's id");
+}
+
+#[test]
+fn an_update_beyond_a_limit() {
+    let mut config = Config::default();
+    config.limits.value_bytes = 100;
+    let net = &mut cluster_with(1, 1, &config, |_| {});
+    join(net, |_| {});
+    share(net, 1, "large", &[7; 200]);
+    expect_warning(net, 0, "lacks the shared key 'large', because of its limit value_bytes");
+}
+
+#[test]
+fn a_write_from_the_future() {
+    let net = &mut cluster(1, 2);
+    net.processes[1].skew_ms = 730 * 86_400_000;
+    net.run(2_000);
+    share(net, 1, "flag", b"on");
+    (0..2).for_each(|at| expect_warning(net, at, "h0 has refused a shared key that h1 wrote"));
+}
+
+#[test]
+fn a_budget_without_room_for_a_new_secret() {
+    let net = &mut cluster_with(1, 2, &Config::default(), |it| it.budget = 512);
+    let secret = Secret::new(Vec::from_iter((0..32).map(|at| at * 7))).expect("a secret");
+    net.processes[1].host.set_secrets(vec![secret]).expect("a valid secret");
+    expect_warning(net, 1, "raise its `budget`");
+}
