@@ -432,9 +432,8 @@ impl Gossiper {
 
     /// Whether the sender of a message has more updates, which no call fetches yet.
     fn is_behind(&self, message: &Message<'_>, answer: &Answer) -> bool {
-        if message.kind == Kind::SynAck && matches!(Extensions::part(message), Some(Part::Keys(_)))
-        {
-            return false;
+        if let Some(Part::Keys(_)) = Extensions::part(message) {
+            return answer.again && message.kind == Kind::Ack;
         }
         let is_loading = self.readiness.is_loading(self.now) && !self.calls.has_lanes();
         let is_push = message.kind == Kind::Ack && message.heard.is_none();

@@ -209,7 +209,7 @@ impl Calls {
         // A round would fetch the same updates as a pull from that peer.
         let is_pulled = |it: &Call| it.callee.member == member && it.is_pulling_maps();
         if can_wait && self.open.iter().any(is_late)
-|| purpose == Purpose::Round && self.open.iter().any(is_pulled)
+            || purpose == Purpose::Round && self.open.iter().any(is_pulled)
             || is_optional && alike().count() >= MAX_OPTIONAL_CALLS
             || purpose != Purpose::Once && alike().any(is_same)
         {
@@ -482,9 +482,7 @@ impl Calls {
 
     /// Whether the host is fetching maps. Two pulls at a time would fetch the same updates.
     pub(super) fn is_pulling(&self) -> bool {
-        self.open
-            .iter()
-            .any(Call::is_pulling_maps)
+        self.open.iter().any(Call::is_pulling_maps)
     }
 
     fn lanes(&self) -> impl Iterator<Item = &Call> {

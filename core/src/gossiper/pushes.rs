@@ -2,12 +2,13 @@
 //! If it is lost, the regular gossip rounds deliver the changes.
 //!
 //! Each host pushes each change once. Changes above the rate limit wait and go out together. If
-//! they do not fit into one datagram, the push only says `more`, and its receivers start a round.
+//! they do not fit into one datagram, the push says `more`, and its receivers start a round.
 
 use alloc::vec::Vec;
 use core::mem;
 
 use crate::data::Data;
+use crate::data::outbox::Item;
 use crate::gossiper::config::Pace;
 use crate::maps::log::scan::Quota;
 use crate::stream::pusher::{Mark, put_outbox, put_own};
@@ -88,7 +89,16 @@ impl Pushes {
         out.delta(usize::MAX, 1, |out, _| {
             let _ = put_own(out, Some(&mut ages), view, &mut from.own, None, free(out, &[]));
             let free = free(out, &ages);
+            let (len, ages_len) = (out.len(), ages.len());
+            let mut first = from.outbox;
             let _ = put_outbox(out, &mut ages, view, outbox, &mut from.outbox, free, |_| true);
+            if from != end {
+                // The receivers start a round anyway, and have most of these shared keys already.
+                out.truncate(len);
+                ages.truncate(ages_len);
+                let is_map = |item: &Item| view.copies.at(item.short).is_some();
+                let _ = put_outbox(out, &mut ages, view, outbox, &mut first, free, is_map);
+            }
         });
         if from != end {
             out.more(More { left: 1, from: None });

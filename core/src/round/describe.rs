@@ -13,6 +13,7 @@ use crate::maps::copy::Replica;
 use crate::maps::perishable;
 use crate::random;
 use crate::round::compare::{Coverage, Wanted};
+use crate::round::terms::Terms;
 use crate::sketch::round_up_size;
 use crate::state::view::View;
 use crate::wire::bounds::MAX_VERSION;
@@ -61,22 +62,21 @@ pub(crate) const MAX_STATUS_LEN: usize = MAX_HEARD_LEN + 2 + ACKED_LEN;
 const MAX_HEARD_CANDIDATES: usize = 16;
 
 /// Writes the request, and then as many of the `heard`, `acked` and `refused` sections as fit.
-/// `peer` is the receiver's short id and generation, if known. `resumes` is whether later
-/// messages continue a truncated digest.
+/// `peer` is the receiver's short id and generation, if known.
 pub(crate) fn describe(
     out: &mut Writer,
     view: &View,
     request: &Request,
     peer: Option<(ShortId, u64)>,
     rng: &mut Rng,
-    resumes: bool,
+    terms: &Terms,
 ) {
     let space = out.remaining();
     let heard_len = if view.env.clock.is_some() { MAX_HEARD_LEN + 2 } else { 0 };
     let status_len = heard_len + if peer.is_some() { ACKED_LEN } else { 0 };
     let request_space =
         if space < MIN_REQUEST_LEN + status_len { space } else { space - status_len };
-    if let Some(lines) = request.sections(view, rng, request_space, resumes) {
+    if let Some(lines) = request.sections(view, rng, request_space, terms.policy.resumes) {
         out.request(lines.kind, &lines.body, &lines.catch_up, &lines.fragments);
     }
     // If the local copy has a newer generation than the peer itself, another process uses the
@@ -88,7 +88,10 @@ pub(crate) fn describe(
     {
         twin = Some((short, copy));
     }
-    out.heard(|out, space| heard(view, twin, rng, out, space));
+    // Slices come in large numbers, right after a round that has had this section.
+    if terms.slice().is_none() {
+        out.heard(|out, space| heard(view, twin, rng, out, space));
+    }
     put_acked(out, view, peer.map(|peer| peer.0));
     if let Some(refusal) = view.shared.refusals().recent(view.id(), view.env.now_ms().unwrap_or(0))
     {
