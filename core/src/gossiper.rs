@@ -15,15 +15,16 @@
 //! | [`report`], [`problem`] | what to tell the program |
 //!
 //! In a *round*, two hosts compare their states and exchange updates: Syn, SynAck, Ack. A *call* is
-//! a round or a ping that is repeated until it is answered. A *ticket* is a number for the state of
-//! the host at one moment, which a member is asked to confirm. A *card* is the text in which a
-//! member publishes its address.
+//! a round or a ping that is repeated until it is answered. A *pull* is a round with a peer that is
+//! known to have updates. A *ticket* is a number for the state of the host at one moment, which a
+//! member is asked to confirm. A *card* is the text in which a member publishes its address.
 //!
 //! This file connects the parts. All times are milliseconds in which the gossiper has run.
 
 pub(crate) mod audits;
 mod calls;
 pub(crate) mod card;
+mod compose;
 pub(crate) mod config;
 mod congestion;
 mod lane;
@@ -63,14 +64,12 @@ use crate::host::protocol::take_steps;
 use crate::host::steps::Answer;
 use crate::maps::copy::Replica;
 use crate::round::context::Context;
-use crate::round::describe::Request;
 use crate::round::terms::Terms;
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::state::view::View;
-use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::{CallSection, Segment, Stage};
 use crate::wire::extensions::Extensions;
-use crate::wire::message::{Kind, Message, Writer};
+use crate::wire::message::{Kind, Message};
 use crate::wire::part::Part;
 use crate::wire::short::{ShortId, keyed_hash, short_id};
 
@@ -385,11 +384,11 @@ impl Gossiper {
             self.fit_answer(host, &mut terms, &message, sender);
         }
 
-        terms.part = Some(own_part(host, Extensions::part(&message).unwrap_or(Part::All)));
+        terms.part = Some(compose::own_part(host, Extensions::part(&message).unwrap_or(Part::All)));
         terms.stage = self.readiness.stage();
         let refusals = host.view().shared.refusals().count;
         let Ok(answer) = take_steps(host, &message, &terms);
-        report_refused_updates(host, refusals);
+        problem::report_refused_updates(host, refusals);
         if peer == host.view().own_short() {
             // The called address leads to this host itself, or to another process with its id.
             if let Some(address) = self.calls.on_own_call(section) {
@@ -469,7 +468,7 @@ impl Gossiper {
             && let Some(pong) = self.on_signal(host, section, lacks)
             && self.outlet.has_room_for_pong()
         {
-            reply = Some(signal(&mut host.data, terms, pong));
+            reply = Some(compose::signal(&mut host.data, terms, pong));
         }
         let Some(reply) = reply else { return false };
         match terms.call {
@@ -607,7 +606,7 @@ impl Gossiper {
                 lanes = lane.split(self.calls.spare_lanes());
             }
         } else if let Some(theirs @ Part::Maps { .. }) = Extensions::part(answer)
-            && theirs != own_part(host, theirs)
+            && theirs != compose::own_part(host, theirs)
             && !self.calls.has_lanes()
         {
             self.calls.end_lanes();
@@ -781,31 +780,18 @@ impl Gossiper {
                 && let Some(member) = attempt.callee.member
                 && let Some((out, ages)) = self.audits.question(member, host.view(), terms.budget)
             {
-                let own = host.data.state.own();
-                host.data.state.own_map.sent.add(own.max_version, own.log.checksum());
-                let (call, padded_len) = (terms.call, terms.padded_len(true));
-                finish(
-                    out,
-                    &mut host.data,
-                    &terms,
-                    Extensions {
-                        padded_len,
-                        call,
-                        ages,
-                        stage: terms.stage,
-                        ..Extensions::default()
-                    },
-                )
+                compose::question(&mut host.data, &terms, out, ages)
             } else if attempt.is_round {
-                syn(host, attempt.purpose, terms.clone())
+                compose::syn(host, attempt.purpose, terms.clone())
             } else {
-                signal(&mut host.data, &terms, attempt.section)
+                compose::signal(&mut host.data, &terms, attempt.section)
             };
             self.outlet.add(&attempt.callee.address, datagram);
             if let Some((probe, seed)) = attempt.probe {
                 let is_undoubted = |short| self.members.undoubted(short).is_some();
                 for witness in self.members.pick(&mut Rng::with_seed(seed), 1, is_undoubted) {
-                    self.outlet.add(&witness.address, signal(&mut host.data, &terms, probe));
+                    self.outlet
+                        .add(&witness.address, compose::signal(&mut host.data, &terms, probe));
                 }
             }
             // If a member is slow to answer, ping some others too. Members often fail together, and
@@ -836,19 +822,6 @@ fn follow_corrected_clock(host: &mut Host, answer: &Message<'_>) {
     host.pass_on();
 }
 
-/// Warns if the last message had an update beyond a limit, or has told of a write from the future.
-/// `refusals` is the count of such writes before that message.
-fn report_refused_updates(host: &mut Host, refusals: u64) {
-    if let Some(excess) = host.reconciler.take_excess() {
-        Problem::Excess(excess).report(host);
-    }
-    if host.view().shared.refusals().count > refusals
-        && let Some(refusal) = host.view().shared.refusals().last.clone()
-    {
-        Problem::Refusal(&refusal).report(host);
-    }
-}
-
 /// Whether the host has neither left nor stopped. Otherwise it confirms nobody's state.
 fn stays(host: &Host) -> bool {
     host.view().own().is_running() && !host.has_stopped
@@ -862,43 +835,4 @@ fn farewell_ticket(host: &Host) -> u64 {
             host.shared_write_count() + host.view().own().max_version,
             b"",
         )
-}
-
-/// Prepares the host to compare a part of its state. Returns the section that it sends for that.
-fn own_part(host: &mut Host, part: Part) -> Part {
-    let view = &mut host.data.state.view;
-    match part {
-        Part::All => part,
-        Part::Maps { .. } => Part::Maps { fingerprint: view.fingerprint_of_keys() },
-        Part::Keys(_) => {
-            view.track_key_sketches();
-            part
-        }
-    }
-}
-
-fn syn(host: &mut Host, purpose: Purpose, mut terms: Terms) -> Vec<u8> {
-    match purpose {
-        Purpose::Pull(Subject::Keys(lane)) => {
-            let (slice, cells) = lane.next_slice(host.view(), terms.budget);
-            terms.part = Some(own_part(host, Part::Keys(slice)));
-            host.build_syn_with(Request::Slice { slice, cells }, &terms)
-        }
-        Purpose::Pull(Subject::Maps) => {
-            terms.part = Some(own_part(host, Part::Maps { fingerprint: 0 }));
-            host.build_syn(&terms)
-        }
-        _ => host.build_syn(&terms),
-    }
-}
-
-/// Builds a ping or its answer: an Ack that has only the section `call`.
-fn signal(data: &mut Data, terms: &Terms, call: CallSection) -> Vec<u8> {
-    let out = Writer::new(Kind::Ack, data.state.env.cluster, data.state.sender(), MIN_BUDGET);
-    finish(out, data, terms, Extensions { call: Some(call), ..Extensions::default() })
-}
-
-fn finish(mut out: Writer, data: &mut Data, terms: &Terms, sections: Extensions<'_>) -> Vec<u8> {
-    sections.put(&mut out);
-    terms.pack(out.finish(), false, data.state.rng.u64(..))
 }

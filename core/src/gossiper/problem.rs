@@ -79,3 +79,16 @@ impl Problem<'_> {
         host.warnings.add(kind, text, host.data.state.env.elapsed_ms);
     }
 }
+
+/// Warns if the last message had an update beyond a limit, or has told of a write from the future.
+/// `refusals` is the count of such writes before that message.
+pub(super) fn report_refused_updates(host: &mut Host, refusals: u64) {
+    if let Some(excess) = host.reconciler.take_excess() {
+        Problem::Excess(excess).report(host);
+    }
+    if host.view().shared.refusals().count > refusals
+        && let Some(refusal) = host.view().shared.refusals().last.clone()
+    {
+        Problem::Refusal(&refusal).report(host);
+    }
+}
