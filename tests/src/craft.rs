@@ -68,6 +68,8 @@ pub mod tag {
     pub const CALL: u64 = 54;
     /// The ages of messages between members.
     pub const AGES: u64 = 56;
+    /// The part of the state that a round of two gossipers compares.
+    pub const PART: u64 = 58;
 }
 
 /// The version that stands for an eviction.

@@ -11,7 +11,13 @@ use super::checkers::in_sync;
 use super::{Call, Event, Machine, Packet, Step, World};
 
 /// The steps that a world with gossipers needs beside its faults.
-pub const STEPS: &[(u32, Step)] = &[(12, transmit), (4, run_briefly)];
+pub const STEPS: &[(u32, Step)] = &[(12, transmit), (4, run_briefly), (1, lose_large)];
+
+/// A seed of all gossipers. It leads to a random machine each time.
+const SERVICE: u8 = 200;
+
+/// The published address of the third machine. It leads nowhere, as behind NAT.
+const PRIVATE: u8 = 201;
 
 /// Calls the gossiper of a machine, which starts at its first use.
 fn with<R>(
@@ -25,7 +31,9 @@ fn with<R>(
     let now_ms = world.now_ms.saturating_add_signed(spec.clock_skew_ms.expect("a clock"));
     let result = host.change(|host| {
         let gossiper = gossiper.get_or_insert_with(|| {
-            let mut config = GossiperConfig::new([at as u8]).seed([0]);
+            let address = if at == 2 { PRIVATE } else { at as u8 };
+            let mut config = GossiperConfig::new([address]).seed([0]).seed([SERVICE]);
+            config.bytes_per_second = if at == 3 { 50_000 } else { 0 };
             config.budget = spec.gossiper_budget.expect("a machine with a gossiper");
             Gossiper::new(host, config).expect("valid options")
         });
@@ -42,10 +50,20 @@ pub fn transmit(world: &mut World, at: usize) {
         Vec::from_iter(iter::from_fn(|| gossiper.transmit(host, now)))
     });
     for (address, bytes) in datagrams {
-        let packet = world.packet(at, address[0].into(), bytes, budget);
+        let to = match address[0] {
+            SERVICE => world.rng.usize(..world.machines.len()),
+            PRIVATE => continue,
+            to => to.into(),
+        };
+        let packet = world.packet(at, to, bytes, budget);
         world.count(if packet.is_segment() { "segments" } else { "messages of gossipers" });
         world.packets.push(packet);
     }
+}
+
+/// Loses the large datagrams to a machine, as a link with a small MTU does.
+fn lose_large(world: &mut World, at: usize) {
+    world.packets.retain(|packet| packet.to != at || packet.bytes.len() < 500);
 }
 
 /// Passes a datagram to the gossiper of its receiver, and puts the answers in flight.

@@ -1,8 +1,8 @@
-//! `wait_seen` at a thread-safe host with a gossiper.
+//! Gossipers of thread-safe hosts: `wait_seen`, and files.
 
 use std::time::Duration;
 
-use plasmid::{Config, Gossiper, Host, Quorum};
+use plasmid::{Config, DurableState, Error, Gossiper, Host, MemberState, Quorum};
 use plasmid_tests::datagrams::{Network, Process, name, options};
 
 use super::VERDICT_MS;
@@ -113,4 +113,38 @@ fn a_wait_fails_if_a_member_refuses_a_write() {
         let error = waiting.wait_or_signal(Some(Duration::ZERO)).expect_err("a refusal");
         assert!(error.to_string().contains("h3"), "{error}");
     }
+}
+
+#[test]
+fn a_host_with_a_file_shows_as_stopped_until_it_returns() {
+    let net = &mut cluster(1);
+    let dir = format!("{}/gossiper-{}", env!("CARGO_TARGET_TMPDIR"), std::process::id());
+    std::fs::create_dir_all(&dir).expect("a directory");
+    let shows = |state| {
+        move |it: &Program| {
+            let members = it.0.members().expect("no panic");
+            members[3].state == state || it.0.host().read(|it| it.id() == b"h3") == Ok(true)
+        }
+    };
+    for life in 0..2 {
+        let state = DurableState::new(format!("{dir}/h3"));
+        let host = Host::open("h3", Config::default(), state).expect("a host");
+        net.processes[3] = Program(Gossiper::new(&host, options(3)).expect("valid options"));
+        net.pump(3);
+        net.run(5_000);
+        net.until(0, shows(MemberState::Alive)).expect("a start");
+        host.set("last", [life; 20_000]).expect("a write");
+        host.close().expect("a working disk");
+        net.pump(3);
+        assert_eq!(net.processes[3].0.has_left(), Ok(false));
+        net.run(1_000);
+        assert_eq!(net.processes[3].0.has_left(), Ok(true));
+        net.stop(3);
+        net.run(2 * VERDICT_MS);
+        net.until(0, shows(MemberState::Stopped)).expect("a stop");
+        let later = (0..3).map(|second| Duration::from_millis(net.now_ms + 1000 * second));
+        let results = Vec::from_iter(later.map(|now| net.processes[3].0.transmit_at(now)));
+        assert_eq!(results.last(), Some(&Err(Error::Closed)));
+    }
+    std::fs::remove_dir_all(dir).expect("a directory");
 }
