@@ -74,6 +74,9 @@ void plasmid_gossiper_free(plasmid_gossiper *gossiper);
 plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
                                          const char *address,
                                          size_t address_len);
+plasmid_status plasmid_gossiper_remove_seed(plasmid_gossiper *gossiper,
+                                            const char *address,
+                                            size_t address_len);
 plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
                                         const char *data,
                                         size_t data_len,
@@ -89,6 +92,8 @@ plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
                                          size_t *address_len,
                                          uint64_t now_ms);
 plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
+plasmid_status plasmid_gossiper_is_ready(const plasmid_gossiper *gossiper,
+                                         uint32_t *flag);
 plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
                                          uint32_t *flag);
 enum { PLASMID_OK = 0 };
@@ -552,6 +557,30 @@ plasmid_status plasmid_host_refused_messages(const plasmid_host *host,
 plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
                                               uint64_t *bytes);
 plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
+typedef struct plasmid_members plasmid_members;
+typedef struct {
+  plasmid_slice id;
+  uint32_t state;
+  plasmid_slice address;
+} plasmid_member;
+plasmid_status plasmid_gossiper_members(const plasmid_gossiper *gossiper,
+                                        plasmid_members **members);
+plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
+void plasmid_members_free(plasmid_members *members);
+plasmid_status plasmid_gossiper_counter(const plasmid_gossiper *gossiper,
+                                        const char *name,
+                                        size_t name_len,
+                                        uint64_t *value);
+typedef struct plasmid_counters plasmid_counters;
+typedef struct {
+  plasmid_slice name;
+  uint64_t value;
+} plasmid_counter;
+plasmid_status plasmid_gossiper_counters(const plasmid_gossiper *gossiper,
+                                         plasmid_counters **counters);
+plasmid_status plasmid_counters_next(plasmid_counters *counters,
+                                     plasmid_counter *counter);
+void plasmid_counters_free(plasmid_counters *counters);
 typedef struct plasmid_node plasmid_node;
 plasmid_status plasmid_node_new(const char *id,
                                 size_t id_len,
@@ -591,16 +620,8 @@ plasmid_status plasmid_config_set_advertise(plasmid_config *config,
 plasmid_status plasmid_config_set_data_dir(plasmid_config *config,
                                            const char *path,
                                            size_t path_len);
-typedef struct plasmid_members plasmid_members;
-typedef struct {
-  plasmid_slice id;
-  uint32_t state;
-  plasmid_slice address;
-} plasmid_member;
 plasmid_status plasmid_node_members(const plasmid_node *node,
                                     plasmid_members **members);
-plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
-void plasmid_members_free(plasmid_members *members);
 plasmid_status plasmid_node_machine_of(const plasmid_node *node,
                                        const char *id,
                                        size_t id_len,
@@ -636,16 +657,8 @@ plasmid_status plasmid_node_counter(const plasmid_node *node,
                                     const char *name,
                                     size_t name_len,
                                     uint64_t *value);
-typedef struct plasmid_counters plasmid_counters;
-typedef struct {
-  plasmid_slice name;
-  uint64_t value;
-} plasmid_counter;
 plasmid_status plasmid_node_counters(const plasmid_node *node,
                                      plasmid_counters **counters);
-plasmid_status plasmid_counters_next(plasmid_counters *counters,
-                                     plasmid_counter *counter);
-void plasmid_counters_free(plasmid_counters *counters);
 typedef struct {
   uint64_t peers;
   uint64_t rounds;

@@ -293,7 +293,8 @@ PLASMID_API plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms
  * 1. Call `plasmid_gossiper_transmit` until it has no more datagrams, and send them.
  * 2. Wait for a datagram until `plasmid_gossiper_timeout`. Pass it to `plasmid_gossiper_receive`.
  *
- * `plasmid_perror` and `plasmid_error_text` have the texts of a gossiper's errors.
+ * `plasmid_perror` and `plasmid_error_text` have the texts of a gossiper's errors. See "Members and
+ * counters" for monitoring it.
  */
 
 /** The maximum length of a gossiper's address, in bytes. */
@@ -317,7 +318,10 @@ typedef struct {
    * The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
    */
   uint64_t interval_ms;
-  /** The most that this member sends on average. Default: no limit. */
+  /**
+   * The most that this member sends on average, and about the most that the others send to it.
+   * Default: no limit.
+   */
   uint64_t bytes_per_second;
   /**
    * For how long this member can be silent before the others show it as failed. By default, that
@@ -355,14 +359,21 @@ PLASMID_API void plasmid_gossiper_free(plasmid_gossiper *gossiper);
 
 /**
  * Add an address at which a member may be found. One seed is enough, and it may be the own
- * address. The next `plasmid_gossiper_transmit` calls it.
+ * address. The next `plasmid_gossiper_transmit` calls it, even if it is a seed already. Beyond
+ * 1,024 seeds, this replaces the oldest one after the first 64.
  *
- * Returns `PLASMID_LIMIT` if the address is empty or too long, or if there are 1,024 seeds.
+ * Returns `PLASMID_LIMIT` if the address is empty or too long.
  */
 PLASMID_API
 plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
                                          const void *address,
                                          size_t address_len);
+
+/** Stop calling an address as a seed. A member at that address stays a member. */
+PLASMID_API
+plasmid_status plasmid_gossiper_remove_seed(plasmid_gossiper *gossiper,
+                                            const void *address,
+                                            size_t address_len);
 
 /**
  * Handle a datagram from the address `sender`, and tick the host with `now_ms`, the Unix time in
@@ -373,7 +384,7 @@ plasmid_status plasmid_gossiper_add_seed(plasmid_gossiper *gossiper,
  *
  * Errors:
  * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
- * - `PLASMID_CLOSED`: the host is closed.
+ * - `PLASMID_CLOSED`: the host is closed. For a host with a file, see `plasmid_gossiper_has_left`.
  */
 PLASMID_API
 plasmid_status plasmid_gossiper_receive(plasmid_gossiper *gossiper,
@@ -413,9 +424,23 @@ plasmid_status plasmid_gossiper_transmit(plasmid_gossiper *gossiper,
 PLASMID_API plasmid_status plasmid_gossiper_timeout(const plasmid_gossiper *gossiper, uint64_t *ms);
 
 /**
- * Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
- * stop when a member that stays has confirmed the host's whole state, or when nobody is left to
- * tell. Set a deadline.
+ * Set `*flag` to 1 if the host has the members and the keys of its cluster, and to 0 otherwise. It
+ * stays ready.
+ *
+ * The first hosts of a cluster are ready after three intervals. A host whose seeds are all silent
+ * does not become ready, unless it is one of its seeds.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_is_ready(const plasmid_gossiper *gossiper,
+                                         uint32_t *flag);
+
+/**
+ * Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, or after
+ * `plasmid_host_close` of a host with a file, and to 0 otherwise. It can stop when a member that
+ * stays has confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
+ *
+ * After such a close, the gossiper works for two more intervals, and at least two seconds, so that
+ * its live members show the host as stopped.
  */
 PLASMID_API
 plasmid_status plasmid_gossiper_has_left(const plasmid_gossiper *gossiper,
@@ -2154,7 +2179,7 @@ plasmid_status plasmid_host_evict(plasmid_host *host,
 /** The member is running and reachable, as far as this node knows. */
 #define PLASMID_MEMBER_ALIVE 1
 
-/** A program has marked the member as doubtful. A node never does. */
+/** A gossiper or a program has marked the member as doubtful. A node never does. */
 #define PLASMID_MEMBER_SUSPECT 2
 
 /** The member does not answer. Its process has probably ended. */
@@ -2389,6 +2414,92 @@ plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
  * fragments over several rounds.
  */
 PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
+
+/*
+ * ---- Members and counters -----------------------------------------------------------------------
+ *
+ * `plasmid_node_members` and `plasmid_node_counters` create the same iterators for a node.
+ */
+
+/** An iterator over the members of a cluster. Later changes do not affect it. */
+typedef struct plasmid_members plasmid_members;
+
+/** One member of a cluster, as returned by `plasmid_members_next`. */
+typedef struct {
+  /** The id of the member. Host functions take it as their `participant` argument. */
+  plasmid_slice id;
+  /**
+   * One of the `PLASMID_MEMBER_*` constants. Treat an unknown value as `PLASMID_MEMBER_SUSPECT`.
+   */
+  uint32_t state;
+  /**
+   * For a node, the address at which the member accepts connections, such as `10.0.0.7:7527`.
+   * For a gossiper, the address at which it calls the member. `address.data` is NULL if there is
+   * none.
+   */
+  plasmid_slice address;
+} plasmid_member;
+
+/**
+ * Create an iterator over all members that have not left or been evicted, including this host,
+ * sorted by id. Free `*members` with `plasmid_members_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_members(const plasmid_gossiper *gossiper,
+                                        plasmid_members **members);
+
+/**
+ * Get the next member. Its id and its address stay valid until the next call on this iterator.
+ *
+ * Returns `PLASMID_NOT_FOUND` at the end.
+ */
+PLASMID_API plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
+
+/** Free an iterator over members. NULL is allowed. */
+PLASMID_API void plasmid_members_free(plasmid_members *members);
+
+/**
+ * Get one counter by name, such as `"members_alive"`. To read several, use
+ * `plasmid_gossiper_counters`, because each call visits all members.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the name is unknown. The error text lists all names.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_counter(const plasmid_gossiper *gossiper,
+                                        const void *name,
+                                        size_t name_len,
+                                        uint64_t *value);
+
+/** An iterator over the counters of a node or a gossiper. Later changes do not affect it. */
+typedef struct plasmid_counters plasmid_counters;
+
+/** One number for monitoring, as returned by `plasmid_counters_next`. */
+typedef struct {
+  /** The name, such as `members_alive` or `bytes_in`. It is the same in every language. */
+  plasmid_slice name;
+  /** The value. */
+  uint64_t value;
+} plasmid_counter;
+
+/**
+ * Create an iterator over all counters of the gossiper: members by state, failing seeds, traffic
+ * and refusals. Future versions may add names. Free `*counters` with `plasmid_counters_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_gossiper_counters(const plasmid_gossiper *gossiper,
+                                         plasmid_counters **counters);
+
+/**
+ * Get the next counter. Its name stays valid until the next call on this iterator.
+ *
+ * Returns `PLASMID_NOT_FOUND` at the end.
+ */
+PLASMID_API
+plasmid_status plasmid_counters_next(plasmid_counters *counters,
+                                     plasmid_counter *counter);
+
+/** Free an iterator over counters. NULL is allowed. */
+PLASMID_API void plasmid_counters_free(plasmid_counters *counters);
 
 /*
  * ---- Nodes --------------------------------------------------------------------------------------
@@ -2666,24 +2777,6 @@ plasmid_status plasmid_config_set_data_dir(plasmid_config *config,
 
 /* Listing the members of the cluster. */
 
-/** An iterator over the members of a cluster. Later changes do not affect it. */
-typedef struct plasmid_members plasmid_members;
-
-/** One member of a cluster, as returned by `plasmid_members_next`. */
-typedef struct {
-  /** The id of the member. Host functions take it as their `participant` argument. */
-  plasmid_slice id;
-  /**
-   * One of the `PLASMID_MEMBER_*` constants. Treat an unknown value as `PLASMID_MEMBER_SUSPECT`.
-   */
-  uint32_t state;
-  /**
-   * The address at which the member accepts connections, such as `10.0.0.7:7527`. `address.data`
-   * is NULL if the member does not listen.
-   */
-  plasmid_slice address;
-} plasmid_member;
-
 /**
  * Create an iterator over all members that have not left or been evicted, including this node.
  * Free `*members` with `plasmid_members_free`.
@@ -2691,16 +2784,6 @@ typedef struct {
 PLASMID_API
 plasmid_status plasmid_node_members(const plasmid_node *node,
                                     plasmid_members **members);
-
-/**
- * Get the next member. Its id and its address stay valid until the next call on this iterator.
- *
- * Returns `PLASMID_NOT_FOUND` at the end.
- */
-PLASMID_API plasmid_status plasmid_members_next(plasmid_members *members, plasmid_member *member);
-
-/** Free an iterator over members. NULL is allowed. */
-PLASMID_API void plasmid_members_free(plasmid_members *members);
 
 /**
  * Copy the machine of the member `id` to `out`: twelve hexadecimal digits that are the same for
@@ -2815,17 +2898,6 @@ plasmid_status plasmid_node_counter(const plasmid_node *node,
                                     size_t name_len,
                                     uint64_t *value);
 
-/** An iterator over the counters of a node. Later changes do not affect it. */
-typedef struct plasmid_counters plasmid_counters;
-
-/** One number for monitoring, as returned by `plasmid_counters_next`. */
-typedef struct {
-  /** The name, such as `members_alive` or `bytes_in`. It is the same in every language. */
-  plasmid_slice name;
-  /** The value. */
-  uint64_t value;
-} plasmid_counter;
-
 /**
  * Create an iterator over all counters of the node: members by state, keys, memory, traffic,
  * refusals and errors. Future versions may add names. Free `*counters` with
@@ -2834,18 +2906,6 @@ typedef struct {
 PLASMID_API
 plasmid_status plasmid_node_counters(const plasmid_node *node,
                                      plasmid_counters **counters);
-
-/**
- * Get the next counter. Its name stays valid until the next call on this iterator.
- *
- * Returns `PLASMID_NOT_FOUND` at the end.
- */
-PLASMID_API
-plasmid_status plasmid_counters_next(plasmid_counters *counters,
-                                     plasmid_counter *counter);
-
-/** Free an iterator over counters. NULL is allowed. */
-PLASMID_API void plasmid_counters_free(plasmid_counters *counters);
 
 /**
  * The statistics of a node. All fields except `peers` are cumulative counters. Zero the struct

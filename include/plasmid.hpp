@@ -60,6 +60,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <type_traits>
@@ -597,7 +598,7 @@ class Config {
 
 // ---- Arguments and results of hosts -------------------------------------------------------------
 //
-// The plain values that the functions of Host take and return.
+// The plain values that the functions of Host, Gossiper and Node take and return.
 
 /// The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
 /// all hosts use this budget, it is also a sufficient size for receive buffers.
@@ -662,7 +663,7 @@ enum class Presence : std::uint32_t {
 enum class MemberState : std::uint32_t {
   /// The member is running and reachable, as far as this node knows.
   alive = PLASMID_MEMBER_ALIVE,
-  /// A program has marked the member as doubtful. A node never does.
+  /// A gossiper or a program has marked the member as doubtful. A node never does.
   suspect = PLASMID_MEMBER_SUSPECT,
   /// The member does not answer. Its process has probably ended.
   failed = PLASMID_MEMBER_FAILED,
@@ -697,6 +698,17 @@ struct Entry {
   std::uint64_t version;
 };
 
+/// A member of a cluster.
+struct Member {
+  /// The id of the member. Host takes it as a `participant` argument.
+  std::string id;
+  /// Whether the member is alive.
+  MemberState state;
+  /// For a Node, the address at which the member accepts connections, such as "10.0.0.7:7527". For
+  /// a Gossiper, the address at which it calls the member. std::nullopt if there is none.
+  std::optional<std::string> address;
+};
+
 namespace detail {
 
 /// Drain and free a new iterator of `host`, whose creation returned `status`. PLASMID_NOT_FOUND,
@@ -712,6 +724,33 @@ inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* mad
     if (next.value.data != nullptr) entries.back().value = string(next.value);
   }
   return entries;
+}
+
+/// Drain and free a new iterator over the members of a node or a gossiper.
+inline std::vector<Member> collect(const void* owner, plasmid_members* made,
+                                   plasmid_status status) {
+  const Owned<plasmid_members, plasmid_members_free> iterator(made);
+  check(status, owner);
+  std::vector<Member> members;
+  plasmid_member next;
+  while (plasmid_members_next(made, &next) == PLASMID_OK) {
+    members.push_back({string(next.id), static_cast<MemberState>(next.state), std::nullopt});
+    if (next.address.data != nullptr) members.back().address = string(next.address);
+  }
+  return members;
+}
+
+/// Drain and free a new iterator over the counters of a node or a gossiper.
+inline std::map<std::string, std::uint64_t> collect(const void* owner, plasmid_counters* made,
+                                                    plasmid_status status) {
+  const Owned<plasmid_counters, plasmid_counters_free> iterator(made);
+  check(status, owner);
+  std::map<std::string, std::uint64_t> counters;
+  plasmid_counter next;
+  while (plasmid_counters_next(made, &next) == PLASMID_OK) {
+    counters.emplace(string(next.name), next.value);
+  }
+  return counters;
 }
 
 }  // namespace detail
@@ -1340,7 +1379,8 @@ struct GossiperOptions {
   std::size_t budget = datagram_bytes;
   /// The time between two rounds that this member starts.
   std::chrono::milliseconds interval{};
-  /// The most that this member sends on average. 0 is no limit.
+  /// The most that this member sends on average, and about the most that the others send to it. The
+  /// default of 0 is no limit.
   std::uint64_t bytes_per_second = 0;
   /// For how long this member can be silent before the others show it as failed.
   std::chrono::milliseconds failure_timeout{};
@@ -1366,8 +1406,15 @@ class Gossiper {
   using Clock = std::chrono::system_clock;
 
   /// Start to gossip for a host that has no node and no other gossiper. The other members reach it
-  /// at `address`, which has 1 to 255 bytes. Throws the errors of plasmid_gossiper_new.
+  /// at `address`, which has 1 to 255 bytes. Throws the errors of plasmid_gossiper_new, and
+  /// PLASMID_LIMIT for more than 1,024 seeds.
   Gossiper(Host& host, View address, const GossiperOptions& options = {}) {
+    std::set<std::string> others(options.seeds.begin(), options.seeds.end());
+    others.erase(std::string(static_cast<const char*>(address.data()), address.size()));
+    // Beyond this number, add_seed would replace seeds of the same list.
+    if (others.size() > 1024) {
+      detail::fail(Error(PLASMID_LIMIT, "seeds must have at most 1024 addresses"));
+    }
     const plasmid_gossiper_options numbers = {
         options.budget, detail::ms(options.interval), options.bytes_per_second,
         detail::ms(options.failure_timeout),
@@ -1380,9 +1427,15 @@ class Gossiper {
     for (const auto& seed : options.seeds) add_seed(seed);
   }
 
-  /// Add an address at which a member may be found. The next transmit() calls it.
+  /// Add an address at which a member may be found. The next transmit() calls it, even if it is a
+  /// seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
   void add_seed(View address) {
     check(plasmid_gossiper_add_seed(handle(), address.data(), address.size()));
+  }
+
+  /// Stop calling an address as a seed. A member at that address stays a member.
+  void remove_seed(View address) {
+    check(plasmid_gossiper_remove_seed(handle(), address.data(), address.size()));
   }
 
   /// Handle a datagram from the address `sender`, and call transmit() next. An invalid datagram is
@@ -1415,7 +1468,29 @@ class Gossiper {
     return std::chrono::milliseconds(ms);
   }
 
-  /// Whether the program can stop after Host::leave. See plasmid_gossiper_has_left.
+  /// Whether the host has the members and the keys of its cluster. See plasmid_gossiper_is_ready.
+  [[nodiscard]] bool is_ready() const {
+    std::uint32_t flag = 0;
+    check(plasmid_gossiper_is_ready(handle(), &flag));
+    return flag != 0;
+  }
+
+  /// All members that have not left or been evicted, including this host, sorted by id.
+  [[nodiscard]] std::vector<Member> members() const {
+    plasmid_members* made = nullptr;
+    const auto status = plasmid_gossiper_members(handle(), &made);
+    return detail::collect(handle(), made, status);
+  }
+
+  /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
+  [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
+    plasmid_counters* made = nullptr;
+    const auto status = plasmid_gossiper_counters(handle(), &made);
+    return detail::collect(handle(), made, status);
+  }
+
+  /// Whether the program can stop after Host::leave, or after Host::close of a host with a file.
+  /// See plasmid_gossiper_has_left.
   [[nodiscard]] bool has_left() const {
     std::uint32_t flag = 0;
     check(plasmid_gossiper_has_left(handle(), &flag));
@@ -2317,17 +2392,6 @@ inline Totals Host::totals(View prefix) { return Totals(handle(), prefix); }
 //
 // A node is a host with a background thread that does the networking.
 
-/// A member of a cluster.
-struct Member {
-  /// The id of the member. Host takes it as a `participant` argument.
-  std::string id;
-  /// Whether the member is alive.
-  MemberState state;
-  /// The address at which the member accepts connections, such as "10.0.0.7:7527", or std::nullopt
-  /// if it does not listen.
-  std::optional<std::string> address;
-};
-
 /// Where a member runs, as returned by Node::place.
 struct Place {
   /// Twelve hexadecimal digits that all nodes of one machine share. A reboot can change them.
@@ -2445,16 +2509,7 @@ class Node {
   [[nodiscard]] std::vector<Member> members() const {
     plasmid_members* made = nullptr;
     const auto status = plasmid_node_members(handle(), &made);
-    const detail::Owned<plasmid_members, plasmid_members_free> iterator(made);
-    check(status);
-    std::vector<Member> members;
-    plasmid_member next;
-    while (plasmid_members_next(made, &next) == PLASMID_OK) {
-      members.push_back(
-          {detail::string(next.id), static_cast<MemberState>(next.state), std::nullopt});
-      if (next.address.data != nullptr) members.back().address = detail::string(next.address);
-    }
-    return members;
+    return detail::collect(handle(), made, status);
   }
 
   /// The machine and the zone of a member. An unknown member has neither.
@@ -2486,14 +2541,7 @@ class Node {
   [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
     plasmid_counters* made = nullptr;
     const auto status = plasmid_node_counters(handle(), &made);
-    const detail::Owned<plasmid_counters, plasmid_counters_free> iterator(made);
-    check(status);
-    std::map<std::string, std::uint64_t> counters;
-    plasmid_counter next;
-    while (plasmid_counters_next(made, &next) == PLASMID_OK) {
-      counters.emplace(detail::string(next.name), next.value);
-    }
-    return counters;
+    return detail::collect(handle(), made, status);
   }
 
   /// The counters in the text format of Prometheus.

@@ -14,7 +14,8 @@ struct GossiperOptions {
   std::size_t budget = datagram_bytes;
   /// The time between two rounds that this member starts.
   std::chrono::milliseconds interval{};
-  /// The most that this member sends on average. 0 is no limit.
+  /// The most that this member sends on average, and about the most that the others send to it. The
+  /// default of 0 is no limit.
   std::uint64_t bytes_per_second = 0;
   /// For how long this member can be silent before the others show it as failed.
   std::chrono::milliseconds failure_timeout{};
@@ -40,8 +41,15 @@ class Gossiper {
   using Clock = std::chrono::system_clock;
 
   /// Start to gossip for a host that has no node and no other gossiper. The other members reach it
-  /// at `address`, which has 1 to 255 bytes. Throws the errors of plasmid_gossiper_new.
+  /// at `address`, which has 1 to 255 bytes. Throws the errors of plasmid_gossiper_new, and
+  /// PLASMID_LIMIT for more than 1,024 seeds.
   Gossiper(Host& host, View address, const GossiperOptions& options = {}) {
+    std::set<std::string> others(options.seeds.begin(), options.seeds.end());
+    others.erase(std::string(static_cast<const char*>(address.data()), address.size()));
+    // Beyond this number, add_seed would replace seeds of the same list.
+    if (others.size() > 1024) {
+      detail::fail(Error(PLASMID_LIMIT, "seeds must have at most 1024 addresses"));
+    }
     const plasmid_gossiper_options numbers = {
         options.budget, detail::ms(options.interval), options.bytes_per_second,
         detail::ms(options.failure_timeout),
@@ -54,9 +62,15 @@ class Gossiper {
     for (const auto& seed : options.seeds) add_seed(seed);
   }
 
-  /// Add an address at which a member may be found. The next transmit() calls it.
+  /// Add an address at which a member may be found. The next transmit() calls it, even if it is a
+  /// seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
   void add_seed(View address) {
     check(plasmid_gossiper_add_seed(handle(), address.data(), address.size()));
+  }
+
+  /// Stop calling an address as a seed. A member at that address stays a member.
+  void remove_seed(View address) {
+    check(plasmid_gossiper_remove_seed(handle(), address.data(), address.size()));
   }
 
   /// Handle a datagram from the address `sender`, and call transmit() next. An invalid datagram is
@@ -89,7 +103,29 @@ class Gossiper {
     return std::chrono::milliseconds(ms);
   }
 
-  /// Whether the program can stop after Host::leave. See plasmid_gossiper_has_left.
+  /// Whether the host has the members and the keys of its cluster. See plasmid_gossiper_is_ready.
+  [[nodiscard]] bool is_ready() const {
+    std::uint32_t flag = 0;
+    check(plasmid_gossiper_is_ready(handle(), &flag));
+    return flag != 0;
+  }
+
+  /// All members that have not left or been evicted, including this host, sorted by id.
+  [[nodiscard]] std::vector<Member> members() const {
+    plasmid_members* made = nullptr;
+    const auto status = plasmid_gossiper_members(handle(), &made);
+    return detail::collect(handle(), made, status);
+  }
+
+  /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
+  [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
+    plasmid_counters* made = nullptr;
+    const auto status = plasmid_gossiper_counters(handle(), &made);
+    return detail::collect(handle(), made, status);
+  }
+
+  /// Whether the program can stop after Host::leave, or after Host::close of a host with a file.
+  /// See plasmid_gossiper_has_left.
   [[nodiscard]] bool has_left() const {
     std::uint32_t flag = 0;
     check(plasmid_gossiper_has_left(handle(), &flag));

@@ -6,17 +6,6 @@
 
 namespace plasmid {
 
-/// A member of a cluster.
-struct Member {
-  /// The id of the member. Host takes it as a `participant` argument.
-  std::string id;
-  /// Whether the member is alive.
-  MemberState state;
-  /// The address at which the member accepts connections, such as "10.0.0.7:7527", or std::nullopt
-  /// if it does not listen.
-  std::optional<std::string> address;
-};
-
 /// Where a member runs, as returned by Node::place.
 struct Place {
   /// Twelve hexadecimal digits that all nodes of one machine share. A reboot can change them.
@@ -134,16 +123,7 @@ class Node {
   [[nodiscard]] std::vector<Member> members() const {
     plasmid_members* made = nullptr;
     const auto status = plasmid_node_members(handle(), &made);
-    const detail::Owned<plasmid_members, plasmid_members_free> iterator(made);
-    check(status);
-    std::vector<Member> members;
-    plasmid_member next;
-    while (plasmid_members_next(made, &next) == PLASMID_OK) {
-      members.push_back(
-          {detail::string(next.id), static_cast<MemberState>(next.state), std::nullopt});
-      if (next.address.data != nullptr) members.back().address = detail::string(next.address);
-    }
-    return members;
+    return detail::collect(handle(), made, status);
   }
 
   /// The machine and the zone of a member. An unknown member has neither.
@@ -175,14 +155,7 @@ class Node {
   [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
     plasmid_counters* made = nullptr;
     const auto status = plasmid_node_counters(handle(), &made);
-    const detail::Owned<plasmid_counters, plasmid_counters_free> iterator(made);
-    check(status);
-    std::map<std::string, std::uint64_t> counters;
-    plasmid_counter next;
-    while (plasmid_counters_next(made, &next) == PLASMID_OK) {
-      counters.emplace(detail::string(next.name), next.value);
-    }
-    return counters;
+    return detail::collect(handle(), made, status);
   }
 
   /// The counters in the text format of Prometheus.

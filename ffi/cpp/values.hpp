@@ -1,4 +1,4 @@
-// The plain values that the functions of Host take and return.
+// The plain values that the functions of Host, Gossiper and Node take and return.
 
 #pragma once
 
@@ -70,7 +70,7 @@ enum class Presence : std::uint32_t {
 enum class MemberState : std::uint32_t {
   /// The member is running and reachable, as far as this node knows.
   alive = PLASMID_MEMBER_ALIVE,
-  /// A program has marked the member as doubtful. A node never does.
+  /// A gossiper or a program has marked the member as doubtful. A node never does.
   suspect = PLASMID_MEMBER_SUSPECT,
   /// The member does not answer. Its process has probably ended.
   failed = PLASMID_MEMBER_FAILED,
@@ -105,6 +105,17 @@ struct Entry {
   std::uint64_t version;
 };
 
+/// A member of a cluster.
+struct Member {
+  /// The id of the member. Host takes it as a `participant` argument.
+  std::string id;
+  /// Whether the member is alive.
+  MemberState state;
+  /// For a Node, the address at which the member accepts connections, such as "10.0.0.7:7527". For
+  /// a Gossiper, the address at which it calls the member. std::nullopt if there is none.
+  std::optional<std::string> address;
+};
+
 namespace detail {
 
 /// Drain and free a new iterator of `host`, whose creation returned `status`. PLASMID_NOT_FOUND,
@@ -120,6 +131,33 @@ inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* mad
     if (next.value.data != nullptr) entries.back().value = string(next.value);
   }
   return entries;
+}
+
+/// Drain and free a new iterator over the members of a node or a gossiper.
+inline std::vector<Member> collect(const void* owner, plasmid_members* made,
+                                   plasmid_status status) {
+  const Owned<plasmid_members, plasmid_members_free> iterator(made);
+  check(status, owner);
+  std::vector<Member> members;
+  plasmid_member next;
+  while (plasmid_members_next(made, &next) == PLASMID_OK) {
+    members.push_back({string(next.id), static_cast<MemberState>(next.state), std::nullopt});
+    if (next.address.data != nullptr) members.back().address = string(next.address);
+  }
+  return members;
+}
+
+/// Drain and free a new iterator over the counters of a node or a gossiper.
+inline std::map<std::string, std::uint64_t> collect(const void* owner, plasmid_counters* made,
+                                                    plasmid_status status) {
+  const Owned<plasmid_counters, plasmid_counters_free> iterator(made);
+  check(status, owner);
+  std::map<std::string, std::uint64_t> counters;
+  plasmid_counter next;
+  while (plasmid_counters_next(made, &next) == PLASMID_OK) {
+    counters.emplace(string(next.name), next.value);
+  }
+  return counters;
 }
 
 }  // namespace detail

@@ -10,7 +10,10 @@ use plasmid::{Error, Gossiper, GossiperConfig, Host};
 use crate::boundary::{Buffer, Input, Out};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
+use crate::metrics::{counter_named, plasmid_counters};
+use crate::monitor::{plasmid_members, push_member};
 use crate::participant::millis;
+use crate::rows::Rows;
 use crate::status::{Failure, Outcome, plasmid_status};
 use crate::write::checked_time;
 
@@ -59,7 +62,8 @@ pub struct plasmid_gossiper_options {
     pub budget: usize,
     /// The time between two rounds that this member starts, from 10 ms to a day. Default: a second.
     pub interval_ms: u64,
-    /// The most that this member sends on average. Default: no limit.
+    /// The most that this member sends on average, and about the most that the others send to it.
+    /// Default: no limit.
     pub bytes_per_second: u64,
     /// For how long this member can be silent before the others show it as failed. By default, that
     /// is the longest of 10 seconds, ten intervals, and the time to send ten full datagrams.
@@ -129,9 +133,10 @@ pub unsafe extern "C" fn plasmid_gossiper_free(gossiper: *mut plasmid_gossiper) 
 }
 
 /// Add an address at which a member may be found. One seed is enough, and it may be the own
-/// address. The next `plasmid_gossiper_transmit` calls it.
+/// address. The next `plasmid_gossiper_transmit` calls it, even if it is a seed already. Beyond
+/// 1,024 seeds, this replaces the oldest one after the first 64.
 ///
-/// Returns `PLASMID_LIMIT` if the address is empty or too long, or if there are 1,024 seeds.
+/// Returns `PLASMID_LIMIT` if the address is empty or too long.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_gossiper_add_seed(
     gossiper: *mut plasmid_gossiper,
@@ -144,6 +149,22 @@ pub unsafe extern "C" fn plasmid_gossiper_add_seed(
     gossiper.call(|mut state| Ok(state.gossiper.add_seed(address.bytes()?)?))
 }
 
+/// Stop calling an address as a seed. A member at that address stays a member.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_remove_seed(
+    gossiper: *mut plasmid_gossiper,
+    address: *const c_void,
+    address_len: usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, address) =
+        unsafe { (Ref::new(gossiper), Input::new("address", address, address_len)) };
+    gossiper.call(|mut state| {
+        state.gossiper.remove_seed(address.bytes()?);
+        Ok(())
+    })
+}
+
 /// Handle a datagram from the address `sender`, and tick the host with `now_ms`, the Unix time in
 /// milliseconds. Call `plasmid_gossiper_transmit` next.
 ///
@@ -152,7 +173,7 @@ pub unsafe extern "C" fn plasmid_gossiper_add_seed(
 ///
 /// Errors:
 /// - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
-/// - `PLASMID_CLOSED`: the host is closed.
+/// - `PLASMID_CLOSED`: the host is closed. For a host with a file, see `plasmid_gossiper_has_left`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_gossiper_receive(
     gossiper: *mut plasmid_gossiper,
@@ -242,9 +263,30 @@ pub unsafe extern "C" fn plasmid_gossiper_timeout(
     })
 }
 
-/// Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, and to 0 otherwise. It can
-/// stop when a member that stays has confirmed the host's whole state, or when nobody is left to
-/// tell. Set a deadline.
+/// Set `*flag` to 1 if the host has the members and the keys of its cluster, and to 0 otherwise. It
+/// stays ready.
+///
+/// The first hosts of a cluster are ready after three intervals. A host whose seeds are all silent
+/// does not become ready, unless it is one of its seeds.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_is_ready(
+    gossiper: *const plasmid_gossiper,
+    flag: *mut u32,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, flag) = unsafe { (Ref::new(gossiper), Out::new("flag", flag)) };
+    gossiper.call(|state| {
+        flag.required()?.put(state.gossiper.is_ready().into());
+        Ok(())
+    })
+}
+
+/// Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, or after
+/// `plasmid_host_close` of a host with a file, and to 0 otherwise. It can stop when a member that
+/// stays has confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
+///
+/// After such a close, the gossiper works for two more intervals, and at least two seconds, so that
+/// its live members show the host as stopped.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_gossiper_has_left(
     gossiper: *const plasmid_gossiper,
@@ -256,4 +298,56 @@ pub unsafe extern "C" fn plasmid_gossiper_has_left(
         flag.required()?.put((state.pending.is_empty() && state.gossiper.has_left()?).into());
         Ok(())
     })
+}
+
+/// Create an iterator over all members that have not left or been evicted, including this host,
+/// sorted by id. Free `*members` with `plasmid_members_free`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_members(
+    gossiper: *const plasmid_gossiper,
+    members: *mut *mut plasmid_members,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, members) = unsafe { (Ref::new(gossiper), Out::new("members", members)) };
+    gossiper.create(members, |state| {
+        let mut rows = Rows::new();
+        for member in state.gossiper.members()? {
+            push_member(&mut rows, &member.id, member.state, member.address.as_deref());
+        }
+        Ok(Mutex::new(rows))
+    })
+}
+
+/// Get one counter by name, such as `"members_alive"`. To read several, use
+/// `plasmid_gossiper_counters`, because each call visits all members.
+///
+/// Returns `PLASMID_NOT_FOUND` if the name is unknown. The error text lists all names.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_counter(
+    gossiper: *const plasmid_gossiper,
+    name: *const c_void,
+    name_len: usize,
+    value: *mut u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, name, value) = unsafe {
+        (Ref::new(gossiper), Input::new("name", name, name_len), Out::new("value", value))
+    };
+    gossiper.call(|state| {
+        let (name, place) = (name.bytes()?, value.required()?);
+        place.put(counter_named(state.gossiper.counters()?, name)?);
+        Ok(())
+    })
+}
+
+/// Create an iterator over all counters of the gossiper: members by state, failing seeds, traffic
+/// and refusals. Future versions may add names. Free `*counters` with `plasmid_counters_free`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_gossiper_counters(
+    gossiper: *const plasmid_gossiper,
+    counters: *mut *mut plasmid_counters,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (gossiper, counters) = unsafe { (Ref::new(gossiper), Out::new("counters", counters)) };
+    gossiper.create(counters, |state| Ok(Mutex::new(state.gossiper.counters()?.into_iter())))
 }

@@ -9,9 +9,9 @@ use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::iterate::exhausted;
 use crate::node::plasmid_node;
 use crate::slice::plasmid_slice;
-use crate::status::{Failure, PLASMID_NOT_FOUND, plasmid_status};
+use crate::status::{Failure, Outcome, PLASMID_NOT_FOUND, plasmid_status};
 
-/// An iterator over the counters of a node. Later changes do not affect it.
+/// An iterator over the counters of a node or a gossiper. Later changes do not affect it.
 pub struct plasmid_counters {
     inner: Inner<Mutex<vec::IntoIter<(&'static str, u64)>>>,
 }
@@ -55,15 +55,20 @@ pub unsafe extern "C" fn plasmid_node_counter(
     let (node, name, value) =
         unsafe { (Ref::new(node), Input::new("name", name, name_len), Out::new("value", value)) };
     node.call(|node| {
-        let (wanted, place) = (String::from_utf8_lossy(name.bytes()?), value.required()?);
-        let (names, values): (Vec<_>, Vec<_>) = node.counters().into_iter().unzip();
-        let Some(at) = names.iter().position(|name| *name == wanted) else {
-            let text = format!("there is no counter {wanted:?}; there are {}", names.join(", "));
-            return Err(Failure::new(PLASMID_NOT_FOUND, text));
-        };
-        place.put(values[at]);
+        let (name, place) = (name.bytes()?, value.required()?);
+        place.put(counter_named(node.counters(), name)?);
         Ok(())
     })
+}
+
+pub(crate) fn counter_named(counters: Vec<(&str, u64)>, name: &[u8]) -> Outcome<u64> {
+    let wanted = String::from_utf8_lossy(name);
+    let (names, values): (Vec<_>, Vec<_>) = counters.into_iter().unzip();
+    let Some(at) = names.iter().position(|name| *name == wanted) else {
+        let text = format!("there is no counter {wanted:?}; there are {}", names.join(", "));
+        return Err(Failure::new(PLASMID_NOT_FOUND, text));
+    };
+    Ok(values[at])
 }
 
 /// Create an iterator over all counters of the node: members by state, keys, memory, traffic,

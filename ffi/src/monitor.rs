@@ -19,7 +19,7 @@ use crate::status::{Outcome, plasmid_status};
 /// The member is running and reachable, as far as this node knows.
 pub const PLASMID_MEMBER_ALIVE: u32 = 1;
 
-/// A program has marked the member as doubtful. A node never does.
+/// A gossiper or a program has marked the member as doubtful. A node never does.
 pub const PLASMID_MEMBER_SUSPECT: u32 = 2;
 
 /// The member does not answer. Its process has probably ended.
@@ -47,8 +47,9 @@ pub struct plasmid_member {
     pub id: plasmid_slice,
     /// One of the `PLASMID_MEMBER_*` constants. Treat an unknown value as `PLASMID_MEMBER_SUSPECT`.
     pub state: u32,
-    /// The address at which the member accepts connections, such as `10.0.0.7:7527`. `address.data`
-    /// is NULL if the member does not listen.
+    /// For a node, the address at which the member accepts connections, such as `10.0.0.7:7527`.
+    /// For a gossiper, the address at which it calls the member. `address.data` is NULL if there is
+    /// none.
     pub address: plasmid_slice,
 }
 
@@ -78,13 +79,22 @@ pub unsafe extern "C" fn plasmid_node_members(
     node.create(members, |node| {
         let mut rows = Rows::new();
         for member in node.members()? {
-            let id = rows.copy(&member.id);
-            let address = member.addresses.first();
-            let address = address.map(|address| rows.copy(address.to_string().as_bytes()));
-            rows.push(MemberRow { id, state: state_of(member.state), address });
+            let address = member.addresses.first().map(|address| address.to_string().into_bytes());
+            push_member(&mut rows, &member.id, member.state, address.as_deref());
         }
         Ok(Mutex::new(rows))
     })
+}
+
+pub(crate) fn push_member(
+    rows: &mut Rows<MemberRow>,
+    id: &[u8],
+    state: MemberState,
+    address: Option<&[u8]>,
+) {
+    let id = rows.copy(id);
+    let address = address.map(|address| rows.copy(address));
+    rows.push(MemberRow { id, state: state_of(state), address });
 }
 
 pub(crate) const fn state_of(state: MemberState) -> u32 {

@@ -40,6 +40,11 @@ static void wrong_arguments(plasmid_host *host) {
   WRONG_BUFFERS(into_address);
   INVALID(plasmid_gossiper_timeout(gossiper, NULL));
   INVALID(plasmid_gossiper_has_left(gossiper, NULL));
+  INVALID(plasmid_gossiper_remove_seed(gossiper, NULL, 1));
+  INVALID(plasmid_gossiper_is_ready(gossiper, NULL));
+  INVALID(plasmid_gossiper_counter(gossiper, BYTES("rounds"), NULL));
+  FAILS(members, plasmid_gossiper_members(NULL, &created));
+  FAILS(counters, plasmid_gossiper_counters(NULL, &created));
   INVALID(plasmid_host_mark(host, BYTES("b"), 0));
   INVALID(plasmid_host_mark(host, NULL, 1, PLASMID_MEMBER_FAILED));
   INVALID(plasmid_host_member_state(host, BYTES("a"), NULL));
@@ -87,6 +92,18 @@ static void a_child_cannot_gossip(void) {
   CHECK(wait(&status) > 0 && status == 0);
 }
 
+static void members_outlive_their_gossiper(void) {
+  uint64_t alive;
+  plasmid_members *members;
+  plasmid_member own;
+  OK(plasmid_gossiper_counter(gossiper, BYTES("members_alive"), &alive));
+  OK(plasmid_gossiper_members(gossiper, &members));
+  plasmid_gossiper_free(gossiper);
+  OK(plasmid_members_next(members, &own));
+  CHECK(alive == 1 && IS("here", own.address.data, own.address.len));
+  plasmid_members_free(members);
+}
+
 int main(void) {
   plasmid_host *host = host_of("a", NULL);
   now = (uint64_t)time(NULL) * 1000;
@@ -102,6 +119,6 @@ int main(void) {
   CHECK_STATUS(PLASMID_CLOSED, into_out(out, sizeof out, &len));
   OK(plasmid_gossiper_has_left(gossiper, &flag));
   CHECK(flag == 0);
-  plasmid_gossiper_free(gossiper);
+  members_outlive_their_gossiper();
   return 0;
 }

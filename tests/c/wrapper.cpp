@@ -339,11 +339,16 @@ void gossipers() {
   options.failure_timeout = std::chrono::seconds(1);
   fails_with(PLASMID_LIMIT, "failure_timeout_ms", [&] { plasmid::Gossiper(a, "here", options); });
   options.interval = std::chrono::milliseconds(100);
+  for (int seed = 0; seed <= 1024; seed++) options.seeds.push_back(std::to_string(seed));
+  fails_with(PLASMID_LIMIT, "seeds", [&] { plasmid::Gossiper(a, "here", options); });
   options.seeds = {std::string("th\0re", 5)};
   plasmid::Gossiper first(a, "here", options), at_b(b, options.seeds[0]);
   plasmid::Gossiper at_a = std::move(first);
   fails_with(PLASMID_INVALID_ARGUMENT, "moved from", [&] { (void)first.transmit(); });
 
+  at_a.add_seed("removed");
+  at_a.remove_seed("removed");
+  CHECK(!at_a.is_ready());
   b.set("shape", std::string(300, 'o'));
   for (const auto& [address, data] : at_a.transmit()) {
     CHECK(address == options.seeds[0]);
@@ -352,6 +357,7 @@ void gossipers() {
   CHECK(at_a.timeout() <= options.interval && !at_a.has_left());
   for (const auto& datagram : at_b.transmit()) at_a.receive(datagram.data, options.seeds[0]);
   CHECK(a.get_from("b", "shape") == b.get("shape"));
+  CHECK(at_a.members().at(1).address == options.seeds[0] && at_a.counters().at("bytes_in") > 300);
   a.mark("b", plasmid::MemberState::failed);
   CHECK(a.member_state("b") == plasmid::MemberState::failed && !a.member_state("c"));
 }

@@ -8,7 +8,7 @@ use crate::generate;
 use crate::toolchain::{Language, compile, repository, run};
 
 /// The first functions of plasmid.h, in their order.
-const FIRST_FUNCTIONS: [&str; 16] = [
+const FIRST_FUNCTIONS: [&str; 18] = [
     "plasmid_host_new",
     "plasmid_host_free",
     "plasmid_host_set",
@@ -21,9 +21,11 @@ const FIRST_FUNCTIONS: [&str; 16] = [
     "plasmid_gossiper_new",
     "plasmid_gossiper_free",
     "plasmid_gossiper_add_seed",
+    "plasmid_gossiper_remove_seed",
     "plasmid_gossiper_receive",
     "plasmid_gossiper_transmit",
     "plasmid_gossiper_timeout",
+    "plasmid_gossiper_is_ready",
     "plasmid_gossiper_has_left",
 ];
 
