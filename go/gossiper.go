@@ -6,6 +6,7 @@ import "C"
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math"
 	"runtime"
 	"sync"
@@ -14,6 +15,9 @@ import (
 
 // MaxAddressBytes is the maximum length of a gossiper's address.
 const MaxAddressBytes = C.PLASMID_MAX_ADDRESS_BYTES
+
+// maxSeeds is the number of seeds beyond which the library replaces old ones.
+const maxSeeds = 1024
 
 // GossiperOptions configure a [Gossiper]. Only Address is required.
 type GossiperOptions struct {
@@ -26,7 +30,8 @@ type GossiperOptions struct {
 	Budget int
 	// Interval is the time between two rounds that this member starts. The default is a second.
 	Interval time.Duration
-	// BytesPerSecond is the most that this member sends on average. By default, there is no limit.
+	// BytesPerSecond is the most that this member sends on average, and about the most that the
+	// others send to it. By default, there is no limit.
 	BytesPerSecond uint64
 	// FailureTimeout is how long this member can be silent before the others show it as failed. The
 	// default is the longest of 10 s, ten intervals, and the time to send ten full datagrams.
@@ -58,6 +63,15 @@ type Gossiper struct {
 func (h *Host) NewGossiper(options GossiperOptions) (*Gossiper, error) {
 	if options.Budget < 0 || options.Interval < 0 || options.FailureTimeout < 0 {
 		return nil, invalid("Budget, Interval and FailureTimeout must not be negative")
+	}
+	others := map[string]bool{}
+	for _, seed := range options.Seeds {
+		others[seed] = true
+	}
+	delete(others, options.Address)
+	if len(others) > maxSeeds {
+		text := fmt.Sprintf("seeds must have at most %d addresses", maxSeeds)
+		return nil, &Error{Code: ErrLimit, Limit: "seeds", Text: text}
 	}
 	numbers := C.plasmid_gossiper_options{
 		budget:             C.size_t(options.Budget),
@@ -108,10 +122,18 @@ func (g *Gossiper) callAt(
 	return g.call(func(it *C.plasmid_gossiper) status { return function(it, C.uint64_t(ms)) })
 }
 
-// AddSeed adds an address at which a member may be found. The next Transmit calls it.
+// AddSeed adds an address at which a member may be found. The next Transmit calls it, even if it is
+// a seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
 func (g *Gossiper) AddSeed(address string) error {
 	return g.call(func(gossiper *C.plasmid_gossiper) status {
 		return C.plasmid_gossiper_add_seed(gossiper, chars(address), size(address))
+	})
+}
+
+// RemoveSeed stops calling an address as a seed. A member at that address stays a member.
+func (g *Gossiper) RemoveSeed(address string) error {
+	return g.call(func(gossiper *C.plasmid_gossiper) status {
+		return C.plasmid_gossiper_remove_seed(gossiper, chars(address), size(address))
 	})
 }
 
@@ -161,8 +183,43 @@ func (g *Gossiper) Timeout() time.Duration {
 	return duration(uint64(ms))
 }
 
-// HasLeft reports whether the program can stop after [Host.Leave]. That is so when a member that
-// stays has confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
+// IsReady reports whether the host has the members and the keys of its cluster. It stays ready.
+//
+// The first hosts of a cluster are ready after three intervals. A host whose seeds are all silent
+// does not become ready, unless it is one of its seeds.
+func (g *Gossiper) IsReady() (bool, error) {
+	var isReady C.uint32_t
+	err := g.call(func(gossiper *C.plasmid_gossiper) status {
+		return C.plasmid_gossiper_is_ready(gossiper, &isReady)
+	})
+	return isReady != 0, err
+}
+
+// Members returns all members, including this host, sorted by id. A closed gossiper has none.
+func (g *Gossiper) Members() []Member {
+	var all *C.plasmid_members
+	err := g.call(func(gossiper *C.plasmid_gossiper) status {
+		return C.plasmid_gossiper_members(gossiper, &all)
+	})
+	return takeMembers(all, err)
+}
+
+// Counters returns the numbers for monitoring by name, such as "members_alive" and "bytes_in".
+// A closed gossiper has none.
+func (g *Gossiper) Counters() map[string]uint64 {
+	var all *C.plasmid_counters
+	err := g.call(func(gossiper *C.plasmid_gossiper) status {
+		return C.plasmid_gossiper_counters(gossiper, &all)
+	})
+	return takeCounters(all, err)
+}
+
+// HasLeft reports whether the program can stop after [Host.Leave], or after [Host.Close] of a host
+// with a file. That is so when a member that stays has confirmed the host's whole state, or when
+// nobody is left to tell. Set a deadline.
+//
+// After such a close, the gossiper works for two more intervals, and at least two seconds, so that
+// its live members show the host as stopped.
 func (g *Gossiper) HasLeft() (bool, error) {
 	var hasLeft C.uint32_t
 	err := g.call(func(gossiper *C.plasmid_gossiper) status {

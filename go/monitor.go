@@ -16,7 +16,7 @@ type State int
 const (
 	// StateAlive means that the member is reachable, as far as this node knows.
 	StateAlive State = C.PLASMID_MEMBER_ALIVE
-	// StateSuspect means that a program has marked the member as doubtful. A node never does.
+	// StateSuspect means that a gossiper or a program doubts the member. A node never does.
 	StateSuspect State = C.PLASMID_MEMBER_SUSPECT
 	// StateFailed means that the member's process has probably exited.
 	StateFailed State = C.PLASMID_MEMBER_FAILED
@@ -30,18 +30,25 @@ func (s State) String() string {
 
 // A Member is a participant that has neither left nor been evicted.
 type Member struct {
-	ID      string
-	State   State
-	Address string // such as "10.0.0.7:7527", or empty if the member does not listen
+	ID    string
+	State State
+	// Address is where a node listens, such as "10.0.0.7:7527", or where a gossiper calls the
+	// member. It is empty if there is none.
+	Address string
 }
 
-// isOpen is for reads of a node, which have no result after Close.
+// isOpen is for reads of a node or a gossiper, which have no result after Close.
 func isOpen(err error) bool { return !errors.Is(err, ErrClosed) && found(err) }
 
 // Members returns all members, including this node. A closed node has none.
 func (n *Node) Members() []Member {
 	var all *C.plasmid_members
 	err := n.call(func(node *C.plasmid_node) status { return C.plasmid_node_members(node, &all) })
+	return takeMembers(all, err)
+}
+
+// takeMembers drains and frees a new iterator, whose creation has returned err.
+func takeMembers(all *C.plasmid_members, err error) []Member {
 	defer C.plasmid_members_free(all)
 	if !isOpen(err) {
 		return nil
@@ -58,6 +65,11 @@ func (n *Node) Members() []Member {
 func (n *Node) Stats() map[string]uint64 {
 	var all *C.plasmid_counters
 	err := n.call(func(node *C.plasmid_node) status { return C.plasmid_node_counters(node, &all) })
+	return takeCounters(all, err)
+}
+
+// takeCounters drains and frees a new iterator, whose creation has returned err.
+func takeCounters(all *C.plasmid_counters, err error) map[string]uint64 {
 	defer C.plasmid_counters_free(all)
 	if !isOpen(err) {
 		return nil
