@@ -24,8 +24,8 @@ pub(crate) fn checked_time(
 ) -> PyResult<Option<Duration>> {
     let Some(Unsigned(ms)) = now_ms else { return Ok(None) };
     let now = Duration::from_millis(ms);
-    if PLAUSIBLE_UNIX_SECONDS.contains(&ms) {
-        host.check_open()?;
+    // The caller reports a closed or inherited host. A gossiper may still work after a close.
+    if PLAUSIBLE_UNIX_SECONDS.contains(&ms) && host.check_open().is_ok() {
         let is_uptime = |clock| clock < Duration::from_millis(PLAUSIBLE_UNIX_SECONDS.end);
         if host.read(py, |it| it.is_too_early(now) && !it.view().now().is_some_and(is_uptime))? {
             return Err(PyValueError::new_err(format!(

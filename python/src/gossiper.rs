@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use plasmid::{Error, GossiperConfig};
 use pyo3::prelude::*;
+use pyo3::sync::PyOnceLock;
+use pyo3::types::{IntoPyDict, PyDict, PyType};
 
 use crate::argument::{Bytes, Key, Unsigned, items};
 use crate::clock::checked_time;
@@ -34,7 +36,8 @@ use crate::threads::{HostHandle, Locked};
 /// - `seeds`: addresses at which members may be found. One is enough, and it may be the own one.
 /// - `budget`: the maximum size of a datagram. It must be the same for all members.
 /// - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day.
-/// - `bytes_per_second`: the most that this member sends on average. 0 is no limit.
+/// - `bytes_per_second`: the most that this member sends on average, and about the most that the
+///   others send to it. 0 is no limit.
 /// - `failure_timeout_ms`: for how long this member can be silent before the others show it as
 ///   failed. By default, that is the longest of 10 seconds, ten intervals, and the time to send ten
 ///   full datagrams.
@@ -43,8 +46,8 @@ use crate::threads::{HostHandle, Locked};
 ///
 /// Each time is a number of milliseconds, or a `timedelta`.
 ///
-/// Raises `LimitError` if an address or a time is out of range, `BudgetError` as `Host.initiate`
-/// does, and `ValueError` for the host of a node.
+/// Raises `LimitError` if an address or a time is out of range, or for more than 1,024 seeds.
+/// Raises `BudgetError` as `Host.initiate` does, and `ValueError` for the host of a node.
 #[pyclass(frozen, generic, module = "plasmid._native")]
 pub(crate) struct Gossiper {
     gossiper: Locked<plasmid::Gossiper>,
@@ -113,11 +116,20 @@ impl Gossiper {
         Ok(Gossiper { gossiper: Locked::new(gossiper), host, address: address.to_vec() })
     }
 
-    /// Add an address at which a member may be found. The next `transmit` calls it.
+    /// Add an address at which a member may be found. The next `transmit` calls it, even if it is a
+    /// seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
     ///
-    /// Raises `LimitError` unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+    /// Raises `LimitError` unless the address has 1 to 255 bytes.
     fn add_seed(&self, py: Python<'_>, address: Key) -> PyResult<()> {
         self.detached(py, |gossiper| gossiper.add_seed(&*address))
+    }
+
+    /// Stop calling an address as a seed. A member at that address stays a member.
+    fn remove_seed(&self, py: Python<'_>, address: Key) -> PyResult<()> {
+        self.detached(py, |gossiper| {
+            gossiper.remove_seed(&*address);
+            Ok(())
+        })
     }
 
     /// Handle a datagram from the address `sender`. Call `transmit` next.
@@ -125,7 +137,8 @@ impl Gossiper {
     /// Anybody can send a datagram, so an invalid one raises nothing. The host counts it in
     /// `refused_messages`, and logs a warning at most once a minute.
     ///
-    /// `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+    /// `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed. For a
+    /// host with a file, see `has_left`.
     #[pyo3(signature = (datagram, sender, now_ms=None))]
     fn receive(
         &self,
@@ -149,7 +162,8 @@ impl Gossiper {
     /// Addresses come from peers, so drop a datagram whose address you cannot use. Invalid UTF-8 is
     /// decoded with `surrogateescape`.
     ///
-    /// `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+    /// `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed. For a
+    /// host with a file, see `has_left`.
     #[pyo3(signature = (now_ms=None))]
     fn transmit(&self, py: Python<'_>, now_ms: Option<Unsigned>) -> PyResult<Vec<(Text, Vec<u8>)>> {
         let now = checked_time(py, &self.host, "transmit()", now_ms)?;
@@ -167,8 +181,39 @@ impl Gossiper {
         self.detached(py, |gossiper| Ok(gossiper.timeout().as_millis() as u64))
     }
 
-    /// Whether the program can stop after `Host.leave`. That is so when a member that stays has
-    /// confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
+    /// Whether the host has the members and the keys of its cluster. It stays ready.
+    ///
+    /// The first hosts of a cluster are ready after three intervals. A host whose seeds are all
+    /// silent does not become ready, unless it is one of its seeds.
+    #[getter]
+    fn is_ready(&self, py: Python<'_>) -> PyResult<bool> {
+        self.detached(py, |gossiper| Ok(gossiper.is_ready()))
+    }
+
+    /// Return a `plasmid.GossiperMember` for this host, and each that has not left or been evicted.
+    /// They are sorted by id.
+    fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
+        static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
+        let class = MEMBER.import(py, "plasmid._member", "GossiperMember")?;
+        let output = self.host.output;
+        let member = |member: plasmid::GossiperMember| {
+            let address = member.address.map(|address| output.wrap(address));
+            class.call1((output.wrap(member.id), member.state.name(), address))
+        };
+        self.detached(py, |gossiper| gossiper.members())?.into_iter().map(member).collect()
+    }
+
+    /// Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add some.
+    fn counters<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
+        self.detached(py, |gossiper| gossiper.counters())?.into_py_dict(py)
+    }
+
+    /// Whether the program can stop after `Host.leave`, or after `Host.close` of a host with a
+    /// file. That is so when a member that stays has confirmed the host's whole state, or when
+    /// nobody is left to tell. Set a deadline.
+    ///
+    /// After such a close, the gossiper works for two more intervals, and at least two seconds, so
+    /// that its live members show the host as stopped.
     #[getter]
     fn has_left(&self, py: Python<'_>) -> PyResult<bool> {
         self.detached(py, |gossiper| gossiper.has_left())

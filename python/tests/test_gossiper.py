@@ -2,6 +2,7 @@
 
 import itertools
 import time
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -91,3 +92,29 @@ def test_threads_write_and_transmit_at_once() -> None:
     for _ in range(500):
         carry()
     assert len(hosts["b"].keys("a")) == 300
+
+
+def test_reports_until_a_closed_host_has_stopped(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    host = Host("a", state=plasmid.DurableState(tmp_path / "a"))
+    a = Gossiper(host, "A", seeds=["B", "silent", "removed"])
+    b = Gossiper(Host("b", encoding="bytes"), "B")
+    clock = itertools.count(int(time.time() * 1000), 100)
+
+    def run(seconds: int) -> None:
+        for now in itertools.islice(clock, seconds * 10):
+            for address, datagram in a.transmit(now):
+                if address == "B":
+                    b.receive(datagram, "A", now)
+            for _, datagram in b.transmit(now):
+                a.receive(datagram, "B", now)
+
+    a.remove_seed("removed")
+    run(20)
+    assert (a.is_ready, a.counters()["failing_seeds"]) == (True, 1)
+    assert "'silent'" in caplog.text
+    host.close()
+    run(1)
+    assert a.has_left
+    assert b.members()[0]._asdict() == {"id": b"a", "state": "stopped", "address": b"A"}

@@ -256,6 +256,7 @@ def streams(host: plasmid.Host) -> None:
 def gossipers(text: plasmid.Host, binary: plasmid.Host[bytes]) -> None:
     assert_type(plasmid.Gossiper(text, address="a").transmit(), list[tuple[str, bytes]])
     assert_type(plasmid.Gossiper(binary, address="a").transmit(), list[tuple[bytes, bytes]])
+    assert_type(plasmid.Gossiper(binary, address="a").members()[0].address, bytes | None)
 
 
 def errors() -> None:

@@ -30,6 +30,7 @@ from ._live import Diff as Diff
 from ._live import Diffs as Diffs
 from ._live import Live as Live
 from ._live import LiveMembers as LiveMembers
+from ._member import GossiperMember as GossiperMember
 from ._member import Member as Member
 from ._messages import Gap as Gap
 from ._messages import Message as Message

@@ -1,4 +1,4 @@
-"""The members that `Node.members` returns."""
+"""The members that `Node.members` and `Gossiper.members` return."""
 
 from typing import TYPE_CHECKING, Generic, Literal, NamedTuple
 
@@ -26,7 +26,7 @@ class Member(_Items[T]):
     `state` is one of:
 
     - `"alive"`: it answers, as far as this node knows.
-    - `"suspect"`: a program has marked it as doubtful. A node never does.
+    - `"suspect"`: a gossiper or a program has marked it as doubtful. A node never does.
     - `"failed"`: it does not answer. Its process has probably ended.
     - `"stopped"`: it was closed. It keeps its state in a file, so it can come back.
 
@@ -39,3 +39,15 @@ class Member(_Items[T]):
 
     machine: str | None = None
     zone: str | None = None
+
+
+class GossiperMember(NamedTuple, Generic[T]):
+    """A member of a gossiper's cluster. `state` is the same as for `Member`.
+
+    `address` is where the gossiper calls the member, and has the type of the host's ids. It is None
+    for a member without a gossiper.
+    """
+
+    id: T
+    state: Literal["alive", "suspect", "failed", "stopped"]
+    address: T | None

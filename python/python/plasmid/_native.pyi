@@ -23,7 +23,7 @@ from ._answer import Answer
 from ._change import Change, T
 from ._changes import Changes
 from ._live import Live, LiveMembers
-from ._member import Member
+from ._member import GossiperMember, Member
 from ._messages import Messages
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
@@ -1449,7 +1449,8 @@ class Gossiper(Generic[T]):
     - `seeds`: addresses at which members may be found. One is enough, and it may be the own one.
     - `budget`: the maximum size of a datagram. It must be the same for all members.
     - `interval_ms`: the time between two rounds that this member starts, from 10 ms to a day.
-    - `bytes_per_second`: the most that this member sends on average. 0 is no limit.
+    - `bytes_per_second`: the most that this member sends on average, and about the most that the
+      others send to it. 0 is no limit.
     - `failure_timeout_ms`: for how long this member can be silent before the others show it as
       failed. By default, that is the longest of 10 seconds, ten intervals, and the time to send ten
       full datagrams.
@@ -1458,8 +1459,8 @@ class Gossiper(Generic[T]):
 
     Each time is a number of milliseconds, or a `timedelta`.
 
-    Raises `LimitError` if an address or a time is out of range, `BudgetError` as `Host.initiate`
-    does, and `ValueError` for the host of a node.
+    Raises `LimitError` if an address or a time is out of range, or for more than 1,024 seeds.
+    Raises `BudgetError` as `Host.initiate` does, and `ValueError` for the host of a node.
     """
 
     def __new__(
@@ -1476,17 +1477,21 @@ class Gossiper(Generic[T]):
     ) -> Gossiper[T]: ...
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def add_seed(self, address: _Key) -> None:
-        """Add an address at which a member may be found. The next `transmit` calls it.
+        """Add an address at which a member may be found. The next `transmit` calls it, even if it
+        is a seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
 
-        Raises `LimitError` unless the address has 1 to 255 bytes, or if there are 1,024 seeds.
+        Raises `LimitError` unless the address has 1 to 255 bytes.
         """
+    def remove_seed(self, address: _Key) -> None:
+        """Stop calling an address as a seed. A member at that address stays a member."""
     def receive(self, datagram: Buffer, sender: _Key, now_ms: int | None = None) -> None:
         """Handle a datagram from the address `sender`. Call `transmit` next.
 
         Anybody can send a datagram, so an invalid one raises nothing. The host counts it in
         `refused_messages`, and logs a warning at most once a minute.
 
-        `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+        `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed. For a
+        host with a file, see `has_left`.
         """
     def transmit(self, now_ms: int | None = None) -> list[tuple[T, bytes]]:
         """Return a list of `(address, datagram)` to send now. Call this after `receive`, after a
@@ -1495,16 +1500,36 @@ class Gossiper(Generic[T]):
         Addresses come from peers, so drop a datagram whose address you cannot use. Invalid UTF-8 is
         decoded with `surrogateescape`.
 
-        `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed.
+        `now_ms` is the same as for `Host.tick`. Raises `ClosedError` if the host is closed. For a
+        host with a file, see `has_left`.
         """
     def timeout_ms(self) -> int:
         """Return the milliseconds from the last call until `transmit` has work, if nothing arrives
         and nothing is written. They are 0 to 1,000.
         """
     @property
+    def is_ready(self) -> bool:
+        """Whether the host has the members and the keys of its cluster. It stays ready.
+
+        The first hosts of a cluster are ready after three intervals. A host whose seeds are all
+        silent does not become ready, unless it is one of its seeds.
+        """
+    def members(self) -> list[GossiperMember[T]]:
+        """Return a `plasmid.GossiperMember` for this host, and each that has not left or been
+        evicted. They are sorted by id.
+        """
+    def counters(self) -> dict[str, int]:
+        """Return the numbers for monitoring by name, such as `bytes_in`. Later versions can add
+        some.
+        """
+    @property
     def has_left(self) -> bool:
-        """Whether the program can stop after `Host.leave`. That is so when a member that stays has
-        confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
+        """Whether the program can stop after `Host.leave`, or after `Host.close` of a host with a
+        file. That is so when a member that stays has confirmed the host's whole state, or when
+        nobody is left to tell. Set a deadline.
+
+        After such a close, the gossiper works for two more intervals, and at least two seconds, so
+        that its live members show the host as stopped.
         """
 
 @final
