@@ -4,6 +4,7 @@ const { checkBytes, checkInteger, checkOptions, wrongType } = require('./argumen
 const { encodeName } = require('./encoding.js')
 const { handles } = require('./handle.js')
 const { native, toBuffer } = require('./native.js')
+const { camelCase } = require('./option-table.js')
 
 /** The options that are numbers, in the order in which the addon takes them. */
 const NUMBERS = ['budget', 'interval', 'bytesPerSecond', 'failureTimeout', 'evictAfter']
@@ -20,13 +21,23 @@ const NUMBERS = ['budget', 'interval', 'bytesPerSecond', 'failureTimeout', 'evic
  *   Default: 1,200 bytes.
  * @property {number} [interval] The time between two rounds that this member starts, from 10 ms to
  *   a day. Default: a second.
- * @property {number} [bytesPerSecond] The most that this member sends on average. Default: 0, which
- *   is no limit.
+ * @property {number} [bytesPerSecond] The most that this member sends on average, and about the
+ *   most that the others send to it. Default: 0, which is no limit.
  * @property {number} [failureTimeout] For how long this member can be silent before the others show
  *   it as failed. By default, that is the longest of 10 seconds, ten intervals, and the time to
  *   send ten full datagrams.
  * @property {number} [evictAfter] Stands in for the host's option, if the host has none. 0 evicts
  *   nobody. The default is 360 failure timeouts, and at least an hour.
+ */
+
+/**
+ * A cluster member, as returned by `Gossiper.members`.
+ * @template {import('./encoding.js').Encoding} [E='utf8']
+ * @typedef {object} GossiperMember
+ * @property {import('./encoding.js').Name<E>} id
+ * @property {'alive' | 'suspect' | 'failed' | 'stopped'} state
+ * @property {import('./encoding.js').Name<E>} [address] Where the gossiper calls the member. A
+ *   member without a gossiper has none.
  */
 
 /**
@@ -60,11 +71,20 @@ class Gossiper {
   }
 
   /**
-   * Add an address at which a member may be found. The next `transmit` calls it.
+   * Add an address at which a member may be found. The next `transmit` calls it, even if it is a
+   * seed already. Beyond 1,024 seeds, this replaces the oldest one after the first 64.
    * @param {Word} address
    */
   addSeed(address) {
     native.gossiperAddSeed(this.#gossiper, encodeName(address, 'address'))
+  }
+
+  /**
+   * Stop calling an address as a seed. A member at that address stays a member.
+   * @param {Word} address
+   */
+  removeSeed(address) {
+    native.gossiperRemoveSeed(this.#gossiper, encodeName(address, 'address'))
   }
 
   /**
@@ -103,8 +123,41 @@ class Gossiper {
   }
 
   /**
-   * Whether the program can stop after `host.leave()`. That is so when a member that stays has
-   * confirmed the host's whole state, or when nobody is left to tell. Set a deadline.
+   * Whether the host has the members and the keys of its cluster. It stays ready.
+   *
+   * The first hosts of a cluster are ready after three intervals. A host whose seeds are all silent
+   * does not become ready, unless it is one of its seeds.
+   * @returns {boolean}
+   */
+  get isReady() {
+    return native.gossiperIsReady(this.#gossiper)
+  }
+
+  /**
+   * All members that have not left or been evicted, including this host, sorted by id.
+   * @returns {GossiperMember<E>[]}
+   */
+  members() {
+    return native.gossiperMembers(this.#gossiper, this.#handle.host)
+  }
+
+  /**
+   * The numbers for monitoring, such as `membersAlive` and `bytesIn`. Later versions can add names.
+   * @returns {Record<string, number>}
+   */
+  counters() {
+    /** @type {[string, number][]} */
+    const counters = native.gossiperCounters(this.#gossiper)
+    return Object.fromEntries(counters.map(([name, value]) => [camelCase(name), value]))
+  }
+
+  /**
+   * Whether the program can stop after `host.leave()`, or after `host.close()` of a host with a
+   * file. That is so when a member that stays has confirmed the host's whole state, or when nobody
+   * is left to tell. Set a deadline.
+   *
+   * After such a close, the gossiper works for two more intervals, and at least two seconds, so
+   * that its live members show the host as stopped.
    * @returns {boolean}
    */
   get hasLeft() {

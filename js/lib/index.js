@@ -61,6 +61,10 @@ const { Totals } = require('./totals.js')
  * @template {Encoding} [E='utf8']
  * @typedef {import('./follow-changes.js').FollowerChange<E>} FollowerChange
  */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./gossiper.js').GossiperMember<E>} GossiperMember
+ */
 /** @typedef {import('./gossiper.js').GossiperOptions} GossiperOptions */
 /** @typedef {import('./publish.js').PublishOptions} PublishOptions */
 

@@ -41,6 +41,14 @@ pub fn gossiper_add_seed(gossiper: Handle<Freeable<Gossiper>>, address: Bytes) -
 }
 
 #[napi(catch_unwind)]
+pub fn gossiper_remove_seed(gossiper: Handle<Freeable<Gossiper>>, address: Bytes) -> Result<()> {
+    gossiper.with(|gossiper| {
+        gossiper.remove_seed(&*address);
+        Ok(())
+    })
+}
+
+#[napi(catch_unwind)]
 pub fn gossiper_receive(
     gossiper: Handle<Freeable<Gossiper>>,
     datagram: BufferSlice<'_>,
@@ -77,6 +85,40 @@ pub fn gossiper_transmit(
 #[napi(catch_unwind)]
 pub fn gossiper_timeout(gossiper: Handle<Freeable<Gossiper>>) -> Result<Count> {
     gossiper.with(|gossiper| Ok(Count(gossiper.timeout().as_millis() as u64)))
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_is_ready(gossiper: Handle<Freeable<Gossiper>>) -> Result<bool> {
+    gossiper.with(|gossiper| Ok(gossiper.is_ready()))
+}
+
+/// A cluster member, as returned by [`gossiper_members`].
+#[napi(object, object_from_js = false)]
+pub struct GossiperMember {
+    pub id: Name,
+    pub state: &'static str,
+    pub address: Option<Name>,
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_members(
+    gossiper: Handle<Freeable<Gossiper>>,
+    host: Handle<Host>,
+) -> Result<Vec<GossiperMember>> {
+    let member = |member: plasmid::GossiperMember| GossiperMember {
+        id: host.name(&member.id),
+        state: member.state.name(),
+        address: member.address.map(|address| host.name(&address)),
+    };
+    Ok(gossiper.with(|gossiper| gossiper.members())?.into_iter().map(member).collect())
+}
+
+#[napi(catch_unwind)]
+pub fn gossiper_counters(
+    gossiper: Handle<Freeable<Gossiper>>,
+) -> Result<Vec<(&'static str, Count)>> {
+    let counters = gossiper.with(|gossiper| gossiper.counters())?;
+    Ok(counters.into_iter().map(|(name, value)| (name, Count(value))).collect())
 }
 
 #[napi(catch_unwind)]

@@ -4,7 +4,8 @@
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
 const { test } = require('node:test')
-const { Gossiper, Host } = require('../lib/index.js')
+const { DurableState, Gossiper, Host } = require('../lib/index.js')
+const { tempDir } = require('./helpers.js')
 
 test('an address that is not UTF-8 is escaped like an id', () => {
   const seeds = [Buffer.of(0x62, 0xff)]
@@ -53,4 +54,28 @@ test('a gossiper wakes waits and listeners', async () => {
   await new Promise((resolve) => setTimeout(resolve))
   run('a')
   assert.equal((await changed)[0].kind, 'fail')
+})
+
+test('a gossiper reports its readiness, members, counters and warnings', () => {
+  const warnings = []
+  const host = new Host('a', { onWarning: (text) => warnings.push(text) })
+  const gossiper = new Gossiper(host, { address: 'A', seeds: ['silent', 'removed'] })
+  gossiper.removeSeed('removed')
+  for (let ms = 0; ms < 20_000; ms += 100) gossiper.transmit(Date.now() + ms)
+  assert.deepEqual([gossiper.isReady, gossiper.counters().failingSeeds], [false, 1])
+  assert.deepEqual(gossiper.members(), [{ id: 'a', state: 'alive', address: 'A' }])
+  host.close()
+  assert.match(warnings.join(), /'silent'/)
+})
+
+test('a gossiper goes on until its closed host has stopped', (t) => {
+  const host = new Host('a', { state: new DurableState(`${tempDir(t)}/a`) })
+  const a = new Gossiper(host, { address: 'a', seeds: ['b'] })
+  const b = new Gossiper(new Host('b'), { address: 'b' })
+  for (let step = 0, now = Date.now(); !a.hasLeft; step += 1, now += 100) {
+    if (step === 50) host.close()
+    for (const [, datagram] of a.transmit(now)) b.receive(datagram, 'a', now)
+    for (const [, datagram] of b.transmit(now)) a.receive(datagram, 'b', now)
+  }
+  assert.equal(b.members()[0].state, 'stopped')
 })

@@ -11,6 +11,7 @@ const NEEDS = {
     'secrets can come from a file',
     'a process ends by itself with an open file, and loses no writes',
     'a durable write flows once it is stored',
+    'a gossiper goes on until its closed host has stopped',
     'durable.txt',
     'durable_copies.txt',
     'durable_relaxed.txt',
