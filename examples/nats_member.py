@@ -61,4 +61,4 @@ async def run(host: plasmid.Host) -> None:
 
 if __name__ == "__main__":
     with suppress(KeyboardInterrupt):
-        asyncio.run(run(plasmid.Host(sys.argv[1])))
+        asyncio.run(run(plasmid.Host(sys.argv[1], cluster="shop")))

@@ -1,18 +1,38 @@
-// A member of a cluster over UDP. It prints all writes and failures until SIGTERM.
-// Usage: udp PORT SEED_PORT [FILE]. The seed is any member. FILE becomes the key "file".
+// A member of a cluster over UDP. It prints writes, failures and departures until a signal comes.
+//
+// Usage: PLASMID_SECRETS=... udp ADDRESS SEED [FILE]
+//
+// ADDRESS is where the others reach this member, such as 10.0.0.7:9001, [fd00::7]:9001 or db1:9001.
+// SEED is the address of any member. The first one names itself. FILE becomes the key "file".
 
 #define _POSIX_C_SOURCE 200809L
 
-#include <arpa/inet.h>
+#include <fcntl.h>
+#include <netdb.h>
 #include <plasmid.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
 #include <time.h>
+
+enum { ADDRESS_SIZE = PLASMID_MAX_ADDRESS_BYTES + 1 };
 
 static volatile sig_atomic_t must_stop;
 
 static void stop(int number) { must_stop = number; }
+
+static void fail(const char *problem, const char *subject) {
+  fprintf(stderr, "udp: %s: %s\n", problem, subject);
+  exit(1);
+}
+
+// Exits with the text of the error if a call on `handle` has failed.
+static void check(const void *handle, plasmid_status status) {
+  plasmid_perror("udp", handle, status);
+  if (status != PLASMID_OK) exit(1);
+}
 
 static uint64_t now_ms(void) {
   struct timespec now;
@@ -20,69 +40,158 @@ static uint64_t now_ms(void) {
   return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static int parse(const char *text, struct sockaddr_in *address) {  // such as "127.0.0.1:9001"
-  char ip[16];
-  unsigned short port;
-  if (sscanf(text, "%15[^:]:%5hu", ip, &port) != 2) return 0;
-  *address = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(port)};
-  return inet_pton(AF_INET, ip, &address->sin_addr);
+// Returns the socket addresses for "NAME:PORT" or "[IPV6]:PORT", or NULL.
+static struct addrinfo *resolve(const char *text, int family, int flags) {
+  char name[256], port[16];
+  const char *format = text[0] == '[' ? "[%255[^]]]:%15s" : "%255[^:]:%15s";
+  if (sscanf(text, format, name, port) != 2) return NULL;
+  struct addrinfo hints = {.ai_family = family, .ai_socktype = SOCK_DGRAM, .ai_flags = flags};
+  struct addrinfo *found;
+  return getaddrinfo(name, port, &hints, &found) == 0 ? found : NULL;
+}
+
+// The gossiper compares addresses as bytes, so it gets all of them in this one spelling.
+static void spell(const struct sockaddr *address, socklen_t len, char text[ADDRESS_SIZE]) {
+  char ip[64] = "", port[8] = "";
+  getnameinfo(address, len, ip, sizeof ip, port, sizeof port, NI_NUMERICHOST | NI_NUMERICSERV);
+  snprintf(text, ADDRESS_SIZE, address->sa_family == AF_INET6 ? "[%s]:%s" : "%s:%s", ip, port);
+}
+
+static void add_seeds(plasmid_gossiper *gossiper, const char *name, int family) {
+  struct addrinfo *found = resolve(name, family, 0);
+  if (!found) fail("cannot resolve the seed in this member's version of IP", name);
+  for (const struct addrinfo *one = found; one; one = one->ai_next) {
+    char seed[ADDRESS_SIZE];
+    spell(one->ai_addr, one->ai_addrlen, seed);
+    check(gossiper, plasmid_gossiper_add_seed(gossiper, PLASMID_TEXT(seed)));
+  }
+  freeaddrinfo(found);
+}
+
+static void transmit(plasmid_gossiper *gossiper, int udp) {
+  for (;;) {
+    char datagram[PLASMID_DATAGRAM_BYTES], address[ADDRESS_SIZE];
+    size_t len, address_len;
+    check(gossiper, plasmid_gossiper_transmit(gossiper, datagram, sizeof datagram, &len, address,
+                                              sizeof address - 1, &address_len, now_ms()));
+    if (len == 0) return;
+    address[address_len] = '\0';
+    // Looking up a name could block. A datagram that cannot be sent is like one that is lost.
+    struct addrinfo *to = resolve(address, AF_UNSPEC, AI_NUMERICHOST);
+    if (!to) continue;
+    sendto(udp, datagram, len, 0, to->ai_addr, to->ai_addrlen);
+    freeaddrinfo(to);
+  }
+}
+
+static void receive(plasmid_gossiper *gossiper, int udp) {
+  char datagram[PLASMID_DATAGRAM_BYTES], sender[ADDRESS_SIZE];
+  struct sockaddr_storage from;
+  socklen_t from_len = sizeof from;
+  ssize_t len = recvfrom(udp, datagram, sizeof datagram, 0, (struct sockaddr *)&from, &from_len);
+  if (len < 0) return;
+  spell((struct sockaddr *)&from, from_len, sender);
+  check(gossiper,
+        plasmid_gossiper_receive(gossiper, datagram, (size_t)len, PLASMID_TEXT(sender), now_ms()));
+}
+
+// Sends what is due. Then waits for one datagram, the gossiper's timeout or a signal.
+static void gossip(plasmid_gossiper *gossiper, int udp) {
+  transmit(gossiper, udp);
+  uint64_t timeout_ms;
+  check(gossiper, plasmid_gossiper_timeout(gossiper, &timeout_ms));
+  struct pollfd readable = {.fd = udp, .events = POLLIN};
+  if (poll(&readable, 1, (int)timeout_ms) > 0) receive(gossiper, udp);
+}
+
+static void publish_file(plasmid_host *host, const char *path) {
+  static char value[(1 << 20) + 1];  // the host refuses a value of more than 1 MiB
+  FILE *file = fopen(path, "rb");
+  size_t len = file ? fread(value, 1, sizeof value, file) : 0;
+  if (!file || ferror(file)) fail("cannot read the file", path);
+  fclose(file);
+  check(host, plasmid_host_set(host, PLASMID_TEXT("file"), value, len, NULL));
 }
 
 static void print(plasmid_change change) {
-  if (change.kind != PLASMID_CHANGE_SET && change.kind != PLASMID_CHANGE_FAIL) return;
-  printf("%.*s: ", (int)change.participant.len, change.participant.data);
-  if (change.key.data) printf("%.*s is ", (int)change.key.len, change.key.data);
-  if (change.value.data) fwrite(change.value.data, 1, change.value.len, stdout);
-  puts(change.kind == PLASMID_CHANGE_FAIL ? "failed" : "");
+  const plasmid_slice id = change.participant;
+  if (change.kind == PLASMID_CHANGE_FAIL) printf("%.*s: failed\n", (int)id.len, id.data);
+  if (change.kind == PLASMID_CHANGE_LEAVE) printf("%.*s: left\n", (int)id.len, id.data);
+  if (change.kind == PLASMID_CHANGE_SET) {
+    printf("%.*s: %.*s is ", (int)id.len, id.data, (int)change.key.len, change.key.data);
+    fwrite(change.value.data, 1, change.value.len, stdout);
+    putchar('\n');
+  }
   fflush(stdout);
 }
 
-int main(int argc, char **argv) {
-  if (argc != 3 && argc != 4) return fprintf(stderr, "usage: udp PORT SEED_PORT [FILE]\n"), 2;
-  static char data[(1 << 20) + 1];  // the host refuses a value of more than 1 MiB
-  FILE *file = argc == 4 ? fopen(argv[3], "rb") : NULL;
-  if (argc == 4 && !file) return perror(argv[3]), 1;
-  size_t len = file ? fread(data, 1, sizeof data, file) : 0, to_len = 0;
-  if (file) fclose(file);
+// Waits until the host has the state of its cluster. Then publishes and prints until a signal.
+static void serve(plasmid_host *host, plasmid_gossiper *gossiper, int udp, const char *path) {
+  for (uint32_t is_ready = 0; !is_ready;) {
+    if (must_stop) return;
+    gossip(gossiper, udp);
+    check(gossiper, plasmid_gossiper_is_ready(gossiper, &is_ready));
+  }
+  check(host, plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL));
+  if (path) publish_file(host, path);
 
-  char own[32], seed[32], sender[32], to[PLASMID_MAX_ADDRESS_BYTES + 1];
-  snprintf(own, sizeof own, "127.0.0.1:%s", argv[1]);
-  snprintf(seed, sizeof seed, "127.0.0.1:%s", argv[2]);
-  struct sockaddr_in at;
-  struct pollfd udp = {socket(AF_INET, SOCK_DGRAM, 0), POLLIN, 0};
-  if (!parse(own, &at)) return fprintf(stderr, "udp: %s is not a port\n", argv[1]), 2;
-  if (bind(udp.fd, (void *)&at, sizeof at)) return perror("udp"), 1;
+  plasmid_changes *changes;
+  check(host, plasmid_host_changes(host, NULL, &changes));
+  while (!must_stop) {
+    plasmid_change change;
+    while (plasmid_changes_next(changes, &change) == PLASMID_OK) print(change);
+    gossip(gossiper, udp);
+  }
+  plasmid_changes_free(changes);
+}
+
+// Without this, the others would show the member as failed, and keep its keys.
+static void leave(plasmid_host *host, plasmid_gossiper *gossiper, int udp) {
+  check(host, plasmid_host_leave(host, NULL));
+  const uint64_t deadline = now_ms() + 5000;
+  uint32_t has_left = 0;
+  while (!has_left && now_ms() < deadline) {
+    gossip(gossiper, udp);
+    check(gossiper, plasmid_gossiper_has_left(gossiper, &has_left));
+  }
+  if (!has_left) fputs("udp: no member has confirmed the departure\n", stderr);
+}
+
+int main(int argc, char **argv) {
+  const char *secrets = getenv("PLASMID_SECRETS");
+  if (argc < 3 || argc > 4 || !secrets || !*secrets) {
+    fail("usage", "PLASMID_SECRETS=... udp ADDRESS SEED [FILE]");
+  }
+  signal(SIGINT, stop);
   signal(SIGTERM, stop);
 
-  plasmid_host *host;
-  plasmid_changes *changes;
-  plasmid_gossiper *gossiper;
-  plasmid_host_new(PLASMID_TEXT(argv[1]), NULL, &host);
-  plasmid_host_changes(host, NULL, &changes);
-  plasmid_gossiper_new(host, PLASMID_TEXT(own), NULL, &gossiper);
-  plasmid_gossiper_add_seed(gossiper, PLASMID_TEXT(seed));
-  plasmid_status status = plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
-  if (!status && argc == 4) status = plasmid_host_set(host, PLASMID_TEXT("file"), data, len, NULL);
-  plasmid_perror("udp", host, status);
-
-  for (uint64_t ms; !status && !must_stop; plasmid_perror("udp", gossiper, status)) {
-    for (plasmid_change change; !plasmid_changes_next(changes, &change);) print(change);
-    status = plasmid_gossiper_transmit(gossiper, data, sizeof data, &len, to, sizeof to - 1,
-                                       &to_len, now_ms());
-    to[to_len] = 0;
-    if (!status && len > 0) {
-      if (parse(to, &at)) sendto(udp.fd, data, len, 0, (void *)&at, sizeof at);
-    } else if (!status && !plasmid_gossiper_timeout(gossiper, &ms) && poll(&udp, 1, (int)ms) > 0) {
-      ssize_t got = recvfrom(udp.fd, data, sizeof data, 0, (void *)&at, &(socklen_t){sizeof at});
-      if (got < 0) continue;
-      snprintf(sender, sizeof sender, "%s:%d", inet_ntoa(at.sin_addr), ntohs(at.sin_port));
-      status =
-          plasmid_gossiper_receive(gossiper, data, (size_t)got, PLASMID_TEXT(sender), now_ms());
-    }
+  struct addrinfo *own = resolve(argv[1], AF_UNSPEC, 0);
+  if (!own) fail("cannot resolve NAME:PORT", argv[1]);
+  char address[ADDRESS_SIZE];
+  spell(own->ai_addr, own->ai_addrlen, address);
+  const int udp = socket(own->ai_family, SOCK_DGRAM, 0);
+  if (udp < 0 || bind(udp, own->ai_addr, own->ai_addrlen) || fcntl(udp, F_SETFL, O_NONBLOCK)) {
+    perror(address);
+    return 1;
   }
 
+  plasmid_config *config;
+  plasmid_host *host;
+  plasmid_gossiper *gossiper;
+  // If the creation of a handle fails, the next call on it returns that error.
+  plasmid_config_new(&config);
+  check(config, plasmid_config_set_cluster(config, PLASMID_TEXT("shop")));
+  check(config, plasmid_config_set_text(config, PLASMID_TEXT("secrets"), PLASMID_TEXT(secrets)));
+  plasmid_host_new(PLASMID_TEXT(address), config, &host);  // the address is also a unique id
+  plasmid_gossiper_new(host, PLASMID_TEXT(address), NULL, &gossiper);
+  add_seeds(gossiper, argv[2], own->ai_family);
+
+  serve(host, gossiper, udp, argc == 4 ? argv[3] : NULL);
+  leave(host, gossiper, udp);
+
   plasmid_gossiper_free(gossiper);
-  plasmid_changes_free(changes);
   plasmid_host_free(host);
-  return status != PLASMID_OK;
+  plasmid_config_free(config);
+  freeaddrinfo(own);
+  return 0;
 }

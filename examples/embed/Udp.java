@@ -1,5 +1,6 @@
-// A member of a cluster over UDP, like examples/udp.py. It prints all writes and failures.
-// Usage: java -cp jna.jar Udp.java PORT SEED_PORT [FILE]. FILE becomes the key "file".
+// A member of a cluster over UDP, like examples/udp.py. It prints writes, failures and departures.
+// Usage: java -cp jna.jar Udp.java ADDRESS SEED [FILE]. FILE becomes the key "file".
+// The variable PLASMID_SECRETS has the secret of the cluster.
 
 import com.sun.jna.*;
 import java.io.IOException;
@@ -7,7 +8,7 @@ import java.net.*;
 import java.nio.file.*;
 
 public final class Udp {
-  static final int NOT_FOUND = 1, CHANGE_SET = 1, CHANGE_FAIL = 10;
+  static final int NOT_FOUND = 1, CHANGE_SET = 1, CHANGE_LEAVE = 4, CHANGE_FAIL = 10;
   static final NativeLibrary C = NativeLibrary.getInstance("plasmid");
 
   @Structure.FieldOrder({"kind", "shared", "id", "idLen", "key", "keyLen", "value", "len", "rest"})
@@ -32,11 +33,31 @@ public final class Udp {
     System.out.print(end);
   }
 
+  static InetSocketAddress resolve(String address) throws UnknownHostException {
+    var uri = URI.create("udp://" + address);
+    if (uri.getHost() == null) throw new UnknownHostException(address);
+    return new InetSocketAddress(InetAddress.getByName(uri.getHost()), uri.getPort());
+  }
+
+  /** Spells an address as C and Python do. In IPv6, "::" replaces the longest run of zeros. */
+  static String spell(InetSocketAddress address) {
+    String ip = address.getAddress().getHostAddress();
+    for (int zeros = 8; zeros > 1 && !ip.contains("::"); zeros--) {
+      ip = ip.replaceFirst("(^|:)0" + ":0".repeat(zeros - 1) + "(:|$)", "::");
+    }
+    return (ip.contains(":") ? "[" + ip + "]" : ip) + ":" + address.getPort();
+  }
+
   public static void main(String[] args) throws IOException {
-    var udp = new DatagramSocket(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[0])));
-    String own = "127.0.0.1:" + args[0], seed = "127.0.0.1:" + args[1];
-    Pointer[] host = {null}, changes = {null}, gossiper = {null};
-    call("host_new", args[0], (long) args[0].length(), null, host);
+    String secrets = System.getenv().getOrDefault("PLASMID_SECRETS", "");
+    if (secrets.isEmpty()) throw new IllegalArgumentException("set PLASMID_SECRETS");
+    String own = spell(resolve(args[0])), seed = spell(resolve(args[1]));
+    var udp = new DatagramSocket(resolve(own));
+    Pointer[] config = {null}, host = {null}, changes = {null}, gossiper = {null};
+    call("config_new", (Object) config);
+    call("config_set_cluster", config[0], "shop", 4L);
+    call("config_set_text", config[0], "secrets", 7L, secrets, (long) secrets.length());
+    call("host_new", own, (long) own.length(), config[0], host);
     call("host_changes", host[0], null, changes);
     call("gossiper_new", host[0], own, (long) own.length(), null, gossiper);
     call("gossiper_add_seed", gossiper[0], seed, (long) seed.length());
@@ -49,6 +70,7 @@ public final class Udp {
     for (var change = new Change(); ; ) {
       while (call("changes_next", changes[0], change)) {
         if (change.kind == CHANGE_FAIL) print(change.id, change.idLen, ": failed\n");
+        if (change.kind == CHANGE_LEAVE) print(change.id, change.idLen, ": left\n");
         if (change.kind != CHANGE_SET) continue;
         print(change.id, change.idLen, ": ");
         print(change.key, change.keyLen, " is ");
@@ -58,8 +80,7 @@ public final class Udp {
       call("gossiper_transmit", gossiper[0], data, 1200L, len, to, 255L, toLen, now);
       try {
         if (len[0] > 0) {
-          var at = URI.create("udp://" + new String(to, 0, (int) toLen[0]));
-          var address = new InetSocketAddress(at.getHost(), at.getPort());
+          var address = resolve(new String(to, 0, (int) toLen[0]));
           udp.send(new DatagramPacket(data, (int) len[0], address));
           continue;
         }
@@ -67,7 +88,7 @@ public final class Udp {
         udp.setSoTimeout(Math.max(1, (int) ms[0]));
         var got = new DatagramPacket(data, data.length);
         udp.receive(got);
-        String sender = got.getAddress().getHostAddress() + ":" + got.getPort();
+        String sender = spell((InetSocketAddress) got.getSocketAddress());
         call("gossiper_receive", gossiper[0], data, (long) got.getLength(),
             sender, (long) sender.length(), System.currentTimeMillis());
       } catch (IOException | IllegalArgumentException ignored) {

@@ -68,8 +68,13 @@ def free_ports() -> list[int]:
 
 
 @pytest.mark.parametrize("language", ["C", "Java"])
-def test_python_exchanges_a_binary_value_over_udp(prefix: Path, language: str) -> None:
-    (own, other), file = free_ports(), prefix / "value"
+@pytest.mark.parametrize(("name", "ip"), [("127.0.0.1", "127.0.0.1"), ("[0::1]", "[::1]")])
+def test_python_exchanges_a_binary_value_over_udp(
+    prefix: Path, monkeypatch: pytest.MonkeyPatch, language: str, name: str, ip: str
+) -> None:
+    monkeypatch.setenv("PLASMID_SECRETS", plasmid.new_secret())
+    ports, file = free_ports(), prefix / "value"
+    own, other = (f"{name}:{port}" for port in ports)
     file.write_bytes(VALUE)
     peer: list[object]
     if language == "C":
@@ -79,15 +84,18 @@ def test_python_exchanges_a_binary_value_over_udp(prefix: Path, language: str) -
         flags = ["-Xlint:all", "-Werror", "-cp", JNA, "-d", str(prefix)]
         subprocess.run([need("javac"), *flags, source], check=True)
         peer = ["java", "-cp", f"{JNA}:{prefix}", "Udp", other, own, file]
-    expected = {"python": f"{other}: file is ", "peer": f"{own}: file is "}
+    expected = {"python": f"{ip}:{ports[1]}: file is ", "peer": f"{ip}:{ports[0]}: file is "}
     with (
         (prefix / "python").open("wb") as ours,
         (prefix / "peer").open("wb") as theirs,
-        running(sys.executable, EXAMPLES / "udp.py", own, other, file, stdout=ours),
+        running(sys.executable, EXAMPLES / "udp.py", own, other, file, stdout=ours) as python,
         running(*peer, stdout=theirs),
     ):
         lines = {prefix / name: start.encode() + VALUE for name, start in expected.items()}
         wait_until(lambda: all(line in path.read_bytes() for path, line in lines.items()))
+        python.terminate()
+        assert python.wait(TIMEOUT) == 0
+        wait_until(lambda: f"{ports[0]}: left".encode() in (prefix / "peer").read_bytes())
 
 
 def flag() -> bytes | None:

@@ -16,7 +16,7 @@ from common import ROOT
 # A member with a value that does not fit into one message.
 LARGE = """
 import asyncio, nats_member, plasmid
-host = plasmid.Host("large")
+host = plasmid.Host("large", cluster="shop")
 host["text"] = "x" * 2**20
 asyncio.run(nats_member.run(host))
 """

@@ -10,6 +10,8 @@ use plasmid::{Node, Status};
 use crate::running::{Member, TIMEOUT, wait_until};
 use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
 
+const SECRET: &str = "276770d95e82fa3b2e626b76a38133d769c981fc1d9011628ceb2e4455e39b18";
+
 fn build(source: &str, libraries: &[&str]) -> PathBuf {
     let program = scratch("example").join("program");
     run(compiler(Language::C("c99"))
@@ -106,30 +108,49 @@ fn the_loop_of_libuv_keeps_a_routing_table() {
 
 #[test]
 fn three_hosts_find_each_other_over_udp() {
-    run_over_udp::<3>("c/udp.c", |peer| format!("{peer}: load is 17"));
+    let addresses = free_ports::<3>().map(|port| format!("127.0.0.1:{port}"));
+    let [first, second, third] =
+        start_ring("c/udp.c", &addresses, |peer| format!("{peer}: load is 17"));
+    stop(first);
+    second.expect(&format!("{}: left", addresses[0]));
+    stop(second);
+    stop(third);
 }
 
 #[test]
 fn two_paced_hosts_gossip_over_udp() {
-    run_over_udp::<2>("c/paced.c", |peer| format!("has readings of {peer}"));
+    let ports = free_ports::<2>();
+    for host in start_ring("c/paced.c", &ports, |peer| format!("has readings of {peer}")) {
+        stop(host);
+    }
 }
 
-/// Runs an example `N` times. Each gets the port of the next one, and must print the `line` about
-/// the port of the one before it.
-fn run_over_udp<const N: usize>(source: &str, line: fn(&str) -> String) {
-    let program = build(source, &[]);
+fn free_ports<const N: usize>() -> [String; N] {
     let sockets = [(); N].map(|()| UdpSocket::bind("127.0.0.1:0").expect("a free port"));
-    let ports = sockets.map(|socket| socket.local_addr().expect("a socket").port().to_string());
-    let mut hosts: [Member; N] = std::array::from_fn(|at| {
-        Member::start(Command::new(&program).args([&ports[at], &ports[(at + 1) % N]]))
+    sockets.map(|socket| socket.local_addr().expect("a socket").port().to_string())
+}
+
+/// Starts an example at each address. Each gets the address of the next one, and must print the
+/// `line` about the address of the one before it.
+fn start_ring<const N: usize>(
+    source: &str,
+    addresses: &[String; N],
+    line: fn(&str) -> String,
+) -> [Member; N] {
+    let program = build(source, &[]);
+    let hosts: [Member; N] = std::array::from_fn(|at| {
+        let arguments = [&addresses[at], &addresses[(at + 1) % N]];
+        Member::start(Command::new(&program).args(arguments).env("PLASMID_SECRETS", SECRET))
     });
-    for (at, port) in ports.iter().enumerate() {
-        hosts[(at + 1) % N].expect(&line(port));
+    for (at, address) in addresses.iter().enumerate() {
+        hosts[(at + 1) % N].expect(&line(address));
     }
-    for host in &mut hosts {
-        host.signal(libc::SIGTERM);
-        assert!(host.wait().success());
-    }
+    hosts
+}
+
+fn stop(mut host: Member) {
+    host.signal(libc::SIGTERM);
+    assert!(host.wait().success());
 }
 
 #[test]
