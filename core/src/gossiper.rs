@@ -300,10 +300,10 @@ impl Gossiper {
     }
 
     /// Whether the gossiper of a closed host should go on, so that its members learn of that.
-    pub(crate) fn is_in_last_moments(&self) -> bool {
+    pub(crate) fn is_in_last_moments(&self, host: &Host) -> bool {
         match self.stopped_at {
             Some(at) => self.now < at + 2 * self.pace.interval_ms.max(1000),
-            None => self.members.live_count() > 0,
+            None => self.members.live_count() > 0 || !self.has_left(host),
         }
     }
 

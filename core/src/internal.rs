@@ -465,7 +465,7 @@ impl Gossiper {
 
     /// Whether a closed host still has to tell its members that it has stopped.
     pub fn is_stopping(&self, host: &Host) -> bool {
-        host.has_stopped && self.is_in_last_moments()
+        host.has_stopped && self.is_in_last_moments(host)
     }
 
     /// Takes the confirmation in the last received datagram.

@@ -209,6 +209,7 @@ impl Gossiper {
         if self.ask_for_confirmations()? || must_save {
             self.drain(now, &mut datagrams)?;
         }
+        self.host.report_lost_writes();
         Ok(datagrams)
     }
 

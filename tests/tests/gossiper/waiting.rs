@@ -127,8 +127,10 @@ fn a_host_with_a_file_shows_as_stopped_until_it_returns() {
         }
     };
     for life in 0..2 {
-        let state = DurableState::new(format!("{dir}/h3"));
+        let process = plasmid_tests::datagrams::process(3, net.now_ms);
+        let state = DurableState::new(format!("{dir}/h3")).with_process(process);
         let host = Host::open("h3", Config::default(), state).expect("a host");
+        host.tick_at(Duration::from_millis(net.now_ms)).expect("a working disk");
         net.processes[3] = Program(Gossiper::new(&host, options(3)).expect("valid options"));
         net.pump(3);
         net.run(5_000);
