@@ -286,12 +286,15 @@ impl Gossiper {
     /// confirmed the host's whole state, or when nobody is left to tell.
     ///
     /// Give the wait a deadline. A host that has written shared keys, totals or messages also
-    /// waits for its failed members and its silent seeds, because it may itself be cut off.
+    /// waits for its failed members and its silent seeds, because it may itself be cut off. If it
+    /// has left, it waits for its stopped members too.
     pub fn has_left(&self, host: &Host) -> bool {
-        let may_be_cut_off = self.members.has_failed_ones() || self.seeds.silent().next().is_some();
+        let may_get_a_peer = self.members.has_failed_ones()
+            || self.members.has_stopped_ones() && !host.has_stopped
+            || self.seeds.silent().next().is_some();
         let is_last = self.members.is_alone(host)
             && !self.is_searching(host)
-            && !(may_be_cut_off
+            && !(may_get_a_peer
                 && (host.unexpired_write_count() > 0 || host.has_unacked_messages()));
         !stays(host)
             && (is_last && host.has_stopped || !self.pushes.has_news(&host.data))
@@ -320,7 +323,9 @@ impl Gossiper {
                 && !stays(host)
                 && host.unexpired_write_count() == 0
         };
-        let is_known = |it| it == host.view().own_short() || has_ended(it) || has_all(it);
+        // A seed that has led to this host itself may lead to a member next time.
+        let own = host.view().own_short();
+        let is_known = |it| if it == own { self.is_ready() } else { has_ended(it) || has_all(it) };
         let mut heard = self.seeds.heard_since(self.now.saturating_sub(self.pace.timeout_ms));
         self.calls.is_searching()
             || !self.seeds.are_tried()
@@ -368,8 +373,14 @@ impl Gossiper {
     fn on_message(&mut self, host: &mut Host, bytes: &[u8], sender: &[u8]) -> Result<(), Error> {
         let mut terms = host.view().datagram_terms(self.pace.budget)?;
         let opened = terms.unpack(bytes)?;
-        let message = terms.decode(&opened)?;
+        let mut message = terms.decode(&opened)?;
         let (peer, section) = (message.sender.short, Extensions::call(&message));
+        // A closed host would acknowledge updates that it cannot store. It only needs to learn
+        // which of the members that it calls are going too.
+        if host.has_stopped && !matches!(section, Some(CallSection::Answer { lacks: None, .. })) {
+            message.delta = None;
+            Extensions::remove_changes(&mut message);
+        }
         let call = self.calls.on_answer(&message, bytes.len(), sender, self.now);
         if let Some(call) = &call {
             self.on_answer(host, call, peer);
@@ -413,6 +424,7 @@ impl Gossiper {
         }
         if let Some(call) = &call
             && message.kind == Kind::SynAck
+            && !host.has_stopped
         {
             self.traffic.rounds += 1;
             follow_corrected_clock(host, &message);

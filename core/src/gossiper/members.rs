@@ -495,6 +495,10 @@ impl Members {
         self.all.values().any(|member| member.health == Health::Failed)
     }
 
+    pub(super) fn has_stopped_ones(&self) -> bool {
+        self.all.values().any(|member| member.health == Health::Stopped)
+    }
+
     pub(super) fn any_evicted(&mut self, rng: &mut Rng, now: u64) -> Option<Vec<u8>> {
         self.evicted.retain(|(_, until)| now < *until);
         random::choose(rng, &self.evicted).map(|(address, _)| address.clone())

@@ -1,9 +1,9 @@
 //! `has_left` does not hide a write that nobody has.
 
 use plasmid_core::{Config, Digests, Host, Status};
-use plasmid_tests::datagrams::{Member, options, process};
+use plasmid_tests::datagrams::{Member, SERVICE, name, options, process};
 
-use super::{Cluster, cluster, cluster_with, fill, has_shared, seeds, share};
+use super::{Cluster, cluster, cluster_with, fill, gossiper, has_shared, join, seeds, share};
 
 fn leave(net: &mut Cluster, at: usize) {
     net.processes[at].host.leave().expect("a present host");
@@ -144,4 +144,38 @@ fn a_seed_without_a_gossiper_confirms_the_own_map() {
     run(net, 3_000);
     assert!(net.running().eq([0]));
     assert_eq!(net.processes[0].host.participant(b"h1").map(|it| it.status()), Some(Status::Left));
+}
+
+#[test]
+fn a_writer_waits_for_a_member_that_has_stopped() {
+    let net = &mut cluster(1, 2);
+    net.processes[0].host.announce_stop().expect("a present host");
+    run(net, 2_000);
+    share(net, 1, "flag", b"on");
+    leave(net, 1);
+    run(net, 5_000);
+    assert!(net.running().eq([1]));
+}
+
+#[test]
+fn a_member_that_has_stopped_acknowledges_nothing_new() {
+    let net = &mut cluster(1, 2);
+    net.processes[0].host.announce_stop().expect("a present host");
+    net.processes[1].host.broadcast(b"job", b"done").expect("a message");
+    net.pump(1);
+    net.run(2_000);
+    assert!(net.processes[1].host.has_unacked_messages());
+}
+
+#[test]
+fn a_writer_waits_although_its_seed_has_led_to_itself() {
+    seeds(8, |seed| {
+        let net = &mut cluster(seed, 1);
+        join(net, |it| it.seeds.clear());
+        gossiper(net, 1).add_seed(&name(SERVICE)).expect("a valid address");
+        share(net, 1, "flag", b"on");
+        leave(net, 1);
+        run(net, 9_000);
+        assert!(net.running().eq([0]) && has_shared("flag")(&net.processes[0]));
+    });
 }
