@@ -57,6 +57,8 @@ struct Member {
     tag: Tag,
     health: Health,
     known_since: u64,
+    /// The generation and the newest version that its map was then known to have.
+    first_horizon: (u64, u64),
     /// The time of its last answer or new version.
     heard_at: Option<u64>,
     route: Route,
@@ -65,13 +67,14 @@ struct Member {
 }
 
 impl Member {
-    fn new(card: Card, tag: Tag, known_since: u64) -> Self {
+    fn new(card: Card, copy: &Replica, known_since: u64) -> Self {
         Member {
             route: Route::new(&card.address),
             card,
-            tag,
+            tag: tag_of(copy),
             health: Health::Alive,
             known_since,
+            first_horizon: (copy.generation, copy.horizon),
             heard_at: None,
             spared_until: 0,
         }
@@ -222,13 +225,19 @@ impl Members {
                 unproven.push(short);
             }
             let member = match old {
+                // The rest of a map that was written before the verdict is no sign of life.
+                Some(old)
+                    if old.health == Health::Failed && copy.reached() <= old.first_horizon =>
+                {
+                    Member { card, tag, ..old }
+                }
                 Some(mut old) => {
                     if !old.health.is_live() || old.card.address != card.address {
                         old.route = Route::new(&card.address);
                     }
                     Member { card, tag, health: Health::Alive, heard_at: Some(now), ..old }
                 }
-                None => Member::new(card, tag, now),
+                None => Member::new(card, copy, now),
             };
             Some((short, member))
         });
@@ -242,7 +251,7 @@ impl Members {
         let is_new = |copy: &&Replica| is_arriving(copy) && card_of(view, copy).is_none();
         if let Some(copy) = view.copies.at(short).filter(is_new) {
             let card = Card { address: address.into(), doubts: Vec::new(), ..self.own };
-            self.all.insert(short, Member::new(card, tag_of(copy), now));
+            self.all.insert(short, Member::new(card, copy, now));
             self.list_live();
         }
     }
@@ -265,7 +274,7 @@ impl Members {
                 && let Some(copy) = host.view().copies.other(short)
                 && let Some(card) = card_of(host.view(), copy)
             {
-                let member = Member::new(card, tag_of(copy), now);
+                let member = Member::new(card, copy, now);
                 self.all.insert(short, Member { health: Health::Failed, ..member });
                 mark(host, short, MemberState::Failed);
             }

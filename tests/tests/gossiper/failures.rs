@@ -210,3 +210,14 @@ fn a_chain_stays_alive_under_loss() {
         stay_alive(&mut net, 0, 120_000);
     });
 }
+
+#[test]
+fn the_rest_of_a_dead_members_map_does_not_revive_it() {
+    let net = &mut cluster(1, 3);
+    (0..500).for_each(|key| set(net, 1, &key.to_string(), &[1; 100]));
+    net.run(5_000);
+    net.stop(1);
+    net.run(2 * VERDICT_MS);
+    super::join(net, |_| {});
+    net.watch(VERDICT_MS, |_, it| assert!(!is_alive(1)(it)));
+}
