@@ -690,9 +690,7 @@ impl Gossiper {
         }
         host.is_searching = host.is_searching && self.is_searching(host);
         if !self.is_ready() {
-            let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
-            let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
-            self.readiness.update(has_searched, self.members.is_alone(host), now);
+            self.update_readiness(host);
         }
         self.push(&mut host.data);
         self.send_calls(host);
@@ -701,6 +699,13 @@ impl Gossiper {
         let later = [self.members.due(host), self.pushes.due(&host.data), Some(self.asking.1)];
         let later = later.into_iter().flatten().filter(|at| *at > now);
         self.due = later.chain(calls).fold(self.next_round, u64::min);
+    }
+
+    fn update_readiness(&mut self, host: &mut Host) {
+        let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
+        let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
+        let has_maps = self.members.have_arrived(host.view());
+        self.readiness.update(has_searched, has_maps, self.members.is_alone(host), self.now);
     }
 
     /// Starts the rounds of one interval. They also test whether the called members are alive.

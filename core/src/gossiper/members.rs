@@ -461,6 +461,14 @@ impl Members {
         self.live.len()
     }
 
+    /// Whether the host has all that each live member had written when the host learned of it.
+    pub(super) fn have_arrived(&self, view: &View) -> bool {
+        self.live.iter().all(|short| {
+            let first_horizon = self.all[short].first_horizon;
+            view.copies.at(*short).is_none_or(|copy| copy.reached() >= first_horizon)
+        })
+    }
+
     pub(super) fn is_alone(&self, host: &Host) -> bool {
         self.live.is_empty() && self.due(host).is_none()
     }

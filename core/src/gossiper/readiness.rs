@@ -24,6 +24,8 @@ pub(super) struct Readiness {
     /// The widths of the short ids that are left to compare. 0 means that the host has caught up.
     maps_left: u64,
     keys_left: u64,
+    /// The same for rounds of the whole state. Their ranges overlap with those of the parts.
+    whole_left: u64,
 }
 
 impl Readiness {
@@ -36,6 +38,7 @@ impl Readiness {
             starting_at: 0,
             maps_left: all,
             keys_left: all,
+            whole_left: all,
         }
     }
 
@@ -63,9 +66,11 @@ impl Readiness {
 
     /// Whether the host should go on pulling from a ready peer.
     pub(super) fn is_loading(&self, now: u64) -> bool {
-        self.stage != Stage::Ready
-            && now < self.ready_peer_until
-            && self.maps_left.max(self.keys_left) > 0
+        self.stage != Stage::Ready && now < self.ready_peer_until && !self.has_compared_all()
+    }
+
+    const fn has_compared_all(&self) -> bool {
+        self.whole_left == 0 || self.maps_left == 0 && self.keys_left == 0
     }
 
     /// Reads the SynAck to a call. The host has applied all its updates. `own` is the section
@@ -76,10 +81,7 @@ impl Readiness {
         }
         let settled = settled_by(answer);
         match Extensions::part(answer) {
-            None | Some(Part::All) => {
-                self.maps_left = self.maps_left.saturating_sub(settled);
-                self.keys_left = self.keys_left.saturating_sub(settled);
-            }
+            None | Some(Part::All) => self.whole_left = self.whole_left.saturating_sub(settled),
             theirs @ Some(Part::Maps { .. }) => {
                 self.maps_left = self.maps_left.saturating_sub(settled);
                 if theirs == own {
@@ -104,9 +106,10 @@ impl Readiness {
         }
     }
 
-    /// Decides the stage. `has_searched` is whether the seeds have given their result.
-    pub(super) fn update(&mut self, has_searched: bool, is_alone: bool, now: u64) {
-        let has_caught_up = self.maps_left == 0 && self.keys_left == 0;
+    /// Decides the stage. `has_searched` is whether the seeds have given their result. `has_maps`
+    /// is whether the members' maps have arrived, which a peer that is behind cannot show.
+    pub(super) fn update(&mut self, has_searched: bool, has_maps: bool, is_alone: bool, now: u64) {
+        let has_caught_up = has_maps && self.has_compared_all();
         let has_ready_peer = now < self.ready_peer_until;
         let is_quiet = self.starting_at + QUIET_INTERVALS * self.pace.interval_ms <= now;
         self.stage = if self.stage == Stage::Ready || has_ready_peer && has_caught_up {

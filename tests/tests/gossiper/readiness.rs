@@ -70,3 +70,33 @@ fn the_only_seed_waits_for_its_cluster_after_a_restart() {
         assert!(has_shared("flag")(&net.processes[0]));
     });
 }
+
+#[test]
+fn a_slow_newcomer_is_ready_only_with_its_last_key() {
+    seeds(6, |seed| {
+        let net = &mut cluster(seed, 3);
+        fill(net, 0, 0..3_000);
+        net.run(10_000);
+        join(net, |it| it.bytes_per_second = 10_000);
+        net.loss = Box::new(|_, _| 0.2);
+        net.until(120_000, Member::is_ready).expect("readiness");
+        assert_eq!(net.processes[3].host.view().shared_entries().len(), 3_000);
+    });
+}
+
+#[test]
+fn a_newcomer_waits_for_a_large_value_that_is_always_rewritten() {
+    seeds(8, |seed| {
+        let net = &mut cluster(seed, 3);
+        for step in 0..250 {
+            if step == 20 {
+                join(net, |_| {});
+            }
+            set(net, 0, "large", &vec![step; 100_000]);
+            if net.until(100, |it| step >= 20 && it.is_ready()).is_some() {
+                return assert!(net.processes[3].get(0, "large").is_some());
+            }
+        }
+        panic!("the newcomer is not ready");
+    });
+}
