@@ -82,6 +82,9 @@ const LOST_EVERY: u64 = 5;
 /// By default, a host keeps the program's broadcasts for at least this many intervals.
 const KEPT_ROUNDS: u64 = 20;
 
+/// A host warns if it is not ready after this many failure timeouts.
+const READY_TIMEOUTS: u64 = 6;
+
 /// The number of members that a host asks at a time to confirm that it has left.
 const FAREWELLS: usize = 3;
 
@@ -680,6 +683,9 @@ impl Gossiper {
         }
         if is_round_due {
             self.start_rounds(host);
+            if !self.is_ready() && now > READY_TIMEOUTS * self.pace.timeout_ms {
+                Problem::NotReady.report(host);
+            }
         }
         if host.has_stopped {
             self.stopped_at.get_or_insert(now);
@@ -701,7 +707,7 @@ impl Gossiper {
         self.due = later.chain(calls).fold(self.next_round, u64::min);
     }
 
-    fn update_readiness(&mut self, host: &mut Host) {
+    fn update_readiness(&mut self, host: &Host) {
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
         let has_maps = self.members.have_arrived(host.view());

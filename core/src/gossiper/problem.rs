@@ -10,6 +10,7 @@ use crate::shared::refusal::Refusal;
 
 pub(super) enum Problem<'a> {
     SilentSeed(&'a [u8]),
+    NotReady,
     /// The address that a live member has published leads to another host.
     WrongHost {
         id: &'a [u8],
@@ -36,6 +37,13 @@ impl Problem<'_> {
                      network carries datagrams as large as the `budget`",
                     address.escape_ascii()
                 ),
+            ),
+            Problem::NotReady => (
+                "unready",
+                "the gossiper is still not ready, so its host may lack members or keys: check that \
+                 a seed leads to a ready member, and that this host's limits and its link have \
+                 room for all that the members write"
+                    .to_string(),
             ),
             Problem::WrongHost { id, address } => (
                 "address",

@@ -83,3 +83,14 @@ fn a_budget_without_room_for_a_new_secret() {
     net.processes[1].host.set_secrets(vec![secret]).expect("a valid secret");
     expect_warning(net, 1, "raise its `budget`");
 }
+
+#[test]
+fn a_seed_that_dies_before_the_host_is_ready() {
+    let net = &mut cluster(1, 1);
+    share(net, 0, "large", &vec![7; 1_000_000]);
+    net.run(1_000);
+    join(net, |_| {});
+    net.run(100);
+    net.stop(0);
+    expect_warning(net, 1, "is still not ready");
+}
