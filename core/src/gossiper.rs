@@ -296,7 +296,7 @@ impl Gossiper {
             || self.members.has_stopped_ones() && !host.has_stopped
             || self.seeds.silent().next().is_some();
         let is_last = self.members.is_alone(host)
-            && !self.is_searching(host)
+            && (host.has_stopped || !self.is_searching(host))
             && !(may_get_a_peer
                 && (host.unexpired_write_count() > 0 || host.has_unacked_messages()));
         !stays(host)
@@ -379,8 +379,9 @@ impl Gossiper {
         let mut message = terms.decode(&opened)?;
         let (peer, section) = (message.sender.short, Extensions::call(&message));
         // A closed host would acknowledge updates that it cannot store. It only needs to learn
-        // which of the members that it calls are going too.
-        if host.has_stopped && !matches!(section, Some(CallSection::Answer { lacks: None, .. })) {
+        // which members are going too.
+        let is_going = matches!(section, Some(CallSection::Answer { lacks: None, .. }));
+        if host.has_stopped && !is_going && !card::tells_of_stop(&message) {
             message.delta = None;
             Extensions::remove_changes(&mut message);
         }

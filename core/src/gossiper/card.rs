@@ -16,6 +16,8 @@ use crate::gossiper::config::{MAX_TIMEOUT_MS, check_address};
 use crate::host::Host;
 use crate::maps::copy::Replica;
 use crate::state::view::View;
+use crate::wire::entry::Body;
+use crate::wire::message::Message;
 use crate::wire::short::keyed_hash;
 
 /// This many doubts fit on a card beside the longest address.
@@ -43,6 +45,15 @@ pub(crate) fn announce_stop(host: &mut Host) -> Result<(), Error> {
         host.has_stopped = true;
     }
     Ok(())
+}
+
+/// Whether a message has the card with which its sender has stopped.
+pub(super) fn tells_of_stop(message: &Message<'_>) -> bool {
+    let own = message.updates().filter(|updates| updates.id == message.sender.id);
+    own.flat_map(|updates| updates.entries).any(|entry| match entry.body {
+        Body::Card(card) => Card::parse(card).is_some_and(|card| card.is_stopped),
+        _ => false,
+    })
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

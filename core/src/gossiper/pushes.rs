@@ -9,6 +9,7 @@ use core::mem;
 
 use crate::data::Data;
 use crate::data::outbox::Item;
+use crate::gossiper::card::card_of;
 use crate::gossiper::config::Pace;
 use crate::maps::log::scan::Quota;
 use crate::stream::pusher::{Mark, put_outbox, put_own};
@@ -29,7 +30,7 @@ pub(super) struct News {
     pub(super) message: Vec<u8>,
     /// The member from which all of these changes came, if there is one. It needs no push.
     pub(super) source: Option<ShortId>,
-    /// Whether the push announces that this host has left.
+    /// Whether the push announces that this host has left or stopped.
     pub(super) is_departure: bool,
 }
 
@@ -72,7 +73,8 @@ impl Pushes {
         let (view, outbox) = (&data.state.view, &data.sinks.outbox);
         let end = Mark::of(data);
         let mut from = mem::replace(&mut self.sent, end);
-        let is_departure = from.own != end.own && !view.own().is_running();
+        let has_stopped = || card_of(view, view.own()).is_some_and(|card| card.is_stopped);
+        let is_departure = from.own != end.own && (!view.own().is_running() || has_stopped());
         let mut sources = outbox.since(from.outbox).into_iter().flatten().map(|it| it.source.host);
         let source =
             sources.next().filter(|first| from.own == end.own && sources.all(|it| it == *first));

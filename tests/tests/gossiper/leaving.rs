@@ -179,3 +179,15 @@ fn a_writer_waits_although_its_seed_has_led_to_itself() {
         assert!(net.running().eq([0]) && has_shared("flag")(&net.processes[0]));
     });
 }
+
+#[test]
+fn members_that_all_stop_at_once_do_not_wait_for_each_other() {
+    let net = &mut cluster(1, 6);
+    for at in 0..6 {
+        share(net, at, "flag", &name(at));
+        net.processes[at].host.announce_stop().expect("a present host");
+        net.pump(at);
+    }
+    run(net, 1_500);
+    assert_eq!(net.running().count(), 0);
+}
