@@ -70,11 +70,15 @@ fn all_agree_in_the_end(runs: u64) {
         net.loss = Box::new(|_, _| 0.0);
         (0..8).for_each(|at| net.link(at).mtu = None);
         net.run(120_000);
+        let Member { host, gossiper: Some(first), .. } = &net.processes[0] else { unreachable!() };
+        let known = first.members(host);
         for at in net.running() {
             let member = &net.processes[at];
             assert!(member.is_ready(), "{at} is not ready");
             assert_eq!(member.host.others_alive() + 1, net.running().count(), "at {at}");
             assert!(picture(member) == picture(&net.processes[0]), "{at} differs");
+            let entry = known.iter().find(|it| it.id == member.host.id()).expect("a member");
+            assert_eq!(entry.address, Some(name(at)));
         }
     });
 }
