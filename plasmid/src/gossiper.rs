@@ -117,7 +117,7 @@ impl Gossiper {
         self.host.read(|host| self.core.counters(host))
     }
 
-    /// Fails if the host is closed. But after a host with a file has closed, its gossiper goes on for
+    /// Fails if the host is closed. But the gossiper of a closed host with a file goes on for
     /// two intervals and at least two seconds, so that the members show the host as stopped.
     ///
     /// # Errors

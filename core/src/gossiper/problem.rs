@@ -32,9 +32,9 @@ impl Problem<'_> {
             Problem::SilentSeed(address) => (
                 "seed",
                 format!(
-                    "the seed '{}' does not answer: check that a gossiper runs there, and that both \
-                     hosts have the same cluster name and the same secrets. Also check that the \
-                     network carries datagrams as large as the `budget`",
+                    "the seed '{}' does not answer: check that a gossiper runs there, and that \
+                     both hosts have the same cluster name and the same secrets. Also check that \
+                     the network carries datagrams as large as the `budget`",
                     address.escape_ascii()
                 ),
             ),
@@ -66,7 +66,7 @@ impl Problem<'_> {
             Problem::Twin(address) => (
                 "twin",
                 format!(
-                    "another process at '{}' uses this host's id '{}': give each process its own id",
+                    "another process at '{}' uses this host's id '{}': give each its own id",
                     address.escape_ascii(),
                     host.id().escape_ascii()
                 ),
