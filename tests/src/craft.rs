@@ -70,6 +70,10 @@ pub mod tag {
     pub const AGES: u64 = 56;
     /// The part of the state that a round of two gossipers compares.
     pub const PART: u64 = 58;
+    /// The sender is a gossiper that is not ready.
+    pub const STAGE: u64 = 60;
+    /// The new members that have failed.
+    pub const FAILED: u64 = 62;
 }
 
 /// The version that stands for an eviction.

@@ -19,7 +19,7 @@ PULL, DELTA, MORE, WANT, DIGEST, SKETCH = 1, 3, 4, 5, 7, 9
 CATCH_UP, FRAGMENTS, HEARD, ACKED, REFUSED = 11, 13, 16, 18, 20
 PADDING, FEATURES, PUSH, TIME, QUESTION, RECEIPT = 22, 24, 26, 28, 30, 32
 LEDGER, OBJECTIONS, DOUBTS, NOTICE, INVITATION, SCOPE, RATES = 34, 36, 38, 40, 42, 44, 46
-LASTING, UNHEARD, SWEPT, CALL, AGES = 48, 50, 52, 54, 56
+LASTING, UNHEARD, SWEPT, CALL, AGES, PART, STAGE, FAILED = 48, 50, 52, 54, 56, 58, 60, 62
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -945,6 +945,17 @@ def decode_call(reader, _message):
     return {"token": token, "lacks": next((it for it in counts if it < 1 << 16), None)}
 
 
+def decode_part(reader, _message):
+    if not reader.rest:
+        return {}
+    form, first = reader.byte(), reader.u64()
+    if form == 0:
+        return {"fingerprint": hex64(first)}
+    end = reader.u64()
+    require(form == 1 and first < end, "a part is no slice")
+    return {"first": hex64(first), "end": hex64(end)}
+
+
 def decode_ages(reader, _message):
     uptime, acquaintance, lines = reader.varint(), reader.varint(), []
     while reader.rest:
@@ -978,6 +989,9 @@ LENIENT = {
     SWEPT: lambda reader, _: {"first": hex64(reader.u64()), "next": hex64(reader.u64() & -STEP)},
     CALL: decode_call,
     AGES: decode_ages,
+    PART: decode_part,
+    STAGE: lambda reader, _: {"has_searched": reader.rest[:1] == b"\1"},
+    FAILED: lambda reader, _: valid_lines(reader, lambda it: hex64(it.u64()), 8192),
 }
 
 

@@ -90,8 +90,6 @@ fn forge(pick: &mut Choices, net: &Network<Member>) -> Vec<Vec<u8>> {
     let (role, member) = (pick.u8(..4), hosts[0].view().short_id(&name(1)).to_be_bytes());
     let rest = if role == 2 { member.to_vec() } else { vec![pick.u8(..20)] };
     message.add(tag::CALL, [&[role], &token[..], &rest].concat());
-    let bounds = [(); 2].map(|()| [0, 1, 1 << 63, u64::MAX][pick.usize(..4)].to_be_bytes());
-    message.add(tag::PART, [&[pick.u8(..3)], bounds.as_flattened()].concat());
     let bytes = message.bytes();
     if pick.bool() {
         return vec![bytes];

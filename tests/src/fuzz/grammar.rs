@@ -134,7 +134,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 19] = [
+        let lenient: [(u64, bool, u8, Rule); 22] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -153,6 +153,9 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::SWEPT, kind != Kind::Ack, 4, Self::swept),
             (tag::CALL, !is_push, 16, Self::call),
             (tag::AGES, true, 4, Self::ages),
+            (tag::PART, !is_push, 4, Self::part),
+            (tag::STAGE, !is_push, 16, |it| vec![it.pick.u8(..3)]),
+            (tag::FAILED, !is_push, 16, Self::unheard),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -610,6 +613,11 @@ impl<'a, 'b> Grammar<'a, 'b> {
         let mut places = self.short_ids(2);
         places.resize(2, 0);
         places.into_iter().flat_map(u64::to_be_bytes).collect()
+    }
+
+    fn part(&mut self) -> Vec<u8> {
+        let bounds = [(); 2].map(|()| self.one_of(&[0, 1, 1 << 63, u64::MAX]).to_be_bytes());
+        [&[self.pick.u8(..3)], bounds.as_flattened()].concat()
     }
 
     fn call(&mut self) -> Vec<u8> {

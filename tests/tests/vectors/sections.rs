@@ -193,7 +193,8 @@ fn invitation_fields(Invitation { ring, door, password, .. }: Invitation) -> Val
 /// Delivers the message of a vector to the reader, and asserts that it acts on the vector's fields.
 /// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`. The tests
 /// of TTLs and the simulation show those of `lasting` and `unheard`. The tests of `again` and of
-/// gossipers show those of `swept` and `call`, and the tests of messages those of `ages`.
+/// gossipers show those of `swept`, `call`, `part`, `stage` and `failed`, and the tests of messages
+/// those of `ages`.
 fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader(), &vector["fields"]);
