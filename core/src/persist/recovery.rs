@@ -211,7 +211,7 @@ impl Recovery {
                 }
                 let before = state.own().generation;
                 state.copies_mut().apply_own(&change);
-                if state.own().generation > before {
+                if state.own().generation != before {
                     identity.note_earlier_renewal();
                 }
             }
