@@ -205,7 +205,9 @@ impl Driver {
             let Some(id) = self.refused.pop_first() else { break };
             self.report(Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()))?;
         }
-        self.report(Event::Drained)
+        self.report(Event::Drained)?;
+        self.mailbox.set_stats(self.engine.stats());
+        Ok(())
     }
 
     /// Closes all sockets, and returns the threads that still run.
@@ -218,24 +220,15 @@ impl Driver {
         self.has_backlog || !self.unread.is_empty() || !self.refused.is_empty()
     }
 
-    fn now(&self) -> Now {
-        Now { uptime: self.started.elapsed(), wall: wall_clock() }
-    }
-
     /// Passes an event to the engine, and performs the resulting actions.
     fn report(&mut self, event: Event<'_>) -> Result<(), Error> {
-        let now = self.now();
+        let now = Now { uptime: self.started.elapsed(), wall: wall_clock() };
         self.engine.handle(event, now)?;
-        self.perform_actions(now)
-    }
-
-    fn perform_actions(&mut self, now: Now) -> Result<(), Error> {
         while let Some(action) = self.engine.next_action(now)? {
             if let Some(event) = self.perform(action) {
                 self.engine.handle(event, now)?;
             }
         }
-        self.mailbox.set_stats(self.engine.stats());
         Ok(())
     }
 
