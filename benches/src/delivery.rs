@@ -18,6 +18,7 @@ mod programs;
 mod redis;
 mod setup;
 mod table;
+mod tcp;
 
 pub(crate) use cases::{all_cases, one_case};
 pub(crate) use cluster::serve as cluster;

@@ -16,6 +16,8 @@ const FLEETS: [(usize, usize); 9] =
 const SWEEP: [(f64, f64); 6] =
     [(3.0, 2.0), (200.0, 0.4), (2e3, 0.3), (1e4, 0.3), (5e4, 0.3), (2e5, 0.2)];
 const SATURATED: f64 = 2e6;
+/// The numbers of machines, and of all their processes.
+const SPREAD: [(usize, usize); 6] = [(2, 2), (4, 4), (8, 8), (4, 24), (24, 24), (1, 50)];
 
 /// Runs all cases, writes the plots to `directory`, and returns the table.
 pub(crate) fn all_cases(directory: &Path) -> Result<String> {
@@ -41,6 +43,16 @@ pub(crate) fn all_cases(directory: &Path) -> Result<String> {
         contest.finish()?;
         let file = directory.join(format!("delivery-{writers}-of-{processes}.svg"));
         fs::write(file, plot::svg(systems, &sweep))?;
+    }
+    for (machines, processes) in SPREAD {
+        let setup = Setup { machines, processes, writers: processes, ..Setup::DEFAULT };
+        let tcp = Setup { system: System::Tcp, ..setup };
+        let mut contest = Contest::start(&[&all_systems(setup)[..], &[tcp]].concat())?;
+        for rate in if machines == 1 { [2e3, 4e3, 8e3] } else { [200.0, 700.0, 2e3] } {
+            eprintln!("delivery: machines={machines} processes={processes} rate={rate}");
+            rows.add(rate, &contest.measure(Load { rate, seconds: 1.0, runs: RUNS }));
+        }
+        contest.finish()?;
     }
     for language in [Language::Python, Language::JavaScript] {
         let setups = all_systems(Setup { language, ..Setup::DEFAULT });

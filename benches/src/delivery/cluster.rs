@@ -41,6 +41,9 @@ struct Cluster {
 
 impl Cluster {
     fn start(setup: Setup) -> Result<Cluster> {
+        if setup.machines > 1 && !programs::machines(setup.machines).status()?.success() {
+            return Err("cannot create the network namespaces".into());
+        }
         if let Some(mut server) = programs::server(setup.system) {
             server.spawn()?;
         }
@@ -64,14 +67,22 @@ impl Cluster {
     fn run(&mut self, start: u64, rate: f64, seconds: f64) -> Result<Figures> {
         let (count, period) = ((rate * seconds).ceil() as u64, (SECOND as f64 / rate) as u64);
         let end = start + count * period;
+        let before = self.processor_time()?;
         let written = self.write(start, period, count, end + GRACE)?;
         // Other clusters may still write in the last period.
-        sleep_until(end);
+        sleep_until(end.max(now()) + PAUSE);
+        let used = self.processor_time()?.saturating_sub(before);
         let (samples, has_arrived) = self.collect(start, &written, end + GRACE)?;
-        let mut figures = figures::of_run(start, &written, samples);
+        let mut figures = figures::of_run(start, &written, samples, self.setup.machines as u64);
+        let deliveries = count * (self.members.len() as u64 - 1);
+        figures.insert("processor".into(), used as f64 / deliveries as f64);
         let is_complete = has_arrived && total(&written) == count;
         figures.insert("complete".into(), f64::from(is_complete));
         Ok(figures)
+    }
+
+    fn processor_time(&self) -> Result<u64> {
+        self.members.iter().map(Pipe::processor_time).sum()
     }
 
     /// Lets the writers take turns for `count` writes, with one write in each `period`.

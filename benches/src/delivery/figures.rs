@@ -23,15 +23,22 @@ fn distribution(mut times: Vec<u64>) -> Figures {
 
 /// Returns the figures of a run on a schedule, from the samples of each member.
 ///
-/// A value that a member reads again counts for the share `read`, but not for the times.
-pub(super) fn of_run(start: u64, written: &[Written], samples: Vec<Vec<Sample>>) -> Figures {
+/// A value that a member reads again counts for the share `read`, but not for the times. With
+/// several `machines`, so does a value from the same machine.
+pub(super) fn of_run(
+    start: u64,
+    written: &[Written],
+    samples: Vec<Vec<Sample>>,
+    machines: u64,
+) -> Figures {
     let writes = written.iter().map(|[count, ..]| count).sum::<u64>().max(1) as f64;
     let late = written.iter().map(|&[.., late]| late).max().unwrap_or(0);
     let readers = samples.len() as f64 - 1.0;
     let (mut read, mut ages) = (0, Vec::new());
-    for mut samples in samples {
+    for (reader, mut samples) in (0..).zip(samples) {
         read += samples.len();
         samples.retain(|&(_, time, _)| time >= start);
+        samples.retain(|(writer, ..)| machines == 1 || writer % machines != reader % machines);
         samples.sort_unstable();
         samples.dedup_by_key(|&mut (writer, time, _)| (writer, time));
         ages.extend(samples.iter().map(|&(_, _, age)| age));
@@ -57,7 +64,7 @@ mod tests {
     #[test]
     fn values_that_are_read_again_raise_the_share_but_not_the_times() {
         let again = vec![(0, 100, 7), (0, 110, 5), (0, 100, 900), (0, 99, 800)];
-        let figures = of_run(100, &[[2, 110, 3]], vec![vec![], again, vec![(0, 110, 4)]]);
+        let figures = of_run(100, &[[2, 110, 3]], vec![vec![], again, vec![(0, 110, 4)]], 1);
         let found = ["read", "median", "p99", "late"].map(|name| figures[name]);
         assert_eq!(found, [1.25, 5.0, 7.0, 3.0]);
     }

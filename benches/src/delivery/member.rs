@@ -17,7 +17,7 @@ use super::client::{Client, Inbox, stamp};
 use super::clock::{now, sleep_until};
 use super::node::NodeClient;
 use super::setup::{Setup, System};
-use super::{Result, redis};
+use super::{Result, redis, tcp};
 
 /// The number of writes, the time of the last one, and the longest delay behind the schedule.
 pub(super) type Written = [u64; 3];
@@ -29,6 +29,7 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
     let client: Box<dyn Client> = match setup.system {
         System::Plasmid => Box::new(NodeClient::start(&setup, number, inbox.clone())?),
         System::Redis => Box::new(redis::start(&setup, subscriber)?),
+        System::Tcp => Box::new(tcp::start(&setup, number, inbox.clone())?),
     };
     let value = vec![b'.'; setup.value_bytes];
     let mut writer = Writer { client, number, value, keys: setup.keys_per_writer(), writes: 0 };

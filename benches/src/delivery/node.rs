@@ -20,7 +20,7 @@ impl NodeClient {
     /// Starts a node, and waits until it knows all members.
     pub(super) fn start(setup: &Setup, member: usize, inbox: Inbox) -> Result<NodeClient> {
         let mut options = NodeOptions { id: Some(member.to_string().into()), ..Default::default() };
-        if setup.has_secret {
+        if setup.has_secret || setup.machines > 1 {
             options.config.secrets = vec![Secret::new(SECRET)?];
         }
         if setup.listeners.is_some_and(|listeners| member >= listeners) {

@@ -18,6 +18,16 @@ impl Pipe {
         Ok(Pipe { child, output })
     }
 
+    /// The processor time of all its threads so far, in nanoseconds.
+    pub(super) fn processor_time(&self) -> Result<u64> {
+        let mut sum = 0;
+        for thread in std::fs::read_dir(format!("/proc/{}/task", self.child.id()))? {
+            let text = std::fs::read_to_string(thread?.path().join("schedstat"))?;
+            sum += text.split(' ').next().unwrap_or_default().parse::<u64>()?;
+        }
+        Ok(sum)
+    }
+
     pub(super) fn send(&mut self, request: &str) -> Result<()> {
         let input = self.child.stdin.as_mut().ok_or("a process has no input")?;
         Ok(input.write_all(format!("{request}\n").as_bytes())?)

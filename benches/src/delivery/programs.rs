@@ -10,6 +10,24 @@ use super::setup::{Language, Setup, System};
 
 const BENCHES: &str = env!("CARGO_MANIFEST_DIR");
 
+/// Creates `$1` network namespaces on one bridge. Redis is at the bridge's own address.
+const MACHINES: &str = "
+mount -t tmpfs none /run
+ip link add br0 up type bridge
+ip addr add 10.9.0.254/24 dev br0
+for i in $(seq $1); do
+  ip netns add m$i
+  ip link add v$i up master br0 type veth peer name eth0 netns m$i
+  nsenter --net=/run/netns/m$i sh -ec \"
+    ip link set lo up; ip link set eth0 up; ip addr add 10.9.0.$i/24 dev eth0\"
+done";
+
+pub(super) fn machines(count: usize) -> Command {
+    let mut command = Command::new("sh");
+    command.args(["-ec", MACHINES, "sh", &count.to_string()]);
+    command
+}
+
 /// Runs a cluster in its own network. When it ends, the kernel kills its server and members,
 /// because their PID namespace ends.
 pub(super) fn cluster(setup: &Setup) -> Result<Command> {
@@ -30,7 +48,7 @@ pub(super) fn server(system: System) -> Option<Command> {
         return None;
     }
     let mut command = Command::new("redis-server");
-    command.args(["--port", &REDIS_PORT.to_string(), "--bind", "127.0.0.1", "--save", ""]);
+    command.args(["--port", &REDIS_PORT.to_string(), "--protected-mode", "no", "--save", ""]);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     Some(command)
 }
@@ -43,7 +61,14 @@ pub(super) fn member(setup: &Setup, number: usize) -> Result<Command> {
         Language::JavaScript => command.arg("peers/node/delivery.js"),
     };
     command.arg(number.to_string()).args(setup.words());
-    Ok(command)
+    if setup.machines == 1 {
+        return Ok(command);
+    }
+    let (mut inside, name) = (Command::new("nsenter"), format!("m{}", number % setup.machines + 1));
+    inside.arg(format!("--net=/run/netns/{name}")).env("PLASMID_SEEDS", "10.9.0.1,10.9.0.2");
+    inside.args(["unshare", "--uts", "sh", "-c", r#"hostname "$0" && exec "$@""#, &name]);
+    inside.arg(command.get_program()).args(command.get_args()).arg("server=10.9.0.254");
+    Ok(inside)
 }
 
 /// Returns the program that runs the members of a language, with the packages of `make bench`.

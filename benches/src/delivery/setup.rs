@@ -10,21 +10,23 @@ use super::client::VALUE_BYTES;
 pub(super) enum System {
     Plasmid,
     Redis,
+    Tcp,
 }
 
 impl System {
-    pub(super) const ALL: [System; 2] = [System::Plasmid, System::Redis];
+    pub(super) const ALL: [System; 3] = [System::Plasmid, System::Redis, System::Tcp];
 
     pub(super) const fn name(self) -> &'static str {
         match self {
             System::Plasmid => "plasmid",
             System::Redis => "Redis",
+            System::Tcp => "TCP",
         }
     }
 
     pub(super) fn named(name: &str) -> Result<System> {
         let found = System::ALL.into_iter().find(|one| one.name().eq_ignore_ascii_case(name));
-        Ok(found.ok_or(format!("unknown system {name:?}: use plasmid or redis"))?)
+        Ok(found.ok_or(format!("unknown system {name:?}: use plasmid, redis or tcp"))?)
     }
 }
 
@@ -63,6 +65,8 @@ pub(super) struct Setup {
     pub(super) language: Language,
     pub(super) processes: usize,
     pub(super) writers: usize,
+    /// The members go to this many network namespaces, in turn.
+    pub(super) machines: usize,
     /// The number of keys of all writers together.
     pub(super) size: u64,
     /// Whether all keys are written before the first run.
@@ -71,7 +75,7 @@ pub(super) struct Setup {
     pub(super) has_secret: bool,
     /// If set, only so many nodes listen, starting with the first.
     pub(super) listeners: Option<usize>,
-    /// The size of a value, and the address of Redis. Only `places.py` sets these for its members.
+    /// The size of a value, and the address of Redis. Only members get these options.
     pub(super) value_bytes: usize,
     pub(super) server: Ipv4Addr,
 }
@@ -82,6 +86,7 @@ impl Setup {
         language: Language::Rust,
         processes: 10,
         writers: 1,
+        machines: 1,
         size: SIZE,
         is_filled: false,
         is_shared: false,
@@ -99,6 +104,7 @@ impl Setup {
                 ("language", name) => setup.language = Language::named(name)?,
                 ("processes", _) => setup.processes = positive(word)?,
                 ("writers", _) => setup.writers = positive(word)?,
+                ("machines", _) => setup.machines = positive(word)?,
                 ("size", _) => setup.size = positive(word)?,
                 ("listeners", _) => setup.listeners = Some(positive(word)?),
                 ("bytes", _) => setup.value_bytes = positive(word)?,
@@ -121,9 +127,16 @@ impl Setup {
         if self.writers > self.processes || self.keys_per_writer() == 0 {
             return Err("there cannot be more writers than processes or keys".into());
         }
-        let needs_rust = self.has_secret || self.listeners.is_some() || self.size > SIZE;
+        if self.machines > self.processes.min(250) {
+            return Err("there cannot be more machines than processes, or than 250".into());
+        }
+        let needs_rust = self.machines > 1
+            || self.system == System::Tcp
+            || self.has_secret
+            || self.listeners.is_some()
+            || self.size > SIZE;
         if needs_rust && self.language != Language::Rust {
-            let what = format!("secret, listeners and a size above {SIZE}");
+            let what = format!("tcp, machines, secret, listeners and a size above {SIZE}");
             return Err(format!("{what} need language=rust").into());
         }
         Ok(())
@@ -136,6 +149,7 @@ impl Setup {
             format!("language={}", self.language.name()),
             format!("processes={}", self.processes),
             format!("writers={}", self.writers),
+            format!("machines={}", self.machines),
             format!("size={}", self.size),
             format!("keys={}", self.keys()),
         ];
@@ -163,6 +177,11 @@ impl Setup {
 
     pub(super) const fn keys_per_writer(&self) -> u64 {
         self.size / self.writers as u64
+    }
+
+    pub(super) const fn ip_of(&self, member: usize) -> Ipv4Addr {
+        let machine = (member % self.machines) as u8;
+        if self.machines == 1 { Ipv4Addr::LOCALHOST } else { Ipv4Addr::new(10, 9, 0, machine + 1) }
     }
 
     /// Whether a member reads. A single writer has nothing to read.

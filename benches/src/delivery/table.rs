@@ -8,14 +8,14 @@ use super::contest::Outcome;
 use super::setup::{Setup, System};
 
 #[derive(Default)]
-pub(super) struct Rows(Vec<[String; 10]>);
+pub(super) struct Rows(Vec<[String; 12]>);
 
 impl Rows {
     /// Adds the delivery times of clusters that ran at the same rate.
     pub(super) fn add(&mut self, rate: f64, all: &[Outcome]) {
         let redis = all.iter().find(|one| one.setup.system == System::Redis);
         for one in all {
-            let Setup { system, language, processes, writers, .. } = one.setup;
+            let Setup { system, language, machines, processes, writers, .. } = one.setup;
             let read = one.get("read").map(|share| format!("{:.1} %", share * 100.0));
             let note = if one.is_complete() { "" } else { ", incomplete" };
             let ratios = match redis {
@@ -24,12 +24,14 @@ impl Rows {
             };
             self.0.push([
                 language.name().to_owned(),
+                machines.to_string(),
                 processes.to_string(),
                 writers.to_string(),
                 rate.to_string(),
                 one.setup.label(),
                 time(one, "median"),
                 time(one, "p99"),
+                time(one, "processor"),
                 read.map_or_else(|| absent(one), |read| read + note),
                 time(one, "late"),
                 ratios.unwrap_or_default(),
@@ -61,7 +63,8 @@ fn absent(one: &Outcome) -> String {
 impl fmt::Display for Rows {
     /// Writes the table as Markdown.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let header = "language|processes|writers|rate|system|median|99 %|read|late|ratio";
+        let header =
+            "language|machines|processes|writers|rate|system|median|99 %|processor|read|late|ratio";
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
         table.set_header(header.split('|')).add_rows(&self.0);

@@ -1,0 +1,65 @@
+//! Members that send each value to all others over bare TCP.
+
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::os::fd::AsRawFd as _;
+use std::sync::Arc;
+
+use mio::unix::SourceFd;
+use mio::{Events, Interest, Poll, Token};
+
+use super::Result;
+use super::client::{BUFFER_BYTES, Client, Inbox, Value, connect_to, spawn};
+use super::setup::Setup;
+
+const FIRST_PORT: u16 = 6400;
+
+pub(super) struct Mesh(Arc<[TcpStream]>);
+
+impl Client for Mesh {
+    fn write(&mut self, _key: &[u8], value: &Value) -> Result<()> {
+        Ok(self.0.iter().try_for_each(|mut stream| stream.write_all(value))?)
+    }
+}
+
+/// Connects to the members with lower numbers, and accepts the others.
+pub(super) fn start(setup: &Setup, member: usize, inbox: Inbox) -> Result<Mesh> {
+    let listener = TcpListener::bind((setup.ip_of(member), FIRST_PORT + member as u16))?;
+    let mut streams = Vec::new();
+    for other in 0..member {
+        streams.push(connect_to(setup.ip_of(other), FIRST_PORT + other as u16)?);
+    }
+    for _ in member + 1..setup.processes {
+        let (stream, _) = listener.accept()?;
+        stream.set_nodelay(true)?;
+        streams.push(stream);
+    }
+    let (streams, len) = (Arc::<[_]>::from(streams), setup.value_bytes);
+    let mesh = Mesh(streams.clone());
+    spawn(move || read(&streams, len, &inbox));
+    Ok(mesh)
+}
+
+/// Reads values of `len` bytes. One read empties a socket, because the buffer is far larger than
+/// what a run leaves waiting.
+fn read(streams: &[TcpStream], len: usize, inbox: &Inbox) -> Result<()> {
+    let (mut poll, mut events) = (Poll::new()?, Events::with_capacity(streams.len()));
+    for (at, stream) in streams.iter().enumerate() {
+        poll.registry().register(
+            &mut SourceFd(&stream.as_raw_fd()),
+            Token(at),
+            Interest::READABLE,
+        )?;
+    }
+    let mut buffer = vec![0; BUFFER_BYTES * len];
+    loop {
+        poll.poll(&mut events, None)?;
+        for event in &events {
+            let mut stream = &streams[event.token().0];
+            let count = stream.read(&mut buffer)?;
+            let end = count.next_multiple_of(len);
+            stream.read_exact(&mut buffer[count..end])?;
+            buffer[..end].chunks(len).for_each(|value| inbox.put(value));
+        }
+    }
+}
