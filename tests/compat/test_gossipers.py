@@ -113,3 +113,26 @@ def test_a_silent_member_fails_and_a_leaving_one_hands_over(builds, members):
     # The member that stays has confirmed, so it needs no further step.
     assert members.running["stays"].run("host.presence('leaves')") == "left"
     members.check_keys("stays")
+
+
+CORRECTED_CLOCK = """
+import plasmid
+state = plasmid.DurableState(path)
+hosts = {"a": plasmid.Host("a", state=state, generation=1 << 58), "b": plasmid.Host("b")}
+gossipers = {id: plasmid.Gossiper(host, id, seeds=["b"]) for id, host in hosts.items()}
+hosts["a"]["key"] = "value"
+for sender in "abababab":
+    for address, datagram in gossipers[sender].transmit():
+        gossipers[address].receive(datagram, sender)
+hosts["a"].close()
+"""
+
+
+def test_a_release_opens_the_file_of_a_host_that_has_started_in_the_future(release, tmp_path):
+    path = str(tmp_path / "state")
+    with Remote(TODAY) as process:
+        process.run(CORRECTED_CLOCK, path=path)
+        assert process.run("hosts['a'].generation") < 1 << 58
+    with Remote(release) as process:
+        process.run("from plasmid import DurableState, Host")
+        assert process.run("Host('a', state=DurableState(path))['key']", path=path) == "value"
