@@ -752,7 +752,8 @@ impl Gossiper {
         let is_in_reach = |short| short == own || self.members.is_in_reach(short);
         let mut addresses = Vec::new();
         // A working seed rarely leads to anybody new, so one call by the whole cluster is enough.
-        let is_new = count == 1 || !self.is_ready();
+        let is_new = count == 1
+            || self.readiness.stage() == Stage::Searched && self.calls.has_room(self.now);
         if is_new || (interval + rank * LOST_EVERY).is_multiple_of(count * LOST_EVERY) {
             addresses.push(self.seeds.any_working(&mut self.rng, is_in_reach));
         }

@@ -263,11 +263,6 @@ impl Calls {
         }
     }
 
-    /// Whether the host's link has room for the answer to a round.
-    pub(super) const fn has_room(&self, now: u64) -> bool {
-        self.congestion.free_at() <= now
-    }
-
     pub(super) fn due(&self) -> Option<u64> {
         self.open.iter().map(|call| call.due).min()
     }
@@ -295,7 +290,8 @@ impl Calls {
         }
         // The answer to a Syn can be large, so Syns back off exponentially. Pings keep a steady
         // pace, but at most one per round-trip time.
-        let ping_ms = (call.callee.patience_ms() / ATTEMPTS).max(1 + self.congestion.trip_ms());
+        let ping_ms = (call.callee.patience_ms() / ATTEMPTS)
+            .max(1 + self.congestion.trip_ms(call.callee.trip_ms));
         call.due = match call.purpose {
             Purpose::Once | Purpose::Challenge => call.deadline.max(now + 1),
             _ if is_round || may_be_queued => {
@@ -480,9 +476,17 @@ impl Calls {
         self.answered.iter().any(|it| it == address)
     }
 
-    /// Whether the host is fetching maps. Two pulls at a time would fetch the same updates.
+    /// Whether the host is fetching maps. Two pulls at a time would fetch the same updates. A
+    /// limited link has no room for that even if one of them is a regular round.
     pub(super) fn is_pulling(&self) -> bool {
+        let is_round = |call: &Call| call.purpose == Purpose::Round && !call.is_overdue();
         self.open.iter().any(Call::is_pulling_maps)
+            || self.pace.bytes_per_second > 0 && self.open.iter().any(is_round)
+    }
+
+    /// Whether the host's link has room for the answer to a round.
+    pub(super) fn has_room(&self, now: u64) -> bool {
+        self.pace.bytes_per_second == 0 || self.congestion.free_at() <= now && !self.is_pulling()
     }
 
     fn lanes(&self) -> impl Iterator<Item = &Call> {

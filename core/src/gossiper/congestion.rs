@@ -1,6 +1,7 @@
 //! Decides how much a gossiper asks for at a time, and how long it waits for an answer.
 
 use crate::gossiper::config::{LINK_PARTS, Pace, transfer_ms};
+use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::call::MAX_WINDOW;
 
 #[derive(Debug)]
@@ -19,8 +20,10 @@ impl Congestion {
         Congestion { pace, trip: None, window: 2, busy_until: 0 }
     }
 
-    pub(super) fn trip_ms(&self) -> u64 {
-        self.trip.map_or(0, |(mean, _)| mean / 8)
+    /// The time that a round trip may take, if one to that peer may take `peer_ms`.
+    pub(super) fn trip_ms(&self, peer_ms: u64) -> u64 {
+        let own_ms = transfer_ms(MIN_BUDGET, self.pace.bytes_per_second);
+        self.trip.map_or(0, |(mean, _)| mean / 8).max(peer_ms).max(own_ms)
     }
 
     /// The time after which a request or its answer is probably lost. A round trip to that peer may

@@ -159,11 +159,14 @@ fn the_cost_of_steady_shared_writes_does_not_follow_the_number_of_keys() {
 
 #[test]
 fn fast_members_keep_to_the_rate_of_a_slow_one() {
-    for len in [8, 300] {
-        let net = &mut cluster(1, 10);
+    seeds(6, |seed| {
+        // The link has room for the short values, but not for the long ones.
+        let (net, len) = (&mut super::Cluster::new(seed), [300, 16, 16][seed as usize % 3]);
+        (0..10).for_each(|_| join(net, |_| {}));
+        net.run(500);
         (net.link(10).upload, net.link(10).download) = (Some(1_000), Some(1_000));
         join(net, |it| it.bytes_per_second = 800);
-        net.run(30_000);
+        net.until(20_000, |it| it.host.others_alive() == 10).expect("a join");
         net.log = Some(Vec::new());
         for tenth in 0..600 {
             set(net, tenth % 10, "second", &vec![(tenth / 10) as u8; len]);
@@ -171,7 +174,7 @@ fn fast_members_keep_to_the_rate_of_a_slow_one() {
         }
         let received = net.log.iter().flatten().filter(|it| it.to == 10);
         let rate = received.map(|it| it.bytes.len()).sum::<usize>() / 60;
-        assert!(rate <= 1_000, "{rate} bytes a second");
-        assert!(len > 8 || (0..10).all(|id| net.processes[10].get(id, "second") > Some(&[55])));
-    }
+        assert!(rate <= 900, "{rate} bytes a second");
+        assert!(len > 16 || (0..10).all(|id| net.processes[10].get(id, "second") > Some(&[55])));
+    });
 }
