@@ -6,6 +6,7 @@ use plasmid_core::wire::Message;
 use plasmid_core::{Error, MIN_BUDGET};
 
 use super::{Event, Machine, World};
+use crate::craft::tag;
 
 /// A datagram in flight.
 #[derive(Clone)]
@@ -95,8 +96,14 @@ impl World {
         let (mut next, mut delivered) = (self.initiate(a, b, budget), Vec::new());
         while let Some(packet) = next.filter(|packet| arrives(self, packet)) {
             next = self.deliver(&packet, budget);
+            if delivered.len() == 4 {
+                // The fourth message can bring a deleted value, to which its receiver objects.
+                let fifth = packet.message();
+                let objects = fifth.skipped.iter().any(|section| section.0 == tag::OBJECTIONS);
+                let is_last = fifth.delta.is_none() && next.is_none();
+                assert!(objects && is_last, "a round has more than four messages and an objection");
+            }
             delivered.push(packet);
-            assert!(delivered.len() <= 4, "a round has more than four messages");
         }
         delivered
     }
