@@ -36,12 +36,11 @@ fn start(net: &mut Cluster, rng: &mut Rng) {
     net.pump(at);
 }
 
-/// What a member shows: its own keys and those of the other live members, and the shared keys.
-fn picture(member: &Member) -> impl PartialEq + use<'_> {
-    let view = member.host.view();
-    let alive =
-        view.participants().into_iter().filter(|it| it.member_state() == MemberState::Alive);
-    (BTreeMap::from_iter(alive.map(|it| (it.id(), it.get(b"own")))), view.shared_entries())
+/// The own key of each live member. A gossiper does not judge a member whose card it lacks.
+fn living(member: &Member) -> BTreeMap<&[u8], Option<&[u8]>> {
+    let judged = member.host.view().participants().into_iter().filter(|it| it.card().is_some());
+    let alive = judged.filter(|it| it.member_state() == MemberState::Alive);
+    alive.map(|it| (it.id(), it.get(b"own"))).collect()
 }
 
 search!(all_agree_in_the_end, quick: 10, long: 200);
@@ -75,8 +74,9 @@ fn all_agree_in_the_end(runs: u64) {
         for at in net.running() {
             let member = &net.processes[at];
             assert!(member.is_ready(), "{at} is not ready");
-            assert_eq!(member.host.others_alive() + 1, net.running().count(), "at {at}");
-            assert!(picture(member) == picture(&net.processes[0]), "{at} differs");
+            assert_eq!(living(member).len(), net.running().count(), "at {at}");
+            assert!(living(member) == living(&net.processes[0]), "{at} has other own keys");
+            assert!(member.host.view().shared_entries() == host.view().shared_entries(), "at {at}");
             let entry = known.iter().find(|it| it.id == member.host.id()).expect("a member");
             assert_eq!(entry.address, Some(name(at)));
         }
