@@ -81,6 +81,7 @@ func TestAGossiperReportsUntilItsClosedHostHasStopped(t *testing.T) {
 	equal(t, log.count("'silent'"), 1)
 	succeeds(t, host.Close())
 	run(time.Second)
+	must(a.Transmit(now)) // A gossiper has not left while an answer waits.
 	equal(t, must(a.HasLeft()), true)
 	equal(t, b.Members()[0], plasmid.Member{ID: "a", State: plasmid.StateStopped, Address: "A"})
 }

@@ -116,5 +116,6 @@ def test_reports_until_a_closed_host_has_stopped(
     assert "'silent'" in caplog.text
     host.close()
     run(1)
+    a.transmit(next(clock))  # A gossiper has not left while an answer waits.
     assert a.has_left
     assert b.members()[0]._asdict() == {"id": b"a", "state": "stopped", "address": b"A"}
