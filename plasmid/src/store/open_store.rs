@@ -250,7 +250,6 @@ impl Store {
     }
 
     /// Replaces the file with a new checkpoint if it exceeds `factor` times its size limit.
-    ///
     /// It also does so if a corrected clock has lowered the host's generation, because earlier
     /// releases take the record of such a change for damage.
     fn rewrite_if_too_long(&mut self, host: &Lock, factor: u64) -> Result<(), Error> {
