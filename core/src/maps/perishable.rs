@@ -39,6 +39,7 @@ pub(crate) fn are_awaited(copies: &Copies, short: ShortId) -> bool {
 /// This host never counts them, so the two checksums cannot be compared.
 pub(crate) fn are_in_checksum(copies: &Copies, short: ShortId) -> bool {
     copies.message_sender(short).is_some_and(|sender| !sender.tells_ages)
+        && copies.at(short).is_some_and(|copy| copy.has_marker(&copies.hasher))
 }
 
 /// The perishable updates that a peer does not need.

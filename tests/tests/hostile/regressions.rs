@@ -271,3 +271,15 @@ fn owner_of_a_batch() -> (Host, Host) {
     assert_eq!((value(&b, b"a", b"gone"), version(&b, b"a")), (None, Some(2)));
     (a, b)
 }
+
+/// The section `ages` makes the owner look like a sender of messages, whose checksum may differ.
+#[test]
+fn forged_ages_do_not_hide_a_forged_value() {
+    let (mut owner, mut peer) = (answering_host("owner"), answering_host("peer"));
+    owner.set(b"k", b"true").expect("a write");
+    let delta = updates(b"owner", owner.generation(), 0, 1, &set(1, b"k", b"false"));
+    let ages = [&[0, 0], &short(b"owner").to_be_bytes()[..], &[1, 0, 0, 0]].concat();
+    peer.receive(&ack(&[(tag::DELTA, &delta), (tag::AGES, &ages)]), 0).expect("a valid message");
+    (0..5).for_each(|_| gossip(&mut owner, &mut peer, 1200));
+    assert_eq!(value(&peer, b"owner", b"k"), Some(&b"true"[..]));
+}

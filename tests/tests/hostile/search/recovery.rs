@@ -86,7 +86,7 @@ pub(super) fn run_period(world: &mut World, ms: u64) {
         world.round_with(at, peer, budget, |world, packet| {
             count += 1;
             if count == 5 {
-                // The world allows four messages. Only a dead value in the fourth causes another.
+                // Only a dead value in the fourth message causes another.
                 assert!(checks::has(&packet.bytes, tag::OBJECTIONS), "a round has five messages");
                 let answer = world[packet.to].receive(&packet.bytes, budget);
                 assert_eq!(answer.map(|answer| answer.message), Ok(None), "a round does not end");
