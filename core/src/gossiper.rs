@@ -711,7 +711,7 @@ impl Gossiper {
     fn update_readiness(&mut self, host: &Host) {
         let is_live = |it| it == host.view().own_short() || self.members.is_in_reach(it);
         let has_searched = !self.calls.awaits_seed() && self.seeds.lead_to(is_live);
-        let has_maps = self.members.have_arrived(host.view());
+        let has_maps = || self.members.have_arrived(host.view());
         self.readiness.update(has_searched, has_maps, self.members.is_alone(host), self.now);
     }
 

@@ -108,16 +108,23 @@ impl Readiness {
 
     /// Decides the stage. `has_searched` is whether the seeds have given their result. `has_maps`
     /// is whether the members' maps have arrived, which a peer that is behind cannot show.
-    pub(super) fn update(&mut self, has_searched: bool, has_maps: bool, is_alone: bool, now: u64) {
-        let has_caught_up = has_maps && self.has_compared_all();
+    pub(super) fn update(
+        &mut self,
+        has_searched: bool,
+        has_maps: impl Fn() -> bool,
+        is_alone: bool,
+        now: u64,
+    ) {
+        // `has_maps` visits all members, so it is asked last.
+        let has_caught_up = || self.has_compared_all() && has_maps();
         let has_ready_peer = now < self.ready_peer_until;
         let is_quiet = self.starting_at + QUIET_INTERVALS * self.pace.interval_ms <= now;
-        self.stage = if self.stage == Stage::Ready || has_ready_peer && has_caught_up {
+        self.stage = if self.stage == Stage::Ready || has_ready_peer && has_caught_up() {
             Stage::Ready
         } else if has_ready_peer || !has_searched {
             self.starting_at = now;
             Stage::Starting
-        } else if is_quiet && (is_alone || has_caught_up) {
+        } else if is_quiet && (is_alone || has_caught_up()) {
             Stage::Ready
         } else {
             Stage::Searched
