@@ -146,7 +146,7 @@ impl Endpoint {
         if let Some(pusher) = &mut self.pusher {
             pusher.on_round_started();
         }
-        self.queue(syn);
+        self.queue(&syn);
     }
 
     pub(super) fn enable_push(&mut self, data: &mut Data) {
@@ -168,16 +168,16 @@ impl Endpoint {
         if self.outbound.is_empty()
             && let Some(push) = pusher.next(data, terms, is_responder, &wants)
         {
-            self.outbound.push(push);
+            self.outbound.push(&push);
             self.has_pushed_last = true;
         }
     }
 
     /// Queues a message of a round.
-    fn queue(&mut self, message: Vec<u8>) {
+    fn queue(&mut self, message: &[u8]) {
         self.has_pushed_last = false;
         if let Some(hello) = self.hello.take() {
-            self.outbound.push(Vec::from([hello]));
+            self.outbound.push(&[hello]);
         }
         self.outbound.push(message);
     }
@@ -250,7 +250,7 @@ impl Endpoint {
         self.progress = answer.cx.progress;
         self.peer = Some(answer.peer);
         match answer.message {
-            Some(message) => self.queue(message),
+            Some(message) => self.queue(&message),
             // Every Syn is answered, unless its sender has the id of this host.
             None if expected == Some(Kind::Syn) => {
                 return Err(Error::Malformed("the peer has the same id as this host"));

@@ -4,7 +4,6 @@
 //! whether its sender accepts compressed messages.
 
 use alloc::borrow::Cow;
-use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use crate::error::{Error, Limit};
@@ -72,38 +71,32 @@ fn length(bytes: &[u8]) -> Result<Option<u64>, Error> {
 /// The queue of frames to transmit.
 #[derive(Debug, Default)]
 pub(crate) struct Outbound {
-    /// Length prefixes and frame bodies, alternating.
-    parts: VecDeque<Vec<u8>>,
-    /// The number of bytes of the first part that have been transmitted.
+    /// The frames, each with its length prefix.
+    bytes: Vec<u8>,
+    /// The number of `bytes` that have been transmitted.
     sent: usize,
 }
 
 impl Outbound {
     pub(crate) fn is_empty(&self) -> bool {
-        self.parts.is_empty()
+        self.bytes.is_empty()
     }
 
-    /// Queues a frame with its length prefix.
-    pub(crate) fn push(&mut self, frame: Vec<u8>) {
-        let mut length = Vec::new();
-        varint::put(&mut length, frame.len() as u64);
-        self.parts.extend([length, frame]);
+    pub(crate) fn push(&mut self, frame: &[u8]) {
+        self.bytes.reserve_exact(varint::prefixed_len(frame.len()));
+        varint::put_bytes(&mut self.bytes, frame);
     }
 
     /// Removes and returns up to `max` bytes from the front of the queue.
     pub(crate) fn take(&mut self, max: usize) -> Vec<u8> {
-        let mut taken = Vec::with_capacity(max.min(self.parts.iter().map(Vec::len).sum()));
-        while let Some(part) = self.parts.front() {
-            let end = part.len().min(self.sent.saturating_add(max - taken.len()));
-            taken.extend_from_slice(&part[self.sent..end]);
-            self.sent = end;
-            if end < part.len() {
-                break;
-            }
-            self.parts.pop_front();
-            self.sent = 0;
+        let unsent = &self.bytes[self.sent..];
+        if unsent.len() > max {
+            self.sent += max;
+            return unsent[..max].to_vec();
         }
-        taken
+        let Outbound { mut bytes, sent } = core::mem::take(self);
+        bytes.drain(..sent);
+        bytes
     }
 }
 
@@ -116,7 +109,7 @@ mod tests {
     fn frames_are_reassembled_from_chunks_of_any_size() {
         let frames = [&[1; 5][..], &[], &[2; 300]];
         let mut outbound = Outbound::default();
-        frames.iter().for_each(|frame| outbound.push(frame.to_vec()));
+        frames.iter().for_each(|frame| outbound.push(frame));
         let bytes = outbound.take(usize::MAX);
         for size in 1..=bytes.len() {
             let (mut inbound, mut received) = (Inbound::default(), Vec::new());
