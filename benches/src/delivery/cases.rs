@@ -87,7 +87,7 @@ pub(crate) fn one_case(systems: &str, options: &[&str]) -> Result<()> {
     let setup_of = |name| {
         let setup = Setup::parse(&[&words[..], &[&format!("system={name}")]].concat())?;
         // Only nodes have these options.
-        let other = Setup { is_shared: false, has_secret: false, listeners: None, ..setup };
+        let other = Setup { is_shared: false, has_secret: false, ..setup };
         Ok(if setup.system == System::Plasmid { setup } else { other })
     };
     let setups = systems.split(',').map(setup_of).collect::<Result<Vec<_>>>()?;

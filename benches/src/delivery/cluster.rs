@@ -18,8 +18,6 @@ use crate::requests;
 
 /// The time after the end of a schedule, in which late writers and readers may finish.
 const GRACE: u64 = 3 * SECOND;
-/// The maximum time for writing and reading all keys before the first run.
-const FILL_TIMEOUT: u64 = 30 * SECOND;
 /// The pause before samples are collected, so that this does not delay the last values.
 const PAUSE: u64 = 30 * MILLISECOND;
 
@@ -52,16 +50,7 @@ impl Cluster {
         for member in &mut members {
             member.answer()?;
         }
-        let mut cluster = Cluster { setup, members };
-        if setup.is_filled {
-            let (start, count) = (now(), setup.keys_per_writer() * setup.writers as u64);
-            let written = cluster.write(start, 0, count, start + FILL_TIMEOUT)?;
-            if !cluster.collect(start, &written, start + FILL_TIMEOUT)?.1 || total(&written) < count
-            {
-                return Err("the cluster is too slow to fill its keys".into());
-            }
-        }
-        Ok(cluster)
+        Ok(Cluster { setup, members })
     }
 
     fn run(&mut self, start: u64, rate: f64, seconds: f64) -> Result<Figures> {

@@ -23,9 +23,6 @@ impl NodeClient {
         if setup.has_secret || setup.machines > 1 {
             options.config.secrets = vec![Secret::new(SECRET)?];
         }
-        if setup.listeners.is_some_and(|listeners| member >= listeners) {
-            options.listen = Some(String::new());
-        }
         let limits = &mut options.config.limits;
         limits.shared_keys = limits.shared_keys.max(setup.size);
         let node = Node::builder("bench").options(options).env().start()?;

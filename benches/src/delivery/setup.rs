@@ -69,12 +69,8 @@ pub(super) struct Setup {
     pub(super) machines: usize,
     /// The number of keys of all writers together.
     pub(super) size: u64,
-    /// Whether all keys are written before the first run.
-    pub(super) is_filled: bool,
     pub(super) is_shared: bool,
     pub(super) has_secret: bool,
-    /// If set, only so many nodes listen, starting with the first.
-    pub(super) listeners: Option<usize>,
     /// The size of a value, and the address of Redis. Only members get these options.
     pub(super) value_bytes: usize,
     pub(super) server: Ipv4Addr,
@@ -88,10 +84,8 @@ impl Setup {
         writers: 1,
         machines: 1,
         size: SIZE,
-        is_filled: false,
         is_shared: false,
         has_secret: false,
-        listeners: None,
         value_bytes: VALUE_BYTES,
         server: Ipv4Addr::LOCALHOST,
     };
@@ -106,12 +100,10 @@ impl Setup {
                 ("writers", _) => setup.writers = positive(word)?,
                 ("machines", _) => setup.machines = positive(word)?,
                 ("size", _) => setup.size = positive(word)?,
-                ("listeners", _) => setup.listeners = Some(positive(word)?),
                 ("bytes", _) => setup.value_bytes = positive(word)?,
                 ("server", ip) => setup.server = ip.parse()?,
                 ("keys", "own") => setup.is_shared = false,
                 ("keys", "shared") => setup.is_shared = true,
-                ("filled", "") => setup.is_filled = true,
                 ("secret", "") => setup.has_secret = true,
                 _ => return Err(format!("unknown option {word:?}: see benches/README.md").into()),
             }
@@ -130,13 +122,10 @@ impl Setup {
         if self.machines > self.processes.min(250) {
             return Err("there cannot be more machines than processes, or than 250".into());
         }
-        let needs_rust = self.machines > 1
-            || self.system == System::Tcp
-            || self.has_secret
-            || self.listeners.is_some()
-            || self.size > SIZE;
+        let needs_rust =
+            self.machines > 1 || self.system == System::Tcp || self.has_secret || self.size > SIZE;
         if needs_rust && self.language != Language::Rust {
-            let what = format!("tcp, machines, secret, listeners and a size above {SIZE}");
+            let what = format!("tcp, machines, secret and a size above {SIZE}");
             return Err(format!("{what} need language=rust").into());
         }
         Ok(())
@@ -153,9 +142,7 @@ impl Setup {
             format!("size={}", self.size),
             format!("keys={}", self.keys()),
         ];
-        words.extend(self.is_filled.then(|| "filled".to_owned()));
         words.extend(self.has_secret.then(|| "secret".to_owned()));
-        words.extend(self.listeners.map(|count| format!("listeners={count}")));
         words
     }
 
@@ -166,7 +153,6 @@ impl Setup {
             parts.push(format!("{} keys", self.keys()));
             parts.extend((self.size != SIZE).then(|| format!("size {}", self.size)));
             parts.extend(self.has_secret.then(|| "secret".to_owned()));
-            parts.extend(self.listeners.map(|count| format!("only {count} listening")));
         }
         parts.join(", ")
     }
