@@ -15,7 +15,6 @@ use crate::requests;
 mod members;
 mod node;
 mod system;
-mod usage;
 
 use members::{Members, Report};
 use system::System;
@@ -72,9 +71,9 @@ impl Cluster {
     /// second.
     fn idle(&self) -> Result<Value, Box<dyn Error>> {
         let start = Instant::now();
-        let (cpu, bytes) = (self.members.cpu()?, usage::bytes()?);
+        let (cpu, bytes) = (self.members.cpu()?, sent_bytes()?);
         sleep(IDLE);
-        let (cpu, bytes) = (self.members.cpu()? - cpu, usage::bytes()? - bytes);
+        let (cpu, bytes) = (self.members.cpu()? - cpu, sent_bytes()? - bytes);
         let seconds = start.elapsed().as_secs_f64();
         let bytes = bytes as f64 / seconds / self.members.count() as f64;
         Ok(json!({ "processors": cpu.as_secs_f64() / seconds, "bytes": bytes }))
@@ -127,4 +126,14 @@ fn report_delays(reports: &[Report], about: usize, start: Instant) -> (f64, f64)
     let times = others.map(|report| report.at.saturating_duration_since(start).as_secs_f64() * 1e9);
     let times: Vec<f64> = times.collect();
     (median(times.iter().copied()), times.iter().copied().fold(0.0, f64::max))
+}
+
+/// Returns the bytes sent over loopback in this network namespace, including packet headers.
+fn sent_bytes() -> Result<u64, Box<dyn Error>> {
+    // Each line has an interface name, eight receive counters and eight transmit counters. The
+    // first counter of each group is the byte count.
+    let text = std::fs::read_to_string("/proc/net/dev")?;
+    let loopback = text.lines().find_map(|line| line.trim_start().strip_prefix("lo:"));
+    let bytes = loopback.and_then(|line| line.split_whitespace().nth(8));
+    Ok(bytes.ok_or("there is no loopback interface")?.parse()?)
 }

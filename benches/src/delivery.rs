@@ -12,7 +12,6 @@ mod contest;
 mod figures;
 mod member;
 mod node;
-mod pipe;
 mod plot;
 mod programs;
 mod redis;
@@ -24,4 +23,4 @@ pub(crate) use cases::{all_cases, one_case};
 pub(crate) use cluster::serve as cluster;
 pub(crate) use member::serve as member;
 
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+use crate::process::Result;

@@ -17,6 +17,7 @@ mod delivery;
 mod input;
 mod ours;
 mod paper;
+mod process;
 mod requests;
 mod resident;
 mod rounds;

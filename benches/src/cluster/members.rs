@@ -9,7 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::system::{System, id};
-use super::usage;
+use crate::process::processor_time;
 
 /// The maximum time to wait for the reports of an event.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -112,7 +112,7 @@ impl Members {
 
     /// Returns the total CPU time of all running members.
     pub(crate) fn cpu(&self) -> Result<Duration, Box<dyn Error>> {
-        self.running.values().map(|member| usage::cpu(member.id())).sum()
+        self.running.values().map(|member| processor_time(member).map(Duration::from_nanos)).sum()
     }
 }
 

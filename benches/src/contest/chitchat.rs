@@ -46,7 +46,7 @@ pub(crate) fn chitchat() -> Rows {
         ("128 hosts, periods until all have everything", Unit::Rounds, "all"),
         ("128 hosts, bytes of each until then", Unit::Bytes, "bytes"),
     ] {
-        let [ours, theirs] = fleets.each_ref().map(|fleet| fleet.as_ref()?.get(figure));
+        let [ours, theirs] = fleets.each_ref().map(|fleet| fleet.as_ref()?.get(figure).copied());
         rows.add_compared(name, unit, ours, (Program::Chitchat.name(), theirs));
     }
     rows

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::env;
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::path::Path;
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::Command;
 
 use crate::clock::median;
+use crate::process::{Pipe, isolated};
 
 /// The number of measured runs per workload. An extra run first warms up caches.
 const RUNS: usize = 5;
@@ -39,46 +38,27 @@ impl Program {
                 command
             }
             Program::Chitchat => Command::new(here.with_file_name("plasmid-peers")),
-            Program::Nodes | Program::Serf => isolated(&here, self.name()),
+            Program::Nodes | Program::Serf => {
+                let mut command = isolated();
+                command.arg(here).args(["cluster", self.name()]);
+                command
+            }
         }
     }
 }
 
-/// Returns a command that runs `bench cluster` in new namespaces. The network namespace isolates
-/// the byte counters. The PID namespace makes the kernel kill all members when the command exits.
-fn isolated(executable: &Path, system: &str) -> Command {
-    let mut command = Command::new("unshare");
-    command.args(["-rn", "--pid", "--fork", "--kill-child", "--mount-proc"]);
-    command.args(["sh", "-c", r#"ip link set lo up && exec "$0" cluster "$1""#]);
-    command.arg(executable).arg(system);
-    command
-}
-
 /// The results of one run, by JSON key.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Figures(BTreeMap<String, f64>);
-
-impl Figures {
-    pub(crate) fn get(&self, name: &str) -> Option<f64> {
-        self.0.get(name).copied()
-    }
-}
+type Figures = BTreeMap<String, f64>;
 
 /// A process under test. `process` is `None` if it could not start or has failed.
 pub(crate) struct Contestant {
     pub(crate) program: Program,
-    process: Option<(Child, ChildStdin, BufReader<ChildStdout>)>,
+    process: Option<Pipe>,
 }
 
 impl Contestant {
     pub(crate) fn start(program: Program) -> Contestant {
-        let process =
-            program.command().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().ok().and_then(
-                |mut child| {
-                    let (stdin, stdout) = (child.stdin.take()?, child.stdout.take()?);
-                    Some((child, stdin, BufReader::new(stdout)))
-                },
-            );
+        let process = Pipe::start(program.command()).ok();
         if process.is_none() {
             eprintln!("SKIPPED: {} is missing (see benches/README.md)", program.name());
         }
@@ -88,12 +68,10 @@ impl Contestant {
     /// Sends one request and returns the results, or `None` if the program is missing or has
     /// failed.
     pub(crate) fn ask(&mut self, request: &str) -> Option<Figures> {
-        let (_, stdin, stdout) = self.process.as_mut()?;
-        let mut answer = String::new();
-        let sent = writeln!(stdin, "{request}").and_then(|()| stdin.flush());
-        let received = sent.and_then(|()| stdout.read_line(&mut answer));
-        if let (Ok(_), Ok(figures)) = (received, serde_json::from_str(&answer)) {
-            return Some(Figures(figures));
+        let process = self.process.as_mut()?;
+        let answer = process.send(request).and_then(|()| process.answer()).unwrap_or_default();
+        if let Ok(figures) = serde_json::from_str(&answer) {
+            return Some(figures);
         }
         eprintln!("SKIPPED: {} failed at {request:?}: {answer}", self.program.name());
         self.process = None;
@@ -103,10 +81,8 @@ impl Contestant {
 
 impl Drop for Contestant {
     fn drop(&mut self) {
-        if let Some((mut child, stdin, _)) = self.process.take() {
-            // Closing stdin makes the process exit.
-            drop(stdin);
-            child.wait().ok();
+        if let Some(process) = &mut self.process {
+            process.close().ok();
         }
     }
 }
@@ -120,7 +96,7 @@ pub(crate) struct Runs {
 
 impl Runs {
     pub(crate) fn median(&self, figure: &str) -> Option<f64> {
-        median_of(self.runs.iter().map(|run| run.get(figure)))
+        median_of(self.runs.iter().map(|run| run.get(figure).copied()))
     }
 
     /// Returns the median of the per-run ratios `theirs / self` for `figure`.

@@ -2,9 +2,10 @@
 
 use std::env;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use super::table::{Rows, Unit};
+use crate::process::isolated;
 
 /// The names in `faults.py`, and what they mean.
 const SITUATIONS: [(&str, &str); 5] = [
@@ -30,11 +31,9 @@ pub(super) fn false_failures(rows: &mut Rows) {
     }
 }
 
-/// The PID namespace makes the kernel kill all members when the script exits.
 fn start(situation: &str, system: &str) -> Option<Child> {
-    let mut command = Command::new("unshare");
-    command.args(["-rn", "--pid", "--fork", "--kill-child", "--mount-proc", "python3"]);
-    command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("faults.py"));
+    let mut command = isolated();
+    command.arg("python3").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("faults.py"));
     command.args([situation, system]).arg(env::current_exe().ok()?);
     command.stdout(Stdio::piped()).spawn().ok()
 }

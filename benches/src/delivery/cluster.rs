@@ -11,9 +11,9 @@ use super::client::Sample;
 use super::clock::{MILLISECOND, SECOND, now, sleep_until};
 use super::figures::{self, Figures};
 use super::member::Written;
-use super::pipe::Pipe;
 use super::setup::Setup;
 use super::{Result, programs};
+use crate::process::{Pipe, processor_time};
 use crate::requests;
 
 /// The time after the end of a schedule, in which late writers and readers may finish.
@@ -71,7 +71,7 @@ impl Cluster {
     }
 
     fn processor_time(&self) -> Result<u64> {
-        self.members.iter().map(Pipe::processor_time).sum()
+        self.members.iter().map(|member| processor_time(&member.child)).sum()
     }
 
     /// Lets the writers take turns for `count` writes, with one write in each `period`.

@@ -4,10 +4,10 @@ use std::slice;
 
 use super::clock::{MILLISECOND, SECOND, now};
 use super::figures::Figures;
-use super::pipe::Pipe;
 use super::setup::Setup;
 use super::{Result, programs};
 use crate::clock::median;
+use crate::process::Pipe;
 
 /// The time for a request to reach the members, before the schedule starts.
 const LEAD: u64 = 30 * MILLISECOND;

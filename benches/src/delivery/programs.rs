@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use super::Result;
 use super::redis::REDIS_PORT;
 use super::setup::{Language, Setup, System};
+use crate::process::isolated;
 
 const BENCHES: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -28,19 +29,10 @@ pub(super) fn machines(count: usize) -> Command {
     command
 }
 
-/// Runs a cluster in its own network. When it ends, the kernel kills its server and members,
-/// because their PID namespace ends.
 pub(super) fn cluster(setup: &Setup) -> Result<Command> {
     let mut command = isolated();
     command.arg(current_exe()?).arg("delivery-cluster").args(setup.words());
     Ok(command)
-}
-
-fn isolated() -> Command {
-    let mut command = Command::new("unshare");
-    command.args(["-rn", "--pid", "--fork", "--kill-child", "--mount-proc"]);
-    command.args(["sh", "-c", r#"ip link set lo up && exec "$@""#, "sh"]);
-    command
 }
 
 pub(super) fn server(system: System) -> Option<Command> {
