@@ -1,6 +1,5 @@
 //! The cases of the whole benchmark, and a single case from the command line.
 
-use std::fs;
 use std::path::Path;
 
 use super::contest::{Contest, Load, measure};
@@ -42,7 +41,7 @@ pub(crate) fn all_cases(directory: &Path) -> Result<String> {
         }
         contest.finish()?;
         let file = directory.join(format!("delivery-{writers}-of-{processes}.svg"));
-        fs::write(file, plot::svg(systems, &sweep))?;
+        plot::draw(&file, systems, &sweep)?;
     }
     for (machines, processes) in SPREAD {
         let setup = Setup { machines, processes, writers: processes, ..Setup::DEFAULT };
