@@ -5,7 +5,7 @@ of README.md and every file that links lead to from there. This script adapts th
 
 * A linked source file becomes a page.
 * Adjacent examples become tabs, one for each language.
-* The page about browsers gets a frame with the files of docs/playground.
+* The page about browsers gets playground.md, which shows docs/playground in a frame.
 """
 
 import re
@@ -23,8 +23,7 @@ OUT = ROOT / "target" / "docs"
 LINK = re.compile(r"(?<=\]\()[\w./-]+\.\w+(?=[#) ])")
 EXAMPLE = re.compile(r"<!-- \S+ -->\n(```(\w+)\n(?:(?!```).*\n)*```\n)\n?")
 ADJACENT_EXAMPLES = re.compile(f"(?:{EXAMPLE.pattern}){{2,}}")
-PLAYGROUND_MARK = re.compile(r"The site shows the playground here.*")
-PLAYGROUND_FRAME = '<iframe title="Playground" src="playground/index.html"></iframe>'
+PLAYGROUND_MARK = re.compile(r"To try it, build the website.*")
 
 IMAGES = (".png", ".svg")
 TAB_NAMES = {"python": "Python", "js": "JavaScript", "rust": "Rust", "c": "C", "cpp": "C++"}
@@ -83,7 +82,7 @@ def add_playground() -> None:
     """Add the playground to its page, with the browser module if that is built."""
     add(ROOT / "docs" / "browsers.md")
     page = OUT / "pages" / "docs" / "browsers.md"
-    text = PLAYGROUND_MARK.sub(PLAYGROUND_FRAME, page.read_text())
+    text = PLAYGROUND_MARK.sub((HERE / "playground.md").read_text(), page.read_text())
     page.write_text(f"---\nhide: [toc]\n---\n{text}")
     folder, ignore = page.with_name("playground"), shutil.ignore_patterns("tsconfig.json")
     shutil.copytree(ROOT / "docs" / "playground", folder, ignore=ignore, dirs_exist_ok=True)
