@@ -69,7 +69,8 @@ nav:
       - docs/reference/other-systems.md
   - The project:
       - Architecture: ARCHITECTURE.md
-      - docs/reference/decisions.md
+      - docs/contributing/decisions.md
+      - docs/contributing/glossary.md
       - Contributing: CONTRIBUTING.md
       - Tests: tests/README.md
       - Compatibility tests: tests/compat/README.md
