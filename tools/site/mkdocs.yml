@@ -65,7 +65,6 @@ nav:
   - Migration:
       - docs/reference/upgrading.md
       - Changelog: CHANGELOG.md
-      - docs/reference/first-release.md
       - docs/reference/other-systems.md
   - The project:
       - Architecture: ARCHITECTURE.md

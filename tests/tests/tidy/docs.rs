@@ -87,20 +87,19 @@ fn the_architecture_names_functions_that_exist() {
     }
 }
 
-/// The other pages describe the present version. They may link to the pages on upgrading.
+/// The other pages describe the present version. They may link to the page on upgrading.
 #[test]
-fn only_the_pages_on_upgrading_speak_of_earlier_releases() {
+fn only_the_page_on_upgrading_speaks_of_earlier_releases() {
     let others = "README.md SECURITY.md ARCHITECTURE.md go/README.md js/README.md python/README.md";
     let kinds = "earlier older previous first second third fourth fifth sixth";
     let mut phrases: Vec<String> = kinds.split(' ').map(|kind| format!("{kind} release")).collect();
     phrases.extend([" 0.1.0", " 0.1.1", " 0.1.2", " 0.1.3"].map(String::from));
     for File { name, text } in documents() {
         let is_manual = name.starts_with("docs/") || others.split(' ').any(|other| other == name);
-        if !is_manual || name.ends_with("/upgrading.md") || name.ends_with("/first-release.md") {
+        if !is_manual || name.ends_with("/upgrading.md") {
             continue;
         }
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
-        let text = text.replace("[the first release](", "");
         for phrase in &phrases {
             assert!(!text.contains(phrase), "{name} has {phrase:?}: move that to upgrading.md");
         }

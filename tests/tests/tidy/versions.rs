@@ -22,12 +22,12 @@ fn the_other_packages_have_the_version_of_the_crates() {
 }
 
 #[test]
-fn only_the_upgrade_page_and_the_compatibility_tests_name_commits() {
+fn only_the_compatibility_tests_name_commits() {
     let releases = read("tests/compat/releases.py");
     let commits: Vec<_> = releases.split("Release(\"").skip(1).map(|rest| &rest[..7]).collect();
     assert!(commits.len() >= 3, "{commits:?}");
     for file in sources().into_iter().chain(documents()) {
-        if file.name != "docs/reference/upgrading.md" && !file.name.starts_with("tests/compat/") {
+        if !file.name.starts_with("tests/compat/") {
             // The name of a golden file never changes, so it can end in a commit.
             let mut words = file.text.split(|c: char| !c.is_alphanumeric() && c != '_');
             assert_eq!(words.find(|word| commits.contains(word)), None, "{}", file.name);
