@@ -21,7 +21,12 @@ docs: $(site_tools)/installed wasm ## Builds the guide into a website
 dist: $(dist_tools)/installed wasm js-types ## Builds the packages into target/dist
 	$(dist_python) -m tools.release --profile $(PROFILE) $(TARGETS)
 
-test-dist: $(dist_tools)/installed ## Installs and tests these packages, and a git URL
+# When pip installs from a shallow clone, git starts nested fetches without end.
+whole-history:
+	@test "$$(git rev-parse --is-shallow-repository)" = false || { \
+		echo 'make test-dist needs a clone with the whole history: git fetch --unshallow' >&2; false; }
+
+test-dist: whole-history $(dist_tools)/installed ## Installs and tests them, and a git URL
 	$(dist_python) -m tests.distribution packages $(TARGETS)
 	$(dist_python) -m tests.distribution git
 
