@@ -5,7 +5,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from tools.release.project import OUTPUT
+from tools.release.project import OUTPUT, VERSION
 from tools.release.targets import NATIVE, Target, select
 
 from . import cluster, contents, install, runtimes, sources
@@ -15,13 +15,11 @@ from .downloads import Missing
 
 def for_this_machine(directory: Path, programs: Programs) -> None:
     """Use the interpreters and the C compiler of this machine."""
-    installing = install.native_wheel(directory / "venv")
+    install.native_wheel(directory / "venv")
     member, command = install.programs_of_venv("wheel", directory / "venv")
     programs.members += [member, Program("npm", ["node", f"{directory}/npm/member.mjs"])]
     programs.commands.append(command)
-    building = sources.sdist(directory / "sdist", programs)
-    print(f"time: {installing:.1f} s to install the wheel")
-    print(f"time: {building:.1f} s to install the sdist, unoptimised and with cached dependencies")
+    sources.with_pip("sdist", f"{OUTPUT}/plasmid-{VERSION}.tar.gz", directory / "sdist", programs)
 
     packages = sorted(OUTPUT.glob("*.deb"))
     if not shutil.which("dpkg-shlibdeps"):

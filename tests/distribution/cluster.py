@@ -8,8 +8,8 @@ A *command* is the program `plasmid`.
 """
 
 import functools
-import json
 import os
+import pickle
 import secrets
 import shutil
 import subprocess
@@ -18,12 +18,13 @@ import tempfile
 import threading
 import time
 from contextlib import ExitStack, chdir
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
+from pathlib import Path
 
 from tools.release.project import ROOT
 
-# Seconds. Only a program that hangs reaches this limit.
-PATIENCE = 180
+# Seconds. Only a hang reaches this limit, although a member runs until all others are checked.
+PATIENCE = 900
 
 
 @dataclass
@@ -51,13 +52,9 @@ def without_rust() -> str:
 
 def check(programs: Programs) -> None:
     """Run the checks in a new network namespace if possible, so that they meet no other nodes."""
-    user = [] if sys.platform == "win32" or os.geteuid() == 0 else ["--map-root-user"]
-    isolate = ["unshare", "--net", *user, "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
-    if not shutil.which("unshare") or subprocess.run([*isolate, "true"]).returncode:
-        print("The nodes use this machine's loopback interface.")
-        isolate = []
-    arguments = [sys.executable, "-u", "-m", __name__, json.dumps(asdict(programs))]
-    if subprocess.run([*isolate, *arguments], cwd=ROOT).returncode:
+    isolated = [ROOT / "tools/make/isolated"] if sys.platform == "linux" else []
+    command: list[str | Path] = [*isolated, sys.executable, "-u", "-m", __name__]
+    if subprocess.run(command, input=pickle.dumps(programs), cwd=ROOT).returncode:
         raise SystemExit("The test of the cluster has failed")
 
 
@@ -139,8 +136,7 @@ def exchange_files(members: list[Program], cluster: str, flag: str) -> None:
 
 
 def main() -> None:
-    lists = json.loads(sys.argv[1])
-    programs = Programs(**{kind: [Program(**one) for one in lists[kind]] for kind in lists})
+    programs: Programs = pickle.load(sys.stdin.buffer)
     cluster, flag = f"packages-{secrets.token_hex(4)}", f"on-{secrets.token_hex(4)}"
     wine = [one.env for one in programs.members if "WINEPREFIX" in one.env]
     with tempfile.TemporaryDirectory() as directory, ExitStack() as stack:

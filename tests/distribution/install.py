@@ -3,7 +3,6 @@
 import shlex
 import shutil
 import sys
-import time
 from pathlib import Path
 
 from tools.release.project import OUTPUT, VERSION, ZIG, empty_directory, run
@@ -33,12 +32,10 @@ def programs_of_venv(name: str, directory: Path) -> tuple[Program, Program]:
     return member, Program(name, [f"{directory}/{SCRIPTS}/plasmid"])
 
 
-def native_wheel(directory: Path) -> float:
-    """Let pip choose a wheel for a new virtual environment. Returns the seconds that it took."""
-    pip, started = new_venv(directory), time.monotonic()
+def native_wheel(directory: Path) -> None:
+    """Let pip choose a wheel for a new virtual environment."""
     options = ["--no-index", "--no-cache-dir", "--only-binary=:all:", f"--find-links={OUTPUT}"]
-    as_user(*pip, *options, "plasmid", cwd=directory)
-    return time.monotonic() - started
+    as_user(*new_venv(directory), *options, "plasmid", cwd=directory)
 
 
 def wheel(target: Target, directory: Path) -> Path:

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from tools.release.project import ZIG, empty_directory, run
+from tools.release.project import ROOT, ZIG, empty_directory, run
 from tools.release.targets import NATIVE, OLDEST_GLIBC, Target
 
 from .downloads import CACHE, Missing, attempt, conda, debian, debian_source, need
@@ -134,7 +134,7 @@ def wine(target: Target) -> Runtime:
         run("wine", "winecfg", "-v", "win10", env=env)
         run("wineserver", "--wait", env=env)
     if not random.exists():
-        source = Path(__file__).with_name("random.c")
+        source = ROOT / "tests/windows/prng.c"
         run(*ZIG, "cc", "--target=x86_64-windows-gnu", "-O2", "-shared", source, "-o", random)
     python, node = (["wine", f"{interpreters}/{name}.exe"] for name in ("python", "node"))
     return Runtime("Wine", ["wine"], env, python, node)

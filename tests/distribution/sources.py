@@ -1,10 +1,9 @@
 """Installs from source: from the sdist, and from a git URL. These builds are not optimised."""
 
 import shutil
-import time
 from pathlib import Path
 
-from tools.release.project import OUTPUT, ROOT, VERSION, empty_directory, quick_build, run
+from tools.release.project import ROOT, empty_directory, quick_build, run
 
 from .cluster import Program, Programs
 from .install import HERE, new_venv, programs_of_venv
@@ -22,20 +21,14 @@ target_link_libraries(static plasmid::static)
 """
 
 
-def with_pip(name: str, source: str, directory: Path, programs: Programs) -> float:
-    """Build and install the Python package. Returns the seconds that it took."""
-    pip, started = new_venv(directory), time.monotonic()
-    run(*pip, "--no-cache-dir", source, cwd=directory, env=quick_build())
+def with_pip(name: str, source: str, directory: Path, programs: Programs) -> None:
+    """Build and install the Python package."""
+    run(*new_venv(directory), "--no-cache-dir", source, cwd=directory, env=quick_build())
     member, command = programs_of_venv(name, directory)
     # The command is a native program, which needs no Python.
     assert Path(command.words[0]).read_bytes().startswith(b"\x7fELF")
     programs.members.append(member)
     programs.commands.append(command)
-    return time.monotonic() - started
-
-
-def sdist(directory: Path, programs: Programs) -> float:
-    return with_pip("sdist", str(OUTPUT / f"plasmid-{VERSION}.tar.gz"), directory, programs)
 
 
 def with_npm(source: str, directory: Path, programs: Programs) -> None:
@@ -50,15 +43,8 @@ def with_npm(source: str, directory: Path, programs: Programs) -> None:
 
 
 def with_cargo(url: str, commit: str, directory: Path, programs: Programs) -> None:
-    options = ["--quiet", "--locked", "--root=.", f"--git={url}", f"--rev={commit}"]
-    run(
-        "cargo",
-        "install",
-        *options,
-        "plasmid-cli",
-        cwd=empty_directory(directory),
-        env=quick_build(),
-    )
+    options = ["--quiet", "--locked", f"--root={directory}", f"--git={url}", f"--rev={commit}"]
+    run("cargo", "install", *options, "plasmid-cli", cwd=directory.parent, env=quick_build())
     programs.commands.append(Program("cargo-git", [f"{directory}/bin/plasmid"]))
 
 
