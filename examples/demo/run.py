@@ -103,12 +103,12 @@ class Demo:
         )
 
         # At first, some processes may not have the flags of all others yet.
-        for attempt in range(20):
-            if len(await self.checksums(attempt)) == 1:
-                break
+        attempt = 0
+        while len(await self.checksums(attempt)) > 1:
             await asyncio.sleep(attempt / 10)
-        else:
-            raise DemoError("the processes are not in sync: their checksums differ")
+            if self.ms() > 1000 * STEP_SECONDS:
+                raise DemoError("the processes are not in sync: their checksums differ")
+            attempt += 1
         await self.finish("All are in sync: their checksums are equal")
 
         self.node.shared["stop"] = "now"
