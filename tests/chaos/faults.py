@@ -13,7 +13,9 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
+from functools import partial
 from random import Random
+from typing import Any
 
 from cluster import Cluster
 from observe import checkpoint, paused, probe_key
@@ -31,25 +33,20 @@ class Fault:
     run: Callable[[Cluster, Random], AbstractContextManager[None]]
     weight: float
     # No other fault overlaps with this one.
-    is_alone: bool
+    is_alone: bool = False
     # The fault lasts for at least one of these times.
-    seconds: tuple[float, ...]
-    suits: Callable[[Plan], bool]
+    seconds: tuple[float, ...] = (1, 3)
+    suits: Callable[[Plan], bool] = lambda _: True
 
 
 FAULTS: dict[str, Fault] = {}
 Generator = Callable[[Cluster, Random], Iterator[None]]
 
 
-def fault(
-    weight: float,
-    is_alone: bool = False,
-    seconds: tuple[float, ...] = (1, 3),
-    suits: Callable[[Plan], bool] = lambda _: True,
-) -> Callable[[Generator], Generator]:
+def fault(weight: float, **fields: Any) -> Callable[[Generator], Generator]:
     def register(function: Generator) -> Generator:
         name = function.__name__
-        FAULTS[name] = Fault(name, contextmanager(function), weight, is_alone, seconds, suits)
+        FAULTS[name] = Fault(name, contextmanager(function), weight, **fields)
         return function
 
     return register
@@ -91,16 +88,28 @@ def linger(_cluster: Cluster, _: Random) -> Iterator[None]:
 # Processes end.
 
 
-@fault(8)
-def kill(cluster: Cluster, rng: Random) -> Iterator[None]:
-    cluster.end(one(rng, cluster.mortal()), Process.kill)
+@contextmanager
+def end(how: Callable[[Process], None], whom: str, cluster: Cluster, rng: Random) -> Iterator[None]:
+    victims = cluster.mortal()
+    if whom == "one":
+        victims = one(rng, victims)
+    elif whom == "machine":
+        victims = of_one_machine(cluster, rng, victims)
+    cluster.end(victims, how)
     yield
 
 
-@fault(8, seconds=(3,))
-def close(cluster: Cluster, rng: Random) -> Iterator[None]:
-    cluster.end(one(rng, cluster.mortal()), Process.close)
-    yield
+ENDS = [
+    Fault("kill", partial(end, Process.kill, "one"), weight=8),
+    Fault("kill_machine", partial(end, Process.kill, "machine"), weight=4),
+    Fault("kill_all", partial(end, Process.kill, "all"), weight=2),
+    Fault("close", partial(end, Process.close, "one"), weight=8, seconds=(3,)),
+    Fault("close_machine", partial(end, Process.close, "machine"), weight=4),
+    Fault("close_all", partial(end, Process.close, "all"), weight=2),
+    Fault("terminate", partial(end, Process.terminate, "one"), weight=4),
+    Fault("terminate_all", partial(end, Process.terminate, "all"), weight=2),
+]
+FAULTS |= {ending.name: ending for ending in ENDS}
 
 
 @fault(8)
@@ -129,43 +138,6 @@ def confirm_and_die(cluster: Cluster, rng: Random) -> Iterator[None]:
         process.end_by("worker.confirm_and_die(key, 2)", signal.SIGKILL, key=probe_key(process))
 
     cluster.end(one(rng, cluster.mortal()), die)
-    yield
-
-
-@fault(4)
-def kill_machine(cluster: Cluster, rng: Random) -> Iterator[None]:
-    cluster.end(of_one_machine(cluster, rng, cluster.mortal()), Process.kill)
-    yield
-
-
-@fault(4)
-def close_machine(cluster: Cluster, rng: Random) -> Iterator[None]:
-    cluster.end(of_one_machine(cluster, rng, cluster.mortal()), Process.close)
-    yield
-
-
-@fault(2)
-def kill_all(cluster: Cluster, _: Random) -> Iterator[None]:
-    cluster.end(cluster.mortal(), Process.kill)
-    yield
-
-
-@fault(2)
-def close_all(cluster: Cluster, _: Random) -> Iterator[None]:
-    cluster.end(cluster.mortal(), Process.close)
-    yield
-
-
-@fault(4)
-def terminate(cluster: Cluster, rng: Random) -> Iterator[None]:
-    """SIGTERM ends a process that has no handler, so its node does not close."""
-    cluster.end(one(rng, cluster.mortal()), Process.terminate)
-    yield
-
-
-@fault(2)
-def terminate_all(cluster: Cluster, _: Random) -> Iterator[None]:
-    cluster.end(cluster.mortal(), Process.terminate)
     yield
 
 
@@ -362,8 +334,7 @@ def broken_route(cluster: Cluster, rng: Random) -> Iterator[None]:
 @fault(2, is_alone=True, seconds=(VERDICT_SECONDS,), suits=has_detours)
 def loss(cluster: Cluster, _: Random) -> Iterator[None]:
     """All routes lose a fifth of their packets. This disturbs nobody either."""
-    machines = cluster.layout.machines
-    routes = [(one, other) for one in machines for other in machines if one is not other]
+    routes = list(itertools.permutations(cluster.layout.machines, 2))
     cluster.disturb("loss", [])
     with filtered("loss", routes, "numgen random mod 100 < 20 drop"):
         yield

@@ -1,5 +1,8 @@
 """The parts of the project's test bed that the chaos test uses."""
 
+# The other files import these names from here, after the search path is set.
+# ruff: noqa: E402, F401
+
 import sys
 from pathlib import Path
 
@@ -7,21 +10,9 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path += [str(ROOT / "tests/compat"), str(ROOT / "benches")]
 
-from commands import TODAYS_COMMAND  # noqa: E402
-from namespaces import Machine, shell  # noqa: E402
-from releases import RELEASES  # noqa: E402
-from remote import TODAY, Remote, RemoteError  # noqa: E402
+from commands import TODAYS_COMMAND
+from namespaces import Machine, shell
+from releases import RELEASES
+from remote import TODAY, Remote, RemoteError
 
 LAST_RELEASE = RELEASES[-1]
-
-__all__ = [
-    "HERE",
-    "LAST_RELEASE",
-    "ROOT",
-    "TODAY",
-    "TODAYS_COMMAND",
-    "Machine",
-    "Remote",
-    "RemoteError",
-    "shell",
-]
