@@ -24,6 +24,13 @@ class Event:
     process: int = 0
 
 
+@dataclass
+class Broken(Event):
+    """A worker or the controller has seen a broken promise, which nothing in a history excuses."""
+
+    text: str
+
+
 # The events that a worker records.
 
 
@@ -76,13 +83,6 @@ class BatchRead(Event):
     """One read has shown these keys of the batches of one member."""
 
     keys: Keys
-
-
-@dataclass
-class BadDiff(Event):
-    """A difference of a live view does not follow from the earlier ones."""
-
-    text: str
 
 
 @dataclass
@@ -171,13 +171,6 @@ class Logged(Event):
     text: str
 
 
-@dataclass
-class Crashed(Event):
-    """A worker or the controller has met an unexpected exception."""
-
-    text: str
-
-
 # The events that the controller records.
 
 
@@ -218,36 +211,6 @@ class Confirmation(Event):
 
 
 @dataclass
-class Delivery(Event):
-    """The controller has waited for a write to reach all undisturbed processes."""
-
-    lacking: list[int]
-
-
-@dataclass
-class SiblingReads(Event):
-    """The siblings that read a write as soon as it had returned, lacked it, and counted no gap."""
-
-    lacking: list[int]
-
-
-@dataclass
-class Detection(Event):
-    """The controller has waited for the process to tell healthy members from silent ones."""
-
-    still_alive: list[str]
-    still_failed: list[str]
-
-
-@dataclass
-class CalmTime(Event):
-    """The controller has waited until the processes were calm together for `needed` seconds."""
-
-    seconds: float
-    needed: float
-
-
-@dataclass
 class Restored(Event):
     """A lone node has opened a backup, which must have the state at `since`."""
 
@@ -256,11 +219,6 @@ class Restored(Event):
     store: str | None
     keys: Keys
     totals: dict[str, int]
-
-
-@dataclass
-class Hung(Event):
-    text: str
 
 
 @dataclass

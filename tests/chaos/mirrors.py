@@ -5,7 +5,7 @@ import time
 from copy import deepcopy
 from typing import Any
 
-from events import BadDiff, BatchRead, Keys, MemberChange, Read, Recorder
+from events import BatchRead, Broken, Keys, MemberChange, Read, Recorder
 from values import label_of
 from workload import batch_keys
 
@@ -73,12 +73,12 @@ class ViewMirror:
         removed = {key: (old, None) for key, old in diff.removed.items()}
         changes = added | diff.changed | removed
         if not changes:
-            self.record(BadDiff("a difference is empty"))
+            self.record(Broken("has got an empty difference"))
         with self.lock:
             for key, (old, new) in changes.items():
                 held = self.keys.pop(key, None)
                 if held != label_of(old):
-                    self.record(BadDiff(f"{key} was {held}, and not {label_of(old)}"))
+                    self.record(Broken(f"had {key}={held}, and not {label_of(old)}"))
                 if new is not None:
                     self.keys[key] = label_of(new)
         members = {key[0] for key in changes if isinstance(key, tuple) and "/batch/" in key[1]}

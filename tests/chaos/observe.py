@@ -1,4 +1,4 @@
-"""The controller's looks at the cluster. They record what they find, and checkers judge it."""
+"""The controller's looks at the cluster. They record states, and the waits that fail."""
 
 import json
 import random
@@ -6,10 +6,11 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
+from operator import not_
 
 from checkers.agreement import disagreements
 from cluster import Cluster, each
-from events import CalmTime, Confirmation, Delivery, Detection, Dump, SiblingReads
+from events import Broken, Confirmation, Dump
 from process import Process
 from pulse import common_seconds
 from values import MAX_SHORT_TTL_MS
@@ -35,9 +36,10 @@ def calm(cluster: Cluster, since: float, needed: float) -> None:
         each(lambda process: process.call("set_effort", 0.1), free)
         seconds = cluster.poll(look, lambda seconds: seconds >= needed)
         each(lambda process: process.call("set_effort", 1), free)
-        cluster.record(CalmTime(seconds, needed))
         cluster.say(f"calm for {seconds:.0f} of {time.time() - since:.0f} s")
         if seconds < needed:
+            # Without calm time, the checkers would judge no verdict and no delay.
+            cluster.record(Broken(f"has seen {seconds:.1f} of {needed} calm seconds"))
             raise UnsettledError
 
 
@@ -60,9 +62,8 @@ def delivery(cluster: Cluster) -> None:
     processes = cluster.undisturbed()
     written = [[one.call("probe", probe_key(one)), one.call("probe_own")] for one in processes]
     for writer, probes in zip(processes, written, strict=True):
-        missed = cluster.poll(partial(lacking, processes, probes), lambda numbers: not numbers)
-        cluster.record(Delivery(missed, process=writer.number))
-        if missed:
+        if missed := cluster.poll(partial(lacking, processes, probes), not_):
+            writer.blame(f"has made writes that do not reach the processes {missed}")
             return
 
 
@@ -76,9 +77,10 @@ def sibling_reads(cluster: Cluster, rng: random.Random) -> None:
     before = [one.call("ring_state") for one in ring]
     probe = writer.call("probe", probe_key(writer))
     missed = lacking(ring, [probe])
-    if missed and not cluster.poll(partial(lacking, ring, [probe]), lambda numbers: not numbers):
+    if missed and not cluster.poll(partial(lacking, ring, [probe]), not_):
         is_excused = None in before or before != [one.call("ring_state") for one in ring]
-        cluster.record(SiblingReads([] if is_excused else missed, process=writer.number))
+        if not is_excused:
+            writer.blame(f"has made a write that the next reads of {missed} do not see")
 
 
 def lacking(processes: list[Process], probes: list[tuple | None]) -> list[int]:
@@ -99,17 +101,14 @@ def detection(cluster: Cluster) -> None:
     silent = {process.settled_id for process in gone + frozen} - {None}
     healthy = {process.settled_id for process in cluster.undisturbed()}
 
-    def look(observer: Process) -> Detection:
+    def misjudged(observer: Process) -> dict[str, str]:
         alive = set(observer.call("alive"))
-        return Detection(sorted(silent & alive), sorted(healthy - alive), process=observer.number)
-
-    def is_right(found: Detection) -> bool:
-        return not found.still_alive and not found.still_failed
+        return dict.fromkeys(silent & alive, "alive") | dict.fromkeys(healthy - alive, "not alive")
 
     for observer in cluster.undisturbed():
-        found = cluster.poll(partial(look, observer), is_right)
-        cluster.record(found)
-        if not is_right(found):
+        # Starvation excuses a wrong verdict, but not that it lasts.
+        if wrong := cluster.poll(partial(misjudged, observer), not_):
+            observer.blame(f"still shows {wrong}")
             return
 
 

@@ -1,14 +1,14 @@
 """The controller's handle of one worker."""
 
-import signal
 import subprocess
 import time
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from signal import SIGALRM, SIGKILL, SIGTERM
 from typing import Any
 
-from events import Ended, Recorder, Spawned
+from events import Broken, Ended, Recorder, Spawned
 from layout import SHIM, Slot
 from patience import pauses
 from plan import Plan
@@ -57,7 +57,7 @@ class Process:
     def start(self, die_after: float = 0) -> None:
         if die_after:
             code = f"{START}; import time; time.sleep(1e6)"
-            self.end_by(code, signal.SIGALRM, die_after=die_after)
+            self.end_by(code, SIGALRM, die_after=die_after)
         else:
             self.remote.run(START, die_after=0)
 
@@ -69,18 +69,20 @@ class Process:
             error.add_note(f"in process {self.number}")
             raise
 
-    def signal(self, number: signal.Signals) -> None:
+    def blame(self, text: str) -> None:
+        self.record(Broken(text, process=self.number))
+
+    def signal(self, number: int) -> None:
         self.remote.process.send_signal(number)
 
-    def kill(self) -> None:
+    def kill(self, number: int = SIGKILL) -> None:
         since = time.time()
-        self.signal(signal.SIGKILL)
-        self.wait(since, -signal.SIGKILL)
+        self.signal(number)
+        self.wait(since, -number)
 
     def terminate(self) -> None:
-        since = time.time()
-        self.signal(signal.SIGTERM)
-        self.wait(since, -signal.SIGTERM)
+        """Send SIGTERM. The process has no handler, so its node does not close."""
+        self.kill(SIGTERM)
 
     def close(self) -> None:
         since = time.time()

@@ -13,7 +13,7 @@ import lives  # noqa: F401 (it adds faults)
 import observe
 import procedures  # noqa: F401 (it adds faults)
 from cluster import Cluster
-from events import Crashed, Hung
+from events import Broken
 from faults import FAULTS, Fault
 from limits import LIMITS, Limit
 from plan import Plan
@@ -99,9 +99,9 @@ def run(plan: Plan, directory: Path) -> None:
     except observe.UnsettledError:
         pass
     except TimeoutError:
-        cluster.record(Hung(traceback.format_exc()))
+        cluster.record(Broken(f"has given up:\n{traceback.format_exc()}"))
     except Exception:
-        cluster.record(Crashed(traceback.format_exc()))
+        cluster.record(Broken(f"has met an exception:\n{traceback.format_exc()}"))
     for process in cluster.running():
         if process.remote:
             process.kill()

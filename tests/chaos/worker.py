@@ -15,7 +15,7 @@ from typing import Any
 from ballast import BALLAST, Ballast
 from chat import Chat
 from counting import Counting
-from events import WORKLOAD, Closed, Crashed, Logged, Ready, Recorder, Started, StoreFailed
+from events import WORKLOAD, Broken, Closed, Logged, Ready, Recorder, Started, StoreFailed
 from mirrors import FeedMirror, ViewMirror
 from pulse import Pulse
 from shim import Shim
@@ -78,7 +78,7 @@ class Worker(logging.Handler):
             except Exception as error:
                 is_closed = isinstance(error, plasmid.ClosedError | plasmid.LeftError)
                 if not (is_closed and self.is_closing):
-                    self.record(Crashed(traceback.format_exc()))
+                    self.record(Broken(f"has met an exception:\n{traceback.format_exc()}"))
 
         threading.Thread(target=run, daemon=True).start()
 

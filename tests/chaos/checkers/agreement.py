@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from events import BadDiff, Dump
+from events import Dump
 from history import CLOCK_MARGIN, History
 
 from checkers.common import Violations
@@ -21,9 +21,7 @@ def mirror(history: History) -> Violations:
 
 
 def diffs(history: History) -> Violations:
-    """The differences of a live view follow from each other, and add up to the node's state."""
-    for bad in history.of(BadDiff):
-        yield bad, f"has got a wrong difference: {bad.text}"
+    """The differences of a live view add up to the node's state."""
     for dump in history.of(Dump):
         yield from different_views(dump)
 

@@ -1,6 +1,6 @@
-"""Promises about the states of members, and about the delivery between healthy ones."""
+"""Promises about the states of members."""
 
-from events import Delivery, Detection, MemberChange, SiblingReads
+from events import MemberChange
 from history import History, Life
 
 from checkers.common import Violations
@@ -12,10 +12,6 @@ HINDSIGHT = 2
 
 def accused(history: History) -> Violations:
     """No healthy, reachable member is reported as failed."""
-    # Starvation excuses a verdict, but not that it lasts.
-    for detection in history.of(Detection):
-        if detection.still_failed:
-            yield detection, f"does not show {detection.still_failed} as alive"
     for change in history.of(MemberChange):
         checkpoint, at = history.last_checkpoint(change.at), change.at
         if change.kind != "fail" or not checkpoint:
@@ -29,13 +25,6 @@ def accused(history: History) -> Violations:
         all_were_calm = all(life.was_calm(at - EVIDENCE, at + HINDSIGHT) for life in healthy)
         if history.life(change) in healthy and change.member in healthy.values() and all_were_calm:
             yield change, f"reports {change.member} as failed"
-
-
-def undetected(history: History) -> Violations:
-    """A member that has ended or is frozen does not stay alive."""
-    for detection in history.of(Detection):
-        if detection.still_alive:
-            yield detection, f"still shows {detection.still_alive} as alive"
 
 
 def revived(history: History) -> Violations:
@@ -53,13 +42,3 @@ def revived(history: History) -> Violations:
 def may_have_id(life: Life, id: str) -> bool:
     spawned = life.spawned
     return spawned.id == id if spawned.id else id.startswith(spawned.machine)
-
-
-def stale(history: History) -> Violations:
-    """During a fault, the writes of healthy, reachable members keep arriving."""
-    for delivery in history.of(Delivery):
-        if delivery.lacking:
-            yield delivery, f"has made writes that do not reach the processes {delivery.lacking}"
-    for reads in history.of(SiblingReads):
-        if reads.lacking:
-            yield reads, f"has made a write that the next reads of {reads.lacking} do not see"

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 
-from events import CalmTime, Closed, Crashed, Dump, Ended, Hung, StoreFailed, Waited, Write
+from events import Broken, Closed, Dump, Ended, StoreFailed, Waited, Write
 from history import History
 
 from checkers.common import Violations
@@ -18,8 +18,6 @@ BYTES_PER_STATE_BYTE = 10
 
 def hang(history: History) -> Violations:
     """No call outlasts its timeout."""
-    for hung in history.of(Hung):
-        yield hung, f"has given up:\n{hung.text}"
     calls = [(waited, waited.timeout) for waited in history.of(Waited)]
     calls += [(closed, CLOSE_TIMEOUT) for closed in history.of(Closed)]
     for call, timeout in calls:
@@ -28,17 +26,14 @@ def hang(history: History) -> Violations:
             yield call, f"has waited {call.at - call.since:.0f} s, with a timeout of {timeout} s"
 
 
-def unjudged(history: History) -> Violations:
-    """A run has its minimum of calm time. Without that, it would judge no verdict and no delay."""
-    for calm in history.of(CalmTime):
-        if calm.seconds < calm.needed:
-            yield calm, f"has seen {calm.seconds:.1f} calm seconds, and needs {calm.needed}"
+def observed(history: History) -> Violations:
+    """Neither a worker nor the controller has seen a broken promise during the run."""
+    for broken in history.of(Broken):
+        yield broken, broken.text
 
 
 def crash(history: History) -> Violations:
     """There is no crash, panic or unexpected error."""
-    for crashed in history.of(Crashed):
-        yield crashed, f"has met an exception:\n{crashed.text}"
     for ended in history.of(Ended):
         if ended.status != ended.expected_status or ended.stderr:
             yield ended, f"has ended with status {ended.status}: {ended.stderr}"
