@@ -7,6 +7,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pytest
+from nodes import SECRET
+from remote import TODAY
 
 # A shell makes its background jobs ignore SIGINT. The programs of the releases need that signal.
 signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -23,3 +25,14 @@ def scratch():
     """Return an empty directory, in /dev/shm if it exists, because fsync is slow on a disk."""
     with TemporaryDirectory(dir="/dev/shm" if os.path.isdir("/dev/shm") else None) as directory:
         yield Path(directory)
+
+
+@pytest.fixture(params=[[], [SECRET]], ids=["open", "secret"])
+def secrets(request):
+    return request.param
+
+
+@pytest.fixture(params=["old, new", "new, old"])
+def builds(request, release):
+    """Return the release and today's build, in each order."""
+    return (release, TODAY) if request.param == "old, new" else (TODAY, release)

@@ -1,4 +1,4 @@
-"""Clusters of nodes that add to totals."""
+"""Clusters of nodes that add to totals, and write keys beside them."""
 
 import time
 
@@ -66,7 +66,31 @@ class Counting(Cluster):
             self.wait_for_totals()
             self.add(id)
         self.stop("closed")
-        self.running.pop("killed").kill()
+        self.kill("killed")
         self.wait_for_states(killed="failed")
         self.add("keeper")
         self.clear("keeper")
+
+    def work(self, id):
+        """Add a key, replace one and delete one. Then add to all totals."""
+        for key in [f"keys/{self.bit}", "keys/replaced", f"keys/deleted {self.bit}"]:
+            self.write(id, key, str(self.bit), shared=True)
+        self.write(id, f"keys/deleted {self.bit}", None, shared=True)
+        self.add(id)
+        self.wait_for_keys()
+
+    def check_keys(self, id):
+        # The other shared keys are the packs of the totals.
+        assert self.running[id].run("dict(node.shared.items('keys/'))") == self.expected["shared"]
+
+    def open(self, id, build, **store):
+        """Start a node, which must have all totals and keys when it is ready."""
+        self.join(id, build, **store)
+        self.check_totals()
+        self.check_keys(id)
+
+    def end(self, id, ending):
+        if ending == "killed":
+            self.kill(id)
+        else:
+            self.stop(id)

@@ -9,19 +9,7 @@ from remote import Build, Remote
 
 # Seconds. Only a failing test waits this long.
 TIMEOUT = 60.0
-
-
-def eventually(check: Callable[[], None], abort: Callable[[], None]) -> None:
-    """Repeat the assertions of `check` until they hold. Those of `abort` must always hold."""
-    deadline = time.monotonic() + TIMEOUT
-    while True:
-        abort()
-        try:
-            return check()
-        except AssertionError:
-            if time.monotonic() > deadline:
-                raise
-        time.sleep(0.05)
+SECRET = "5e" * 32
 
 
 class Cluster:
@@ -62,6 +50,9 @@ class Cluster:
             assert process.run("member.refusals()") == {}, f"{id} has refused messages"
             return process.run("member.take_failed()")
 
+    def kill(self, id: str) -> None:
+        self.running.pop(id).kill()
+
     def kill_all(self) -> None:
         """Kill all at once, so that none merges the files of the others."""
         for process in self.running.values():
@@ -90,7 +81,16 @@ class Cluster:
             assert not refusals, f"{id} ({process.build}) has refused messages: {refusals}"
 
     def wait(self, check: Callable[[], None]) -> None:
-        eventually(check, self.check_refusals)
+        """Repeat the assertions of `check` until they hold. No node may refuse a message."""
+        deadline = time.monotonic() + TIMEOUT
+        while True:
+            self.check_refusals()
+            try:
+                return check()
+            except AssertionError:
+                if time.monotonic() > deadline:
+                    raise
+            time.sleep(0.05)
 
     def wait_for_states(self, **others: str) -> None:
         """Wait until each node sees all running nodes alive, and the `others` in their states."""
@@ -123,8 +123,7 @@ class Cluster:
         return self
 
     def __exit__(self, *_: object) -> None:
-        for process in self.running.values():
-            process.kill()
+        self.kill_all()
 
 
 def write_and_delete(nodes: Cluster, large_bytes: int) -> None:
@@ -142,3 +141,12 @@ def write_and_delete(nodes: Cluster, large_bytes: int) -> None:
             nodes.write(id, key, value)
             nodes.write(id, f"{other}/{key}", value, shared=True)
     nodes.wait_for_keys()
+
+
+def gossip(caller: Remote, callee: Remote, rounds: int) -> None:
+    """Carry the datagrams of some rounds between two processes. Each has a variable `host`."""
+    for _ in range(rounds):
+        message = caller.run("host.initiate(20_000)")
+        while message:
+            message = callee.run("bytes(host.receive(data, 20_000))", data=message)
+            message = caller.run("bytes(host.receive(data, 20_000))", data=message)

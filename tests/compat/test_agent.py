@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 from command_line import CommandLine
-from nodes import TIMEOUT, Cluster, eventually
+from nodes import TIMEOUT, Cluster
 from outputs import breaks, shape
 from releases import COMMAND_RELEASES
 from remote import TODAY
@@ -106,7 +106,7 @@ def use_every_route(build, cluster, directory):
         def check_health():
             assert summary(agent, "GET", "/healthz", {}, None)["status"] == 200
 
-        eventually(check_health, nodes.check_refusals)
+        nodes.wait(check_health)
         found = {
             f"{at}: {' '.join(request[:2])}": summary(agent, *request)
             for at, request in enumerate(REQUESTS)

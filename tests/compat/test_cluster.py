@@ -1,33 +1,19 @@
 """Nodes and hosts of each release work together with today's, as real processes."""
 
 import time
-from collections import Counter
 
 import pytest
-from nodes import TIMEOUT, Cluster, write_and_delete
+from nodes import TIMEOUT, Cluster, gossip, write_and_delete
 from releases import FULL_RELEASES
 from remote import TODAY, Remote
 
-SECRET = "5e" * 32
-
 pytestmark = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
-
-
-@pytest.fixture(params=[[], [SECRET]], ids=["open", "secret"])
-def secrets(request):
-    return request.param
 
 
 @pytest.fixture
 def nodes(cluster, secrets):
     with Cluster(cluster, secrets) as nodes:
         yield nodes
-
-
-@pytest.fixture(params=["old calls new", "new calls old"])
-def builds(request, release):
-    """Return the build that opens a connection or a round, and the build that answers."""
-    return (release, TODAY) if request.param == "old calls new" else (TODAY, release)
 
 
 def wait_seen(nodes):
@@ -54,7 +40,7 @@ def test_three_old_and_three_new_nodes_form_a_cluster(release, nodes):
 
     # Both builds notice the crash of both. This also shows that `take_failed` can see a failure.
     for id in ["old2", "new2"]:
-        nodes.running.pop(id).kill()
+        nodes.kill(id)
     nodes.wait_for_states(old2="failed", new2="failed")
     assert nodes.take_failed() == {"old2", "new2"}
 
@@ -69,38 +55,26 @@ def test_one_connection_carries_everything(builds, nodes):
     nodes.check_refusals()
 
 
-class Writer:
-    """Keeps all nodes writing: each has a thread that adds own and shared keys until it stops."""
-
-    def __init__(self, nodes):
-        self.nodes = nodes
-        self.lives = Counter()
-
-    def start(self, id):
-        self.lives[id] += 1
-        self.nodes.running[id].run("member.start_writing(prefix)", prefix=f"{id}/{self.lives[id]}")
-
-    def stop(self, id):
-        written = self.nodes.running[id].run("member.stop_writing()")
-        self.nodes.expected[id] |= written
-        self.nodes.expected["shared"] |= written
-
-
 @pytest.mark.parametrize("has_file", [True, False], ids=["with files", "in memory"])
 def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
-    writer = Writer(nodes)
+    """Each node has a thread that keeps adding own and shared keys."""
 
     def start(id, build):
         path = str(tmp_path / id) if has_file else None
         nodes.start(id, build, seeds=list(nodes.running)[-1:], path=path)
-        writer.start(id)
+        nodes.running[id].run("member.start_writing(prefix)", prefix=f"{id}/{build}")
+
+    def stop_writing(id):
+        written = nodes.running[id].run("member.stop_writing()")
+        nodes.expected[id] |= written
+        nodes.expected["shared"] |= written
 
     ids = [f"node{number}" for number in range(6)]
     for id in ids:
         start(id, release)
     nodes.wait_for_states()
     for id in ids:
-        writer.stop(id)
+        stop_writing(id)
         failed = nodes.stop(id)
         if not has_file:
             # The node has left, and its own keys are gone with it. Its shared keys must stay.
@@ -115,7 +89,7 @@ def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
         # Only the restarted node was ever down.
         assert (failed | nodes.take_failed()) - {id} == set(), f"during the upgrade of {id}"
     for id in ids:
-        writer.stop(id)
+        stop_writing(id)
     nodes.wait_for_keys()
     assert nodes.take_failed() == set()
 
@@ -133,11 +107,7 @@ def test_hosts_exchange_their_maps(builds, secrets, transport, ordering):
         expected = [from_a | from_b for from_a, from_b in zip(*expected, strict=True)]
 
         if transport == "datagrams":
-            for _ in range(100):
-                message = a.run("host.initiate(20_000)")
-                while message:
-                    message = b.run("bytes(host.receive(data, 20_000))", data=message)
-                    message = a.run("bytes(host.receive(data, 20_000))", data=message)
+            gossip(a, b, rounds=100)
         else:
             # One round on a stream is complete.
             a.run("end = host.create_stream(mode='push-pull')")

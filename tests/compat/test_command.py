@@ -117,7 +117,7 @@ def manage_members(script, nodes):
     script.call("members", "--json")
     script.call("doctor", "sale", "--json")
     script.call("evict", "b", name="evict a live member")
-    nodes.running.pop("b").kill()
+    nodes.kill("b")
     nodes.wait_for_states(b="failed")
     script.call("members", "--state", "failed", "--json")
     script.call("doctor", "--json")

@@ -16,7 +16,7 @@ RUNS = max(int(os.environ.get("RUNS", "200")) // 5, 1)
 
 
 @pytest.fixture(params=COMMAND_RELEASES, ids=str)
-def builds(request):
+def processes(request):
     """Return a process with the release's package, and one with today's."""
     with Remote(request.param) as old, Remote(TODAY) as new:
         for process in [old, new]:
@@ -61,8 +61,8 @@ class Directory:
         return found
 
 
-def test_closed_and_killed_directories_read_the_same(builds, cluster, scratch):
-    (old, new), counts = builds, Counter()
+def test_closed_and_killed_directories_read_the_same(processes, cluster, scratch):
+    (old, new), counts = processes, Counter()
     for run in range(FIRST_SEED, FIRST_SEED + RUNS):
         rng, directory = random.Random(run), Directory(cluster, scratch / str(run), old)
         try:
@@ -83,10 +83,10 @@ def test_closed_and_killed_directories_read_the_same(builds, cluster, scratch):
         assert min(counts.values()) >= 5, counts
 
 
-def test_old_and_new_processes_take_over_each_others_files(builds, cluster, scratch):
+def test_old_and_new_processes_take_over_each_others_files(processes, cluster, scratch):
     """During an upgrade, a server can start an old worker after a new one has ended."""
-    directory = Directory(cluster, scratch, builds[0])
+    directory = Directory(cluster, scratch, processes[0])
     for seed in range(12):
-        directory.write(builds[seed % 2], seed, beside_the_others=False)
-        for process in builds:
+        directory.write(processes[seed % 2], seed, beside_the_others=False)
+        for process in processes:
             directory.read(process)

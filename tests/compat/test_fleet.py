@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 import pytest
 from command_line import CommandLine
-from nodes import Cluster, eventually
+from nodes import Cluster
 from releases import COMMAND_RELEASES, FULL_RELEASES
 from remote import TODAY
 
@@ -13,10 +13,10 @@ NODES = [*FULL_RELEASES, TODAY]
 COMMANDS = [*COMMAND_RELEASES, TODAY]
 
 
-@pytest.fixture(params=[[], ["5e" * 32]], ids=["open", "secret"])
-def fleet(request, cluster, tmp_path):
+@pytest.fixture
+def fleet(secrets, cluster, tmp_path):
     """Start two nodes of each build, each with the last one as its seed, and then the agents."""
-    with Cluster(cluster, request.param) as nodes, ExitStack() as agents:
+    with Cluster(cluster, secrets) as nodes, ExitStack() as agents:
         for number in [1, 2]:
             for build in NODES:
                 nodes.start(f"{build}/{number}", build, seeds=list(nodes.running)[-1:])
@@ -64,13 +64,13 @@ def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
     assert fleet.take_failed() == set()
 
     victim = f"{NODES[0]}/2"
-    fleet.running.pop(victim).kill()
+    fleet.kill(victim)
     fleet.wait_for_states(**agents, **{victim: "failed"})
 
     def check_failed():
         assert [one["id"] for one in command.json("members", "--state", "failed")] == [victim]
 
-    eventually(check_failed, fleet.check_refusals)
+    fleet.wait(check_failed)
     command.output("evict", victim)
 
     def check_evicted():
@@ -78,5 +78,5 @@ def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
         for id in (f"{one}/{number}" for one in COMMANDS for number in [1, 2]):
             assert victim not in fleet.running[id].run("member.states()"), id
 
-    eventually(check_evicted, fleet.check_refusals)
+    fleet.wait(check_evicted)
     assert fleet.take_failed() <= {victim}

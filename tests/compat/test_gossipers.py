@@ -9,6 +9,9 @@ from nodes import Cluster, write_and_delete
 from releases import RELEASES
 from remote import TODAY, Remote
 
+GOSSIPER_RELEASES = [release for release in RELEASES if release.has_gossipers]
+pytestmark = pytest.mark.parametrize("release", GOSSIPER_RELEASES, ids=str)
+
 STEP_MS = 100
 # Only a failing test takes this many steps in one wait.
 STEPS = 1200
@@ -57,19 +60,9 @@ class Gossipers(Cluster):
         self.wait(check)
 
 
-@pytest.fixture(params=[release for release in RELEASES if release.has_gossipers], ids=str)
-def release(request):
-    return request.param
-
-
-@pytest.fixture(params=["old calls new", "new calls old"])
-def builds(request, release):
-    return [TODAY, release] if request.param == "old calls new" else [release, TODAY]
-
-
-@pytest.fixture(params=[[], ["5e" * 32]], ids=["open", "secret"])
-def members(request):
-    with Gossipers(request.param) as members:
+@pytest.fixture
+def members(secrets):
+    with Gossipers(secrets) as members:
         yield members
 
 
@@ -103,7 +96,7 @@ def test_a_silent_member_fails_and_a_leaving_one_hands_over(builds, members):
     for id, build in [("stays", builds[0]), ("silent", builds[1]), ("leaves", builds[1])]:
         members.join(id, build)
     members.wait_for_states()
-    members.running.pop("silent").kill()
+    members.kill("silent")
     members.wait_for_states(silent="failed")
     assert members.take_failed() == {"silent"}
 
@@ -116,7 +109,6 @@ def test_a_silent_member_fails_and_a_leaving_one_hands_over(builds, members):
 
 
 CORRECTED_CLOCK = """
-import plasmid
 state = plasmid.DurableState(path)
 hosts = {"a": plasmid.Host("a", state=state, generation=1 << 58), "b": plasmid.Host("b")}
 gossipers = {id: plasmid.Gossiper(host, id, seeds=["b"]) for id, host in hosts.items()}
@@ -134,5 +126,5 @@ def test_a_release_opens_the_file_of_a_host_that_has_started_in_the_future(relea
         process.run(CORRECTED_CLOCK, path=path)
         assert process.run("hosts['a'].generation") < 1 << 58
     with Remote(release) as process:
-        process.run("from plasmid import DurableState, Host")
-        assert process.run("Host('a', state=DurableState(path))['key']", path=path) == "value"
+        process.run("state = plasmid.DurableState(path)", path=path)
+        assert process.run("plasmid.Host('a', state=state)['key']") == "value"

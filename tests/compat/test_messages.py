@@ -2,18 +2,13 @@
 
 import pytest
 from command_line import CommandLine
-from nodes import TIMEOUT, Cluster
+from nodes import SECRET, TIMEOUT, Cluster, gossip
 from releases import TOTALS_RELEASES
 from remote import TODAY, Remote
 
 pytestmark = pytest.mark.parametrize("release", TOTALS_RELEASES, ids=str)
 
 VALUES = ["", "é\0", "large" * 10_000, *map(str, range(100))]
-
-
-@pytest.fixture(params=["old to new", "new to old"])
-def builds(request, release):
-    return (release, TODAY) if request.param == "old to new" else (TODAY, release)
 
 
 def take(process, count):
@@ -28,7 +23,7 @@ def messages(topic, values):
 def nodes(request, builds, cluster):
     """Start a sender of one build, and two readers of the other."""
     has_ring = request.param == "with a ring"
-    with Cluster(cluster, [] if has_ring else ["5e" * 32]) as nodes:
+    with Cluster(cluster, [] if has_ring else [SECRET]) as nodes:
         for id, build in [("a", builds[1]), ("b", builds[1]), ("sender", builds[0])]:
             process = nodes.start(id, build, list(nodes.running), shared_memory=has_ring)
             process.run("node.wait_ready(); reader = node.messages(timeout=limit)", limit=TIMEOUT)
@@ -63,14 +58,6 @@ def test_a_killed_sender_is_a_gap(nodes):
     assert take(reader, 1) == [("gap", None, None, "sender")]
 
 
-def pull(a, b):
-    for _ in range(10):
-        message = a.run("host.initiate(20_000)")
-        while message:
-            message = b.run("bytes(host.receive(data, 20_000))", data=message)
-            message = a.run("bytes(host.receive(data, 20_000))", data=message)
-
-
 def test_an_old_reader_gets_the_messages_of_a_restarted_sender_once(release, tmp_path):
     tick = "host.tick(1_800_000_000_000)"
     with Remote(release) as reader:
@@ -82,7 +69,7 @@ def test_an_old_reader_gets_the_messages_of_a_restarted_sender_once(release, tmp
                 sender.run(f"{tick}; host.broadcast('all', value)", value=value)
                 # The sender of "b" is killed before a round, so only its file has that message.
                 if value != "b":
-                    pull(reader, sender)
+                    gossip(reader, sender, rounds=10)
         assert take(reader, 3) == messages("all", "abc")
 
 
@@ -93,5 +80,5 @@ def test_a_host_of_the_other_build_reads_and_carries_messages(builds):
             process.run("reader = host.messages(timeout=0)")
         sender.run("for value in values: host.broadcast('all', value)", values=VALUES)
         for source, reader in [(sender, carrier), (carrier, last)]:
-            pull(reader, source)
+            gossip(reader, source, rounds=10)
             assert take(reader, len(VALUES)) == messages("all", VALUES)

@@ -2,12 +2,15 @@
 
 import re
 import shutil
+import sys
 
 import left_out
 import pytest
 import rust_api
+from c_programs import compile_program, todays_lib
 from commands import ROOT, TODAYS_COMMAND, run
-from releases import CARGO_SETTINGS, CRATES, FULL_RELEASES, SUITE_RELEASES, describe_crates
+from go_programs import go
+from releases import BUILT, CARGO_SETTINGS, CRATES, FULL_RELEASES, SUITE_RELEASES, describe_crates
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
 
@@ -38,6 +41,25 @@ def test_examples_and_tests_pass(release):
     listed = run("cargo", "test", "--", "--list", cwd=workspace, env=settings).splitlines()
     expected -= sum(f"{name}: test" in listed for name in left_out.RUST)
     assert sum(map(int, re.findall(r"(\d+) passed", printed))) == expected > 0
+
+
+@pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
+def test_the_demo_runs(release):
+    """Both this test and the one above replace `demo_process`, so they must not overlap."""
+    demo, programs = release.mixed / "examples/demo", release.mixed / "target/examples"
+    programs.mkdir(parents=True, exist_ok=True)
+    lib = todays_lib("demo")
+    compile_program(demo / "process.c", ROOT / "include", lib, programs / "process_c")
+    compile_program(demo / "process.cpp", ROOT / "include", lib, programs / "process_cpp")
+    run("cargo", "build", "--bin", "demo_process", cwd=release.mixed / "rust", env=CARGO_SETTINGS)
+    shutil.copy(BUILT / "demo_process", programs / "process_rs")
+    if release.has_command and shutil.which("go"):
+        go(release, "build", "-o", programs / "process_go", demo / "process.go")
+    arguments = [demo / "run.py", "--plain", "--pause", "0"]
+    printed = run(sys.executable, *arguments, env={"LD_LIBRARY_PATH": str(lib)})
+    assert "All are in sync" in printed
+    if "SKIPPED" in printed:
+        pytest.skip(printed.splitlines()[0])
 
 
 def test_a_released_suite_calls_the_deprecated_names():

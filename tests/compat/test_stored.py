@@ -7,7 +7,7 @@ from collections import Counter
 
 import pytest
 from commands import CACHE
-from nodes import Cluster, eventually
+from nodes import Cluster
 from releases import FULL_RELEASES, RELEASES
 from remote import TODAY, Remote
 
@@ -91,7 +91,7 @@ def test_a_node_finds_its_cluster_through_the_address_file(release, cluster, tmp
             assert addresses.exists()
             assert nodes.addresses["peer"] in addresses.read_text()
 
-        eventually(check, nodes.check_refusals)
+        nodes.wait(check)
         nodes.stop("node")
         # The state file also has the address of the peer. Without it, only the address file leads
         # there, because the node has no seeds and does not listen.

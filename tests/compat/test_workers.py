@@ -90,9 +90,8 @@ def test_lagging_files_open_whole_and_go_back(release, workers):
         workers.check_directory(release, TODAY)
 
 
-@pytest.mark.parametrize("order", [1, -1], ids=["upgrade", "roll back"])
-def test_old_and_new_workers_share_a_directory(release, workers, order):
-    before, after = [release, TODAY][::order]
+def test_old_and_new_workers_share_a_directory(release, builds, workers):
+    before, after = builds
     workers.join([before] * 3)
     workers.work()
     workers.join([after] * 2)

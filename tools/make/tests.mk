@@ -9,8 +9,8 @@ slow-suites := test-chaos test-python-deep test-wasm test-free-threaded test-go-
 	test-js-memory test-loom test-oldest-python test-oldest-js check-platforms docs
 long-suites := test-rust-long $(slow-suites)
 deep-suites := test-rust-deep test-dist-native test-wasm-deep test-js-deep $(slow-suites)
-compat-parts := python js c rust cluster stored browser go demo fleet directories command agent \
-	totals slots messages workers gossipers races
+compat-parts := python js c rust cluster stored browser go fleet directories command agent \
+	totals messages workers gossipers races
 linters := lint-rust lint-python lint-js lint-go
 
 # Runs the suites $(1) beside each other, also after a failure. $(2) has further variables.
