@@ -1,6 +1,7 @@
 """The gossipers of a release and today's form one cluster. The test carries their datagrams."""
 
 import random
+import time
 from collections import defaultdict
 from contextlib import suppress
 
@@ -12,6 +13,7 @@ from remote import TODAY, Remote
 GOSSIPER_RELEASES = [release for release in RELEASES if release.has_gossipers]
 pytestmark = pytest.mark.parametrize("release", GOSSIPER_RELEASES, ids=str)
 
+DAY_MS = 86_400_000
 STEP_MS = 100
 # Only a failing test takes this many steps in one wait.
 STEPS = 1200
@@ -23,7 +25,9 @@ class Gossipers(Cluster):
 
     def __init__(self, secrets):
         super().__init__("gossipers", secrets)
-        self.now_ms, self.inboxes, self.rng = 1_800_000_000_000, defaultdict(list), random.Random(0)
+        self.inboxes, self.rng = defaultdict(list), random.Random(0)
+        # A host takes its generation from the real clock, and peers refuse one from the future.
+        self.now_ms = time.time_ns() // 10**6 + DAY_MS
 
     def join(self, id, build):
         """Start a gossiper whose only seed is the previous one."""

@@ -1,5 +1,7 @@
 """Messages pass between the nodes, hosts and commands of a release and today's."""
 
+import time
+
 import pytest
 from command_line import CommandLine
 from nodes import SECRET, TIMEOUT, Cluster, gossip
@@ -59,7 +61,9 @@ def test_a_killed_sender_is_a_gap(nodes):
 
 
 def test_an_old_reader_gets_the_messages_of_a_restarted_sender_once(release, tmp_path):
-    tick = "host.tick(1_800_000_000_000)"
+    # The clocks stand still, so no message expires. They are a day ahead of the real clock, from
+    # which the hosts take their generations.
+    tick = f"host.tick({time.time_ns() // 10**6 + 86_400_000})"
     with Remote(release) as reader:
         reader.run(f"host = plasmid.Host('reader'); {tick}; reader = host.messages(timeout=0)")
         for value in "abc":
