@@ -62,7 +62,8 @@ compat-releases: examples test-programs extension $(VENV)/checked $(if $(NODE),j
 	$(CARGO) fetch -q --locked
 	$(BIN)/python tests/compat/prepare.py
 
-# A busy machine can fail this part, so it waits for the others.
+# A busy machine can fail these two parts, so they wait for the others.
+compat-fleet: | $(filter-out compat-fleet compat-races,$(notdir $(MAKECMDGOALS)))
 compat-races: | $(filter-out compat-races,$(notdir $(MAKECMDGOALS)))
 
 $(compat-parts:%=compat-%): compat-%: $(if $(can-compat),compat-releases)
