@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 import pytest
-from common import TIMEOUT, exchange, run_concurrently, state
+from common import TIMEOUT, exchange, run_concurrently, state, wait_until
 
 import plasmid
 
@@ -308,30 +308,39 @@ def test_a_second_thread_on_a_stream_gets_a_busy_error() -> None:
     full = plasmid.Host("full")
     for key in range(2000):
         full[key] = "x" * 100
-    busy = 0
+    receiving = interrupted = plasmid.Host("idle").create_stream()
+    is_over = threading.Event()
 
-    def receive(stream: plasmid.Stream, data: bytes) -> None:
-        while True:
-            try:
-                return stream.receive(data)
-            except plasmid.BusyError:
+    def is_busy(call: Callable[[], object]) -> bool:
+        try:
+            call()
+        except plasmid.BusyError:
+            return True
+        return False
+
+    # This thread never pauses, so even a single core interrupts it within some `receive`.
+    def keep_receiving() -> None:
+        nonlocal receiving
+        while not is_over.is_set():
+            host = plasmid.Host("reader")
+            stream, responder = host.create_stream(), full.exchange()
+            responder.receive(stream.transmit())
+            receiving, data = stream, responder.transmit()
+            while is_busy(partial(stream.receive, data)):
                 pass  # Nothing has changed, so try again.
+            assert host.max_version("full") == 2000
 
-    for _ in range(1000):
-        host = plasmid.Host("reader")
-        stream, responder = host.create_stream(), full.exchange()
-        responder.receive(stream.transmit())
-        thread = threading.Thread(target=receive, args=(stream, responder.transmit()))
-        thread.start()
-        while thread.is_alive():
-            try:
-                _ = stream.rounds
-            except plasmid.BusyError:
-                busy += 1
-        thread.join()
-        # The thread's `receive` has succeeded, and the stream still works.
-        assert stream.rounds == 1
-        assert host.max_version("full") == 2000
-        if busy:
-            return
-    raise AssertionError("two threads never used the stream at the same time")
+    def interrupt() -> None:
+        try:
+            wait_until(lambda: is_busy(count_rounds))
+        finally:
+            is_over.set()
+
+    def count_rounds() -> int:
+        nonlocal interrupted
+        interrupted = receiving
+        return interrupted.rounds
+
+    run_concurrently(keep_receiving, interrupt)
+    # The first thread's `receive` has succeeded, and the stream still works.
+    assert interrupted.rounds == 1
