@@ -18,14 +18,14 @@ use crate::wait::{Cause, wait};
 #[pyclass(frozen, name = "_News", module = "plasmid._native")]
 pub(crate) struct News {
     /// Keeps the host open. Dropping the last `HostHandle` closes the host, with the GIL released.
-    _host: HostHandle,
+    host: HostHandle,
     pub(crate) news: plasmid::News,
 }
 
 impl News {
     pub(crate) fn of(host: HostHandle) -> Result<Self, CallError> {
         let news = catch_panic(|| Ok(host.inner().news()?))?;
-        Ok(News { _host: host, news })
+        Ok(News { host, news })
     }
 }
 
@@ -34,6 +34,11 @@ impl News {
     #[new]
     fn new(host: &Bound<'_, Host>) -> Result<Self, CallError> {
         News::of(host.get().host.clone())
+    }
+
+    /// Return a new handle of the same host.
+    fn another(&self) -> Result<Self, CallError> {
+        News::of(self.host.clone())
     }
 
     #[cfg(unix)]

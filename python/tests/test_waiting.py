@@ -6,9 +6,10 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from typing import Any
 
 import pytest
-from common import TIMEOUT, exchange, run_concurrently, wait_until
+from common import TIMEOUT, exchange, run_concurrently, until, wait_until
 
 import plasmid
 
@@ -126,6 +127,41 @@ async def test_async_for_waits_in_the_event_loop() -> None:
     async with asyncio.timeout(TIMEOUT):
         await asyncio.gather(*readers)
     assert seen.count(None) == 4
+
+
+READERS: dict[str, Callable[[plasmid.Host], Any]] = {
+    "changes": lambda host: plasmid.Changes(host, host.changes()[1]),
+    "diffs": lambda host: host.live("").diffs(),
+    "messages": lambda host: host.messages(),
+}
+
+
+@pytest.mark.parametrize("users", ["tasks", "threads", "event loops"])
+@pytest.mark.parametrize("kind", READERS)
+async def test_loops_can_share_an_iterator(kind: str, users: str) -> None:
+    host = plasmid.Host("a")
+    reader = READERS[kind](host)
+
+    async def step() -> object:
+        return await anext(reader, None)
+
+    def start() -> asyncio.Task[Any]:
+        if users == "tasks":
+            return asyncio.create_task(step())
+        if users == "threads":
+            return asyncio.create_task(asyncio.to_thread(next, reader, None))
+        return asyncio.create_task(asyncio.to_thread(asyncio.run, step()))
+
+    waiting = {start() for _ in range(4)}
+    async with asyncio.timeout(TIMEOUT):
+        await until(lambda: len(reader._handles) == 4)
+        for key in "kl":
+            host[key] = "v"
+            host.broadcast(key, "v")
+            [done], waiting = await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
+            assert repr(key) in repr(done.result())
+        (reader if kind == "messages" else host).close()
+        assert await asyncio.gather(*waiting) == [None, None]
 
 
 def test_wait_seen_waits_until_others_have_everything() -> None:

@@ -2,13 +2,14 @@
 
 from collections.abc import ItemsView, Iterator, KeysView, Mapping, ValuesView
 from datetime import timedelta
-from typing import Any, Generic, NamedTuple, Self, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 
 from ._change import T
-from ._changes import Deadline, Id
+from ._changes import Id
 from ._duration import seconds
 from ._native import _Live
-from .errors import ClosedError, Error
+from ._reader import _Reader
+from .errors import Error
 
 K = TypeVar("K")
 
@@ -24,45 +25,20 @@ class Diff(NamedTuple, Generic[K, T]):
     removed: dict[K, T]
 
 
-class Diffs(Generic[K, T]):
-    """The iterator that `Live.diffs` returns, for one `for` or `async for` loop."""
+class Diffs(_Reader[Diff[K, T]], Generic[K, T]):
+    """The iterator that `Live.diffs` returns, for a `for` or `async for` loop."""
 
     def __init__(self, live: _Live, timeout: float | timedelta | None = None) -> None:
-        self._prefix, self._timeout = live.prefix, seconds("timeout", timeout)
-        self._diffs, self._news = live.diffs()
+        self._prefix = live.prefix
+        self._diffs, news = live.diffs()
+        super().__init__(news, seconds("timeout", timeout))
 
     def __repr__(self) -> str:
         return f"plasmid.Diffs(prefix={self._prefix!r}, timeout={self._timeout})"
 
-    def __iter__(self) -> Self:
-        return self
-
-    def __next__(self) -> Diff[K, T]:
-        deadline = Deadline(self._timeout)
-        try:
-            while not any(parts := self._diffs.take()):
-                deadline.wait(self._news)
-        except ClosedError:
-            raise StopIteration from None
-        return Diff(*parts)
-
-    def __aiter__(self) -> Self:
-        return self
-
-    async def __anext__(self) -> Diff[K, T]:
-        # Imported lazily, because importing asyncio is slow.
-        import asyncio
-
-        deadline = Deadline(self._timeout)
-        try:
-            while True:
-                # A busy writer must not keep other tasks from running.
-                await asyncio.sleep(0)
-                if any(parts := self._diffs.take()):
-                    return Diff(*parts)
-                await deadline.wait_async(self._news)
-        except ClosedError:
-            raise StopAsyncIteration from None
+    def _try_next(self) -> Diff[K, T] | None:
+        parts = self._diffs.take()
+        return Diff(*parts) if any(parts) else None
 
 
 class Live(Mapping[K, T]):

@@ -4,9 +4,8 @@ import collections
 from typing import Generic, Literal, NamedTuple, Self
 
 from ._change import T
-from ._changes import Deadline
 from ._native import _Messages, _News
-from .errors import ClosedError
+from ._reader import _Reader
 
 
 class Message(NamedTuple, Generic[T]):
@@ -27,8 +26,8 @@ class Gap(NamedTuple, Generic[T]):
     sender: T
 
 
-class Messages(Generic[T]):
-    """The iterator that `messages` returns, for one `for` or `async for` loop.
+class Messages(_Reader[Message[T] | Gap[T]], Generic[T]):
+    """The iterator that `messages` returns, for a `for` or `async for` loop.
 
     It yields each `plasmid.Message` once, in the order of its sender. Where some may be missing, it
     yields a `plasmid.Gap`. It ends when the host is closed and all messages are read.
@@ -43,8 +42,8 @@ class Messages(Generic[T]):
     def __init__(
         self, news: _News, source: _Messages, timeout: float | None, prefix: str | bytes = ""
     ) -> None:
-        self._news, self._source, self._timeout = news, source, timeout
-        self._prefix = prefix
+        super().__init__(news, timeout)
+        self._source, self._prefix = source, prefix
         self._page: collections.deque[Message[T] | Gap[T]] = collections.deque()
 
     def __repr__(self) -> str:
@@ -61,7 +60,7 @@ class Messages(Generic[T]):
     def close(self) -> None:
         """Stop reading. A loop that waits in another thread or task ends."""
         self._source.close()
-        self._news.wake()
+        self._wake_all()
 
     def __enter__(self) -> Self:
         return self
@@ -69,39 +68,16 @@ class Messages(Generic[T]):
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def __iter__(self) -> Self:
-        return self
+    def _has_buffered(self) -> bool:
+        return bool(self._page)
 
-    def __next__(self) -> Message[T] | Gap[T]:
-        if (item := self._pop()) is None:
-            deadline = Deadline(self._timeout)
-            try:
-                while (item := self._fetch()) is None:
-                    deadline.wait(self._news)
-            except ClosedError:
-                raise StopIteration from None
-        return item
-
-    def __aiter__(self) -> Self:
-        return self
-
-    async def __anext__(self) -> Message[T] | Gap[T]:
-        if (item := self._pop()) is None:
-            # Imported lazily, because importing asyncio is slow.
-            import asyncio
-
-            # A busy sender must not keep other tasks from running.
-            await asyncio.sleep(0)
-            deadline = Deadline(self._timeout)
-            try:
-                while (item := self._fetch()) is None:
-                    await deadline.wait_async(self._news)
-            except ClosedError:
-                raise StopAsyncIteration from None
-        return item
-
-    def _fetch(self) -> Message[T] | Gap[T] | None:
+    def _try_next(self) -> Message[T] | Gap[T] | None:
+        if (item := self._pop()) is not None:
+            return item
         self._page += self._source.take()
+        if len(self._page) > 1 and len(self._handles) > 1:
+            # Another thread may have found both the page and the source empty just now.
+            self._wake_all()
         return self._pop()
 
     def _pop(self) -> Message[T] | Gap[T] | None:

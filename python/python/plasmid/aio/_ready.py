@@ -5,9 +5,9 @@ import contextlib
 from datetime import timedelta
 from typing import Any
 
-from .._changes import readable
 from .._duration import seconds
 from .._native import Node, _News
+from .._reader import readable
 from ..errors import TimedOutError
 
 

@@ -5,9 +5,9 @@ import contextlib
 from datetime import timedelta
 from typing import Any, Literal
 
-from .._changes import readable
 from .._duration import seconds
 from .._native import Host, Node, _News, _Receipt
+from .._reader import readable
 
 
 # The timeout is an argument, because its error names a peer that has not confirmed.
