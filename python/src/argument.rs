@@ -10,6 +10,9 @@ use pyo3::pybacked::{PyBackedBytes, PyBackedStr};
 use pyo3::type_object::PyTypeInfo;
 use pyo3::types::{PyBool, PyBytes, PyFloat, PyInt, PyIterator, PyString};
 
+/// The types that [`Bytes`] accepts, for an error.
+pub(crate) const BYTES: &str = "bytes, or another object with a buffer of single bytes";
+
 /// Bytes from `bytes`, `bytearray`, `memoryview` or any other object with a buffer of bytes.
 ///
 /// Only `bytes` are borrowed. All others are copied, because another thread could change them while
@@ -39,9 +42,7 @@ impl FromPyObject<'_, '_> for Bytes {
         }
         match PyBuffer::<u8>::get(&object) {
             Ok(buffer) => Ok(Bytes::Copied(buffer.to_vec(object.py())?)),
-            Err(_) => {
-                Err(type_error(&object, "bytes, or another object with a buffer of single bytes"))
-            }
+            Err(_) => Err(type_error(&object, BYTES)),
         }
     }
 }
@@ -265,7 +266,9 @@ pub(crate) fn type_error(object: &Bound<'_, PyAny>, expected: &str) -> PyErr {
 
 /// Like [`type_error`], but appends a hint on how to fix the call.
 pub(crate) fn type_error_with_hint(object: &Bound<'_, PyAny>, expected: &str, hint: &str) -> PyErr {
-    let name = object.get_type().name().map_or_else(|_| "?".into(), |name| name.to_string());
+    // The module tells `numpy.bool` from `bool`.
+    let name = object.get_type().fully_qualified_name();
+    let name = name.map_or_else(|_| "?".into(), |name| name.to_string());
     PyTypeError::new_err(format!("expected {expected}, not {name}{hint}"))
 }
 

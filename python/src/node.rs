@@ -16,7 +16,7 @@ use crate::duration::{Millis, Seconds};
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::options::Options;
-use crate::receipt::Peers;
+use crate::receipt::{Peers, Version};
 use crate::shared_map::SharedMap;
 use crate::threads::HostHandle;
 use crate::wait::{Cause, SIGNAL_INTERVAL, interruptible, wait};
@@ -251,7 +251,7 @@ impl Node {
     fn wait_seen(
         &self,
         py: Python<'_>,
-        version: Option<Unsigned>,
+        version: Option<Version>,
         peers: Option<Peers>,
         timeout: Option<Seconds>,
         machines: Unsigned,

@@ -45,7 +45,7 @@ impl Options {
             let name: PyBackedStr = name.extract()?;
             let note = |error| with_note(value.py(), error, &name);
             if !options.set(call, arguments, &name, &value).map_err(note)? {
-                return Err(unknown(call, &name));
+                return Err(unknown(value.py(), call, &name));
             }
         }
         Ok(options)
@@ -114,13 +114,30 @@ fn convert(option: &OptionInfo, value: &Bound<'_, PyAny>) -> PyResult<OptionValu
 }
 
 /// Returns the `TypeError` for an unknown keyword argument.
-fn unknown(call: &str, name: &str) -> PyErr {
+fn unknown(py: Python<'_>, call: &str, name: &str) -> PyErr {
     let hint = match name {
         "state" => ": pass path=...",
         _ if IN_STATE.contains(&name) => {
             ": pass state=LocalState(history=...) or DurableState(path, ...)"
         }
-        _ => "; see help(plasmid.Host)",
+        _ => {
+            let class = if call.starts_with("Node") { "Node" } else { "Host" };
+            &format!(
+                "; see help(plasmid.{class}){}",
+                suggestion(py, call, name).unwrap_or_default()
+            )
+        }
     };
     PyTypeError::new_err(format!("{call}() got an unexpected keyword argument '{name}'{hint}"))
+}
+
+/// Returns a sentence about the option that an unknown `name` probably stands for, or nothing.
+fn suggestion(py: Python<'_>, call: &str, name: &str) -> PyResult<String> {
+    if name != "id" && Settings::option(name).is_ok_and(OptionInfo::is_for_node) {
+        return Ok(". Did you mean to create a plasmid.Node?".into());
+    }
+    let options = Settings::options().iter().filter(|option| takes(call, option));
+    let names: Vec<_> = options.map(OptionInfo::name).chain(["encoding"]).collect();
+    let meant = py.import("plasmid._slips")?.call_method1("meant_option", (name, names))?;
+    Ok(if meant.is_none() { String::new() } else { format!(". Did you mean '{meant}'?") })
 }

@@ -8,7 +8,7 @@ use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyIterator, PyList, PyTuple};
 
-use crate::argument::{Bytes, Key, Unsigned};
+use crate::argument::{Key, Unsigned};
 use crate::change;
 use crate::config;
 use crate::deprecated;
@@ -16,7 +16,7 @@ use crate::error::CallError;
 use crate::host::Host;
 use crate::text::Text;
 use crate::value::Pair;
-use crate::watch::{NO_CURSOR, is_text};
+use crate::watch::{Cursor, NO_CURSOR, is_text};
 
 /// A key and its value.
 type Item<'py> = (Text, Bound<'py, PyAny>);
@@ -277,11 +277,12 @@ impl Host {
     fn changes<'py>(
         &self,
         py: Python<'py>,
-        cursor: Option<Bytes>,
+        cursor: Option<Cursor>,
         limit: Unsigned,
         prefix: Option<Key>,
         participant: Option<Key>,
     ) -> PyResult<(Vec<Bound<'py, PyAny>>, Vec<u8>)> {
+        let cursor = cursor.map(|cursor| cursor.0);
         if cursor.as_deref().is_some_and(is_text) {
             self.host.warn(py, NO_CURSOR);
         }

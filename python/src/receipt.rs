@@ -7,11 +7,46 @@ use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::PyString;
 
-use crate::argument::Unsigned;
+use crate::argument::{Unsigned, is_int, type_error_with_hint};
 use crate::duration::Seconds;
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::wait::{Cause, wait};
+
+/// The argument `version`. It stands where the other waits have their timeout.
+pub(crate) struct Version(u64);
+
+impl FromPyObject<'_, '_> for Version {
+    type Error = PyErr;
+
+    fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
+        if !is_int(&object) {
+            return Err(type_error_with_hint(&object, "int", ": to limit the wait, pass timeout="));
+        }
+        Ok(Version(object.extract::<Unsigned>()?.0))
+    }
+}
+
+/// Warns if `version` cannot be the result of a write: it is a literal, or no write has it.
+fn warn_if_seconds(py: Python<'_>, host: &Host, version: u64) -> PyResult<()> {
+    const MAX_LIKELY_SECONDS: u64 = 3600;
+    if version > MAX_LIKELY_SECONDS {
+        return Ok(());
+    }
+    let is_written = host.host.read(py, |host| {
+        let newest = host.participant(host.id()).map_or(0, |own| own.max_version());
+        version <= newest || host.is_shared_version(version)
+    })?;
+    let slips = py.import("plasmid._slips")?;
+    if !is_written || slips.call_method1("is_literal", (version,))?.is_truthy()? {
+        let text = format!(
+            "wait_seen({version}) waits for version {version}, without a time limit: to wait for \
+             all writes for at most {version} seconds, pass timeout={version}"
+        );
+        host.host.warn_about(py, "seconds as a version", &text);
+    }
+    Ok(())
+}
 
 /// The argument `peers`: a number, or `"all"`.
 pub(crate) struct Peers(Quorum);
@@ -38,13 +73,20 @@ impl Receipt {
     fn new(
         py: Python<'_>,
         host: &Host,
-        version: Option<Unsigned>,
+        version: Option<Version>,
         peers: Option<Peers>,
         machines: Unsigned,
-    ) -> Result<Self, CallError> {
+        has_timeout: bool,
+    ) -> PyResult<Self> {
+        if !has_timeout
+            && peers.is_none()
+            && let Some(Version(version)) = version
+        {
+            warn_if_seconds(py, host, version)?;
+        }
         let quorum = peers.map_or_else(Quorum::default, |peers| peers.0).machines(machines.0);
         let version = version.map(|version| version.0);
-        host.host.detached(py, |host| Ok(Receipt(host.begin_wait_seen_by(version, quorum)?)))
+        Ok(Receipt(host.host.detached(py, |host| Ok(host.begin_wait_seen_by(version, quorum)?))?))
     }
 
     /// Return whether enough peers have confirmed. If `is_last`, raise instead of returning False.
@@ -63,7 +105,7 @@ impl Host {
     /// or another thread must gossip meanwhile.
     ///
     /// With a `version` that `set` has returned, this waits for the host's own map up to that
-    /// version.
+    /// version. So `wait_seen(5)` has no timeout, and logs a warning: pass `timeout=5`.
     ///
     /// Without one, it waits for everything that the host held at the start of the call, including
     /// shared keys. Without a node, only rounds on streams can confirm that. If this host created
@@ -84,12 +126,12 @@ impl Host {
     pub(crate) fn wait_seen(
         &self,
         py: Python<'_>,
-        version: Option<Unsigned>,
+        version: Option<Version>,
         peers: Option<Peers>,
         timeout: Option<Seconds>,
         machines: Unsigned,
     ) -> PyResult<()> {
-        let receipt = Receipt::new(py, self, version, peers, machines)?;
+        let receipt = Receipt::new(py, self, version, peers, machines, timeout.is_some())?;
         let is_seen = |timeout| receipt.0.wait_or_signal(Some(timeout));
         if !wait(py, Cause::Of(self.host.inner()), timeout, is_seen)? {
             receipt.is_seen(py, true)?;

@@ -1,8 +1,9 @@
 //! The crate's iterator over changes. `plasmid.Changes` adds Python's two ways to wait.
 
 use pyo3::prelude::*;
+use pyo3::types::PyString;
 
-use crate::argument::{Bytes, Key};
+use crate::argument::{BYTES, Bytes, Key, type_error_with_hint};
 use crate::change;
 use crate::error::CallError;
 use crate::host::Host;
@@ -10,6 +11,20 @@ use crate::threads::{HostHandle, Locked};
 
 pub(crate) const NO_CURSOR: &str =
     "the first argument of changes is a cursor, but this is text: to filter keys, pass prefix=";
+
+/// The argument `cursor`. It stands where other methods have their prefix.
+pub(crate) struct Cursor(pub(crate) Bytes);
+
+impl FromPyObject<'_, '_> for Cursor {
+    type Error = PyErr;
+
+    fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
+        if object.is_instance_of::<PyString>() {
+            return Err(type_error_with_hint(&object, BYTES, ": to filter keys, pass prefix="));
+        }
+        object.extract().map(Cursor)
+    }
+}
 
 /// Whether these bytes are printable, which no cursor is.
 pub(crate) fn is_text(cursor: &[u8]) -> bool {
@@ -29,12 +44,12 @@ impl Watch {
     fn new(
         py: Python<'_>,
         host: &Host,
-        cursor: Option<Bytes>,
+        cursor: Option<Cursor>,
         prefix: Option<Key>,
         participant: Option<Key>,
     ) -> Self {
         let mut watch = host.host.inner().watch().prefix(prefix.as_deref().unwrap_or_default());
-        if let Some(cursor) = cursor {
+        if let Some(Cursor(cursor)) = cursor {
             if is_text(&cursor) {
                 host.host.warn(py, NO_CURSOR);
             }

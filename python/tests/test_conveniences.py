@@ -1,9 +1,16 @@
 """The calls that adapters for frameworks need, and the errors for their first mistakes."""
 
+import asyncio
+from collections.abc import Callable
+from typing import Any
+
 import pytest
 from common import exchange
 
 import plasmid
+
+Node: Any = plasmid.Node
+Host: Any = plasmid.Host
 
 
 async def test_a_node_has_the_calls_of_its_host_and_closes_in_asyncio(cluster: str) -> None:
@@ -55,3 +62,48 @@ def test_a_host_says_that_its_clock_keeps_it_from_learning(
     a.tick(60_000)
     exchange(a, b)
     assert "host 'a': this host learns nothing from its peers, because its clock" in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("slip", "fix"),
+    [
+        (lambda: Node("shop", secret="x"), "help(plasmid.Node). Did you mean 'secrets'?"),
+        (lambda: Node("shop", seed=[]), "Did you mean 'seeds'?"),
+        (lambda: Node.from_env("shop", port=1), "Did you mean 'listen'?"),
+        (lambda: Host("a", valueBytes=1), "Did you mean 'value_bytes'?"),
+        (lambda: Host("a", seeds=[]), "Did you mean to create a plasmid.Node?"),
+        (lambda: Host("a").changes("load"), "pass prefix="),
+        (lambda: Host("a").wait_seen(0.5), "pass timeout="),
+        (lambda: Host("a").initiate(type("int", (), {"__module__": "other"})()), "not other.int"),
+    ],
+)
+def test_the_error_for_a_slip_names_the_fix(slip: Callable[[], object], fix: str) -> None:
+    with pytest.raises(TypeError) as caught:
+        slip()
+    assert str(caught.value).endswith(fix)
+
+
+@pytest.mark.parametrize("slip", ["literal", "literal in asyncio", "unwritten"])
+async def test_seconds_are_no_version(slip: str, caplog: pytest.LogCaptureFixture) -> None:
+    host, peer = plasmid.Host("a"), plasmid.Host("b")
+    first = host.set("k", 1)
+    host["k"] = peer["k"] = 2
+    for _ in range(2):
+        exchange(peer, host)
+    host.wait_seen(first)
+    host.wait_seen(first, 1)
+    host.wait_seen(first, None, 1)
+    host.wait_seen(version=1)
+    await plasmid.aio.wait_seen(host, first)
+    assert caplog.messages == []
+
+    if slip == "literal":
+        host.wait_seen(1)
+    elif slip == "literal in asyncio":
+        await plasmid.aio.wait_seen(host, 1)
+    else:
+        with pytest.raises(TimeoutError):
+            async with asyncio.timeout(0):
+                await plasmid.aio.wait_seen(host, first + 29)
+    [warning] = caplog.messages
+    assert "seconds, pass timeout=" in warning

@@ -19,8 +19,8 @@
 # There is no `__all__`, so that help() shows only `Node` in full.
 import typing as _typing
 
-# The extension needs two of these later, when the process may have lost the right to read them.
-from . import _deprecated, _green, _worker  # noqa: F401
+# The extension needs three of these later, when the process may have lost the right to read them.
+from . import _deprecated, _green, _slips, _worker  # noqa: F401
 from ._answer import Answer as Answer
 from ._change import DeleteChange as DeleteChange
 from ._change import ParticipantChange as ParticipantChange

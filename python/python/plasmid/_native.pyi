@@ -1077,7 +1077,7 @@ class Host(Generic[T]):
         node or another thread must gossip meanwhile.
 
         With a `version` that `set` has returned, this waits for the host's own map up to that
-        version.
+        version. So `wait_seen(5)` has no timeout, and logs a warning: pass `timeout=5`.
 
         Without one, it waits for everything that the host held at the start of the call, including
         shared keys. Without a node, only rounds on streams can confirm that. If this host created
@@ -1642,7 +1642,12 @@ class _News:
 @final
 class _Receipt:
     def __new__(
-        cls, host: Host[Any], version: int | None, peers: int | Literal["all"] | None, machines: int
+        cls,
+        host: Host[Any],
+        version: int | None,
+        peers: int | Literal["all"] | None,
+        machines: int,
+        has_timeout: bool,
     ) -> _Receipt: ...
     def is_seen(self, is_last: bool) -> bool: ...
 

@@ -21,7 +21,7 @@ async def wait_seen(
 ) -> None:
     """Like `plasmid.Node.wait_seen`, but let other tasks run meanwhile."""
     host = node.host if isinstance(node, Node) else node
-    news, receipt = _News(host), _Receipt(host, version, peers, machines)
+    news, receipt = _News(host), _Receipt(host, version, peers, machines, timeout is not None)
     try:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(seconds("timeout", timeout)):

@@ -1,0 +1,43 @@
+"""Guesses what a caller has meant, for the errors and warnings of the extension module."""
+
+import functools
+import itertools
+import sys
+from types import CodeType
+
+# The names that other libraries have for an option.
+_SYNONYMS = {"address": "listen", "bind": "listen", "port": "listen", "peers": "seeds"}
+
+
+def meant_option(unknown: str, options: list[str]) -> str | None:
+    """Return the one of `options` that an unknown name probably stands for."""
+    import difflib
+
+    name = _SYNONYMS.get(unknown, unknown).lower()
+    matches = difflib.get_close_matches(name, options, n=1, cutoff=0.75)
+    return matches[0] if matches else None
+
+
+def is_literal(number: int) -> bool:
+    """Return whether the program's current call ends with this literal, as in `wait_seen(5)`."""
+    frame = sys._getframe()
+    while frame.f_back and frame.f_globals.get("__name__", "").startswith("plasmid."):
+        frame = frame.f_back
+    return _last_literal(frame.f_code, frame.f_lasti) == number
+
+
+@functools.lru_cache
+def _last_literal(code: CodeType, offset: int) -> object:
+    """Return the constant that `code` loads just before its last call up to `offset`, if any."""
+    try:
+        import dis
+    except (ImportError, OSError):
+        # A process that has dropped its privileges may be unable to read the standard library.
+        return None
+
+    literal = None
+    for before, one in itertools.pairwise(dis.get_instructions(code)):
+        # In Python 3.11, a call consists of PRECALL and CALL.
+        if one.offset <= offset and "CALL" in one.opname and before.opname != "PRECALL":
+            literal = before.argval if before.opname in ("LOAD_CONST", "LOAD_SMALL_INT") else None
+    return literal
