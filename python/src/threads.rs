@@ -24,6 +24,8 @@ use crate::wait::interruptible;
 const INHERITED: &str = "this process has inherited the node through a fork, so it reads values \
                          that never change: start a new node after the fork";
 
+const DUPLICATE_ID: &str = "another process uses the id of this host: give each its own id";
+
 /// A reference-counted host. Dropping the last handle closes the host.
 #[derive(Clone)]
 pub(crate) struct HostHandle {
@@ -81,7 +83,9 @@ impl HostOwner {
         if self.node.is_none()
             && let Some(text) = self.host.try_take_lost_writes()
         {
-            self.warn(py, &text);
+            // A gossiper can report the same process as `new_warnings`, but with its address.
+            let subject = if text.starts_with("another process") { DUPLICATE_ID } else { &text };
+            self.warn_about(py, subject, &text);
         }
     }
 
@@ -118,10 +122,10 @@ impl HostOwner {
         let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
         let (conflicts, refusals) = (host.conflicts(), host.shared_refusals());
         let mut conflict = None;
-        if conflicts > warned.conflicts {
+        // A node reports a conflict in its own log.
+        if conflicts > warned.conflicts && self.node.is_none() {
             warned.conflicts = conflicts;
-            conflict =
-                Some("another process uses the id of this host: give each its own id".into());
+            conflict = Some(DUPLICATE_ID.into());
         }
         let refusal = if refusals > warned.refusals { host.last_shared_refusal() } else { None };
         warned.refusals = refusals;

@@ -2,6 +2,7 @@
 
 import logging
 import shutil
+import time
 from pathlib import Path
 
 import pytest
@@ -60,6 +61,26 @@ def test_a_duplicate_id_is_reported(caplog: pytest.LogCaptureFixture) -> None:
     exchange(two, one)
     assert one.conflicts + two.conflicts > 0
     assert caplog.messages == [f"host 'twin': {DUPLICATE_ID}"]
+
+
+def test_gossipers_report_a_duplicate_id_once_each(caplog: pytest.LogCaptureFixture) -> None:
+    twins = {name: plasmid.Gossiper(plasmid.Host("twin"), name, seeds=["a", "b"]) for name in "ab"}
+    start = int(time.time() * 1000)
+    for now in range(start, start + 10_000, 100):
+        for sender, gossiper in twins.items():
+            for address, datagram in gossiper.transmit(now):
+                twins[address].receive(datagram, sender, now)
+    assert caplog.text.count("another process") == 2
+
+
+def test_only_its_node_reports_the_duplicate_id_of_a_host(
+    cluster: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    with plasmid.Node(cluster, "twin", listen="") as node:
+        twin = plasmid.Host("twin", cluster=cluster, generation=node.host.generation + 1)
+        node.host.receive(twin.initiate())
+        assert node.host.conflicts > 0
+    assert DUPLICATE_ID not in caplog.text
 
 
 def test_a_file_that_fails_is_reported(caplog: pytest.LogCaptureFixture, tmp_path: Path) -> None:
