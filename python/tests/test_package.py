@@ -2,6 +2,7 @@
 
 import importlib.metadata
 import inspect
+import modulefinder
 import os
 import pydoc
 import re
@@ -105,6 +106,16 @@ def test_the_first_docstring_runs(cluster: str) -> None:
 def test_asyncio_is_loaded_only_when_it_is_used() -> None:
     code = "import sys, plasmid; print('asyncio' in sys.modules); print(plasmid.aio.Traffic)"
     assert python("-c", code) == "False\n<class 'plasmid.aio._connection.Traffic'>\n"
+
+
+def test_a_tool_that_freezes_programs_finds_all_that_the_extension_imports() -> None:
+    source = "".join(path.read_text("utf-8") for path in ROOT.glob("python/src/**/*.rs"))
+    imported = set(re.findall(r'import\((?:[\w.()]+, )?"([\w.]+)"', source))
+    finder = modulefinder.ModuleFinder([str(ROOT / "python/python")])
+    finder.import_hook("plasmid")
+    # The finder lists the standard library as missing. An import brings its package along.
+    named = {*finder.modules, *finder.badmodules}
+    assert {"plasmid._log", "json"} < imported <= named | {name.split(".")[0] for name in named}
 
 
 def test_completion_shows_the_public_names() -> None:

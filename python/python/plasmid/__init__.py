@@ -89,3 +89,11 @@ else:
 def __dir__() -> list[str]:
     # Make help() and completion list all public names, including the lazily loaded `aio`.
     return [*{"aio", "__version__", *(name for name in globals() if not name.startswith("_"))}]
+
+
+def _imports_of_the_extension() -> None:
+    """Name what the extension imports, so that PyInstaller bundles it. Nothing calls this."""
+    import json.encoder  # noqa: F401
+
+    from . import _log  # noqa: F401
+    from .aio import _context  # noqa: F401
