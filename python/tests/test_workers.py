@@ -89,6 +89,12 @@ def plain_fork():
             os._exit(155)
         assert os.waitstatus_to_exitcode(os.wait()[1]) == 155
 
+def spawned_job_of_rq():
+    sys.modules["rq"], os.environ["RQ_JOB_ID"] = sys, "7"
+    for number in range(6):
+        work(number)
+    os._exit(0)
+
 if __name__ == "__main__":
     """
 
@@ -101,6 +107,7 @@ if __name__ == "__main__":
         "pool('fork')",
         "pool('fork', tasks=2)",
         "pool('spawn')",
+        "spawned_job_of_rq()",
         "plain_fork()",
         "import plasmid; plain_fork()",
     ],

@@ -18,9 +18,12 @@ _PF_FORKNOEXEC = 0x40
 
 
 def is_worker() -> bool:
-    """Return whether this process is the child of a fork, or of `multiprocessing`."""
+    """Return whether this is the child of a fork or of `multiprocessing`, or a job of RQ."""
     processes = sys.modules.get("multiprocessing.process")
     if os.getpid() != _IMPORTED_IN or (processes and processes.parent_process()):
+        return True
+    # RQ's `SpawnWorker` starts a new interpreter for each job, and ends that with `os._exit` too.
+    if "rq" in sys.modules and "RQ_JOB_ID" in os.environ:
         return True
     # The fork may have come before the import.
     with (
