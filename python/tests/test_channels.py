@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import random
 import runpy
 import threading
 import uuid
@@ -11,7 +12,7 @@ from typing import Any
 import pytest
 from asgiref.sync import async_to_sync
 from channels.consumer import AsyncConsumer  # type: ignore[import-untyped]
-from channels.exceptions import StopConsumer  # type: ignore[import-untyped]
+from channels.exceptions import MessageTooLarge, StopConsumer  # type: ignore[import-untyped]
 from channels.layers import get_channel_layer  # type: ignore[import-untyped]
 from common import ROOT, TIMEOUT, wait_until
 from django.conf import settings as django_settings  # type: ignore[import-untyped]
@@ -50,6 +51,18 @@ async def test_two_channel_layers_share_their_groups(layers: list[ChannelLayer])
     assert await one.receive(near) == {"type": "second"}
     with pytest.raises(ValueError, match="another process"):
         await one.receive(far)
+
+
+async def test_a_megabyte_of_json_arrives_but_more_may_not(layers: list[ChannelLayer]) -> None:
+    one, other = layers
+    channel, rng = await other.new_channel(), random.Random(1)
+    # With its comma, each of these has at most 8 bytes in JSON.
+    floats = {"type": "line", "data": [round(rng.random(), 5) for _ in range(131_000)]}
+    await one.send(channel, floats)
+    assert await other.receive(channel) == floats
+    with pytest.raises(MessageTooLarge, match="value_bytes") as caught:
+        await one.group_send("room", {"type": "line", "data": rng.randbytes(2**20)})
+    assert isinstance(caught.value, plasmid.LimitError)
 
 
 async def test_a_flush_empties_the_groups_of_another_layer(layers: list[ChannelLayer]) -> None:

@@ -38,7 +38,8 @@ def test_codes_are_the_same_as_in_the_c_header() -> None:
         kind: numbers[name] for kind, name in STATUSES.items()
     }
     direct = plasmid.Error.__subclasses__()
-    assert set(STATUSES) == {*direct, *(kind for one in direct for kind in one.__subclasses__())}
+    kinds = {*direct, *(kind for one in direct for kind in one.__subclasses__())}
+    assert set(STATUSES) == {kind for kind in kinds if kind.__module__ == "plasmid.errors"}
 
 
 def test_wrong_arguments_raise_value_errors() -> None:

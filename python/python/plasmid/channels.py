@@ -12,12 +12,14 @@ import logging
 import threading
 import uuid
 import weakref
+import zlib
 from datetime import timedelta
 from types import FrameType
 from typing import Any, cast
 
 import msgpack  # type: ignore[import-untyped]
 from channels.consumer import AsyncConsumer  # type: ignore[import-untyped]
+from channels.exceptions import ChannelFull, MessageTooLarge  # type: ignore[import-untyped]
 from channels.layers import BaseChannelLayer  # type: ignore[import-untyped]
 
 from ._adapters.channel_queues import Queues
@@ -25,10 +27,13 @@ from ._adapters.node import MAX_WAIT, AdapterNode
 from ._duration import seconds
 from ._messages import Messages
 from ._native import Node
+from .errors import LimitError
 
 __all__ = ["ChannelLayer"]
 
 _PREFIX = "channels/"
+# The start of a compressed message. MessagePack never uses this byte as a type.
+_COMPRESSED = b"\xc1"
 _log = logging.getLogger("plasmid")
 
 
@@ -64,6 +69,24 @@ class _Worker:
             self._node.broadcast(f"{_PREFIX}{verb}/{name}", self._token + body)
         self.queues.apply(verb, name, body)
 
+    def send(self, verb: str, name: str, message: dict[str, Any], channel: str = "") -> None:
+        """Publish a message, and compress it if it is too large otherwise.
+
+        Every layer must carry 1 MB of JSON. In MessagePack, its floats can take twice as much.
+        """
+        body = msgpack.packb(message)
+        with contextlib.suppress(LimitError):
+            self.publish(verb, name, body, channel)
+            return
+        try:
+            self.publish(verb, name, _COMPRESSED + zlib.compress(body), channel)
+        except LimitError as error:
+            if error.limit != "value_bytes":
+                raise
+            from ._too_large import TooLargeError
+
+            raise TooLargeError(*error.args) from None
+
 
 class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
     """The backend `plasmid.channels.ChannelLayer`. Each process starts a node at its first use.
@@ -72,6 +95,8 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
     """
 
     extensions = ("groups", "flush")
+    ChannelFull = ChannelFull
+    MessageTooLarge = MessageTooLarge
 
     if not hasattr(BaseChannelLayer, "require_valid_group_name"):
         # Channels up to 4.2.0 has other names for these.
@@ -106,18 +131,21 @@ class ChannelLayer(BaseChannelLayer):  # type: ignore[misc]
 
     async def send(self, channel: str, message: dict[str, Any]) -> None:
         self.require_valid_channel_name(channel)
-        (await self._node.view_async()).publish("send", channel, msgpack.packb(message), channel)
+        (await self._node.view_async()).send("send", channel, message, channel)
 
     async def receive(self, channel: str) -> Any:
         self.require_valid_channel_name(channel)
         queues = (await self._node.view_async()).queues
         if not queues.is_read_here(channel):
             raise ValueError(f"the channel {channel!r} belongs to another process")
-        return msgpack.unpackb(await queues.receive(channel), strict_map_key=False)
+        body = await queues.receive(channel)
+        if body.startswith(_COMPRESSED):
+            body = zlib.decompress(body.removeprefix(_COMPRESSED))
+        return msgpack.unpackb(body, strict_map_key=False)
 
     async def group_send(self, group: str, message: dict[str, Any]) -> None:
         self.require_valid_group_name(group)
-        (await self._node.view_async()).publish("group", group, msgpack.packb(message))
+        (await self._node.view_async()).send("group", group, message)
 
     async def group_add(self, group: str, channel: str) -> None:
         await self._change_group("add", group, channel)
