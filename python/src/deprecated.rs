@@ -3,12 +3,13 @@
 
 use std::ffi::CString;
 
-use pyo3::exceptions::{PyDeprecationWarning, PyTypeError, PyValueError};
+use pyo3::exceptions::{PyDeprecationWarning, PyTypeError};
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedStr;
 use pyo3::types::{PyDict, PyTuple};
 
 use crate::argument::{Key, Unsigned, given_twice, repr};
+use crate::config::position;
 use crate::error::{CallError, LimitError};
 
 /// If `name` is a deprecated option of a host, applies it and returns `true`. `all` holds all
@@ -42,13 +43,8 @@ pub(crate) fn set_option(
 
 /// Parses the option `compaction`.
 fn is_automatic(compaction: &str) -> PyResult<bool> {
-    match compaction {
-        "auto" => Ok(true),
-        "manual" => Ok(false),
-        other => {
-            Err(PyValueError::new_err(format!("compaction is 'auto' or 'manual', not '{other}'")))
-        }
-    }
+    position("compaction", &["auto", "manual"], compaction)?;
+    Ok(compaction == "auto")
 }
 
 fn check_remembered_deletes(count: u64) -> PyResult<()> {

@@ -49,35 +49,23 @@ mod _native {
     use pyo3::prelude::*;
 
     #[pymodule_export]
-    use crate::batch::Batch;
-    #[pymodule_export]
-    use crate::gossiper::Gossiper;
-    #[pymodule_export]
-    use crate::host::Host;
-    #[pymodule_export]
-    use crate::live::{Diffs, Live};
-    #[pymodule_export]
-    use crate::messages::Messages;
-    #[pymodule_export]
-    use crate::news::News;
-    #[pymodule_export]
-    use crate::node::Node;
-    #[pymodule_export]
-    use crate::option_docs::option_types;
-    #[pymodule_export]
-    use crate::receipt::Receipt;
-    #[pymodule_export]
-    use crate::secrets::new_secret;
-    #[pymodule_export]
-    use crate::shared_map::SharedMap;
-    #[pymodule_export]
-    use crate::state::{DurableState, LocalState};
-    #[pymodule_export]
-    use crate::stream::{Exchange, Stream};
-    #[pymodule_export]
-    use crate::totals::Totals;
-    #[pymodule_export]
-    use crate::watch::Watch;
+    use crate::{
+        batch::Batch,
+        gossiper::Gossiper,
+        host::Host,
+        live::{Diffs, Live},
+        messages::Messages,
+        news::News,
+        node::Node,
+        option_docs::option_types,
+        receipt::Receipt,
+        secrets::new_secret,
+        shared_map::SharedMap,
+        state::{DurableState, LocalState},
+        stream::{Exchange, Stream},
+        totals::Totals,
+        watch::Watch,
+    };
 
     /// The version of the package. All parts of plasmid have the same version.
     #[pymodule_export]

@@ -96,8 +96,7 @@ impl Live {
     }
 
     fn owners(&self, py: Python<'_>, key: Key, count: Unsigned) -> PyResult<Vec<Text>> {
-        let count = usize::try_from(count.0).unwrap_or(usize::MAX);
-        let owners = self.read(py, |live| live.owners(&*key, count))?;
+        let owners = self.read(py, |live| live.owners(&*key, count.size()))?;
         Ok(owners.into_iter().map(|id| self.host.output.wrap(id)).collect())
     }
 

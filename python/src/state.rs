@@ -67,11 +67,14 @@ impl LocalState {
 ///
 /// `history` and `relaxed` can change between restarts. Raises `TypeError` if `path` is not a path,
 /// and `ValueError` if it is empty. The file is only opened by `Host(...)`.
-#[pyclass(frozen, eq, hash, module = "plasmid._native")]
+#[pyclass(frozen, eq, hash, get_all, module = "plasmid._native")]
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct DurableState {
+    /// The path of the file, as a `str`.
     path: OsString,
+    /// Whether the host keeps replaced values.
     history: bool,
+    /// Whether readers and peers see a change before it is on the disk.
     relaxed: bool,
 }
 
@@ -81,24 +84,6 @@ impl DurableState {
     #[pyo3(signature = (path, history=true, relaxed=false))]
     fn new(path: FilePath, history: bool, relaxed: bool) -> Self {
         DurableState { path: path.0, history, relaxed }
-    }
-
-    /// The path of the file, as a `str`.
-    #[getter]
-    fn path(&self) -> OsString {
-        self.path.clone()
-    }
-
-    /// Whether the host keeps replaced values.
-    #[getter]
-    fn history(&self) -> bool {
-        self.history
-    }
-
-    /// Whether readers and peers see a change before it is on the disk.
-    #[getter]
-    fn relaxed(&self) -> bool {
-        self.relaxed
     }
 
     fn __repr__(&self, py: Python<'_>) -> PyResult<String> {

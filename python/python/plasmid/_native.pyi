@@ -216,15 +216,8 @@ class Node(Generic[T]):
         cluster: _Key,
         id: _Key | None = None,
         *,
-        seeds: Iterable[str] | None = (),
-        listen: str | None = None,
-        advertise: str | None = None,
-        secrets: Iterable[Buffer | str] | None = (),
-        path: str | PathLike[str] | None = None,
-        data_dir: str | PathLike[str] | None = None,
-        history: bool = False,
         text: Literal[False],
-        **options: Unpack[_NodeOptions],
+        **options: Unpack[_AllNodeOptions],
     ) -> Node[bytes]: ...
     @overload
     def __new__(
