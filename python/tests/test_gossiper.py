@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import run_concurrently
+from common import run_concurrently, wait_until
 
 import plasmid
 from plasmid import Gossiper, Host
@@ -88,10 +88,12 @@ def test_threads_write_and_transmit_at_once() -> None:
             hosts["a"][next(keys)] = "v"
             carry()
 
-    run_concurrently(write, write, write)
-    for _ in range(500):
+    def has_caught_up() -> bool:
         carry()
-    assert len(hosts["b"].keys("a")) == 300
+        return len(hosts["b"].keys("a")) == 300
+
+    run_concurrently(write, write, write)
+    wait_until(has_caught_up)
 
 
 def test_reports_until_a_closed_host_has_stopped(

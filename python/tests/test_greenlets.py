@@ -92,7 +92,9 @@ def test_closing_lets_other_greenlets_run(library: str, cluster: str) -> None:
         command = [sys.executable, "-c", code, cluster]
         return subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True)
 
-    idle = "import sys, plasmid; node = plasmid.Node(sys.argv[1]); input()"
+    idle = (
+        "import sys, plasmid; it = plasmid.Node(sys.argv[1], failure_timeout_ms=600_000); input()"
+    )
     with start(idle) as peer, start(STARTS[library] + LEAVE) as process:
         try:
             assert process.stdin

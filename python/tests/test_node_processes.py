@@ -18,9 +18,10 @@ FORK = multiprocessing.get_context("fork")
 # The exit code of a child that cannot read, because the node's thread held the lock at the fork.
 FORKED_IN_A_WRITE = 3
 
+# A member that a test has frozen must not be shown as failed, however slow that test is.
 START = """
 import ctypes, sys, plasmid
-node = plasmid.Node(sys.argv[1])
+node = plasmid.Node(sys.argv[1], failure_timeout_ms=600_000)
 """
 
 
@@ -63,7 +64,7 @@ def child(parent: plasmid.Node, cluster: str) -> None:
 def test_a_forked_child_cannot_change_or_close_the_node_of_its_parent(cluster: str) -> None:
     with plasmid.Node(cluster, "parent") as node:
         node["k"] = "v"
-        for _ in range(10):
+        while True:
             process = FORK.Process(target=child, args=(node, cluster))
             process.start()
             process.join()

@@ -60,9 +60,10 @@ def test_a_fixed_window_counts_the_hits_of_a_worker_that_has_exited(
 ) -> None:
     limiter, limit = FixedWindowRateLimiter(storage), parse("3/day")
     assert limiter.hit(limit, "alice")
+    # A hit waits only briefly for the running window, and would otherwise start a short one.
     code = (
         "import sys, plasmid.limits; storage = plasmid.limits.PlasmidStorage(sys.argv[1]); "
-        "storage.incr(sys.argv[2], 1)"
+        "storage._node.ready_view(); storage.incr(sys.argv[2], 1)"
     )
     key = limit.key_for("alice")
     subprocess.run([sys.executable, "-c", code, f"plasmid://{cluster}", key], check=True)

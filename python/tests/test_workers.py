@@ -25,7 +25,7 @@ import ctypes, os, plasmid
 node = plasmid.Node(CLUSTER, "parent")
 node["key"] = "value"
 assert node.shared.get("sale") is None
-for _ in range(10):
+while True:
     if ctypes.PyDLL(None).fork() == 0:
         try:
             seen = node["key"], node.shared.get("sale"), len(node.members())
