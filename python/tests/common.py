@@ -1,18 +1,20 @@
 """Functions that several tests use."""
 
 import asyncio
+import multiprocessing
 import os
+import socket
 import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
-from hypothesis import given, settings
-from hypothesis.strategies import SearchStrategy
 
 import plasmid
 
@@ -21,7 +23,47 @@ ROOT = Path(__file__).parents[2]
 # The timeout of every wait in a test, in seconds. Only a test that hangs reaches it.
 TIMEOUT = 240.0
 
+NOW = 1_700_000_000_000
+
 State = dict[str, list[tuple[int, str, str | None]]]
+
+
+# The calls that change a host. It should have the key "k", and know the participant "peer".
+WRITES: dict[str, Callable[[plasmid.Host], object]] = {
+    "set": lambda host: host.set("k", "w"),
+    "set_expiring": lambda host: host.set("k", "w", ttl_ms=1),
+    "setitem": lambda host: host.__setitem__("k", "w"),
+    "delete": lambda host: host.delete("k"),
+    "delitem": lambda host: host.__delitem__("k"),
+    "tick": lambda host: host.tick(NOW + 1000),
+    "compact": lambda host: host.compact(),
+    "leave": lambda host: host.leave(),
+    "renew": lambda host: host.renew(),
+    "evict": lambda host: host.evict("peer"),
+}
+
+
+def calls_that_need_an_open_host(host: plasmid.Host) -> list[Callable[[], object]]:
+    """Prepare the calls that a host refuses after its close, and in a forked child."""
+    stream, responder = host.create_stream(), host.exchange()
+    batch = host.batch().__enter__()
+    batch.set("k", "w")
+    return [
+        *(partial(write, host) for write in WRITES.values()),
+        lambda: host.__delitem__("absent"),
+        host.batch,
+        lambda: batch.__exit__(None, None, None),
+        host.__enter__,
+        host.initiate,
+        lambda: host.receive(plasmid.Host("other").initiate()),
+        lambda: host.receive(b""),
+        host.create_stream,
+        host.exchange,
+        stream.transmit,
+        responder.transmit,
+        lambda: stream.receive(b""),
+        lambda: responder.receive(b""),
+    ]
 
 
 def exchange(a: plasmid.Host[Any], b: plasmid.Host[Any], budget: int | None = None) -> None:
@@ -48,28 +90,9 @@ def state(host: plasmid.Host[Any]) -> State:
     return {participant: updates for participant, updates in held.items() if updates}
 
 
-def in_sync(hosts: list[plasmid.Host[Any]]) -> bool:
-    """Return whether all hosts have the same updates."""
-    return all(state(host) == state(hosts[0]) for host in hosts)
-
-
 def observable_state(host: plasmid.Host[Any]) -> tuple[State, list[str], int, int, int]:
     """Return a host's updates, participants and counters, to check that nothing has changed."""
     return state(host), host.participants(), host.conflicts, host.skipped, host.room_needed
-
-
-def fuzz(*inputs: SearchStrategy[Any]) -> Callable[[Callable[..., None]], Callable[[int], None]]:
-    """Run a test with 100 random inputs, and in the deep tests with 3,000."""
-
-    def decorate(check: Callable[..., None]) -> Callable[[int], None]:
-        @pytest.mark.parametrize("count", [100, pytest.param(3000, marks=pytest.mark.deep)])
-        def test(count: int) -> None:
-            options = settings(max_examples=count, deadline=None, derandomize=True, database=None)
-            options(given(*inputs)(check))()
-
-        return test
-
-    return decorate
 
 
 def open_files() -> list[str]:
@@ -86,6 +109,58 @@ def run_python(*arguments: str | Path, **options: Any) -> "subprocess.CompletedP
     result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, **options)
     assert result.returncode == 0, result.stdout + result.stderr
     return result
+
+
+@contextmanager
+def running(*command: object, **options: Any) -> Iterator["subprocess.Popen[Any]"]:
+    """Run a program until the block ends, and then stop it. The options go to `Popen`."""
+    with subprocess.Popen(list(map(str, command)), **options) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+            try:
+                process.wait(TIMEOUT)
+            finally:
+                process.kill()
+
+
+@contextmanager
+def server(command: str, **options: Any) -> Iterator[int]:
+    """Run a server until the block ends. `FD` in the command is a socket. Yields its port."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        name, *words = command.replace("FD", str(listener.fileno())).split()
+        program = Path(sys.executable).with_name(name)
+        with running(program, *words, pass_fds=[listener.fileno()], **options):
+            yield listener.getsockname()[1]
+
+
+class Program(subprocess.Popen[str]):
+    """Python code in a process that the test talks to. The end of its `with` block kills it."""
+
+    def __init__(self, code: str, *arguments: str, **options: Any) -> None:
+        command = [sys.executable, "-u", "-c", code, *arguments]
+        pipe = subprocess.PIPE
+        super().__init__(command, stdin=pipe, stdout=pipe, text=True, **options)
+
+    def read_line(self) -> str:
+        assert self.stdout
+        return str(self.stdout.readline()).removesuffix("\n")
+
+    def write_line(self, line: str = "") -> None:
+        print(line, file=self.stdin, flush=True)
+
+    def __exit__(self, *exception: Any) -> None:
+        self.kill()
+        super().__exit__(*exception)
+
+
+def in_child(work: Callable[..., None], *arguments: object) -> int | None:
+    """Run `work` in a forked child, and return its exit code."""
+    process = multiprocessing.get_context("fork").Process(target=work, args=arguments)
+    process.start()
+    process.join()
+    return process.exitcode
 
 
 def run_concurrently(*works: Callable[[], None]) -> None:

@@ -4,9 +4,7 @@ Each test unblocks the disk itself. So it deadlocks if a thread holds the GIL or
 while waiting for the disk.
 """
 
-import os
 import time
-import warnings
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
@@ -14,12 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import TIMEOUT, exchange, state, wait_until
+from common import NOW, TIMEOUT, WRITES, exchange, in_child, state, wait_until
 
 import plasmid
 from plasmid import DurableState, Host
-
-NOW = 1_700_000_000_000
 
 
 class Disk:
@@ -111,27 +107,13 @@ def test_changes_are_invisible_until_they_are_on_the_disk(
     assert [change.key for change in host.changes(cursor, participant="a")[0]] == ["k"]
 
 
-def exit_with_block(host: Host) -> None:
-    with host:
-        pass
-
-
-# The calls that wait for the disk, and whether the host is relaxed.
-BLOCKING_CALLS: dict[str, tuple[Callable[[Host], object], bool]] = {
-    "set": (lambda host: host.set("k", "w"), False),
-    "set_expiring": (lambda host: host.set("k", "w", ttl_ms=1), False),
-    "setitem": (lambda host: host.__setitem__("k", "w"), False),
-    "delete": (lambda host: host.delete("k"), False),
-    "delitem": (lambda host: host.__delitem__("k"), False),
-    "tick": (lambda host: host.tick(NOW + 1000), False),
-    "tick, relaxed": (lambda host: host.tick(NOW + 1000), True),
-    "compact": (lambda host: host.compact(), False),
-    "leave": (lambda host: host.leave(), False),
-    "renew": (lambda host: host.renew(), False),
-    "evict": (lambda host: host.evict("peer"), False),
-    "close": (lambda host: host.close(), False),
-    "close, relaxed": (lambda host: host.close(), True),
-    "the end of a block": (exit_with_block, False),
+# The calls that wait for the disk. Those whose name says so get a relaxed host.
+BLOCKING_CALLS: dict[str, Callable[[Host], object]] = {
+    **WRITES,
+    "tick, relaxed": WRITES["tick"],
+    "close": Host.close,
+    "close, relaxed": Host.close,
+    "the end of a block": lambda host: host.__exit__(None, None, None),
 }
 
 
@@ -139,7 +121,7 @@ BLOCKING_CALLS: dict[str, tuple[Callable[[Host], object], bool]] = {
 def test_readers_do_not_wait_for_the_disk(
     disk: Disk, path: Path, threads: ThreadPoolExecutor, verb: str
 ) -> None:
-    work, relaxed = BLOCKING_CALLS[verb]
+    work, relaxed = BLOCKING_CALLS[verb], verb.endswith("relaxed")
     host = Host("a", state=DurableState(path, relaxed=relaxed))
     peer = Host("peer", generation=1)
     peer["p"] = "v"
@@ -192,30 +174,25 @@ def test_a_relaxed_host_does_not_wait_for_the_disk(
     ticking.result()
 
 
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 def test_a_fork_during_a_write_leaves_the_child_usable(
     disk: Disk, path: Path, threads: ThreadPoolExecutor
 ) -> None:
     host = Host("a", state=DurableState(path))
     host["k"] = "old"
+
+    # The child must not wait for a lock that a thread of the parent held.
+    def child() -> None:
+        assert host["k"] == "old"
+        with pytest.raises(plasmid.ConflictError):
+            host["k"] = "mine"
+        with pytest.raises(plasmid.ConflictError):
+            host.close()
+
     with disk.fault("stopped"):
         writing = threads.submit(host.set, "k", "new")
         disk.wait(writing)
-        with warnings.catch_warnings():
-            # Later versions of Python warn about forks in programs with threads.
-            warnings.simplefilter("ignore", DeprecationWarning)
-            child = os.fork()
-        if child == 0:
-            # The child must not wait for a lock that a thread of the parent held.
-            try:
-                assert host["k"] == "old"
-                with pytest.raises(plasmid.ConflictError):
-                    host["k"] = "mine"
-                with pytest.raises(plasmid.ConflictError):
-                    host.close()
-            except BaseException:
-                os._exit(1)
-            os._exit(0)
-        assert os.waitpid(child, 0) == (child, 0)
+        assert in_child(child) == 0
         assert not writing.done()
     assert writing.result() == 2
     assert host["k"] == "new"
@@ -243,15 +220,7 @@ def test_other_threads_run_while_a_relaxed_host_rewrites_its_file(
 
 
 WRITING_CALLS: dict[str, Callable[[Host], object]] = {
-    "set": lambda host: host.set("k", "newest"),
-    "setitem": lambda host: host.__setitem__("k", "newest"),
-    "delete": lambda host: host.delete("k"),
-    "delitem": lambda host: host.__delitem__("k"),
-    "tick": lambda host: host.tick(NOW),
-    "compact": lambda host: host.compact(),
-    "leave": lambda host: host.leave(),
-    "renew": lambda host: host.renew(),
-    "evict": lambda host: host.evict("peer"),
+    **WRITES,
     "batch": lambda host: host.batch().__enter__().__exit__(None, None, None),
     "close": lambda host: host.close(),
 }

@@ -16,7 +16,6 @@ _NEED_UNIX = {
     "test_aio.py::test_failed_connections": "a server that survives a reset before its accept",
     "test_durable_files.py": "resource limits, fork and symbolic links",
     "test_greenlets.py": "signals, gevent and eventlet",
-    "test_hand_over.py": "signals",
     "test_log.py::test_a_file_that_cannot_be_closed": "resource limits",
     "test_log.py::test_a_file_that_fails": "to delete a directory with an open file",
     "test_nats.py": "signals",
@@ -31,7 +30,7 @@ _NEED_UNIX = {
 }
 
 # These files cannot even be imported without `fork`.
-_FORKING = ["test_durable_processes.py", "test_node_processes.py", "test_processes.py"]
+_FORKING = ["test_node_processes.py", "test_processes.py"]
 
 UNUSABLE_FILES = _FORKING if sys.platform == "win32" else []
 

@@ -1,15 +1,14 @@
 """The adapters under real servers: a clean stop loses nothing, and every node leaves."""
 
-import socket
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from subprocess import Popen, check_call
+from subprocess import check_call
 from urllib.request import urlopen
 
 import pytest
-from common import TIMEOUT, wait_until
+from common import TIMEOUT, server, wait_until
 
 import plasmid
 
@@ -81,18 +80,6 @@ def one_clean_use(node: plasmid.Node) -> Iterator[None]:
     assert node.totals("limits/").get("hits") == 1
     node.close()
     assert list(messages) == []
-
-
-@contextmanager
-def server(command: str) -> Iterator[int]:
-    """Run a server until the block ends. `FD` in the command is a socket. Yields its port."""
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        words = command.replace("FD", str(listener.fileno())).split()
-        with Popen([sys.executable, "-m", *words], pass_fds=[listener.fileno()]) as process:
-            try:
-                yield listener.getsockname()[1]
-            finally:
-                process.terminate()
 
 
 @pytest.mark.parametrize(

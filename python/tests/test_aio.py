@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager
 
 import pytest
-from common import TIMEOUT, in_sync, state, until
+from common import TIMEOUT, state, until
 
 import plasmid
 from plasmid.aio import Traffic, pull, serve
@@ -47,12 +47,10 @@ async def disconnect(writer: asyncio.StreamWriter) -> None:
 async def test_pull_and_serve_use_any_connection() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     served = Traffic()
-    done = asyncio.Event()
 
     async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await serve(b, reader, writer, traffic=served)
         await disconnect(writer)
-        done.set()
 
     async with listening(handler) as address:
         reader, writer = await asyncio.open_connection(*address)
@@ -64,8 +62,7 @@ async def test_pull_and_serve_use_any_connection() -> None:
         with pytest.raises(ValueError, match="rounds of one host and one mode"):
             await pull(a, reader, writer, mode="pull")
         await disconnect(writer)
-        await done.wait()
-    assert in_sync([a, b])
+    assert state(a) == state(b)
     assert (served.bytes_in, served.bytes_out) == (traffic.bytes_out, traffic.bytes_in)
     assert traffic.bytes_in > 0
 

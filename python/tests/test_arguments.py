@@ -10,6 +10,9 @@ from common import exchange
 
 import plasmid
 
+MAKE: Any = plasmid.Host
+HOST: Any = plasmid.Host("a")
+
 
 class Shape(enum.IntEnum):
     ROUND = 7
@@ -168,19 +171,11 @@ def test_text_that_cannot_be_encoded_is_refused() -> None:
         plasmid.Host("a").set("\ud800", "v")
 
 
-@pytest.mark.parametrize("option", ["seed", "nonce", "generation", "value_bytes"])
-def test_numbers_are_ints_of_64_bits(option: str) -> None:
-    make: Any = plasmid.Host
-    for wrong in (True, 1.0, "1"):
-        with pytest.raises(TypeError, match="expected int, not"):
-            make("a", **{option: wrong})
-    for wrong in (-1, 2**64):
-        with pytest.raises(ValueError, match=r"expected an int from 0 to 2\*\*64 - 1"):
-            make("a", **{option: wrong})
-    make("a", **{option: 1})
-
-
 NUMBERS: list[tuple[str, Callable[[Any], object]]] = [
+    ("seed", lambda number: MAKE("a", seed=number)),
+    ("nonce", lambda number: MAKE("a", nonce=number)),
+    ("generation", lambda number: MAKE("a", generation=number)),
+    ("value_bytes", lambda number: MAKE("a", value_bytes=number)),
     ("ttl_ms", lambda number: plasmid.Host("a").set("k", "v", number)),
     ("now_ms", lambda number: plasmid.Host("a").tick(number)),
     ("up_to", lambda number: plasmid.Host("a").compact(number)),
@@ -189,7 +184,7 @@ NUMBERS: list[tuple[str, Callable[[Any], object]]] = [
 
 
 @pytest.mark.parametrize(("name", "call"), NUMBERS)
-def test_times_and_counts_are_ints_of_64_bits(name: str, call: Callable[[Any], object]) -> None:
+def test_numbers_are_ints_of_64_bits(name: str, call: Callable[[Any], object]) -> None:
     for wrong in (True, 1.0, "1"):
         with pytest.raises(TypeError, match="expected int, not") as mistyped:
             call(wrong)
@@ -198,12 +193,8 @@ def test_times_and_counts_are_ints_of_64_bits(name: str, call: Callable[[Any], o
         with pytest.raises(ValueError, match=r"expected an int from 0 to 2\*\*64 - 1"):
             call(wrong)
     call(0)
-    if name != "up_to":
+    if name not in ("up_to", "generation", "value_bytes"):
         call(2**64 - 1)
-
-
-MAKE: Any = plasmid.Host
-HOST: Any = plasmid.Host("a")
 
 
 @pytest.mark.parametrize(
@@ -241,25 +232,23 @@ def test_errors_name_the_wrong_argument(name: str, call: Callable[[], object]) -
 
 
 def test_unknown_options_are_refused() -> None:
-    make: Any = plasmid.Host
     with pytest.raises(TypeError, match=r"argument 'colour'; see help\(plasmid.Host\)"):
-        make("a", colour="red")
+        MAKE("a", colour="red")
     for option in ("history", "relaxed"):
         with pytest.raises(TypeError, match=f"argument '{option}': pass state=LocalState"):
-            make("a", **{option: False})
+            MAKE("a", **{option: False})
     with pytest.raises(ValueError, match="ordering is 'depth' or 'breadth', not 'width'"):
-        make("a", ordering="width")
+        MAKE("a", ordering="width")
     with pytest.raises(ValueError, match="digests is 'smallest' or 'plain' or 'sketch', not 'all'"):
-        make("a", digests="all")
+        MAKE("a", digests="all")
     with pytest.raises(TypeError):
-        make("a", state=True)
+        MAKE("a", state=True)
     with pytest.raises(TypeError):
-        make("a", "breadth")
+        MAKE("a", "breadth")
     with pytest.raises(TypeError):
-        make()
-    stream: Any = plasmid.Host("a").create_stream
+        MAKE()
     with pytest.raises(ValueError, match="mode is 'pull' or 'push-pull', not 'push'"):
-        stream(mode="push")
+        HOST.create_stream(mode="push")
 
 
 def test_streams_and_batches_have_no_public_constructor() -> None:
@@ -283,12 +272,11 @@ def test_streams_and_batches_have_no_public_constructor() -> None:
     ],
 )
 def test_options_have_ranges(limit: str, minimum: int, maximum: int) -> None:
-    make: Any = plasmid.Host
-    make("a", **{limit: minimum})
-    make("a", **{limit: maximum})
+    MAKE("a", **{limit: minimum})
+    MAKE("a", **{limit: maximum})
     for value in {max(minimum, 1) - 1, maximum + 1} - {minimum}:
         with pytest.raises(plasmid.LimitError) as caught:
-            make("a", **{limit: value})
+            MAKE("a", **{limit: value})
         assert caught.value.limit == limit
         assert caught.value.value == value
         assert caught.value.max == (minimum if value < minimum else maximum)

@@ -4,13 +4,12 @@ import errno
 import os
 import struct
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from common import run_python, wait_until
+from common import Program, run_python, wait_until
 
 import plasmid
 
@@ -85,10 +84,8 @@ if os.fork() == 0:
     print("forked", flush=True)
 sys.stdin.read()
 """
-    pipe = subprocess.PIPE
-    with subprocess.Popen([sys.executable, "-c", code], stdin=pipe, stdout=pipe) as parent:
-        assert parent.stdout
-        parent.stdout.readline()
+    with Program(code) as parent:
+        parent.read_line()
         parent.kill()
         parent.wait()
         with plasmid.Node(cluster, data_dir=tmp_path) as node:
@@ -138,7 +135,7 @@ def test_a_group_that_cannot_be_kept_passes_its_access_to_no_other(public: Path)
     path.chmod(0o640)
     start = f"import os, plasmid, plasmid._log; os.setgid({NOBODY}); os.setuid({NOBODY})\n"
     code = f"plasmid.Host('a', state=plasmid.DurableState({str(path)!r})).close()"
-    subprocess.run([sys.executable, "-c", start + code], check=True)
+    run_python("-c", start + code)
     assert (path.stat().st_gid, path.stat().st_mode & 0o777) == (NOBODY, 0o600)
 
 

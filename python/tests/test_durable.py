@@ -9,12 +9,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import exchange, open_files, run_concurrently, state
+from common import calls_that_need_an_open_host, exchange, open_files, run_concurrently, state
 
 import plasmid
 from plasmid import DurableState, Host, LocalState
-
-NOW = 1_700_000_000_000
 
 
 def test_durable_state_has_value_semantics(path: Path) -> None:
@@ -183,30 +181,8 @@ def test_io_errors_are_os_errors(path: Path) -> None:
     assert (caught.value.errno, caught.value.filename) == (None, "nul\0byte")
 
 
-CLOSED: dict[str, Callable[[Host], object]] = {
-    "set": lambda host: host.set("k", "w"),
-    "set_expiring": lambda host: host.set("k", "w", ttl_ms=1),
-    "setitem": lambda host: host.__setitem__("k", "w"),
-    "delete": lambda host: host.delete("k"),
-    "delitem": lambda host: host.__delitem__("absent"),
-    "batch": lambda host: host.batch(),
-    "tick": lambda host: host.tick(NOW),
-    "compact": lambda host: host.compact(),
-    "leave": lambda host: host.leave(),
-    "renew": lambda host: host.renew(),
-    "evict": lambda host: host.evict("peer"),
-    "initiate": lambda host: host.initiate(),
-    "receive": lambda host: host.receive(Host("b").initiate()),
-    "receive nothing": lambda host: host.receive(b""),
-    "create_stream": lambda host: host.create_stream(),
-    "exchange": lambda host: host.exchange(),
-    "with": lambda host: host.__enter__(),
-}
-
-
-@pytest.mark.parametrize("verb", CLOSED)
 @pytest.mark.parametrize("storage", ["in memory", "in a file", "relaxed"])
-def test_a_closed_host_can_only_be_read(path: Path, storage: str, verb: str) -> None:
+def test_a_closed_host_can_only_be_read(path: Path, storage: str) -> None:
     durable = DurableState(path, relaxed=storage == "relaxed")
     peer = Host("peer")
     peer["p"] = "v"
@@ -214,14 +190,7 @@ def test_a_closed_host_can_only_be_read(path: Path, storage: str, verb: str) -> 
         host["k"] = "v"
         exchange(host, peer)
         cursor = host.changes()[1]
-        stream, responder = host.create_stream(), host.exchange()
-    calls: list[Callable[[], object]] = [
-        lambda: CLOSED[verb](host),
-        stream.transmit,
-        responder.transmit,
-        lambda: stream.receive(b""),
-        lambda: responder.receive(b""),
-    ]
+        calls = calls_that_need_an_open_host(host)
     for call in calls:
         with pytest.raises(plasmid.ClosedError, match="the host is closed"):
             call()
@@ -244,11 +213,6 @@ def test_the_end_of_the_block_closes_the_host(path: Path) -> None:
         raise KeyError
     with pytest.raises(plasmid.ClosedError):
         host["k"] = "w"
-    # A batch that was open when the host closed is not written.
-    host = Host("a", state=DurableState(path))
-    with pytest.raises(plasmid.ClosedError), host.batch() as batch:
-        batch.set("k", "w")
-        host.close()
     assert Host("a", state=DurableState(path))["k"] == "v"
 
 

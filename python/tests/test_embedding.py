@@ -9,14 +9,12 @@ import socket
 import subprocess
 import sys
 import sysconfig
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from pathlib import Path
-from typing import Any
 from urllib.request import urlopen
 
 import pytest
-from common import ROOT, TIMEOUT, wait_until
+from common import ROOT, TIMEOUT, running, wait_until
 
 import plasmid
 
@@ -49,15 +47,6 @@ def build(prefix: Path, source: str, *flags: str) -> Path:
     command = ["cc", "-xc", "-", f"-I{prefix}/include", f"-L{prefix}/lib", *flags, "-o", "program"]
     subprocess.run(command, input=source, text=True, cwd=prefix, check=True)
     return prefix / "program"
-
-
-@contextmanager
-def running(*command: object, **options: Any) -> Iterator["subprocess.Popen[bytes]"]:
-    with subprocess.Popen(list(map(str, command)), **options) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
 
 
 def free_ports() -> list[int]:

@@ -2,11 +2,9 @@
 
 import os
 import signal
-import subprocess
-import sys
 
 import pytest
-from common import TIMEOUT, run_python
+from common import Program, run_python
 
 import plasmid
 
@@ -87,26 +85,15 @@ def test_every_wait_lets_other_greenlets_run(start: str, cluster: str) -> None:
 
 @pytest.mark.parametrize("library", ["gevent", "eventlet"])
 def test_closing_lets_other_greenlets_run(library: str, cluster: str) -> None:
-    def start(code: str) -> "subprocess.Popen[str]":
-        pipe = subprocess.PIPE
-        command = [sys.executable, "-c", code, cluster]
-        return subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True)
-
     idle = (
         "import sys, plasmid; it = plasmid.Node(sys.argv[1], failure_timeout_ms=600_000); input()"
     )
-    with start(idle) as peer, start(STARTS[library] + LEAVE) as process:
-        try:
-            assert process.stdin
-            assert process.stdout
-            assert process.stdout.readline() == "joined\n"
-            peer.send_signal(signal.SIGSTOP)
-            os.waitid(os.P_PID, peer.pid, os.WSTOPPED)
-            print(file=process.stdin, flush=True)
-            assert process.stdout.readline() == "interrupted\n"
-        finally:
-            peer.kill()
-            process.kill()
+    with Program(idle, cluster) as peer, Program(STARTS[library] + LEAVE, cluster) as process:
+        assert process.read_line() == "joined"
+        peer.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, peer.pid, os.WSTOPPED)
+        process.write_line()
+        assert process.read_line() == "interrupted"
 
 
 def test_a_node_that_starts_before_the_patch_cooperates(cluster: str) -> None:
@@ -119,5 +106,5 @@ assert "on" in (change.value for change in node.changes(prefix="sale"))
 node.wait_seen()
 """
     with plasmid.Node(cluster) as node:
-        subprocess.run([sys.executable, "-c", code], check=True, timeout=TIMEOUT)
+        run_python("-c", code)
         assert node.shared["sale"] == "on"

@@ -2,13 +2,12 @@
 
 import os
 import re
-import sys
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from pathlib import Path
-from subprocess import PIPE, Popen
 
 import pytest
-from common import ROOT, wait_until
+from common import ROOT, Program, wait_until
 
 import plasmid
 
@@ -16,25 +15,20 @@ EXAMPLES = ROOT / "examples"
 NEED_A_SEED = {"machines.py", "pod.py"}
 STANDALONE = sorted({file.name for file in EXAMPLES.glob("guide/*.py")} - NEED_A_SEED)
 
-Start = Callable[..., Popen[str]]
+Start = Callable[..., Program]
 
 
 @pytest.fixture
 def start(cluster: str, tmp_path: Path) -> Iterator[Start]:
     """Return a function that starts an example in the test's own cluster."""
-    processes = []
 
-    def start(name: str, *arguments: str) -> Popen[str]:
+    def start(name: str, *arguments: str) -> Program:
         code = re.sub('"shop"|"guide"', repr(cluster), (EXAMPLES / name).read_text())
         assert cluster in code or "plasmid.Node" not in code, "the example has another cluster name"
-        command = [sys.executable, "-u", "-c", code, *arguments]
-        processes.append(Popen(command, cwd=tmp_path, stdout=PIPE, text=True))
-        return processes[-1]
+        return programs.enter_context(Program(code, *arguments, cwd=tmp_path))
 
-    yield start
-    for process in processes:
-        with process:
-            process.kill()
+    with ExitStack() as programs:
+        yield start
 
 
 @pytest.fixture
@@ -49,12 +43,6 @@ def seed(cluster: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[plasmid.Node
         yield node
 
 
-def read_lines(process: Popen[str], count: int) -> set[str]:
-    """Wait for the next `count` lines of a process."""
-    assert process.stdout
-    return {process.stdout.readline().strip() for _ in range(count)}
-
-
 @pytest.mark.parametrize("name", STANDALONE)
 def test_the_assertions_of_an_example_hold(start: Start, name: str) -> None:
     process = start(f"guide/{name}")
@@ -67,18 +55,19 @@ def test_the_shortest_program_publishes_both_keys(start: Start, cluster: str) ->
         process = start("shortest.py")
         wait_until(lambda: node.shared.get("sale") == "on")
         wait_until(lambda: list(node.host.get_from_all("load").values()) == ["17"])
-        assert "Change(" in read_lines(process, 1).pop()
+        assert "Change(" in process.read_line()
 
 
 def test_three_members_share_a_flag(start: Start, cluster: str) -> None:
     members = [start("member.py"), start("member.py"), start("member.py", cluster, "on")]
     for member in members:
-        writes = sorted(line.partition(": ")[2] for line in read_lines(member, 4))
+        lines = {member.read_line() for _ in range(4)}
+        writes = sorted(line.partition(": ")[2] for line in lines)
         assert writes == ["load is 17", "load is 17", "load is 17", "sale is on"]
 
 
 def test_a_node_joins_its_seed(start: Start, seed: plasmid.Node) -> None:
-    assert seed.id in read_lines(start("guide/machines.py"), 1).pop().split()
+    assert seed.id in start("guide/machines.py").read_line().split()
 
 
 def test_a_pod_receives_the_flag_and_leaves_on_sigterm(
@@ -86,7 +75,7 @@ def test_a_pod_receives_the_flag_and_leaves_on_sigterm(
 ) -> None:
     seed.shared["sale"] = "on"
     pod = start("guide/pod.py")
-    assert read_lines(pod, 1) == {"The sale is on"}
+    assert pod.read_line() == "The sale is on"
     probe = re.search(r"\[test, -f, (\w+)\]", (EXAMPLES / "guide/kubernetes.yaml").read_text())
     assert probe
     assert (tmp_path / probe[1]).exists()

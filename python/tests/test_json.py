@@ -9,7 +9,8 @@ from http import HTTPMethod, HTTPStatus
 from typing import Any
 
 import pytest
-from common import TIMEOUT, exchange, fuzz, run_python
+from common import TIMEOUT, exchange, run_python
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import plasmid
@@ -67,13 +68,18 @@ FLOATS = st.floats(allow_nan=False, allow_infinity=False)
 SCALARS = st.one_of(st.none(), st.booleans(), st.integers(), FLOATS, st.text())
 
 
-@fuzz(st.recursive(SCALARS, lambda one: st.lists(one) | st.dictionaries(st.text(), one)))
-def test_any_value_comes_back_with_its_types(value: Any) -> None:
-    writer = host()
-    writer["k"] = value
-    assert repr(writer["k"]) == repr(value)
-    raw = plasmid.Host.restore(writer.snapshot())["k"]
-    assert raw == json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+@pytest.mark.parametrize("count", [100, pytest.param(3000, marks=pytest.mark.deep)])
+def test_any_value_comes_back_with_its_types(count: int) -> None:
+    @settings(max_examples=count, deadline=None, derandomize=True, database=None)
+    @given(st.recursive(SCALARS, lambda one: st.lists(one) | st.dictionaries(st.text(), one)))
+    def check(value: Any) -> None:
+        writer = host()
+        writer["k"] = value
+        assert repr(writer["k"]) == repr(value)
+        raw = plasmid.Host.restore(writer.snapshot())["k"]
+        assert raw == json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+
+    check()
 
 
 def test_big_ints_tuples_and_enums_are_converted() -> None:

@@ -1,13 +1,11 @@
-"""Live views, and the provider for OpenFeature."""
+"""Live views."""
 
 import asyncio
 import json
-import subprocess
-import sys
 import threading
 
 import pytest
-from common import ROOT, exchange
+from common import ROOT, Program, exchange
 
 import plasmid
 
@@ -78,23 +76,8 @@ def test_a_thread_waits_for_a_difference() -> None:
     assert next(diffs).added == {("a", "load"): "1"}
 
 
-def test_the_provider_checks_the_type_of_each_flag() -> None:
-    pytest.importorskip("openfeature")
-    from plasmid.openfeature import Provider
-
-    host = plasmid.Host("a", encoding="json")
-    provider = Provider(host, "f/")
-    host.shared.update({"f/on": True, "f/one": 1, "f/text": "x", "f/list": [1]})
-    assert provider.resolve_string_details("text", "").value == "x"
-    assert provider.resolve_object_details("list", {}).value == [1]
-    assert repr(provider.resolve_float_details("one", 0.5).value) == "1.0"
-    for name, code in ("on", "TYPE_MISMATCH"), ("absent", "FLAG_NOT_FOUND"):
-        details = provider.resolve_integer_details(name, 7)
-        assert (details.value, details.error_code and details.error_code.name) == (7, code)
-
-
 @pytest.mark.parametrize(
-    ("name", "line"), [("settings", "{'settings/max': 3} {} {}\n"), ("open_feature", "True\n")]
+    ("name", "line"), [("settings", "{'settings/max': 3} {} {}"), ("open_feature", "True")]
 )
 def test_an_example_reads_the_cluster(
     name: str, line: str, cluster: str, monkeypatch: pytest.MonkeyPatch
@@ -103,8 +86,5 @@ def test_an_example_reads_the_cluster(
     monkeypatch.setenv("PLASMID_CLUSTER", cluster)
     with plasmid.Node(cluster, encoding="json") as node:
         node.shared.update({"settings/max": 3, "flags/sale": True})
-        command = [sys.executable, str(RECIPES / f"{name}.py")]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as example:
-            first = example.stdout and example.stdout.readline()
-            example.kill()
-    assert first == line
+        with Program((RECIPES / f"{name}.py").read_text()) as example:
+            assert example.read_line() == line

@@ -1,20 +1,17 @@
 """Nodes and their processes: forks, Ctrl-C, a blocked GIL, and process exit."""
 
-import multiprocessing
 import os
 import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 
 import pytest
-from common import TIMEOUT, wait_until
+from common import TIMEOUT, Program, in_child, wait_until
 
 import plasmid
 
-FORK = multiprocessing.get_context("fork")
 # The exit code of a child that cannot read, because the node's thread held the lock at the fork.
 FORKED_IN_A_WRITE = 3
 
@@ -25,16 +22,9 @@ node = plasmid.Node(sys.argv[1], failure_timeout_ms=600_000)
 """
 
 
-@contextmanager
-def program(code: str, cluster: str) -> "Iterator[subprocess.Popen[str]]":
-    """Run `code` after START in a new process, which is killed when the block ends."""
-    command = [sys.executable, "-W", "error", "-c", START + code, cluster]
-    pipe = subprocess.PIPE
-    with subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=pipe, text=True) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
+def program(code: str, cluster: str) -> Program:
+    env = os.environ | {"PYTHONWARNINGS": "error"}
+    return Program(START + code, cluster, stderr=subprocess.PIPE, env=env)
 
 
 def child(parent: plasmid.Node, cluster: str) -> None:
@@ -64,13 +54,9 @@ def child(parent: plasmid.Node, cluster: str) -> None:
 def test_a_forked_child_cannot_change_or_close_the_node_of_its_parent(cluster: str) -> None:
     with plasmid.Node(cluster, "parent") as node:
         node["k"] = "v"
-        while True:
-            process = FORK.Process(target=child, args=(node, cluster))
-            process.start()
-            process.join()
-            if process.exitcode != FORKED_IN_A_WRITE:
-                break
-        assert process.exitcode == 0
+        while (status := in_child(child, node, cluster)) == FORKED_IN_A_WRITE:
+            pass
+        assert status == 0
         wait_until(lambda: node.host.status("child") == "left")
         node["k"] = "w"
 
@@ -94,8 +80,7 @@ with node:
         print("interrupted")
 """
     with program(code, cluster) as process:
-        assert process.stdout
-        assert process.stdout.readline() == "waiting\n"
+        assert process.read_line() == "waiting"
         time.sleep(0.2)
         process.send_signal(signal.SIGINT)
         assert process.communicate(timeout=TIMEOUT) == ("interrupted\n", "")
@@ -113,15 +98,13 @@ except KeyboardInterrupt:
     print("interrupted")
 """
     with program(code, cluster) as a, program("sys.stdin.readline()", cluster) as b:
-        assert a.stdout
-        assert a.stdin
-        assert a.stdout.readline() == "joined\n"
+        assert a.read_line() == "joined"
         # Freeze the only peer, so that `leave` blocks.
         b.send_signal(signal.SIGSTOP)
         # The node's thread runs on until the main thread has received the signal.
         os.waitid(os.P_PID, b.pid, os.WSTOPPED)
-        print(file=a.stdin, flush=True)
-        assert a.stdout.readline() == "leaving\n"
+        a.write_line()
+        assert a.read_line() == "leaving"
         time.sleep(0.2)
         a.send_signal(signal.SIGINT)
         assert a.communicate(timeout=TIMEOUT) == ("interrupted\n", "")
@@ -131,8 +114,7 @@ def test_a_node_gossips_while_the_gil_is_held(cluster: str) -> None:
     # A call through PyDLL does not release the GIL.
     code = "node['k'] = 'v'; print('busy', flush=True); ctypes.PyDLL(None).pause()"
     with program(code, cluster) as process, plasmid.Node(cluster, "b") as b:
-        assert process.stdout
-        assert process.stdout.readline() == "busy\n"
+        assert process.read_line() == "busy"
         wait_until(lambda: "v" in b.host.get_from_all("k").values())
 
 

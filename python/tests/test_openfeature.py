@@ -88,3 +88,15 @@ def test_a_host_without_the_json_encoding_has_typed_flags(encoding: Any) -> None
     default: Any = None
     details = provider.resolve_float_details("plain", default)
     assert (details.value, details.error_code) == (default, ErrorCode.TYPE_MISMATCH)
+
+
+def test_the_provider_checks_the_type_of_each_flag() -> None:
+    host = plasmid.Host("a", encoding="json")
+    provider = Provider(host, "f/")
+    host.shared.update({"f/on": True, "f/one": 1, "f/text": "x", "f/list": [1]})
+    assert provider.resolve_string_details("text", "").value == "x"
+    assert provider.resolve_object_details("list", {}).value == [1]
+    assert repr(provider.resolve_float_details("one", 0.5).value) == "1.0"
+    for name, code in ("on", "TYPE_MISMATCH"), ("absent", "FLAG_NOT_FOUND"):
+        details = provider.resolve_integer_details(name, 7)
+        assert (details.value, details.error_code and details.error_code.name) == (7, code)

@@ -6,7 +6,6 @@ import modulefinder
 import os
 import pydoc
 import re
-import subprocess
 import sys
 import tomllib
 from concurrent.futures import ThreadPoolExecutor
@@ -28,14 +27,7 @@ def pip_install(*arguments: str) -> str:
     # pip runs maturin, which is beside the interpreter.
     path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
     options = ["--no-deps", "--no-build-isolation", "--no-input", *arguments]
-    run = subprocess.run(
-        [sys.executable, "-m", "pip", "install", *options],
-        env={**os.environ, "PATH": path},
-        capture_output=True,
-        text=True,
-    )
-    assert run.returncode == 0, run.stderr
-    return run.stdout
+    return run_python("-m", "pip", "install", *options, env=os.environ | {"PATH": path}).stdout
 
 
 def test_the_package_has_the_version_of_the_repository() -> None:

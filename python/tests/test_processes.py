@@ -1,13 +1,14 @@
 """Forks: the parent keeps its hosts, and the child creates its own."""
 
 import multiprocessing
-from collections.abc import Callable
 from multiprocessing.connection import Connection
+from pathlib import Path
 
 import pytest
-from common import state
+from common import calls_that_need_an_open_host, in_child, open_files, state
 
 import plasmid
+from plasmid import DurableState, Host
 
 FORK = multiprocessing.get_context("fork")
 
@@ -36,84 +37,60 @@ def test_hosts_survive_a_fork() -> None:
     assert set(state(host)) == {"child", "parent"}
 
 
-HOST = plasmid.Host("parent")
-HOST["k"] = "v"
-BATCH = HOST.batch()
-BATCH.__enter__()
-BATCH.set("k", "w")
-STREAM, EXCHANGE = HOST.create_stream(), HOST.exchange()
-SYN = plasmid.Host("other").initiate()
-
-
-USES: list[Callable[[], object]] = [
-    lambda: HOST.set("k", "w"),
-    lambda: HOST.set("k", "w", ttl_ms=1),
-    lambda: HOST.__setitem__("k", "w"),
-    lambda: HOST.delete("k"),
-    lambda: HOST.__delitem__("k"),
-    HOST.batch,
-    lambda: BATCH.__exit__(None, None, None),
-    lambda: HOST.tick(1),
-    HOST.compact,
-    HOST.leave,
-    HOST.renew,
-    lambda: HOST.evict("other"),
-    HOST.initiate,
-    lambda: HOST.receive(SYN),
-    lambda: HOST.receive(b""),
-    STREAM.transmit,
-    lambda: STREAM.receive(b""),
-    EXCHANGE.transmit,
-    lambda: EXCHANGE.receive(b""),
-    HOST.create_stream,
-    HOST.exchange,
-]
-
-
-def use(number: int) -> str:
-    """Try `USES[number]` on the inherited host in a pool worker. Return the error message."""
-    assert HOST["k"] == "v"
-    assert HOST.items() == [("k", "v")]
-    assert repr(HOST)
-    assert HOST.max_version() == STREAM.rounds + 1 == 1
-    assert HOST.status("parent") == "present"
-    assert [change.kind for change in HOST.changes()[0]] == ["join", "set"]
-    assert plasmid.Host.restore(HOST.snapshot())["k"] == "v"
-    with pytest.raises(plasmid.ConflictError) as caught:
-        USES[number]()
-    assert HOST.updates() == [(1, "k", "v")]
-    return str(caught.value)
-
-
-def test_a_forked_child_can_only_read_the_host_of_its_parent() -> None:
-    with FORK.Pool(2) as pool:
-        texts = set(pool.map(use, range(len(USES))))
-    text = "the host belongs to the parent process; create a host with a new id after a fork"
-    assert texts == {text}
-    # The parent can still use its host.
-    assert HOST.receive(plasmid.Host("other").initiate())
-
-
-def fork_chain(pipe: "Connection[bytes, bytes]", left: int) -> None:
-    """Create and use a host in this process, and in a chain of `left` forked descendants."""
-    host = plasmid.Host(left)
+@pytest.mark.parametrize("storage", ["in memory", "in a file", "relaxed"])
+def test_a_forked_child_can_only_read_the_host_of_its_parent(path: Path, storage: str) -> None:
+    durable = DurableState(path, relaxed=storage == "relaxed")
+    option = plasmid.LocalState() if storage == "in memory" else durable
+    host = Host("parent", state=option)
     host["k"] = "v"
-    if left:
-        process = FORK.Process(target=fork_chain, args=(pipe, left - 1))
-        process.start()
-        process.join()
-        assert process.exitcode == 0
-        host["k"] = "w"
-    pipe.send_bytes(host["k"].encode())
+    host.tick(1)
+    stream, calls = host.create_stream(), [*calls_that_need_an_open_host(host), host.close]
+    files = {file: file.read_bytes() for file in path.parent.glob(path.name)}
+    text = "^the host belongs to the parent process; create a host with a new id after a fork$"
+
+    def child() -> None:
+        nonlocal host, stream
+        while calls:
+            with pytest.raises(plasmid.ConflictError, match=text):
+                calls.pop(0)()
+        assert host["k"] == Host.restore(host.snapshot())["k"] == "v"
+        assert host.items() == [("k", "v")]
+        assert host.updates() == [(1, "k", "v")]
+        assert host.max_version() == stream.rounds + 1 == 1
+        assert host.status("parent") == "present"
+        assert [change.kind for change in host.changes()[0]] == ["join", "set"]
+        assert host.state == option
+        assert repr(host)
+        # Neither leaving a `with` block nor dropping the host may change the file.
+        assert host.__exit__(None, None, None) is None  # type: ignore[func-returns-value]
+        if option is durable:
+            with pytest.raises(plasmid.InUseError):
+                Host("parent", state=durable)
+            assert str(path) in open_files()
+            del host, stream
+            assert str(path) not in open_files()
+
+    assert in_child(child) == 0
+    assert {file: file.read_bytes() for file in files} == files
+    # The parent can still use its host.
+    assert host.receive(Host("other").initiate())
+    host["k"] = "x"
+    host.close()
+    if option is durable:
+        with Host("parent", state=durable) as again:
+            assert (again["k"], again.generation) == ("x", host.generation)
 
 
 def test_every_child_can_create_a_host() -> None:
-    ours, theirs = FORK.Pipe()
-    process = FORK.Process(target=fork_chain, args=(theirs, 2))
-    process.start()
-    assert [ours.recv_bytes() for _ in range(3)] == [b"v", b"w", b"w"]
-    process.join()
-    assert process.exitcode == 0
+    def write_around_a_fork(descendants: int) -> None:
+        host = Host(descendants)
+        host["k"] = "v"
+        if descendants:
+            assert in_child(write_around_a_fork, descendants - 1) == 0
+        host["k"] += "w"
+        assert host["k"] == "vw"
+
+    write_around_a_fork(3)
 
 
 def test_a_forked_child_cannot_use_the_gossiper_of_its_parent() -> None:
@@ -124,8 +101,26 @@ def test_a_forked_child_cannot_use_the_gossiper_of_its_parent() -> None:
             with pytest.raises(plasmid.ConflictError):
                 call()
 
-    process = FORK.Process(target=gossip)
+    assert in_child(gossip) == 0
+    assert gossiper.transmit()[0][0] == "there"
+
+
+def test_a_forked_child_does_not_lock_a_closed_file(path: Path) -> None:
+    host = Host("a", state=DurableState(path))
+    host["k"] = "v"
+    ours, theirs = FORK.Pipe()
+
+    def child() -> None:
+        theirs.recv()
+        assert host["k"] == "v"
+
+    process = FORK.Process(target=child, daemon=True)
     process.start()
+    host.close()
+    with Host("a", state=DurableState(path)) as host:
+        assert host["k"] == "v"
+        host["k"] = "w"
+    ours.send(None)
     process.join()
     assert process.exitcode == 0
-    assert gossiper.transmit()[0][0] == "there"
+    assert Host("a", state=DurableState(path))["k"] == "w"

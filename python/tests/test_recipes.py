@@ -5,11 +5,12 @@ import os
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 import pytest
-from common import ROOT, TIMEOUT, wait_until
+from common import ROOT, TIMEOUT, Program, wait_until
 
 import plasmid
 
@@ -23,24 +24,16 @@ for line in sys.stdin:
 """
 
 
-class Worker:
+class Worker(Program):
     """A process that creates an object of a recipe as `it`, and evaluates expressions."""
 
-    def __init__(self, constructor: str) -> None:
-        command = [sys.executable, "-c", EVALUATE, constructor]
-        self.process = subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
-        )
-
     def __call__(self, expression: str) -> Any:
-        assert self.process.stdin
-        assert self.process.stdout
-        print(expression, file=self.process.stdin, flush=True)
-        return ast.literal_eval(self.process.stdout.readline())
+        self.write_line(expression)
+        return ast.literal_eval(self.read_line())
 
     def kill(self) -> None:
-        with self.process:
-            self.process.kill()
+        super().kill()
+        self.wait()
 
 
 Start = Callable[[str], Worker]
@@ -52,16 +45,14 @@ def start(cluster: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iter
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PLASMID_CLUSTER", cluster)
     monkeypatch.setenv("PYTHONPATH", str(RECIPES), prepend=os.pathsep)
-    workers: list[Worker] = []
 
     def start(constructor: str) -> Worker:
-        workers.append(Worker(constructor))
-        workers[-1]("None")
-        return workers[-1]
+        worker = workers.enter_context(Worker(EVALUATE, constructor))
+        worker("None")
+        return worker
 
-    yield start
-    for worker in workers:
-        worker.kill()
+    with ExitStack() as workers:
+        yield start
 
 
 def test_flags_survive_the_end_of_all_workers(start: Start) -> None:
@@ -147,7 +138,7 @@ def test_clients_choose_the_least_loaded_backend_that_is_alive(start: Start) -> 
         wait_until(lambda: worker("it.choose('api')") == "http://10")  # noqa: B023
     assert start("discovery.Services().choose('api')")("it") == "http://10"
 
-    backends[10].process.communicate()
+    backends[10].communicate()
     wait_until(lambda: client("it.choose('api')") == "http://11")
 
 

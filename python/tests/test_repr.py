@@ -1,10 +1,10 @@
 """Every object has a useful and safe `repr`, in every state."""
 
 import inspect
-import multiprocessing
 from typing import Any
 
 import pytest
+from common import in_child
 from public import PUBLIC, SECRET, TEXT, samples
 
 import plasmid
@@ -43,10 +43,7 @@ def test_a_forked_child_gets_no_error_and_no_warning(
         assert not caplog.records
 
     with samples(cluster) as objects:
-        process = multiprocessing.get_context("fork").Process(target=child)
-        process.start()
-        process.join()
-    assert process.exitcode == 0
+        assert in_child(child) == 0
 
 
 @pytest.mark.skipif(not hasattr(plasmid.Host, "_panic"), reason="built without debug assertions")

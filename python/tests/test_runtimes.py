@@ -5,17 +5,16 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from subprocess import STDOUT, Popen, check_call
+from subprocess import check_call
 from urllib.request import urlopen
 
 import pytest
-from common import TIMEOUT, wait_until
+from common import TIMEOUT, server, wait_until
 
 import plasmid
 
 pytestmark = pytest.mark.deep
 
-BIN = Path(sys.executable).parent
 
 APPLICATION = """
 import os, plasmid
@@ -67,27 +66,6 @@ def node(cluster: str, tmp_path: Path) -> Iterator[plasmid.Node]:
 
 
 @contextmanager
-def server(command: str, directory: Path) -> Iterator[int]:
-    """Run a server until the block ends. `FD` in the command is a socket. Yields its port."""
-    with socket.create_server(("127.0.0.1", 0)) as listener, (directory / "log").open("wb") as log:
-        program, *words = command.replace("FD", str(listener.fileno())).split()
-        descriptors = [listener.fileno()]
-        process = Popen(
-            [BIN / program, *words], cwd=directory, stdout=log, stderr=STDOUT, pass_fds=descriptors
-        )
-        try:
-            yield listener.getsockname()[1]
-        finally:
-            process.terminate()
-            try:
-                process.wait(TIMEOUT)
-            finally:
-                process.kill()
-                process.wait()
-                print((directory / "log").read_text())
-
-
-@contextmanager
 def request(port: int, path: str) -> Iterator[socket.socket]:
     with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
         connection.sendall(f"GET /{path} HTTP/1.0\r\n\r\n".encode())
@@ -114,7 +92,7 @@ UWSGI = f"uwsgi --master --die-on-term --http-socket fd://FD --wsgi-file app.py 
     ids=["sync", "gthread", "gevent", "uwsgi", "uwsgi with threads"],
 )
 def test_two_requests_wait_at_once(command: str, node: plasmid.Node, tmp_path: Path) -> None:
-    with server(command, tmp_path) as port, request(port, "a") as first:
+    with server(command, cwd=tmp_path) as port, request(port, "a") as first:
         wait_until(lambda: "a" in node.shared)
         with request(port, "b") as second:
             wait_until(lambda: "b" in node.shared)
@@ -130,7 +108,7 @@ def test_two_requests_wait_at_once(command: str, node: plasmid.Node, tmp_path: P
 @pytest.mark.parametrize("command", [f"{GUNICORN} --preload", UWSGI], ids=["gunicorn", "uwsgi"])
 def test_an_inherited_node_refuses_writes(command: str, tmp_path: Path) -> None:
     with (
-        server(command, tmp_path) as port,
+        server(command, cwd=tmp_path) as port,
         urlopen(f"http://127.0.0.1:{port}/a", timeout=TIMEOUT) as answer,
     ):
         assert answer.read() == b"refused"
@@ -140,6 +118,6 @@ def test_the_recycled_workers_of_celery_leave(node: plasmid.Node, tmp_path: Path
     send = "import tasks; [tasks.work.delay(number) for number in range(5)]"
     check_call([sys.executable, "-c", send], cwd=tmp_path)
     quiet = "--without-gossip --without-mingle --without-heartbeat"
-    with server(f"celery -A tasks worker -c 2 --max-tasks-per-child 2 {quiet}", tmp_path):
+    with server(f"celery -A tasks worker -c 2 --max-tasks-per-child 2 {quiet}", cwd=tmp_path):
         wait_until(lambda: len(node.shared) == 5)
     wait_until(lambda: all_have_left(node))

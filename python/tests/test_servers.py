@@ -2,18 +2,17 @@
 
 import json
 import os
-import re
 import shutil
 import signal
 import sys
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
-from subprocess import STDOUT, Popen, check_output
+from subprocess import check_output
 
 import pytest
-from common import ROOT, TIMEOUT, wait_until
+from common import ROOT, TIMEOUT, running, server, wait_until
 
 import plasmid
 
@@ -21,9 +20,9 @@ PROGRAMS = ROOT / "examples" / "servers"
 
 # Uvicorn kills workers that miss a health check. Its default timeout of 5 seconds is too short on a
 # busy machine. A longer timeout can also delay the restart of a killed worker.
-UVICORN = "uvicorn --port 0 --workers 3 --timeout-worker-healthcheck 25 asgi:app"
+UVICORN = "uvicorn --fd FD --workers 3 --timeout-worker-healthcheck 25 asgi:app"
 GUNICORN = (
-    "gunicorn --bind 127.0.0.1:0 --timeout 300 --no-control-socket"
+    "gunicorn --bind fd://FD --timeout 300 --no-control-socket"
     " --preload --config python:preload preload:app"
 )
 SUPERVISORD = "supervisor.supervisord --nodaemon --configuration supervisord.conf"
@@ -39,20 +38,6 @@ def node(cluster: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Itera
         yield node
 
 
-@contextmanager
-def server(command: str, directory: Path, output: Path) -> Iterator[None]:
-    """Run a server until the block ends."""
-    with output.open("wb") as file:
-        process = Popen(
-            [sys.executable, "-m", *command.split()], cwd=directory, stdout=file, stderr=STDOUT
-        )
-    try:
-        yield
-    finally:
-        process.terminate()
-        process.wait(TIMEOUT)
-
-
 def workers(node: plasmid.Node) -> dict[str, int]:
     """Return the process id of each worker, by node id."""
     return {id: int(pid) for id, pid in node.host.get_from_all("pid").items()}
@@ -63,15 +48,9 @@ def workers(node: plasmid.Node) -> dict[str, int]:
     [pytest.param(UVICORN, marks=pytest.mark.deep), GUNICORN],
     ids=["uvicorn", "gunicorn"],
 )
-def test_the_workers_of_a_server_share_a_flag(
-    node: plasmid.Node, tmp_path: Path, command: str
-) -> None:
-    output = tmp_path / "output"
-
+def test_the_workers_of_a_server_share_a_flag(node: plasmid.Node, command: str) -> None:
     def request(method: str, path: str) -> bytes:
-        address = re.search(r"http://([\d.]+):(\d+)", output.read_text())
-        assert address
-        with closing(HTTPConnection(address[1], int(address[2]), timeout=TIMEOUT)) as connection:
+        with closing(HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)) as connection:
             connection.request(method, path)
             response = connection.getresponse()
             assert response.status == 200
@@ -89,7 +68,7 @@ def test_the_workers_of_a_server_share_a_flag(
 
         wait_until(ask)
 
-    with server(command, PROGRAMS, output):
+    with server(command, cwd=PROGRAMS) as port:
         wait_until(lambda: len(workers(node)) == 3)
         request("PUT", "/on")
         pids = set(workers(node).values())
@@ -127,7 +106,7 @@ def test_the_members_are_the_same_after_a_restart(
         logs = [log.read_text() for log in directory.glob("worker-*.log")]
         return len(logs) == 3 and all(log.endswith(f"The sale is {value}\n") for log in logs)
 
-    with server(SUPERVISORD, directory, tmp_path / "output"):
+    with running(sys.executable, "-m", *SUPERVISORD.split(), cwd=directory):
         wait_until(lambda: len(workers(node)) == 3)
         node.shared["sale"] = "on"
         wait_until(lambda: all_have_seen("on"))

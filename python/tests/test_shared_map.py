@@ -1,18 +1,19 @@
 """`Host.shared`: the map that every host can write."""
 
+import contextlib
 import copy
 import pickle
 import threading
+import time
 from collections.abc import Callable, MutableMapping
 from pathlib import Path
 from typing import Any
 
 import pytest
-from common import exchange, pump, run_concurrently
+from common import NOW, exchange, pump, run_concurrently
 
 import plasmid
 
-NOW = 1_700_000_000_000
 YEAR = 365 * 24 * 3600 * 1000
 
 
@@ -206,3 +207,33 @@ def test_a_shared_map_keeps_its_host_alive_and_cannot_be_copied() -> None:
     make: Any = plasmid.SharedMap
     with pytest.raises(TypeError):
         make()
+
+
+def delete_item(shared: Any) -> None:
+    with contextlib.suppress(KeyError):
+        del shared["sale"]
+
+
+@pytest.mark.parametrize(
+    "delete",
+    [lambda shared: shared.delete("sale"), lambda shared: shared.pop("sale", None), delete_item],
+)
+def test_a_delete_works_before_the_key_has_arrived(
+    cluster: str, delete: Callable[[Any], object]
+) -> None:
+    writer = plasmid.Host("writer", cluster=cluster)
+    writer.tick(int(time.time() * 1000) - 1000)
+    writer.shared["sale"] = "on"
+    with plasmid.Node(cluster, listen="") as node:
+        assert delete(node.shared) is None
+        exchange(writer, node.host)
+        assert "sale" not in writer.shared
+
+
+@pytest.mark.deep
+def test_dropped_keys_are_counted() -> None:
+    host = plasmid.Host("a")
+    host.tick(1000)
+    for key in range(65_536 + 2):
+        host.shared.set(key, "", ttl_ms=60_000)
+    assert host.shared.dropped == 2

@@ -15,7 +15,7 @@ import plasmid
 THREADS = 8
 
 
-@pytest.fixture
+@pytest.fixture(autouse=True)
 def frequent_switches() -> Iterator[None]:
     """Let the interpreter switch between threads as often as it can."""
     before = sys.getswitchinterval()
@@ -24,16 +24,13 @@ def frequent_switches() -> Iterator[None]:
     sys.setswitchinterval(before)
 
 
-@pytest.fixture
-def no_preemption() -> Iterator[None]:
-    """Let a thread run until it releases the GIL voluntarily."""
-    before = sys.getswitchinterval()
-    sys.setswitchinterval(1000)
-    yield
-    sys.setswitchinterval(before)
+def run_round(first: plasmid.Host, second: plasmid.Host) -> None:
+    stream, responder = first.create_stream(mode="push-pull"), second.exchange()
+    while not stream.finished:
+        responder.receive(stream.transmit())
+        stream.receive(responder.transmit())
 
 
-@pytest.mark.usefixtures("frequent_switches")
 def test_many_threads_can_use_a_host() -> None:
     host = plasmid.Host("shared")
     rounds = 100
@@ -62,7 +59,6 @@ def test_many_threads_can_use_a_host() -> None:
     assert host.conflicts == host.skipped == 0
 
 
-@pytest.mark.usefixtures("frequent_switches")
 def test_a_reader_follows_while_others_write() -> None:
     host = plasmid.Host("shared")
     rounds = 200
@@ -109,7 +105,6 @@ def test_a_reader_follows_while_others_write() -> None:
     assert mirror == dict(host)
 
 
-@pytest.mark.usefixtures("frequent_switches")
 def test_many_threads_can_fill_a_batch() -> None:
     host = plasmid.Host("a")
     with host.batch() as batch:
@@ -124,17 +119,13 @@ def test_many_threads_can_fill_a_batch() -> None:
     assert len(host) == THREADS * 100
 
 
-@pytest.mark.usefixtures("frequent_switches")
 def test_concurrent_rounds_in_opposite_directions_do_not_deadlock() -> None:
     hosts = [plasmid.Host(number) for number in range(4)]
 
     def exchange_streams(first: plasmid.Host, second: plasmid.Host) -> None:
         for count in range(100):
             first[count] = count
-            stream, responder = first.create_stream(mode="push-pull"), second.exchange()
-            while not stream.finished:
-                responder.receive(stream.transmit())
-                stream.receive(responder.transmit())
+            run_round(first, second)
 
     pairs = [(hosts[i], hosts[j]) for i in range(4) for j in range(4) if i != j]
     run_concurrently(*(lambda pair=pair: exchange_streams(*pair) for pair in pairs))
@@ -146,7 +137,6 @@ def test_concurrent_rounds_in_opposite_directions_do_not_deadlock() -> None:
     assert all(state(host) == state(hosts[0]) for host in hosts)
 
 
-@pytest.mark.usefixtures("frequent_switches")
 def test_the_garbage_collector_can_use_a_host_during_a_call() -> None:
     host = plasmid.Host("a")
     for key in range(100):
@@ -176,7 +166,6 @@ def test_the_garbage_collector_can_use_a_host_during_a_call() -> None:
     assert seen == ["7"] * (300 * THREADS)
 
 
-@pytest.mark.usefixtures("frequent_switches")
 def test_threads_read_and_write_during_long_rounds() -> None:
     """Readers never see a part of a batch, and no write is lost."""
     peers, keys = 100, 40
@@ -219,10 +208,7 @@ def test_threads_read_and_write_during_long_rounds() -> None:
         try:
             for host in newcomers:
                 for _ in range(3):
-                    stream, responder = host.create_stream(mode="push-pull"), holder.exchange()
-                    while not stream.finished:
-                        responder.receive(stream.transmit())
-                        stream.receive(responder.transmit())
+                    run_round(host, holder)
         finally:
             done.set()
 
@@ -244,13 +230,8 @@ def large_host(auto_compact: bool = True) -> plasmid.Host:
     return full
 
 
-def large_message() -> bytes:
-    """Return a message that takes some time to apply."""
-    return large_host().receive(plasmid.Host("empty").initiate())
-
-
 def receive() -> Callable[[], object]:
-    message = large_message()
+    message = large_host().receive(plasmid.Host("empty").initiate())
     return lambda: plasmid.Host("reader").receive(message)
 
 
@@ -266,7 +247,6 @@ def compact() -> Callable[[], object]:
     return host.compact
 
 
-@pytest.mark.usefixtures("no_preemption")
 @pytest.mark.parametrize(
     "prepare",
     [
@@ -280,6 +260,8 @@ def compact() -> Callable[[], object]:
     ids=["receive", "restore", "compact", "snapshot", "changes", "items"],
 )
 def test_other_threads_run_during_long_calls(prepare: Callable[[], Callable[[], object]]) -> None:
+    # A thread now runs until it releases the GIL voluntarily.
+    sys.setswitchinterval(1000)
     inside = seen = False
     done = threading.Event()
 
