@@ -45,3 +45,29 @@ def test_a_stream_keeps_its_host_alive() -> None:
     gc.collect()
     pump(*ends)
     assert ends[0].finished
+
+
+@pytest.mark.parametrize("end", [True, False])
+def test_end_selects_one_round_or_many_without_a_warning(end: bool) -> None:
+    a, b = plasmid.Host("a"), plasmid.Host("b")
+    stream, responder = a.create_stream(end=end), b.exchange(end=end)
+    for value in "12":
+        b["k"] = value
+        stream.gossip()
+        pump(stream, responder)
+    assert stream.finished is responder.finished is end
+    assert a.get("k", participant="b") == ("1" if end else "2")
+
+
+@pytest.mark.parametrize("method", ["create_stream", "exchange"])
+def test_end_and_one_round_exclude_each_other(method: str) -> None:
+    call = getattr(plasmid.Host("a"), method)
+    text = rf"{method}\(\) got both 'one_round' and 'end'"
+    with pytest.raises(TypeError, match=text):
+        call(one_round=True, end=True)
+    with pytest.raises(TypeError, match=text):
+        call(False, end=True)
+    for name in ("end", "one_round"):
+        with pytest.raises(TypeError) as caught:
+            call(**{name: None})
+        assert caught.value.__notes__ == [f"while processing '{name}'"]
