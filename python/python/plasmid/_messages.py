@@ -72,13 +72,12 @@ class Messages(_Reader[Message[T] | Gap[T]], Generic[T]):
         return bool(self._page)
 
     def _try_next(self) -> Message[T] | Gap[T] | None:
-        if (item := self._pop()) is not None:
-            return item
-        self._page += self._source.take()
-        if len(self._page) > 1 and len(self._handles) > 1:
-            # Another thread may have found both the page and the source empty just now.
-            self._wake_all()
-        return self._pop()
+        while (item := self._pop()) is None and (page := self._source.take()):
+            self._page += page
+            if len(self._handles) > 1:
+                # Another thread may have found both the page and the source empty just now.
+                self._wake_all()
+        return item
 
     def _pop(self) -> Message[T] | Gap[T] | None:
         # Another thread can empty the page after the test.
