@@ -138,6 +138,6 @@ fn suggestion(py: Python<'_>, call: &str, name: &str) -> PyResult<String> {
     }
     let options = Settings::options().iter().filter(|option| takes(call, option));
     let names: Vec<_> = options.map(OptionInfo::name).chain(["encoding"]).collect();
-    let meant = py.import("plasmid._slips")?.call_method1("meant_option", (name, names))?;
+    let meant = py.import("plasmid._arguments")?.call_method1("meant_option", (name, names))?;
     Ok(if meant.is_none() { String::new() } else { format!(". Did you mean '{meant}'?") })
 }

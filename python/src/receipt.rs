@@ -37,8 +37,8 @@ fn warn_if_seconds(py: Python<'_>, host: &Host, version: u64) -> PyResult<()> {
         let newest = host.participant(host.id()).map_or(0, |own| own.max_version());
         version <= newest || host.is_shared_version(version)
     })?;
-    let slips = py.import("plasmid._slips")?;
-    if !is_written || slips.call_method1("is_literal", (version,))?.is_truthy()? {
+    let module = py.import("plasmid._arguments")?;
+    if !is_written || module.call_method1("is_literal", (version,))?.is_truthy()? {
         let text = format!(
             "wait_seen({version}) waits for version {version}, without a time limit: to wait for \
              all writes for at most {version} seconds, pass timeout={version}"

@@ -11,16 +11,15 @@
 - `Node` joins a cluster, and lists each `Member`. `node.host` is a `Host`, which has more methods.
 - A node's methods return `SharedMap`, `Changes`, `Messages`, `Totals`, `Live` and `LiveMembers`.
 - `new_secret` generates a cluster's secret. `plasmid.errors` has `Error` and all other exceptions.
-- `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`. It uses
-  `DurableState`, `LocalState`, `Batch`, `Answer`, `Stream` and `Exchange`.
+- `Host` needs no node, for a program with its own transport. See `help(plasmid.Host)`.
 - `Gossiper` runs a whole cluster over datagrams. `plasmid.aio` runs rounds over asyncio streams.
 """
 
 # There is no `__all__`, so that help() shows only `Node` in full.
 import typing as _typing
 
-# The extension needs three of these later, when the process may have lost the right to read them.
-from . import _deprecated, _green, _slips, _worker  # noqa: F401
+# The extension needs two of these later, when the process may have lost the right to read them.
+from . import _deprecated, _green, _worker  # noqa: F401
 from ._answer import Answer as Answer
 from ._change import DeleteChange as DeleteChange
 from ._change import ParticipantChange as ParticipantChange

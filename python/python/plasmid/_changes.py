@@ -3,8 +3,8 @@
 from datetime import timedelta
 from typing import Generic
 
+from ._arguments import seconds
 from ._change import Change, T
-from ._duration import seconds
 from ._native import Host, _News, _Watch
 from ._reader import _Reader
 

@@ -4,9 +4,9 @@ from collections.abc import ItemsView, Iterator, KeysView, Mapping, ValuesView
 from datetime import timedelta
 from typing import Any, Generic, NamedTuple, TypeVar
 
+from ._arguments import seconds
 from ._change import T
 from ._changes import Id
-from ._duration import seconds
 from ._native import _Live
 from ._reader import _Reader
 from .errors import Error

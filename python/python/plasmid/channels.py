@@ -24,7 +24,7 @@ from channels.layers import BaseChannelLayer  # type: ignore[import-untyped]
 
 from ._adapters.channel_queues import Queues
 from ._adapters.node import MAX_WAIT, AdapterNode
-from ._duration import seconds
+from ._arguments import seconds
 from ._messages import Messages
 from ._native import Node
 from .errors import LimitError
@@ -83,7 +83,7 @@ class _Worker:
         except LimitError as error:
             if error.limit != "value_bytes":
                 raise
-            from ._too_large import TooLargeError
+            from ._adapters.too_large import TooLargeError
 
             raise TooLargeError(*error.args) from None
 

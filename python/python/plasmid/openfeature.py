@@ -17,7 +17,7 @@ from openfeature.exception import ErrorCode, ProviderNotReadyError
 from openfeature.flag_evaluation import FlagResolutionDetails, Reason
 from openfeature.provider import AbstractProvider, Metadata
 
-from ._duration import seconds
+from ._arguments import seconds
 from ._native import Host, Node
 from .errors import ClosedError, TimedOutError
 

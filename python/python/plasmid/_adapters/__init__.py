@@ -1,1 +1,1 @@
-"""The private parts of the adapters. None of them imports a framework."""
+"""The private parts of the adapters. Only `too_large` imports a framework."""

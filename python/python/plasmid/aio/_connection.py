@@ -8,7 +8,7 @@ from typing import Any, Literal, TypeVar
 from weakref import WeakKeyDictionary
 
 from plasmid import Exchange, Host, Stream
-from plasmid._duration import seconds
+from plasmid._arguments import seconds
 from plasmid._native import _News
 from plasmid._sys import wait_for_either
 

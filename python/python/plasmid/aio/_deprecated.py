@@ -14,10 +14,10 @@ from typing import Any, Generic, Literal, Self
 
 import plasmid
 from plasmid import Host
+from plasmid._arguments import seconds
 from plasmid._change import Change, T
 from plasmid._changes import Id
 from plasmid._deprecated import as_bytes, cursor_error, deprecated
-from plasmid._duration import seconds
 
 from ._connection import Traffic, pull, serve
 

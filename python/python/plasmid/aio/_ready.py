@@ -5,7 +5,7 @@ import contextlib
 from datetime import timedelta
 from typing import Any
 
-from .._duration import seconds
+from .._arguments import seconds
 from .._native import Node, _News
 from .._reader import readable
 from ..errors import TimedOutError

@@ -5,7 +5,7 @@ import contextlib
 from datetime import timedelta
 from typing import Any, Literal
 
-from .._duration import seconds
+from .._arguments import seconds
 from .._native import Host, Node, _News, _Receipt
 from .._reader import readable
 

@@ -1,12 +1,35 @@
-"""Guesses what a caller has meant, for the errors and warnings of the extension module."""
+"""Converts durations, and guesses what a caller has meant by a wrong argument."""
 
 import functools
 import itertools
 import sys
+from datetime import timedelta
 from types import CodeType
+from typing import overload
 
 # The names that other libraries have for an option.
 _SYNONYMS = {"address": "listen", "bind": "listen", "port": "listen", "peers": "seeds"}
+
+
+@overload
+def seconds(name: str, duration: float | timedelta) -> float: ...
+@overload
+def seconds(name: str, duration: None) -> None: ...
+def seconds(name: str, duration: float | timedelta | None) -> float | None:
+    """Convert the argument `name` to seconds. A number and None stay as they are."""
+    error: Exception
+    if isinstance(duration, timedelta):
+        if duration >= timedelta(0):
+            return duration.total_seconds()
+        error = ValueError("expected a non-negative timedelta")
+    elif duration is None or hasattr(duration, "__float__"):
+        return duration
+    else:
+        kind = type(duration).__name__
+        error = TypeError(f"expected seconds, not {kind}: pass a number or a timedelta")
+    # The extension module names its arguments in the same way.
+    error.add_note(f"while processing '{name}'")
+    raise error
 
 
 def meant_option(unknown: str, options: list[str]) -> str | None:

@@ -6,7 +6,7 @@ for errors of the C library.
 
 from channels.exceptions import MessageTooLarge  # type: ignore[import-untyped]
 
-from .errors import LimitError
+from ..errors import LimitError
 
 
 class TooLargeError(LimitError, MessageTooLarge):  # type: ignore[misc]
