@@ -163,23 +163,23 @@ def test_the_host_keeps_its_node_running(cluster: str) -> None:
 
 
 def test_closed_nodes_leave_no_thread_and_no_descriptor(cluster: str) -> None:
-    def threads() -> int:
-        return len(list(Path("/proc/self/task").iterdir()))
+    def threads() -> set[object]:
+        return {*Path("/proc/self/task").iterdir(), *threading.enumerate()}
 
     def use() -> None:
         with plasmid.Node(cluster) as node:
             node["k"] = "v"
         plasmid.Node(cluster)  # closed when it is garbage-collected
 
+    others = threads()
     use()
-    wait_until(lambda: threads() == threading.active_count() == 1)
+    wait_until(lambda: threads() <= others)
     before = set(open_files())
     for _ in range(10):
         run_concurrently(*[use] * 3)
-    wait_until(lambda: threads() == threading.active_count() == 1)
+    wait_until(lambda: threads() <= others)
     # Not `==`: a file that an earlier test left open may have been closed meanwhile.
     assert set(open_files()) <= before
-    assert threading.active_count() == 1
 
 
 def test_a_node_finds_seeds(cluster: str, tmp_path: Path) -> None:

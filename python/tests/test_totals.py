@@ -1,13 +1,11 @@
 """Totals, and the storage for the package limits."""
 
-import subprocess
-import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from common import ROOT, wait_until
+from common import ROOT, run_python, wait_until
 from limits.errors import ConfigurationError, StorageError
 from limits.storage import storage_from_string
 from limits.strategies import (
@@ -66,7 +64,7 @@ def test_a_fixed_window_counts_the_hits_of_a_worker_that_has_exited(
         "storage._node.ready_view(); storage.incr(sys.argv[2], 1)"
     )
     key = limit.key_for("alice")
-    subprocess.run([sys.executable, "-c", code, f"plasmid://{cluster}", key], check=True)
+    run_python("-c", code, f"plasmid://{cluster}", key)
     wait_until(lambda: storage.get(key) == 2)
     assert [limiter.hit(limit, "alice") for _ in range(2)] == [True, False]
     assert DAY - 600 < limiter.get_window_stats(limit, "alice").reset_time - time.time() <= DAY
@@ -97,13 +95,11 @@ def test_the_recipe_admits_a_hundred_requests(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PLASMID_CLUSTER", cluster)
+    # A minute can end between the two runs.
+    code = (ROOT / "examples/recipes/rate_limit.py").read_text().replace("/minute", "/day")
+    code += "print(sum(app.test_client().get('/').status_code == 200 for _ in range(60)))"
     # Flask stays out of this process, because some tests inspect all objects.
-    code = (
-        "import runpy, sys; client = runpy.run_path(sys.argv[1])['app'].test_client(); "
-        "print(sum(client.get('/').status_code == 200 for _ in range(60)))"
-    )
-    command = [sys.executable, "-c", code, str(ROOT / "examples/recipes/rate_limit.py")]
-    assert [int(subprocess.check_output(command)) for _ in range(2)] == [60, 40]
+    assert [int(run_python("-c", code).stdout) for _ in range(2)] == [60, 40]
 
 
 def test_the_storage_refuses_what_it_cannot_do(storage: PlasmidStorage) -> None:
