@@ -70,8 +70,9 @@ def test_a_loop_gets_every_change_until_the_host_is_closed() -> None:
 
     run_concurrently(follow, write)
     assert seen[:2] == [None, "first"]
-    assert sorted(filter(None, seen)) == sorted(["first", *map(str, range(200))])
-    # The changes of a closed host can still be read.
+    # A key that is written between two pages of one read may be reported twice.
+    assert set(seen[2:]) == set(map(str, range(200)))
+    # The changes of a closed host can still be read. Without a writer, none comes twice.
     assert len(list(plasmid.Changes(host))) == 202
 
 
