@@ -10,7 +10,7 @@ import python_api
 import races
 from commands import CACHE, ROOT, run
 from released_tests import run_python
-from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES, own_tests
+from releases import FULL_RELEASES, SUITE_RELEASES, own_tests
 from remote import Remote
 
 import plasmid
@@ -113,7 +113,7 @@ def test_typed_programs_still_pass_mypy(release):
 
 @pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 def test_the_tests_pass(release):
-    entries = left_out.PYTHON | (races.PYTHON if release == OLDEST else {})
+    entries = left_out.PYTHON | races.PYTHON[release]
     flags = [f"--deselect=python/tests/{entry}" for entry in entries]
     paths = own_tests(release, "python/tests/test_*.py")
     files = [f"python/tests/{path.name}" for path in paths if path.name not in left_out.PYTHON]

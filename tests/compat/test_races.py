@@ -1,4 +1,4 @@
-"""The tests of 737c5e8 that a busy machine can fail. This part runs after all others."""
+"""The released tests that a busy machine can fail. This part runs after all others."""
 
 import shutil
 
@@ -9,6 +9,7 @@ from released_tests import run_js, run_python
 from releases import OLDEST
 
 ATTEMPTS = 5
+PYTHON = [(release, entry) for release, entries in races.PYTHON.items() for entry in entries]
 
 
 @pytest.fixture
@@ -25,9 +26,9 @@ def retry(request, capsys):
     return retry
 
 
-@pytest.mark.parametrize("entry", races.PYTHON)
-def test_python(entry, retry):
-    retry(lambda: run_python(OLDEST, f"python/tests/{entry}"))
+@pytest.mark.parametrize(("release", "entry"), PYTHON, ids=str)
+def test_python(release, entry, retry):
+    retry(lambda: run_python(release, f"python/tests/{entry}"))
 
 
 @pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
