@@ -65,7 +65,7 @@ def test_the_extension_knows_every_old_keyword(release, cluster):
         try:
             call(**{keyword: object()})
         except (TypeError, ValueError) as error:
-            return re.sub(rf"(?<=['\"`]){keyword}\b", "", str(error))
+            return re.sub(rf"(?<=['\"`]){keyword}\b", "", str(error).partition(". Did you mean")[0])
         return "accepted"
 
     host = plasmid.Host("a")
