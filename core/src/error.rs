@@ -230,14 +230,14 @@ impl fmt::Display for Error {
                 f.write_str("the list of secrets is empty, but a running host must keep one")
             }
             Error::Limit { limit: Limit::IdBytes, value: 0, .. } => {
-                f.write_str("id_bytes is 0, but an id has at least 1 byte")
+                f.write_str("id_bytes cannot be 0: an id has at least 1 byte, and is never empty")
             }
             Error::Limit { limit: Limit::KeyBytes, value: 0, .. } => {
-                f.write_str("key_bytes is 0, but a key has at least 1 byte")
+                f.write_str("key_bytes cannot be 0: a key has at least 1 byte, and is never empty")
             }
-            Error::Limit { limit: Limit::AddressBytes, value: 0, .. } => {
-                f.write_str("address_bytes is 0, but an address has at least 1 byte")
-            }
+            Error::Limit { limit: Limit::AddressBytes, value: 0, .. } => f.write_str(
+                "address_bytes cannot be 0: an address has at least 1 byte, and is never empty",
+            ),
             Error::Limit { limit: Limit::Ttl, .. } => {
                 f.write_str("ttl_ms is 0, but a total lasts for at least 1 ms")
             }
