@@ -15,7 +15,7 @@ const exempt = [
 ]
 
 module.exports = [
-  { ignores: ['**/target', '.venv', 'js/dist', ...exempt] },
+  { ignores: ['**/target', '.venv', 'js/dist', 'js/prebuilt', ...exempt] },
   js.configs.recommended,
   { languageOptions: { globals: globals.node } },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs' } },

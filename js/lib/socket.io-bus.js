@@ -1,15 +1,20 @@
 'use strict'
 // The node behind the adapter for Socket.IO. It carries messages, and knows which servers run.
 //
-// A namespace has the topic `socket.io/NAME`. The own key of the same name has the ids of a
+// A namespace has the topic `socket.io/msgpack:NAME`. The own key `socket.io/NAME` has the ids of a
 // member's servers in that namespace. So a new namespace knows its peers without asking them.
+//
+// An *old server* has plasmid 0.1.3 or earlier. It uses topics without `msgpack:`, and the format
+// of `node:v8`. While one may be running, each message also leaves as a *copy* in that form.
 
 const { inspect } = require('node:util')
-const { deserialize } = require('node:v8')
+const { deserialize, serialize } = require('node:v8')
 const { Node } = require('./node.js')
-const { Joiner, encode, split } = require('./socket.io-codec.js')
+const { Joiner, plain, split } = require('./socket.io-codec.js')
+const { pack, unpack } = require('./socket.io-msgpack.js')
 
 const PREFIX = 'socket.io/'
+const PORTABLE_PREFIX = `${PREFIX}msgpack:`
 
 /** The topic of parts, before the id of their recipient. No namespace can have this name. */
 const PARTS = 'parts/'
@@ -19,6 +24,12 @@ const PATIENCE_MS = 2000
 
 /** While the node is loading a state, a request waits up to this many times as long. */
 const MAX_WAITS = 10
+
+/** A copy ends with these bytes. Old servers ignore the bytes, and the others ignore the copy. */
+const COPY_MARK = Buffer.from('\0plasmid copy')
+
+/** An old server gets copies until its heartbeat is this late, in milliseconds. */
+const OLD_SERVER_MS = 600_000
 
 /**
  * One server in one namespace.
@@ -37,6 +48,9 @@ class Bus {
   #uids = new Set()
   #joiner = new Joiner()
   #node
+  #heartbeatInterval
+  /** The time at which the copies end. Old servers answer the copy of the first heartbeat. */
+  #copiesEnd = performance.now() + MAX_WAITS * PATIENCE_MS
   /** This leaves the node open, because the program's own listeners can still emit. */
   #onExit = () =>
     this.#namespaces.forEach((all, name) => all.forEach((one) => this.#withdraw(name, one)))
@@ -47,8 +61,12 @@ class Bus {
    */
   search
 
-  /** @param {Partial<import('./options.js').NodeOptions<'buffer'>>} options */
-  constructor(options) {
+  /**
+   * @param {Partial<import('./options.js').NodeOptions<'buffer'>>} options
+   * @param {number} heartbeatInterval
+   */
+  constructor(options, heartbeatInterval) {
+    this.#heartbeatInterval = heartbeatInterval
     this.#node = Node.fromEnv({ cluster: 'socket.io', ...options, encoding: 'buffer' })
     // A state file can hold the keys of a killed server.
     for (const [key] of this.#node.entries()) {
@@ -111,12 +129,21 @@ class Bus {
    */
   publish(namespace, message, recipient = '') {
     if (!this.isOpen) return
-    const bytes = encode(message)
+    const data = plain(message)
+    // The copy goes first, because a sender at its limit drops its oldest messages.
+    if (performance.now() < this.#copiesEnd) {
+      this.#broadcast(PREFIX, namespace, recipient, Buffer.concat([serialize(data), COPY_MARK]))
+    }
+    this.#broadcast(PORTABLE_PREFIX, namespace, recipient, pack(data))
+  }
+
+  /** @type {(prefix: string, namespace: string, recipient: string, bytes: Buffer) => void} */
+  #broadcast(prefix, namespace, recipient, bytes) {
     try {
-      this.#node.broadcast(PREFIX + namespace, bytes)
+      this.#node.broadcast(prefix + namespace, bytes)
     } catch (error) {
       if (Object(error).code !== 'ERR_PLASMID_LIMIT') throw error
-      for (const part of split(bytes)) this.#node.broadcast(PREFIX + PARTS + recipient, part)
+      for (const part of split(bytes)) this.#node.broadcast(prefix + PARTS + recipient, part)
     }
   }
 
@@ -169,7 +196,7 @@ class Bus {
     for await (const { kind, topic, value, sender } of this.#node.messages(PREFIX)) {
       try {
         if (kind === 'gap') this.#onGap(String(sender))
-        else this.#receive(String(topic).slice(PREFIX.length), value, String(sender))
+        else this.#receive(String(topic), value, String(sender))
       } catch (error) {
         warn(inspect(error))
       }
@@ -182,18 +209,26 @@ class Bus {
    * @param {string} sender
    */
   #receive(topic, value, sender) {
-    if (this.#namespaces.has(topic)) return this.#deliver(value, sender)
-    if (topic !== PARTS && !this.#uids.has(topic.replace(PARTS, ''))) return
-    const whole = this.#joiner.add(sender, value)
-    if (whole) this.#deliver(whole, sender)
+    const isPortable = topic.startsWith(PORTABLE_PREFIX)
+    const name = topic.slice(isPortable ? PORTABLE_PREFIX.length : PREFIX.length)
+    const isPart = name === PARTS || this.#uids.has(name.replace(PARTS, ''))
+    if (!isPart && !this.#namespaces.has(name)) return
+    const bytes = isPart ? this.#joiner.add(sender, value) : value
+    if (!bytes) return
+
+    if (isPortable) {
+      this.#deliver(unpack(bytes), sender)
+    } else if (!COPY_MARK.equals(bytes.subarray(-COPY_MARK.length))) {
+      this.#copiesEnd = performance.now() + this.#heartbeatInterval + OLD_SERVER_MS
+      this.#deliver(deserialize(bytes), sender)
+    }
   }
 
   /**
-   * @param {Buffer} bytes
+   * @param {{ nsp: string }} message
    * @param {string} sender
    */
-  #deliver(bytes, sender) {
-    const message = deserialize(bytes)
+  #deliver(message, sender) {
     this.#namespaces.get(message.nsp)?.forEach((one) => one.onMessage(message, sender))
   }
 

@@ -1,7 +1,6 @@
 'use strict'
-// Turns the messages of Socket.IO into bytes, and cuts a large one into parts.
+// Reduces the messages of Socket.IO to plain data, and cuts a large one into parts.
 
-const { serialize } = require('node:v8')
 const { constants, deflateSync, inflateSync } = require('node:zlib')
 
 /** A part also fits if a program has lowered `valueBytes` a lot. */
@@ -9,14 +8,6 @@ const PART_BYTES = 16_000
 
 /** A part starts with two 32-bit numbers: its index, and the count of all parts. */
 const HEADER_BYTES = 8
-
-/**
- * @param {unknown} message
- * @returns {Buffer}
- */
-function encode(message) {
-  return serialize(plain(message))
-}
 
 /**
  * Apply the rules of JSON, as Socket.IO does for its own clients. Binary data stay as they are.
@@ -79,5 +70,5 @@ class Joiner {
 }
 
 exports.Joiner = Joiner
-exports.encode = encode
+exports.plain = plain
 exports.split = split

@@ -40,6 +40,8 @@ class PlasmidAdapter extends ClusterAdapterWithHeartbeat {
   constructor(namespace, bus, options) {
     super(namespace, options)
     this.#bus = bus
+    // With `connectionStateRecovery`, this private method would add an argument to each event.
+    Object.assign(this, { addOffsetIfNecessary() {} })
     bus.subscribe(namespace.name, this.#subscriber)
     // Socket.IO 4.8.1 does not call this, and the heartbeats would not start.
     this.init()
@@ -177,7 +179,12 @@ function createAdapter(options = {}) {
   let bus
   // Socket.IO calls this with `new`, so it cannot be an arrow function.
   return function (namespace) {
-    if (!bus?.isOpen) bus = new Bus(rest)
+    if (!bus?.isOpen) {
+      bus = new Bus(rest, Number(heartbeatInterval))
+      if (namespace.server?.opts?.connectionStateRecovery) {
+        warn('no session is recovered, so remove the option connectionStateRecovery')
+      }
+    }
     return new PlasmidAdapter(namespace, bus, { heartbeatInterval, heartbeatTimeout })
   }
 }

@@ -7,6 +7,7 @@ const { platformName } = require('../lib/addon.js')
 
 const NEEDED = [
   `js/prebuilt/${platformName()}.node`,
+  'js/prebuilt/msgpack.cjs',
   'js/node_modules',
   'examples/node_modules/plasmid',
 ]

@@ -71,6 +71,12 @@ test('the package can be installed, and is complete', async (t) => {
     for (const name of ['use.cjs', 'use.mjs']) assert.equal(call(user, 'node', name), '1\n')
   })
 
+  await t.test('the adapter for Socket.IO has its library, with the licence', () => {
+    require(join(user, 'node_modules/plasmid/lib/socket.io-msgpack.js'))
+    const library = readFileSync(join(user, 'node_modules/plasmid/prebuilt/msgpack.cjs'), 'utf8')
+    assert.match(library, /^\/\/ Copyright/)
+  })
+
   /** Type-check `files` with `tsc`. */
   function check(files) {
     const compilerOptions = {

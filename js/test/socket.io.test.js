@@ -8,28 +8,30 @@ const { once } = require('node:events')
 const { join } = require('node:path')
 const { test } = require('node:test')
 const { setTimeout } = require('node:timers/promises')
-const { serialize } = require('node:v8')
+const { deserialize, serialize } = require('node:v8')
 const { Server } = require('socket.io')
 const { MessageType } = require('socket.io-adapter')
 const { io } = require('socket.io-client')
 const { Node } = require('../lib/index.js')
 const { createAdapter } = require('../lib/socket.io.js')
-const { TIMEOUT, tempDir } = require('./helpers.js')
+const { findProgram, needs } = require('./browser.js')
+const { TIMEOUT, tempDir, warningsOf } = require('./helpers.js')
 
 /** Start a server that never gives up on another one because of its heartbeats. */
-function serve(t, cluster = randomUUID(), options = {}) {
+function serve(t, cluster = randomUUID(), options = {}, serverOptions = {}) {
   const adapter = createAdapter({ cluster, heartbeatTimeout: 3_600_000, ...options })
-  const server = new Server(0, { adapter })
+  const server = new Server(0, { adapter, ...serverOptions })
   t.after(() => server.close())
   return server
 }
 
 /** Start a server in another process, where `code` finds it as `io`. */
-function serveElsewhere(t, options, code = '') {
+function serveElsewhere(t, options, code = '', program = process.execPath) {
   const start = `const { createAdapter } = require('../lib/socket.io.js')
     const adapter = createAdapter(${JSON.stringify(options)})
     const io = new (require('socket.io').Server)(0, { adapter });`
-  const child = spawn(process.execPath, ['-e', start + code], { cwd: __dirname, stdio: 'inherit' })
+  const env = { ...process.env, DO_NOT_TRACK: '1' }
+  const child = spawn(program, ['-e', start + code], { cwd: __dirname, env, stdio: 'inherit' })
   t.after(() => child.kill())
   return child
 }
@@ -38,9 +40,9 @@ async function untilServers(server, count) {
   while ((await server.sockets.adapter.serverCount()) !== count) await setTimeout(10)
 }
 
-async function serveTwo(t) {
+async function serveTwo(t, serverOptions) {
   const cluster = randomUUID()
-  const both = [serve(t, cluster), serve(t, cluster)]
+  const both = [1, 2].map(() => serve(t, cluster, {}, serverOptions))
   for (const server of both) await untilServers(server, 2)
   return both
 }
@@ -68,6 +70,68 @@ test('two servers share their rooms', async (t) => {
   assert.deepEqual(await next(client, 'line'), [Buffer.of(1, 2), 'public'])
   one.in('room').disconnectSockets()
   assert.equal(await next(client, 'disconnect'), 'io server disconnect')
+})
+
+const VALUES = [
+  [undefined, null, true, -0, NaN, -Infinity, 0.1, 2 ** 53, 1n, -(2n ** 99n)],
+  ['', '💀', '\ud83d'.padStart(300), '\ufeff'.padEnd(300)],
+  [{ absent: undefined, constructor: 1, toJSON: 2 }, { ['__proto__']: Buffer.of(1) }],
+  [{ ['\ud83d'.padStart(300)]: 1n }, JSON.parse('['.repeat(200) + ']'.repeat(200))],
+  [Buffer.of(1), Uint8Array.of(1), Float64Array.of(1, 2).subarray(1), Uint8Array.of(1).buffer],
+  [new DataView(Uint8Array.of(1, 2).buffer, 1)],
+]
+
+for (const runtime of ['node', 'bun']) {
+  test(`values travel once and unchanged to ${runtime} and back`, needs(runtime), async (t) => {
+    const cluster = randomUUID()
+    const server = serve(t, cluster)
+    const echo = `for (const event of ['value', 'end']) {
+      io.on(event, (value) => io.serverSideEmit(event, value))
+    }`
+    serveElsewhere(t, { cluster }, echo, runtime === 'bun' ? findProgram('bun') : undefined)
+    await untilServers(server, 2)
+    const received = []
+    server.on('value', (value) => received.push(value))
+    for (const value of VALUES) server.serverSideEmit('value', value)
+    server.serverSideEmit('end')
+    await next(server, 'end')
+    assert.deepEqual(received, VALUES)
+  })
+}
+
+test('the format of V8 is sent only at the start, and while a server uses it', async (t) => {
+  let now = 0
+  t.mock.method(performance, 'now', () => now)
+  const cluster = randomUUID()
+  const server = serve(t, cluster)
+  await untilServers(server, 1)
+  const old = new Node(cluster)
+  t.after(() => old.close())
+  await old.waitSeen()
+  const { mock } = t.mock.method(Node.prototype, 'broadcast')
+  function copiesAfter(time) {
+    now += time
+    mock.resetCalls()
+    server.serverSideEmit('new')
+    const copies = mock.calls.filter((call) => call.arguments[0] === 'socket.io//')
+    return copies.flatMap((call) => deserialize(call.arguments[1]).data.packet)
+  }
+  assert.deepEqual([copiesAfter(19_000), copiesAfter(2000)], [['new'], []])
+
+  const [type, data] = [MessageType.SERVER_SIDE_EMIT, { packet: ['old', 1n] }]
+  old.broadcast('socket.io//', serialize({ uid: 'old', nsp: '/', type, data }))
+  assert.equal(await next(server, 'old'), 1n)
+  assert.deepEqual([copiesAfter(600_000), copiesAfter(6000)], [['new'], []])
+})
+
+test('connectionStateRecovery gets a warning, and adds no argument', async (t) => {
+  const warnings = await warningsOf(async () => {
+    const [one, other] = await serveTwo(t, { connectionStateRecovery: {} })
+    const { client } = await connect(t, other)
+    one.emit('news', 1)
+    assert.deepEqual(await once(client, 'news'), [1])
+  })
+  assert.match(warnings.join(), /remove the option connectionStateRecovery/)
 })
 
 test('a call has acted on the own clients when it returns', async (t) => {

@@ -9,8 +9,14 @@ js: js-types | examples/node_modules/plasmid ## Builds the npm package, for `npm
 examples-js: examples-cargo | examples/node_modules/plasmid
 	$(call install-addon,debug)
 
-js-types: js/node_modules
+js-types: js/node_modules js/prebuilt/msgpack.cjs
 	cd js && npx tsc
+
+# The adapter for Socket.IO needs this library. With a copy, the package needs no registry.
+js/prebuilt/msgpack.cjs: js/node_modules
+	mkdir -p $(@D)
+	(cd js/node_modules/@msgpack/msgpack && sed 's|^|// |' LICENSE && echo && \
+		grep -v sourceMappingURL dist.umd/msgpack.js) > $@
 
 # Copies the addon to the path from which lib/addon.js loads it. `install` replaces the file instead
 # of overwriting it, because running programs may still have the old one mapped.
@@ -32,6 +38,8 @@ js/node_modules: js/package.json js/package-lock.json
 node-test := $(isolated) node --test --test-reporter=spec --test-timeout=1800000
 
 ifdef NODE
+setup test-js test-oldest-js: js/prebuilt/msgpack.cjs
+
 test-js: examples-js js/node_modules recordings ## Runs its tests. ONLY=FILE selects some
 	cd js && $(if $(ONLY),$(node-test) ../$(ONLY),$(isolated) npm -s test)
 

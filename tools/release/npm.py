@@ -26,6 +26,7 @@ def package(compiled: dict[Target, Path]) -> None:
         shutil.copytree(SOURCES / name, stage / name)
     shutil.copy(SOURCES / "README.md", stage)
     addons = empty_directory(stage / "prebuilt")
+    shutil.copy(SOURCES / "prebuilt/msgpack.cjs", addons)
     for target, directory in compiled.items():
         shutil.copy(directory / target.library("plasmid_js"), addons / f"{target.node_name}.node")
     notices = licences.files(["plasmid-js"], list(compiled), with_browser_module=True)
