@@ -1,6 +1,6 @@
 'use strict'
 
-const { throwIfAborted } = require('./errors.js')
+const { Reader } = require('./reader.js')
 
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {string | Buffer} Key */
@@ -19,7 +19,7 @@ const { throwIfAborted } = require('./errors.js')
  * @property {import('./news.js').News} news
  * @property {() => Key[]} keys
  * @property {(key: Key) => any} describe Returns the change that leads to the key's current state.
- * @property {() => boolean} isClosed
+ * @property {() => boolean} isOpen
  */
 
 /**
@@ -29,91 +29,41 @@ const { throwIfAborted } = require('./errors.js')
 const idOf = (key) => (typeof key === 'string' ? key : key.toString('latin1'))
 
 /**
- * An async iterator over the changes of a follower, returned by `Follower.changes`.
- * @template {Encoding} [E='utf8']
+ * Start a reader of the changes of a follower.
+ * @param {Source} source
+ * @param {AbortSignal | undefined} signal
+ * @returns {Reader<any>}
  */
-class FollowerChanges {
-  #source
-  #changes
-  #isStopped = false
+function readFollower(source, signal) {
   /** The keys to report. Their values are read only then. @type {Map<string, Key>} */
-  #pending = new Map()
+  const pending = new Map()
   /** The keys that the reader believes to exist. @type {Set<string>} */
-  #known = new Set()
-
-  /**
-   * @param {Source} source
-   * @param {AbortSignal | undefined} signal
-   */
-  constructor(source, signal) {
-    this.#source = source
-    this.#changes = this.#follow(signal)
-  }
+  const known = new Set()
 
   /** @type {(key: Key, exists: boolean) => void} */
-  #note = (key, exists) => {
+  function note(key, exists) {
     const id = idOf(key)
     // A key that came and went unseen leaves nothing behind, so a slow reader needs no queue.
-    if (exists || this.#known.has(id)) this.#pending.set(id, key)
-    else this.#pending.delete(id)
+    if (exists || known.has(id)) pending.set(id, key)
+    else pending.delete(id)
   }
 
-  /**
-   * @param {AbortSignal | undefined} signal
-   * @returns {AsyncGenerator<FollowerChange<E>, undefined>}
-   */
-  async *#follow(signal) {
-    const { readers, news, keys, describe, isClosed } = this.#source
-    for (const key of keys()) this.#note(key, true)
-    readers.add(this.#note)
-    try {
-      while (!this.#isStopped) {
-        throwIfAborted(signal)
-        // This loop also visits the keys that are added meanwhile.
-        for (const [id, key] of this.#pending) {
-          const change = describe(key)
-          this.#pending.delete(id)
-          if (change.kind === 'set') this.#known.add(id)
-          else this.#known.delete(id)
-          yield change
-          throwIfAborted(signal)
-        }
-        if (isClosed()) return
-        await news.wait(signal)
-      }
-    } finally {
-      readers.delete(this.#note)
+  function* read() {
+    if (!source.readers.has(note)) {
+      for (const key of source.keys()) note(key, true)
+      source.readers.add(note)
+    }
+    // This loop also visits the keys that are added meanwhile.
+    for (const [id, key] of pending) {
+      const change = source.describe(key)
+      pending.delete(id)
+      if (change.kind === 'set') known.add(id)
+      else known.delete(id)
+      yield change
     }
   }
 
-  #stop() {
-    this.#isStopped = true
-    this.#source.news.wake()
-  }
-
-  next() {
-    return this.#changes.next()
-  }
-
-  /** Stop the iterator, even if it is waiting for a change. */
-  return() {
-    this.#stop()
-    return this.#changes.return(undefined)
-  }
-
-  /** @param {unknown} error */
-  throw(error) {
-    this.#stop()
-    return this.#changes.throw(error)
-  }
-
-  [Symbol.asyncIterator]() {
-    return this
-  }
-
-  async [Symbol.asyncDispose]() {
-    await this.return()
-  }
+  return new Reader(source, read, signal, () => source.readers.delete(note))
 }
 
-exports.FollowerChanges = FollowerChanges
+exports.readFollower = readFollower

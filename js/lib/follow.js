@@ -4,7 +4,7 @@ const { EventEmitter } = require('node:events')
 const { checkOptions, checkSignal } = require('./arguments.js')
 const { checkEncoding, encodeName } = require('./encoding.js')
 const { PlasmidError, throwIfAborted } = require('./errors.js')
-const { FollowerChanges } = require('./follow-changes.js')
+const { readFollower } = require('./follow-changes.js')
 const { Link } = require('./follow-link.js')
 const { native, toBuffer } = require('./native.js')
 const { News } = require('./news.js')
@@ -78,7 +78,7 @@ class Follower extends EventEmitter {
     this.#encoding = checkEncoding(encoding)
     this.#signal = checkSignal(signal)
     throwIfAborted(signal)
-    this.#follower = native.follow(encoding !== 'buffer')
+    this.#follower = native.follow(this.#encoding !== 'buffer')
     this.#link = new Link(url, options, {
       onMessage: (message) => this.#receive(message),
       onFailure: (error) => this.#fail(error),
@@ -145,19 +145,19 @@ class Follower extends EventEmitter {
    * reader: if a key changes several times, the reader gets only the newest value.
    * @param {object} [options]
    * @param {AbortSignal} [options.signal] Ends the loop with an `AbortError`.
-   * @returns {FollowerChanges<E>}
+   * @returns {import('./reader.js').Reader<import('./follow-changes.js').FollowerChange<E>>}
    */
   changes(options = {}) {
-    const signal = checkSignal(checkOptions(options, ['signal']).signal)
+    const { signal } = checkOptions(options, ['signal'])
     /** @type {import('./follow-changes.js').Source} */
     const source = {
       readers: this.#readers,
       news: this.#news,
       keys: () => this.keys(),
       describe: (key) => this.#read(key, this.#encoding),
-      isClosed: () => this.#isClosed,
+      isOpen: () => !this.#isClosed,
     }
-    return new FollowerChanges(source, signal)
+    return readFollower(source, signal)
   }
 
   /**

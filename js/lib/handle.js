@@ -1,5 +1,6 @@
 'use strict'
 
+const { native } = require('./native.js')
 const { News } = require('./news.js')
 
 /**
@@ -16,6 +17,10 @@ class Handle {
   constructor(host, encoding) {
     this.host = host
     this.encoding = encoding
+  }
+
+  isOpen() {
+    return native.isOpen(this.host)
   }
 
   /**

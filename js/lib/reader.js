@@ -3,26 +3,25 @@
 const { setImmediate } = require('node:timers/promises')
 const { checkSignal } = require('./arguments.js')
 const { throwIfAborted } = require('./errors.js')
-const { native } = require('./native.js')
 
 /**
- * An async iterator that reads from a host, and waits for its news. It ends with the host.
+ * An async iterator that reads from a host or a follower, and ends when that closes.
  * @template T
  */
 class Reader {
-  #handle
+  #source
   #items
   #free
   #isStopped = false
 
   /**
-   * @param {import('./handle.js').Handle} handle
+   * @param {{ news: import('./news.js').News, isOpen: () => boolean }} source
    * @param {() => Iterable<T>} read Returns the next items, or none if there are none now.
    * @param {AbortSignal} [signal]
    * @param {() => void} [free] Runs when the reader stops early. It can run several times.
    */
-  constructor(handle, read, signal, free = () => {}) {
-    this.#handle = handle
+  constructor(source, read, signal, free = () => {}) {
+    this.#source = source
     this.#free = free
     this.#items = this.#follow(read, checkSignal(signal))
   }
@@ -37,7 +36,7 @@ class Reader {
       this.#check(signal)
       // Check before reading. In the opposite order, a node's thread could write and close between
       // the read and the check, and that last change would be lost.
-      const isOpen = native.isOpen(this.#handle.host)
+      const isOpen = this.#source.isOpen()
       let hasRead = false
       for (const item of read()) {
         hasRead = true
@@ -46,7 +45,7 @@ class Reader {
       }
       // Yield to the event loop between pages.
       if (hasRead) await setImmediate()
-      else if (isOpen) await this.#handle.news.wait(signal)
+      else if (isOpen) await this.#source.news.wait(signal)
       else return
     }
   }
@@ -60,7 +59,7 @@ class Reader {
   #stop() {
     this.#isStopped = true
     this.#free()
-    this.#handle.news.wake()
+    this.#source.news.wake()
   }
 
   next() {

@@ -41,7 +41,7 @@ test('values have the encodings of a host', async (t) => {
   const warnings = mockWarnings(t)
   const bytes = Buffer.of(0xff)
   const { publisher } = publishing(t, { 'flags/a': '[1]', 'flags/b': bytes, 'flags/c': 'null' })
-  const [text, json, buffer] = ['utf8', 'json', 'buffer'].map(
+  const [text, json, buffer] = ['utf8', 'json', 'bytes'].map(
     (encoding) => followFake(t, publisher, { encoding }).flags,
   )
   const changes = []
@@ -130,6 +130,8 @@ test('a waiting reader wakes for a change, a return and a signal', async (t) => 
   assert.equal((await ending).done, true)
   host.set('flags/a', 1)
   assert.deepEqual((await waiting).value, { kind: 'set', key: 'flags/a', value: '1' })
+  const queued = flags.changes()
+  await Promise.all([queued.next(), queued.next(), queued.return()])
   ofFollower.abort()
   assert.equal(sockets[0].closed.code, 1000)
 })
