@@ -65,7 +65,15 @@ function checkSecrets(given) {
  * @param {string[]} [known] The options of the call. Without them, the caller must warn.
  */
 function checkOptions(given, known) {
-  if (typeName(given) !== 'object') throw wrongType('options', 'an object', given)
+  if (typeName(given) !== 'object') {
+    let text = `options must be an object, not ${typeName(given)}`
+    if (typeof given === 'number' && known?.includes('timeout')) {
+      text += ': pass { timeout: milliseconds }'
+    } else if (typeof given === 'string' && known?.includes('prefix')) {
+      text += `: pass { prefix: ${JSON.stringify(given)} }`
+    }
+    throw argumentError(TypeError, text)
+  }
   if (known) warnOfUnknown(given, known)
   return given
 }

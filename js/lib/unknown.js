@@ -34,10 +34,27 @@ function advice(name, known) {
   if (['port', 'host', 'address', 'bind'].includes(name) && known.includes('listen')) {
     return ": a node takes its address as listen: '10.0.0.7:9000'"
   }
+  // This is a real option of a host, so it is no misspelling of `seeds`.
+  if (name === 'seed' && known.includes('listen')) return ''
   /** @param {string} text */
   const plain = (text) => text.toLowerCase().replaceAll('_', '')
-  const meant = known.find((option) => plain(name).startsWith(plain(option)))
+  const meant =
+    known.find((option) => isTypo(plain(name), plain(option))) ??
+    known.find((option) => plain(name).startsWith(plain(option)))
   return meant === undefined ? '' : `: did you mean ${meant}?`
+}
+
+/**
+ * Whether two words are equal but for one wrong, missing or extra letter, or two swapped letters.
+ * @param {string} one
+ * @param {string} other
+ */
+function isTypo(one, other) {
+  let same = 0
+  while (same < one.length && one[same] === other[same]) same += 1
+  const [a, b] = [one.slice(same), other.slice(same)]
+  const swapped = a.charAt(1) + a.charAt(0) + a.slice(2)
+  return a.slice(1) === b.slice(1) || a === b.slice(1) || a.slice(1) === b || swapped === b
 }
 
 /** The events of every emitter. `events.once` and `events.on` also listen for `error`. */

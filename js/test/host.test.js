@@ -101,6 +101,7 @@ const mistakes = {
   'message must be a Uint8Array, not ArrayBuffer': (host) => host.receive(new ArrayBuffer(1)),
   'options must be an object, not Buffer': (host) => host.get('a', BYTES),
   'options must be an object, not number': (host) => host.set('a', 'x', 5000),
+  'options must be an object, not string: pass { prefix: "a" }': (host) => host.changes('a'),
   'options must be an object, not null': () => new Host(1, null),
   'signal must be an AbortSignal, not object': (host) =>
     host.changes({ signal: new AbortController() }),

@@ -110,6 +110,7 @@ for (const [wait, message] of [
 ]) {
   test(`${wait} rejects on timeout, on abort, and when the node closes`, async (t) => {
     const node = start(t, wait)
+    await assert.rejects(node[wait](5), /pass { timeout: milliseconds }/)
     await assert.rejects(node[wait]({ timeout: 10 }), { code: 'ERR_PLASMID_TIMED_OUT', message })
     for (const signal of [AbortSignal.abort(), AbortSignal.timeout(10)]) {
       await assert.rejects(node[wait]({ signal }), { name: 'AbortError' })
