@@ -5,7 +5,7 @@ const { checkType } = require('./arguments.js')
 const { encode, encodeName } = require('./encoding.js')
 const { argumentError } = require('./errors.js')
 
-/** @typedef {import('./encoding.js').Word} Word */
+/** @import { Word } from './encoding.js' */
 
 /**
  * The writes of one atomic batch. `Host.batch` passes this object to its callback.

@@ -6,16 +6,8 @@ const { encodeOptionalName } = require('./encoding.js')
 const { native, toBuffer } = require('./native.js')
 const { Reader } = require('./reader.js')
 
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/** @typedef {import('./handle.js').Handle} Handle */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Name<E>} Name
- */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Value<E>} Value
- */
+/** @import { Encoding, Name, Value } from './encoding.js' */
+/** @import { Handle } from './handle.js' */
 
 /**
  * The number of changes that an iterator reads at a time. It is small because each change can hold

@@ -4,7 +4,7 @@
 const { inspect } = require('node:util')
 const { native } = require('./native.js')
 
-/** @typedef {import('./handle.js').Handle} Handle */
+/** @import { Handle } from './handle.js' */
 
 /**
  * Parse the `value` of an update or a change in place. An invalid value stays as it is stored. It

@@ -2,7 +2,7 @@
 
 const { Reader } = require('./reader.js')
 
-/** @typedef {import('./encoding.js').Encoding} Encoding */
+/** @import { Encoding } from './encoding.js' */
 /** @typedef {string | Buffer} Key */
 
 /**

@@ -13,17 +13,8 @@ const { waitUntil } = require('./wait.js')
 
 const OPTIONS = ['encoding', 'signal', 'WebSocket', 'protocols']
 
-/** @typedef {import('./encoding.js').Word} Word */
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/** @typedef {import('./follow-link.js').Target} Target */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Name<E>} Name
- */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Value<E>} Value
- */
+/** @import { Encoding, Name, Value, Word } from './encoding.js' */
+/** @import { Target } from './follow-link.js' */
 
 /**
  * `encoding` is as for a `Host`. `signal` closes the follower.

@@ -9,7 +9,7 @@ const { camelCase } = require('./option-table.js')
 /** The options that are numbers, in the order in which the addon takes them. */
 const NUMBERS = ['budget', 'interval', 'bytesPerSecond', 'failureTimeout', 'evictAfter']
 
-/** @typedef {import('./encoding.js').Word} Word */
+/** @import { Word } from './encoding.js' */
 
 /**
  * The options of a `Gossiper`. Times are in milliseconds.

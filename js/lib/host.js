@@ -29,9 +29,8 @@ const { forwardWarnings } = require('./warnings.js')
 const STREAM_OPTIONS = ['end', 'push', 'signal', 'highWaterMark']
 const FEED_OPTIONS = ['cursor', 'prefix', 'participant']
 
-/** @typedef {import('./encoding.js').Word} Word */
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/** @typedef {import('./changes.js').ChangesOptions} ChangesOptions */
+/** @import { ChangesOptions } from './changes.js' */
+/** @import { Encoding, Word } from './encoding.js' */
 
 /** The default message size limit, in bytes. It fits in a datagram on any network. */
 const DEFAULT_BUDGET = 1200
@@ -118,14 +117,9 @@ class Host extends Maps {
   set(key, value, options = {}) {
     const { ttl } = checkOptions(options, ['ttl'])
     const text = encode(value, this.#handle.encoding)
-    return ttl === undefined
-      ? native.set(this.#handle.forChange(), encodeName(key), text)
-      : native.setExpiring(
-          this.#handle.forChange(),
-          encodeName(key),
-          text,
-          checkInteger('ttl', ttl),
-        )
+    const host = this.#handle.forChange()
+    if (ttl === undefined) return native.set(host, encodeName(key), text)
+    return native.setExpiring(host, encodeName(key), text, checkInteger('ttl', ttl))
   }
 
   /**

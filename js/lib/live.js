@@ -6,16 +6,7 @@ const { encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
 const { Reader } = require('./reader.js')
 
-/** @typedef {import('./encoding.js').Word} Word */
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Name<E>} Name
- */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Value<E>} Value
- */
+/** @import { Encoding, Name, Value, Word } from './encoding.js' */
 
 /**
  * One key of a view. The key includes the prefix. A shared key has no `member`.

@@ -9,20 +9,7 @@ const { native, toBuffer } = require('./native.js')
 
 const GET_OPTIONS = ['participant', 'encoding']
 
-/** @typedef {import('./encoding.js').Word} Word */
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Name<E>} Name
- */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Value<E>} Value
- */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Update<E>} Update
- */
+/** @import { Encoding, Name, Update, Value, Word } from './encoding.js' */
 
 /**
  * The events of a host. `newListener` and `removeListener` are inherited from `EventEmitter`.

@@ -6,7 +6,7 @@ const { encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
 const { Reader } = require('./reader.js')
 
-/** @typedef {import('./encoding.js').Encoding} Encoding */
+/** @import { Encoding } from './encoding.js' */
 
 /**
  * A message from the member `sender`. A `gap` means that messages of that member may be missing

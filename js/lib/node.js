@@ -10,12 +10,8 @@ const { nodeSettings } = require('./options.js')
 const { Publisher } = require('./publish.js')
 const { waitUntil } = require('./wait.js')
 
-/** @typedef {import('./encoding.js').Word} Word */
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/**
- * @template {Encoding} E
- * @typedef {import('./options.js').NodeOptions<E>} NodeOptions
- */
+/** @import { Encoding, Word } from './encoding.js' */
+/** @import { NodeOptions } from './options.js' */
 
 /**
  * A cluster member, as returned by `Node.members`.

@@ -10,9 +10,8 @@ const { translateOptions } = require('./option-table.js')
 const { DurableState, LocalState } = require('./state.js')
 const { warnOfUnknown } = require('./unknown.js')
 
-/** @typedef {import('./encoding.js').Word} Word */
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/** @typedef {import('./generated.js').CommonOptions} CommonOptions */
+/** @import { Encoding, Word } from './encoding.js' */
+/** @import { CommonOptions } from './generated.js' */
 
 /**
  * @template {Encoding} E

@@ -5,7 +5,7 @@ const { Batch } = require('./batch.js')
 const { encode, encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
 
-/** @typedef {import('./encoding.js').Word} Word */
+/** @import { Word } from './encoding.js' */
 
 /**
  * Asynchronous writes to the shared map: `host.promises.shared`.

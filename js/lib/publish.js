@@ -5,7 +5,7 @@ const { encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
 const { CLOSE, OPEN, Subscriber, TICKS_PER_HEARTBEAT, hangUp } = require('./publish-socket.js')
 
-/** @typedef {import('./publish-socket.js').Socket} Socket */
+/** @import { Socket } from './publish-socket.js' */
 
 /**
  * An emitter of the event `connection`, such as a `WebSocketServer` of the package `ws`.

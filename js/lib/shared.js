@@ -6,16 +6,7 @@ const { checkEncoding, encode, encodeName } = require('./encoding.js')
 const { Live } = require('./live.js')
 const { native } = require('./native.js')
 
-/** @typedef {import('./encoding.js').Word} Word */
-/** @typedef {import('./encoding.js').Encoding} Encoding */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Name<E>} Name
- */
-/**
- * @template {Encoding} E
- * @typedef {import('./encoding.js').Value<E>} Value
- */
+/** @import { Encoding, Name, Value, Word } from './encoding.js' */
 
 /**
  * The map that all hosts of a cluster share: `host.shared`. Every host can write every key, and the

@@ -5,7 +5,7 @@ const { encodeName } = require('./encoding.js')
 const { argumentError } = require('./errors.js')
 const { native } = require('./native.js')
 
-/** @typedef {import('./encoding.js').Word} Word */
+/** @import { Word } from './encoding.js' */
 
 /**
  * Named sums to which every member can add, returned by `host.totals`. An amount stays when its

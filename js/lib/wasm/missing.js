@@ -28,19 +28,14 @@ function refuseMissing(addon, reason) {
   const refuse = (message) => {
     throw new PlasmidError('ERR_PLASMID_PLATFORM', `${message} ${reason}`)
   }
-  /** @param {Record<string, unknown>} settings */
-  const check = (settings) => {
+  /** @type {(open: Function) => (source: unknown, settings: any, isText: boolean) => unknown} */
+  const checked = (open) => (source, settings, isText) => {
     for (const [name, message] of Object.entries(NO_OPTION)) {
       // The number 0 turns a flag off.
       if (settings[name] !== undefined && settings[name] !== 0) refuse(message)
     }
-    return settings
+    return open(source, settings, isText)
   }
-  /** @param {(source: unknown, settings: object, isText: boolean) => unknown} open */
-  const checked =
-    (open) =>
-    (/** @type {any[]} */ ...[source, settings, isText]) =>
-      open(source, check(settings), isText)
   return {
     ...addon,
     openHost: checked(addon.openHost),
