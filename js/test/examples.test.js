@@ -2,10 +2,9 @@
 
 const assert = require('node:assert/strict')
 const { execFileSync, spawn } = require('node:child_process')
-const { once } = require('node:events')
 const { join } = require('node:path')
 const { test } = require('node:test')
-const { Node } = require('../lib')
+const { startNode } = require('./helpers.js')
 
 const example = (name) => join(__dirname, '../../examples', name)
 
@@ -18,14 +17,14 @@ test('a member prints what another one writes', async (t) => {
   const cluster = `member-${process.pid}`
   const member = spawn(process.execPath, [example('member.mjs'), cluster, 'on'])
   t.after(() => member.kill())
-  const node = new Node(cluster, { id: 'writer' })
-  t.after(() => node.close())
+  const node = startNode(t, cluster, { id: 'writer' })
   node.set('color', 'red')
   // The lines can come in any order.
   let printed = ''
   const lines = ['writer: color is red\n', ': load is 17\n', ': sale is on\n']
-  while (!lines.every((line) => printed.includes(line))) {
-    const [chunk] = await once(member.stdout, 'data')
+  for await (const chunk of member.stdout) {
     printed += chunk
+    if (lines.every((line) => printed.includes(line))) return
   }
+  assert.fail(printed)
 })

@@ -4,7 +4,7 @@ const assert = require('node:assert/strict')
 const { spawn } = require('node:child_process')
 const { randomUUID } = require('node:crypto')
 const { test } = require('node:test')
-const { Node } = require('../lib/index.js')
+const { startNode } = require('./helpers.js')
 
 for (const [name, end] of [
   ['that calls process.exit()', 'process.exit()'],
@@ -13,8 +13,7 @@ for (const [name, end] of [
 ]) {
   test(`the nodes of a process ${name} leave the cluster`, async (t) => {
     const cluster = randomUUID()
-    const node = new Node(cluster)
-    t.after(() => node.close())
+    const node = startNode(t, cluster)
     const program = `
       const { Node } = require('./lib/index.js')
       const nodes = [new Node('${cluster}'), new Node('${cluster}')]

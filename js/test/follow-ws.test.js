@@ -9,7 +9,7 @@ const { WebSocket, WebSocketServer } = require('ws')
 const { Host, Node, follow, newSecret } = require('../lib/index.js')
 const { installExamples } = require('./follow-example.js')
 const { FakeSocket, mockWarnings } = require('./follow-helpers.js')
-const { clusterName, run, until } = require('./helpers.js')
+const { clusterName, run, startNode, until } = require('./helpers.js')
 
 /** Publish the keys under `flags/` on a new server. */
 async function serve(t, host) {
@@ -31,8 +31,7 @@ function following(t, url, options) {
 
 test('a follower gets the writes of a cluster, and no other byte of it', async (t) => {
   const [cluster, secret] = [clusterName('follow'), newSecret()]
-  const writer = new Node(cluster, { id: 'hidden-writer', secrets: [secret] })
-  t.after(() => writer.close())
+  const writer = startNode(t, cluster, { id: 'hidden-writer', secrets: [secret] })
   writer.shared.set('flags/early', 'on')
   writer.shared.set('hidden-key', 'hidden-value')
   await writer.waitReady()
@@ -63,8 +62,7 @@ test('a node greets followers only when it is ready', async (t) => {
   mockWarnings(t)
   const seed = createServer().listen(0, '127.0.0.1')
   await once(seed, 'listening')
-  const node = new Node(clusterName('ready'), { seeds: [`127.0.0.1:${seed.address().port}`] })
-  t.after(() => node.close())
+  const node = startNode(t, clusterName('ready'), { seeds: [`127.0.0.1:${seed.address().port}`] })
   const socket = new FakeSocket()
   node.publish({ prefix: '' }).accept(socket)
   const [silent] = await once(seed, 'connection')
@@ -154,7 +152,7 @@ test('a publisher and a closed follower let the process end', async () => {
     flags.close()
     server.close()
   }
-  assert.equal(await run(work, { argument: require.resolve('ws') }), '2')
+  assert.equal(await run(work, require.resolve('ws')), '2')
 })
 
 test('the example with authentication serves only the right token', async (t) => {

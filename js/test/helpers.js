@@ -7,8 +7,10 @@ const { mkdtempSync, rmSync } = require('node:fs')
 const { createServer, connect } = require('node:net')
 const { tmpdir } = require('node:os')
 const { join } = require('node:path')
+const { text } = require('node:stream/consumers')
 const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises')
 const { once } = require('node:events')
+const { Node } = require('../lib/index.js')
 
 /** The limit of every wait, in milliseconds. Only a test that hangs reaches it. */
 const TIMEOUT = 600_000
@@ -27,6 +29,13 @@ async function until(condition) {
 function gossip(initiator, responder) {
   let [message, from, to] = [initiator.initiate(), initiator, responder]
   while (message.length > 0) [message, from, to] = [to.receive(message), to, from]
+}
+
+/** Start a node that closes after the test. */
+function startNode(t, cluster, options) {
+  const node = new Node(cluster, options)
+  t.after(() => node.close())
+  return node
 }
 
 /** Start a server on this machine. Returns a function that connects to it. */
@@ -64,16 +73,13 @@ function programOf(work, argument = null) {
  * Run `work(plasmid, argument)` in a child process, and return its stdout. Fails unless the process
  * exits with status 0 and an empty stderr.
  */
-async function run(work, { argument, flags = [] } = {}) {
+async function run(work, argument, flags = []) {
   const args = [...flags, '-e', programOf(work, argument)]
   const child = spawn(process.execPath, args, { timeout: TIMEOUT })
-  const [output, errors] = [child.stdout, child.stderr].map((stream) => stream.toArray())
+  const [output, errors] = [child.stdout, child.stderr].map(text)
   const [code, signal] = await once(child, 'close')
-  const problem = Buffer.concat(await errors).toString()
-  assert.equal(`${code ?? signal} ${problem}`, '0 ')
-  return Buffer.concat(await output)
-    .toString()
-    .trim()
+  assert.equal(`${code ?? signal} ${await errors}`, '0 ')
+  return (await output).trim()
 }
 
 /** Return the messages of the warnings that `work` causes. */
@@ -100,6 +106,7 @@ module.exports = {
   listen,
   programOf,
   run,
+  startNode,
   until,
   warningsOf,
 }

@@ -9,9 +9,6 @@ const { getSystemErrorName, inspect } = require('node:util')
 const plasmid = require('../lib/index.js')
 const { clusterName, gossip, tempDir } = require('./helpers.js')
 
-// Remove the default listener, which prints warnings to stderr.
-process.removeAllListeners('warning')
-
 const { DurableState, Host } = plasmid
 const BYTES = Buffer.from([0xff, 0x00])
 
@@ -49,14 +46,17 @@ test('console.log shows the id of a host', () => {
   assert.equal(inspect(new Host('web-1')), "Host 'web-1'")
 })
 
-test('with the encoding buffer, everything is a buffer', () => {
-  const host = new Host('id', { encoding: 'buffer' })
-  host.set('key', 'value')
-  assert.deepEqual(host.id, Buffer.from('id'))
-  assert.deepEqual(host.entries(), [[Buffer.from('key'), Buffer.from('value')]])
-  assert.deepEqual(host.get('key'), Buffer.from('value'))
-  assert.equal(host.get('key', { encoding: 'utf8' }), 'value')
-})
+for (const encoding of ['buffer', 'bytes']) {
+  test(`with the encoding ${encoding}, everything is a buffer`, () => {
+    const host = new Host('id', { encoding })
+    host.set('key', 'value')
+    assert.deepEqual(host.id, Buffer.from('id'))
+    assert.deepEqual(host.entries(), [[Buffer.from('key'), Buffer.from('value')]])
+    assert.deepEqual(host.get('key'), Buffer.from('value'))
+    assert.equal(host.get('key', { encoding: 'utf8' }), 'value')
+    assert.deepEqual(Host.restore(host.snapshot()).get('key', { encoding }), Buffer.from('value'))
+  })
+}
 
 test('with the encoding json, values round-trip', () => {
   const host = new Host('id', { encoding: 'json' })
@@ -66,12 +66,9 @@ test('with the encoding json, values round-trip', () => {
   assert.deepEqual(Object.fromEntries(host.entries()), values)
   assert.deepEqual([...host.shared], [['shared', values]])
   assert.deepEqual(host.getFromAll('object').get('id'), values.object)
-  // Another host can write text that is not JSON, or bytes.
-  host.set('raw', Buffer.from('{'))
-  host.set('bytes', BYTES)
-  assert.equal(host.get('raw'), '{')
-  assert.deepEqual(host.get('bytes'), BYTES)
 })
+
+const ARGUMENT_CODES = /^ERR_(INVALID_ARG_TYPE|OUT_OF_RANGE)$/
 
 /** Maps each expected error message to an invalid call that causes it. */
 const mistakes = {
@@ -119,15 +116,7 @@ const mistakes = {
 for (const [message, call] of Object.entries(mistakes)) {
   test(`a wrong argument is an error: ${message}`, () => {
     const host = new Host(1)
-    assert.throws(
-      () => call(host),
-      (error) => {
-        assert.equal(error.message, message)
-        assert.ok(error instanceof TypeError || error instanceof RangeError)
-        assert.match(error.code, /^ERR_(INVALID_ARG_TYPE|OUT_OF_RANGE)$/)
-        return true
-      },
-    )
+    assert.throws(() => call(host), { name: /^(Type|Range)Error$/, code: ARGUMENT_CODES, message })
     assert.equal(host.maxVersion(), 0)
   })
 }
@@ -293,20 +282,6 @@ test('waitSeen succeeds if the host is closed after the peer has the version', a
   await seen
 })
 
-test('a host takes the option history as a node does', () => {
-  const host = new Host(1, { history: false, path: undefined })
-  for (const value of ['old', 'new']) host.set('key', value)
-  assert.equal(host.history('key').length, 1)
-})
-
-test("the encoding 'bytes' is the same as 'buffer'", () => {
-  const host = new Host('a', { encoding: 'bytes' })
-  host.set('k', 'v')
-  assert.deepEqual(host.entries(), [[Buffer.from('k'), Buffer.from('v')]])
-  const text = Host.restore(host.snapshot())
-  assert.deepEqual(text.get('k', { encoding: 'bytes' }), Buffer.from('v'))
-})
-
 test('a shared key tells its remaining TTL', () => {
   const host = new Host('a')
   host.tick(1000)
@@ -316,6 +291,13 @@ test('a shared key tells its remaining TTL', () => {
   host.tick(2000)
   const ttls = ['long', 'short', 'permanent', 'absent'].map((key) => host.shared.ttl(key))
   assert.deepEqual(ttls, [4000, undefined, undefined, undefined])
+})
+
+test('shared keys that leave the gossip before they expire are counted', () => {
+  const host = new Host('a')
+  host.tick(1000)
+  for (let key = 0; key < 65_536 + 2; key++) host.shared.set(`${key}`, '', { ttl: 60_000 })
+  assert.equal(host.shared.dropped, 2)
 })
 
 test('onWarning must be a function, also for a restored host', async () => {

@@ -69,7 +69,7 @@ test('an option works in each spelling, and as a getter of a class', () => {
     assert.throws(() => new Host('a', options).set('long', 1), { limit: 'keyBytes', max: 3 })
   }
   for (const history of [false, 'off', 0]) {
-    const host = new Host('a', { history })
+    const host = new Host('a', { history, path: undefined })
     for (const value of [1, 2]) host.set('key', value)
     assert.equal(host.history('key').length, 1)
   }

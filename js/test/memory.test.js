@@ -35,7 +35,7 @@ async function checkMemory(t, prepare, { times, bytes, collections }) {
   // Limit V8's young generation, which would otherwise grow by 30 MB. Without its background
   // threads, the memory does not depend on when they run.
   const flags = ['--expose-gc', '--max-semi-space-size=1', '--single-threaded']
-  const growth = Number.parseInt(await run(program, { flags }))
+  const growth = Number.parseInt(await run(program, null, flags))
   t.diagnostic(`resident memory has grown by ${growth} bytes`)
   assert.ok(growth < 2_000_000)
 }

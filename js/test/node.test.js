@@ -7,24 +7,13 @@ const { join } = require('node:path')
 const { Readable } = require('node:stream')
 const { test } = require('node:test')
 const { Host, Node, newSecret } = require('../lib/index.js')
-const { TIMEOUT, clusterName, tempDir, until } = require('./helpers.js')
+const { mockWarnings } = require('./follow-helpers.js')
+const { TIMEOUT, clusterName, startNode, tempDir, until } = require('./helpers.js')
 
 // Remove the default listener, which prints warnings to stderr.
 process.removeAllListeners('warning')
 
-/** Start a node that closes after the test. */
-function start(t, cluster, options) {
-  const node = new Node(clusterName(cluster), options)
-  t.after(() => node.close())
-  return node
-}
-
-/** Start two nodes, and wait until each lists the other as a member. */
-async function startPair(t, cluster) {
-  const pair = ['a', 'b'].map((id) => start(t, cluster, { id }))
-  await until(() => pair.every((node) => node.members().length === 2))
-  return pair
-}
+const start = (t, name, options) => startNode(t, clusterName(name), options)
 
 test('two nodes find each other, and have the same state', async (t) => {
   const [a, b] = ['a', 'b'].map((id) => start(t, 'pair', { id }))
@@ -50,32 +39,24 @@ test('two nodes find each other, and have the same state', async (t) => {
   assert.equal((await change)[0].value, '18')
 })
 
-test('a node hands over its shared keys when it closes', async (t) => {
-  const [a, b] = await startPair(t, 'close')
+test('a node hands over its shared keys and leaves at promises.close', async (t) => {
+  const [a, b] = ['a', 'b'].map((id) => start(t, 'close', { id }))
+  await until(() => a.members().length === 2 && b.members().length === 2)
   a.shared.set('flag', 'on')
   a.set('load', 17)
-  await a.close()
+  await a.promises.close()
   await until(() => b.shared.get('flag') === 'on' && b.status('a') === 'left')
   assert.throws(() => a.set('load', 18), { code: 'ERR_PLASMID_CLOSED' })
   await a.close()
 })
 
-test('promises.close also makes a node leave the cluster', async (t) => {
-  const [a, b] = await startPair(t, 'promises')
-  await a.promises.close()
-  await until(() => b.status('a') === 'left')
-})
-
 test('a node with another secret is refused with a warning', async (t) => {
-  let warning
-  process.once('warning', (first) => (warning = first))
+  const warnings = mockWarnings(t)
   const node = start(t, 'secret', { id: 'a', secrets: [newSecret()], listen: '127.0.0.1' })
   const options = { id: 'b', secrets: [newSecret()], listen: '127.0.0.1' }
   const stranger = start(t, 'secret', options)
   stranger.join(node.address)
-  const { name, message } = await until(() => warning)
-  assert.equal(name, 'PlasmidWarning')
-  assert.match(message, /the same secrets/)
+  await until(() => warnings.some((text) => text.includes('the same secrets')))
   assert.deepEqual(stranger.participants(), ['b'])
 })
 

@@ -8,9 +8,8 @@ const { join } = require('node:path')
 const { createInterface } = require('node:readline')
 const { after, before } = require('node:test')
 const { chromium } = require('playwright-core')
-const { Node } = require('../lib/index.js')
 const { findProgram, needs } = require('./browser.js')
-const { TIMEOUT } = require('./helpers.js')
+const { TIMEOUT, startNode } = require('./helpers.js')
 
 const PROGRAM = join(__dirname, '../../target/debug/plasmid')
 const executablePath = findProgram('chromium')
@@ -60,8 +59,7 @@ async function openPage(t, url, settings) {
 /** Start a node, an agent and its page. */
 async function start(t, id = 'guest') {
   const cluster = randomUUID()
-  const node = new Node(cluster, { id, encoding: 'buffer' })
-  t.after(() => node.close())
+  const node = startNode(t, cluster, { id, encoding: 'buffer' })
   const { url } = await startAgent(t, cluster)
   return { cluster, node, url, page: await openPage(t, url) }
 }

@@ -49,6 +49,8 @@ test('the playground', needs('chromium'), async (t) => {
   await page.goto(url)
   const { press, choose, run, set, values, firstMaps } = controls(page)
   await press('Pause')
+  // Undo the steps before the pause, whose number depends on the speed of the machine.
+  await press('Reset')
 
   await t.test('a write spreads, as text', async () => {
     const markup = '<img src=x>'

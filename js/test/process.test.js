@@ -12,7 +12,7 @@ const { test } = require('node:test')
 const { createContext, runInContext } = require('node:vm')
 const { Worker } = require('node:worker_threads')
 const { DurableState, Host, Node } = require('../lib/index.js')
-const { TIMEOUT, clusterName, programOf, run, tempDir, until } = require('./helpers.js')
+const { TIMEOUT, clusterName, programOf, run, startNode, tempDir, until } = require('./helpers.js')
 
 test('a process ends by itself with open streams and a listener', async () => {
   const output = await run(async (plasmid) => {
@@ -28,14 +28,11 @@ test('a process ends by itself with open streams and a listener', async () => {
 
 test('a process ends by itself with an open file, and loses no writes', async (t) => {
   const path = join(tempDir(t), 'state')
-  await run(
-    async (plasmid, path) => {
-      const host = new plasmid.Host(1, { state: new plasmid.DurableState(path) })
-      host.set('a', 'x')
-      await host.promises.set('b', 'y')
-    },
-    { argument: path },
-  )
+  await run(async (plasmid, path) => {
+    const host = new plasmid.Host(1, { state: new plasmid.DurableState(path) })
+    host.set('a', 'x')
+    await host.promises.set('b', 'y')
+  }, path)
   const host = new Host(1, { state: new DurableState(path) })
   assert.deepEqual(host.entries(), [
     ['a', 'x'],
@@ -46,16 +43,12 @@ test('a process ends by itself with an open file, and loses no writes', async (t
 
 test('a loop over the changes of a node keeps the process running', async (t) => {
   const cluster = clusterName('loop')
-  const node = new Node(cluster, { id: 'parent' })
-  t.after(() => node.close())
-  const output = run(
-    async (plasmid, cluster) => {
-      const node = new plasmid.Node(cluster, { id: 'child' })
-      for await (const { key } of node.changes()) if (key === 'last') break
-      console.log(node.get('last', { participant: 'parent' }))
-    },
-    { argument: cluster },
-  )
+  const node = startNode(t, cluster, { id: 'parent' })
+  const output = run(async (plasmid, cluster) => {
+    const node = new plasmid.Node(cluster, { id: 'child' })
+    for await (const { key } of node.changes()) if (key === 'last') break
+    console.log(node.get('last', { participant: 'parent' }))
+  }, cluster)
   await until(() => node.status('child') === 'present')
   node.set('last', 'value')
   assert.equal(await output, 'value')
@@ -124,7 +117,7 @@ test('with permissions, the package needs --allow-addons, and the error says so'
     '--no-warnings',
   ]
   const work = (plasmid, name) => console.log(new plasmid.Node(name, { id: 'a', listen: '' }).id)
-  const start = (flags) => run(work, { argument: clusterName('permissions'), flags })
+  const start = (flags) => run(work, clusterName('permissions'), flags)
   await assert.rejects(start(flags), ({ actual }) => actual.includes('with --allow-addons'))
   assert.equal(await start([...flags, '--allow-addons']), 'a')
 })
@@ -147,13 +140,10 @@ test('errors are converted in a separate VM context, as under Jest', () => {
 })
 
 test('a process ends when the last listener of its node is removed', () =>
-  run(
-    (plasmid, cluster) => {
-      const node = new plasmid.Node(cluster).on('change', () => {})
-      setTimeout(() => node.removeAllListeners(), 20)
-    },
-    { argument: clusterName('listener') },
-  ))
+  run((plasmid, cluster) => {
+    const node = new plasmid.Node(cluster).on('change', () => {})
+    setTimeout(() => node.removeAllListeners(), 20)
+  }, clusterName('listener')))
 
 test('a worker thread that is terminated while it waits releases its file', async (t) => {
   const [cluster, path] = [clusterName('release'), join(tempDir(t), 'state')]

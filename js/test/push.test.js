@@ -8,8 +8,8 @@ const { join } = require('node:path')
 const { pipeline } = require('node:stream/promises')
 const { test } = require('node:test')
 const { setImmediate: turn } = require('node:timers/promises')
-const { DurableState, Host, Node } = require('../lib/index.js')
-const { clusterName, listen, run, tempDir, until } = require('./helpers.js')
+const { DurableState, Host } = require('../lib/index.js')
+const { clusterName, listen, run, startNode, tempDir, until } = require('./helpers.js')
 
 const PUSH = { end: false, mode: 'push-pull', push: true }
 
@@ -42,8 +42,7 @@ test('a durable write flows once it is stored', async (t) => {
 
 test("an expiry in a node's thread flows", async (t) => {
   const cluster = clusterName('push')
-  const [node, b] = [new Node(cluster), new Host('b', { cluster })]
-  t.after(() => node.close())
+  const [node, b] = [startNode(t, cluster), new Host('b', { cluster })]
   const { stream } = await link(t, node, b)
   for (const value of ['first', 'second']) {
     node.set('lease', value, { ttl: 200 })
@@ -122,6 +121,6 @@ test('an open stream lets the process end, and a destroyed one is collected', as
     globalThis.gc()
     console.log([...kept, ...destroyed].map((end) => Boolean(end.deref())).join())
   }
-  const printed = await run(work, { argument: clusterName('push-exit'), flags: ['--expose-gc'] })
+  const printed = await run(work, clusterName('push-exit'), ['--expose-gc'])
   assert.equal(printed, 'true,true,false,false')
 })

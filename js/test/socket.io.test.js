@@ -15,7 +15,7 @@ const { io } = require('socket.io-client')
 const { Node } = require('../lib/index.js')
 const { createAdapter } = require('../lib/socket.io.js')
 const { findProgram, needs } = require('./browser.js')
-const { TIMEOUT, tempDir, warningsOf } = require('./helpers.js')
+const { TIMEOUT, startNode, tempDir, warningsOf } = require('./helpers.js')
 
 /** Start a server that never gives up on another one because of its heartbeats. */
 function serve(t, cluster = randomUUID(), options = {}, serverOptions = {}) {
@@ -105,8 +105,7 @@ test('the format of V8 is sent only at the start, and while a server uses it', a
   const cluster = randomUUID()
   const server = serve(t, cluster)
   await untilServers(server, 1)
-  const old = new Node(cluster)
-  t.after(() => old.close())
+  const old = startNode(t, cluster)
   await old.waitSeen()
   const { mock } = t.mock.method(Node.prototype, 'broadcast')
   function copiesAfter(time) {
@@ -157,8 +156,11 @@ const REQUESTS = {
 for (const [name, request] of Object.entries(REQUESTS)) {
   test(`${name} in a new namespace waits for the other server`, async (t) => {
     // Socket.IO never clears one timer of an acknowledgement, which would keep this process.
+    // Its limit for the answers of servers is fixed, and a busy machine could exceed it.
     const setTimer = globalThis.setTimeout
-    t.mock.method(globalThis, 'setTimeout', (...all) => setTimer(...all).unref())
+    t.mock.method(globalThis, 'setTimeout', (work, delay, ...rest) =>
+      setTimer(work, delay === 5000 ? TIMEOUT : delay, ...rest).unref(),
+    )
     const [one, other] = await serveTwo(t)
     const { client } = await connect(t, other, '/doc')
     for (const end of [client, other.of('/doc')]) end.on('ask', (answer) => answer('here'))
@@ -222,8 +224,7 @@ test('a server that only sends heartbeats counts until its node leaves', async (
   const cluster = randomUUID()
   const server = serve(t, cluster)
   await untilServers(server, 1)
-  const node = new Node(cluster)
-  t.after(() => node.close())
+  const node = startNode(t, cluster)
   await node.waitSeen()
   node.broadcast('socket.io//', serialize({ uid: 'old', nsp: '/', type: MessageType.HEARTBEAT }))
   await untilServers(server, 2)

@@ -7,14 +7,7 @@ const { randomUUID } = require('node:crypto')
 const { once } = require('node:events')
 const { createServer } = require('node:net')
 const { test } = require('node:test')
-const { Node } = require('../lib/index.js')
-const { tempDir } = require('./helpers.js')
-
-function start(t, cluster, options) {
-  const node = new Node(cluster, options)
-  t.after(() => node.close())
-  return node
-}
+const { startNode, tempDir } = require('./helpers.js')
 
 /** Run `code` in a new process that has a `node`. */
 function script(cluster, options, code) {
@@ -25,10 +18,10 @@ function script(cluster, options, code) {
 
 test('the first node finds no state, and the second has it', async (t) => {
   const cluster = randomUUID()
-  const first = start(t, cluster)
+  const first = startNode(t, cluster)
   assert.equal(await first.waitReady(), false)
   first.shared.set('sale', 'on')
-  const second = start(t, cluster)
+  const second = startNode(t, cluster)
   assert.equal(await second.waitReady(), true)
   assert.equal(second.shared.get('sale'), 'on')
 })
@@ -38,7 +31,7 @@ test('waitReady names a silent seed, and can be aborted', async (t) => {
   const server = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const seed = `127.0.0.1:${server.address().port}`
-  const node = start(t, randomUUID(), { seeds: [seed] })
+  const node = startNode(t, randomUUID(), { seeds: [seed] })
   await once(server, 'connection')
   await assert.rejects(node.waitReady({ timeout: 50 }), { message: new RegExp(seed) })
   await assert.rejects(node.waitReady({ signal: AbortSignal.timeout(10) }), { name: 'AbortError' })
@@ -49,11 +42,8 @@ test('waitReady names a silent seed, and can be aborted', async (t) => {
 
 test('a write in a data directory survives kill -9', (t) => {
   const [cluster, options] = [randomUUID(), { dataDir: tempDir(t) }]
-  const { signal } = script(
-    cluster,
-    options,
-    "node.shared.set('a', 1); process.kill(process.pid, 9)",
-  )
+  const code = "node.shared.set('a', 1); process.kill(process.pid, 9)"
+  const { signal } = script(cluster, options, code)
   assert.equal(signal, 'SIGKILL')
   const { stdout, stderr } = script(cluster, options, "console.log(node.shared.get('a'))")
   assert.deepEqual([stdout, stderr], ['1\n', ''])

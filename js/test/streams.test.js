@@ -12,11 +12,10 @@ const { Host } = require('../lib/index.js')
 const { listen, run, until } = require('./helpers.js')
 
 /** Start a server that answers for `host`. Returns a function that connects to it. */
-const serve = (t, host) =>
-  listen(
-    t,
-    createServer((socket) => pipeline(socket, host.exchange(), socket).catch(() => {})),
-  )
+function serve(t, host, onError = () => {}) {
+  const server = createServer((socket) => pipeline(socket, host.exchange(), socket).catch(onError))
+  return listen(t, server)
+}
 
 test('both ends are Node.js streams', () => {
   const host = new Host()
@@ -72,10 +71,7 @@ test('a signal destroys both kinds of streams', async () => {
 test('garbage on a socket fails only the stream of that connection', async (t) => {
   const [p, q] = [new Host(), new Host()]
   const errors = []
-  const server = createServer((socket) => {
-    pipeline(socket, q.exchange(), socket).catch(({ code }) => errors.push(code))
-  })
-  const connect = await listen(t, server)
+  const connect = await serve(t, q, ({ code }) => errors.push(code))
   const socket = connect()
   const stream = p.createStream({ end: false })
   socket.pipe(stream).pipe(socket)
@@ -85,6 +81,7 @@ test('garbage on a socket fails only the stream of that connection', async (t) =
     other.write(garbage)
     await finished(other.resume()).catch(() => {})
   }
+  await until(() => errors.length === 2)
   assert.deepEqual(errors, Array(2).fill('ERR_PLASMID_MALFORMED'))
 
   q.set('key', 'value')
@@ -94,10 +91,8 @@ test('garbage on a socket fails only the stream of that connection', async (t) =
 })
 
 test('a connection that ends before its round is complete is an error', async (t) => {
-  const connect = await listen(
-    t,
-    createServer((socket) => socket.end()),
-  )
+  const server = createServer((socket) => socket.end())
+  const connect = await listen(t, server)
   const socket = connect()
   await assert.rejects(pipeline(socket, new Host().createStream(), socket), {
     code: 'ERR_STREAM_PREMATURE_CLOSE',

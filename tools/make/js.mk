@@ -97,7 +97,7 @@ test-wasm: wasm js-types examples-js recordings ## Tests the browser module, and
 
 # The agent's page in Chromium, also behind nginx.
 test-page: examples-js test-programs wasm
-	cd js && $(node-test) test/page.test.js test/page.browser.test.js test/proxy.browser.test.js
+	cd js && $(node-test) test/page.test.js test/proxy.browser.test.js
 
 # All tests on the fallback, more of them on the browser module, and every browser and bundler.
 test-wasm-deep: wasm js recordings extension
