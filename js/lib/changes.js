@@ -4,7 +4,7 @@ const { checkBytes } = require('./arguments.js')
 const { parseJson } = require('./decode.js')
 const { encodeOptionalName } = require('./encoding.js')
 const { native, toBuffer } = require('./native.js')
-const { Reader } = require('./reader.js')
+const { Reader, sourceOf } = require('./reader.js')
 
 /** @import { Encoding, Name, Value } from './encoding.js' */
 /** @import { Handle } from './handle.js' */
@@ -120,7 +120,7 @@ class Changes extends Reader {
       yield* changes
       selection.cursor = cursor
     }
-    super(handle, read, options.signal)
+    super(sourceOf(handle), read, options.signal)
     this.#selection = selection
   }
 

@@ -1,6 +1,5 @@
 'use strict'
 
-const { native } = require('./native.js')
 const { News } = require('./news.js')
 
 /**
@@ -17,10 +16,6 @@ class Handle {
   constructor(host, encoding) {
     this.host = host
     this.encoding = encoding
-  }
-
-  isOpen() {
-    return native.isOpen(this.host)
   }
 
   /**

@@ -4,7 +4,7 @@ const { checkInteger, checkOptions } = require('./arguments.js')
 const { decode, decodeAll } = require('./decode.js')
 const { encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
-const { Reader } = require('./reader.js')
+const { Reader, sourceOf } = require('./reader.js')
 
 /** @import { Encoding, Name, Value, Word } from './encoding.js' */
 
@@ -102,7 +102,8 @@ class Live {
       for (const entry of diff.changed) entry.oldValue = decode(handle, entry.key, entry.oldValue)
       return diff
     }
-    return new Reader(handle, () => native.takeDiffs(handle.host, diffs).map(convert), signal)
+    const read = () => native.takeDiffs(handle.host, diffs).map(convert)
+    return new Reader(sourceOf(handle), read, signal)
   }
 
   [Symbol.iterator]() {

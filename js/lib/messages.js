@@ -4,7 +4,7 @@ const { checkOptions, checkSignal } = require('./arguments.js')
 const { parseJson } = require('./decode.js')
 const { encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
-const { Reader } = require('./reader.js')
+const { Reader, sourceOf } = require('./reader.js')
 
 /** @import { Encoding } from './encoding.js' */
 
@@ -35,7 +35,7 @@ function readMessages(handle, prefix, options) {
     return Object.assign(message, { value }, raw && { raw, error })
   }
   const read = () => native.takeMessages(handle.host, messages).map(decode)
-  return new Reader(handle, read, signal, () => native.freeMessages(messages))
+  return new Reader(sourceOf(handle), read, signal, () => native.freeMessages(messages))
 }
 
 exports.readMessages = readMessages

@@ -154,13 +154,13 @@ class Publisher {
   #onNews = () => {
     if (this.#state === 'closed') return
     // Check first, so that the update has the last changes of a host that is closed.
-    const isOpen = this.#handle.isOpen()
+    const isOpen = native.isOpen(this.#handle.host)
     try {
       // Watch first, so that no write of a node's thread is missed.
       this.#handle.news.watch(this.#handle.host, this.#onNews)
       this.#update()
     } catch (/** @type {any} */ error) {
-      if (!this.#handle.isOpen()) return this.#end()
+      if (!native.isOpen(this.#handle.host)) return this.#end()
       this.#state = 'waiting'
       this.#warn('publishing', `the keys cannot be published: ${error.message}`)
       this.#closeAll(CLOSE.failure, 'the server cannot publish its keys')

@@ -3,6 +3,10 @@
 const { setImmediate } = require('node:timers/promises')
 const { checkSignal } = require('./arguments.js')
 const { throwIfAborted } = require('./errors.js')
+const { native } = require('./native.js')
+
+/** @param {import('./handle.js').Handle} handle */
+const sourceOf = ({ host, news }) => ({ news, isOpen: () => native.isOpen(host) })
 
 /**
  * An async iterator that reads from a host or a follower, and ends when that closes.
@@ -88,3 +92,4 @@ class Reader {
 }
 
 exports.Reader = Reader
+exports.sourceOf = sourceOf

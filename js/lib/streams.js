@@ -140,7 +140,7 @@ class End extends Transform {
       } catch (error) {
         // Closing the host causes a wakeup, and a node closes it in another thread. As without
         // pushes, the stream fails only at its next use.
-        if (isWakeup && !this.#handle.isOpen()) return
+        if (isWakeup && !native.isOpen(this.#handle.host)) return
         this.destroy(/** @type {Error} */ (error))
         return
       }
