@@ -146,6 +146,7 @@ def npm(package: Path, targets: list[Target]) -> None:
         binary(package / f"prebuilt/{target.node_name}.node", target, "addon")
     assert (package / "dist/plasmid.wasm").read_bytes().startswith(b"\0asm")
     assert (package / "types/index.d.ts").exists()
+    assert (package / "prebuilt/msgpack.cjs").exists()
     licences(package, "\nnapi ", "\nreadable-stream ", "\nfzstd ")
 
 
