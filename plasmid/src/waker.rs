@@ -81,8 +81,8 @@ impl Waker {
         self.flag.take()
     }
 
-    /// Blocks until `is_done` returns `true`, checking it initially and after each wakeup. Returns
-    /// `false` on timeout. A `timeout` of `None` waits forever.
+    /// Blocks until `is_done` returns `true`, which is asked after each wakeup. Returns `false` on
+    /// timeout. A `timeout` of `None` waits forever.
     ///
     /// With `until_signal`, this also returns `false` after a signal handler has run in this
     /// thread.
@@ -93,13 +93,15 @@ impl Waker {
         mut is_done: impl FnMut() -> Result<bool, Error>,
     ) -> Result<bool, Error> {
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        while !is_done()? {
-            let left = end.map(|end| end.saturating_duration_since(Instant::now()));
-            let sleep = || self.flag.sleep(left).map_err(|why| Error::TimedOut(why.to_owned()));
-            if left == Some(Duration::ZERO) || sleep()? && until_signal {
+        let left = || end.map(|end| end.saturating_duration_since(Instant::now()));
+        loop {
+            let is_signal = self.flag.sleep(left()).map_err(|why| Error::TimedOut(why.into()))?;
+            if is_done()? {
+                return Ok(true);
+            }
+            if is_signal && until_signal || left() == Some(Duration::ZERO) {
                 return Ok(false);
             }
         }
-        Ok(true)
     }
 }

@@ -112,8 +112,11 @@ impl Flag {
         self.0.load(Ordering::SeqCst)
     }
 
-    /// Fails, because nothing else could run during the sleep and set the flag.
+    /// Fails unless the flag is set, because nothing else could run during the sleep and set it.
     pub(crate) fn sleep(&self, _: Option<Duration>) -> Result<bool, &'static str> {
+        if self.is_set() {
+            return Ok(false);
+        }
         Err("WebAssembly cannot block: use a timeout of zero, and try again after a message")
     }
 }

@@ -171,6 +171,8 @@ impl News {
         }
     }
 
+    /// Reads the flag only after a sleep, because a read costs a system call even if the flag is
+    /// clear. A flag that is set already ends the sleep at once.
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         let left = || end.map(|end| end.saturating_duration_since(Instant::now()));
@@ -181,13 +183,14 @@ impl News {
             && let Ok(Some(siblings)) = lock.siblings()
         {
             let pull = || self.waker.catch(|| drop(siblings.pull(lock)));
-            if siblings.has_news() && pull() || self.take()? {
+            if siblings.has_news() && pull() {
                 return Ok(true);
             } else if left() == Some(Duration::ZERO) {
-                return Ok(false);
+                break;
             }
             match siblings.sleep(&self.waker.flag, left()) {
                 Some(Sleep::Interrupted) if until_signal => return Ok(false),
+                Some(Sleep::Over) if self.take()? => return Ok(true),
                 Some(Sleep::Over | Sleep::Interrupted) => {}
                 Some(Sleep::Rung) if pull() => return Ok(true),
                 Some(Sleep::Rung) if lock.changes.is_armed() => {}
@@ -196,10 +199,8 @@ impl News {
                 Some(Sleep::Rung) | None => break,
             }
         }
-        if self.take()? {
-            return Ok(true);
-        } else if left() == Some(Duration::ZERO) {
-            return Ok(false);
+        if left() == Some(Duration::ZERO) || self.host.check_open().is_err() {
+            return self.take();
         }
         lock.changes.add_dependent();
         // Ignore the error. A host that has panicked reports that in every other call.

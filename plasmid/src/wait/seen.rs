@@ -199,6 +199,9 @@ impl WaitSeen {
             return is_done();
         }
         let waker = self.waiter.waker()?;
+        if is_done()? {
+            return Ok(true);
+        }
         waker.wait(timeout, until_signal, || {
             self.host.check_process()?;
             waker.take();

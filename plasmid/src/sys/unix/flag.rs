@@ -2,7 +2,6 @@
 
 use std::io::{self, PipeReader, PipeWriter, Read as _, Write as _, pipe};
 use std::os::fd::{AsFd as _, BorrowedFd};
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use nix::errno::Errno;
@@ -13,8 +12,6 @@ use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 pub(crate) struct Flag {
     reader: PipeReader,
     writer: PipeWriter,
-    /// At least the bytes in the pipe. It stays higher once an event loop has read some itself.
-    unread: AtomicUsize,
 }
 
 impl Flag {
@@ -23,11 +20,10 @@ impl Flag {
         for end in [reader.as_fd(), writer.as_fd()] {
             fcntl(end, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
         }
-        Ok(Flag { reader, writer, unread: AtomicUsize::new(0) })
+        Ok(Flag { reader, writer })
     }
 
     pub(crate) fn wake(&self) {
-        self.unread.fetch_add(1, Ordering::SeqCst);
         // If the pipe is full, it is readable already.
         let _ = (&self.writer).write(&[1]);
     }
@@ -41,10 +37,7 @@ impl Flag {
 
     pub(crate) fn take(&self) -> bool {
         let (mut is_woken, mut bytes) = (false, [0; 64]);
-        while self.unread.load(Ordering::SeqCst) > 0
-            && let Ok(len @ 1..) = (&self.reader).read(&mut bytes)
-        {
-            self.unread.fetch_sub(len, Ordering::SeqCst);
+        while let Ok(len @ 1..) = (&self.reader).read(&mut bytes) {
             is_woken = true;
             if len < bytes.len() {
                 // The pipe is empty now.
