@@ -60,8 +60,8 @@ impl Cluster {
         let written = self.write(start, period, count, end + GRACE)?;
         // Other clusters may still write in the last period.
         sleep_until(end.max(now()) + PAUSE);
-        let used = self.processor_time()?.saturating_sub(before);
         let (samples, has_arrived) = self.collect(start, &written, end + GRACE)?;
+        let used = self.processor_time()?.saturating_sub(before);
         let mut figures = figures::of_run(start, &written, samples, self.setup.machines as u64);
         let deliveries = count * (self.members.len() as u64 - 1);
         figures.insert("processor".into(), used as f64 / deliveries as f64);
