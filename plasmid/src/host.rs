@@ -13,7 +13,7 @@ use plasmid_core::{Batch, Config, View};
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::process::{forks, new_process};
+use crate::process::new_process;
 use crate::receipts::Receipts;
 use crate::receipts::waiters::Waiters;
 use crate::store::committer::Committer;
@@ -51,8 +51,6 @@ struct Inner {
     waiters: Waiters,
     receipts: Mutex<Receipts>,
     node_parts: NodeParts,
-    /// The value of [`forks`] when the host was created. It differs in a forked child.
-    forks: u64,
 }
 
 impl Host {
@@ -133,7 +131,6 @@ impl Host {
             waiters: Waiters::default(),
             receipts: Mutex::default(),
             node_parts: NodeParts::default(),
-            forks: forks(),
         };
         Host { inner: Arc::new(inner), pulls: true }
     }
@@ -381,7 +378,7 @@ impl Host {
     #[doc(hidden)]
     #[inline]
     pub fn is_inherited(&self) -> bool {
-        self.inner.forks != forks()
+        self.lock().is_inherited()
     }
 }
 
@@ -396,7 +393,7 @@ impl Inner {
 impl Drop for Inner {
     fn drop(&mut self) {
         if let Some(committer) = self.committer()
-            && self.forks == forks()
+            && !self.host.is_inherited()
             && !self.is_closed.load(Ordering::Relaxed)
         {
             // A destructor cannot return an error, and must not panic.

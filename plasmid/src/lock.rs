@@ -22,6 +22,7 @@ use plasmid_core::Host;
 
 use crate::error::Error;
 use crate::lock::listeners::Listeners;
+use crate::process::forks;
 use crate::sys::{Bell, Flag, Sleep};
 
 /// The *siblings* of a node: the other nodes of its machine, which exchange writes with it through
@@ -90,6 +91,8 @@ pub(crate) struct Lock {
     pub(crate) changes: Listeners,
     /// Woken only by local writes.
     pub(crate) writes: Listeners,
+    /// The value of [`forks`] when the lock was created. It differs in a forked child.
+    forks: u64,
 }
 
 /// The host under the write lock. Pass it to [`Lock::end_write`], which wakes the listeners.
@@ -110,14 +113,20 @@ impl<'a> Writing<'a> {
 }
 
 impl Lock {
-    pub(crate) const fn new(host: Host) -> Self {
+    pub(crate) fn new(host: Host) -> Self {
         Lock {
             host: RwLock::new(Guarded { host, siblings: None }),
             waiting: AtomicUsize::new(0),
             next: Mutex::new(()),
             changes: Listeners::new(),
             writes: Listeners::new(),
+            forks: forks(),
         }
+    }
+
+    #[inline]
+    pub(crate) fn is_inherited(&self) -> bool {
+        self.forks != forks()
     }
 
     pub(crate) fn siblings(&self) -> Result<Option<Arc<dyn Siblings>>, Error> {
@@ -210,7 +219,8 @@ impl Lock {
     #[inline(always)]
     pub(crate) fn end_write(&self, writing: Writing<'_>) {
         let Writing { host, changes, writes, members } = writing;
-        if host.change_count() == changes {
+        // In a forked child, a read can expire keys. But the siblings and readers are the parent's.
+        if host.change_count() == changes || self.is_inherited() {
             return;
         }
         let is_news = self.changes.disarm();
@@ -296,4 +306,25 @@ fn push(mut guarded: RwLockWriteGuard<'_, Guarded>, members: u64) {
     let siblings = siblings.clone();
     drop(guarded);
     siblings.wake(bell);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::process::new_process;
+    use crate::waker::Waker;
+
+    #[test]
+    fn a_change_in_a_forked_child_wakes_nobody() -> Result<(), Error> {
+        for is_child in [false, true] {
+            let mut lock = Lock::new(Host::new(b"a", new_process()?, Default::default())?);
+            lock.forks += u64::from(is_child);
+            let waker = Arc::new(Waker::new()?);
+            lock.changes.add(Arc::downgrade(&waker));
+            lock.changes.arm();
+            lock.write(|host| host.set(b"key", b"value"))??;
+            assert_eq!(waker.take(), !is_child);
+        }
+        Ok(())
+    }
 }
