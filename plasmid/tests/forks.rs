@@ -17,7 +17,7 @@ fn while_in_use(host: &Host, work: impl FnOnce()) {
             let use_it = |_: &plasmid::core::Host| {
                 started.send(()).expect("the test waits for this");
                 // Time out, so that the test fails instead of hanging if `work` blocks.
-                let _ = ends.recv_timeout(Duration::from_secs(10));
+                let _ = ends.recv_timeout(Duration::from_secs(60));
             };
             host.read(use_it).expect("a host");
         });

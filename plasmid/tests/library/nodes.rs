@@ -165,7 +165,7 @@ fn free_port() -> SocketAddr {
 /// Returns the options for a node that listens outside the port range for local discovery.
 fn undiscoverable(secret: Option<&str>, seeds: &[&str]) -> NodeOptions {
     let mut options = NodeOptions {
-        listen: Some(free_port().to_string()),
+        listen: Some("127.0.0.1:0".into()),
         seeds: seeds.iter().map(|seed| (*seed).to_owned()).collect(),
         ..NodeOptions::default()
     };

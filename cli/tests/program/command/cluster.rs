@@ -125,6 +125,23 @@ impl Cluster {
         finish(&mut self.command(&line.split(' ').collect::<Vec<_>>()), input)
     }
 
+    /// Runs a command that only its timeout ends, until the result `is_expected`. The timeout
+    /// grows, because on a slow machine a short one ends an earlier step of the command.
+    #[track_caller]
+    pub(crate) fn time_out(&self, line: &str, is_expected: impl Fn(&Ran) -> bool) -> Ran {
+        let mut seconds = 1;
+        loop {
+            let mut command =
+                plasmid(&["--timeout", &format!("{seconds}s"), "--cluster", &self.name]);
+            let ran = finish(command.args(line.split(' ')), b"");
+            if is_expected(&ran) {
+                return ran;
+            }
+            assert!(ran.code != Some(0) && seconds < 60, "{} {ran:?}", ran.text());
+            seconds *= 2;
+        }
+    }
+
     pub(crate) fn config(&self) -> Config {
         Config { cluster: self.name.clone().into(), ..Config::default() }
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use plasmid::{Host, Secret};
 
-use crate::command::cluster::{CLOSED_PORT, Cluster, finish, now, plasmid, serve, shared};
+use crate::command::cluster::{CLOSED_PORT, Cluster, Ran, finish, now, plasmid, serve, shared};
 
 #[test]
 fn a_key_is_set_read_listed_and_deleted() {
@@ -127,16 +127,14 @@ fn all_names_the_member_that_has_not_confirmed() {
         message = host.receive(&message.expect("a round"), 1400).expect("a message").message;
     }
     cluster.run("set sale on").ok();
-    let arguments = ["set", "sale", "off", "--all", "--timeout", "2s", "--cluster", &cluster.name];
-    let ran = finish(&mut plasmid(&arguments), b"").fails(4, "'mute' has not confirmed");
-    assert!(!ran.error.contains("m0"), "{ran:?}");
+    let names_only_it = |ran: &Ran| ran.error.contains("'mute'") && !ran.error.contains("m0");
+    cluster.time_out("set sale off --all", names_only_it).fails(4, "'mute' has not confirmed");
 }
 
 #[test]
 fn members_on_this_machine_do_not_confirm_for_another_one() {
-    let cluster = Cluster::of(1);
-    let arguments = ["set", "k", "v", "--machines=1", "--timeout=1s", "--cluster", &cluster.name];
-    finish(&mut plasmid(&arguments), b"").fails(4, "other machine");
+    let ran = Cluster::of(1).time_out("set k v --machines=1", |it| it.error.contains("reached 0"));
+    ran.fails(4, "other machine");
 }
 
 #[test]

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use plasmid::{Disk, DurableState, FileDisk, Host, NodeOptions};
 
-use crate::command::cluster::{Cluster, finish, plasmid, serve};
+use crate::command::cluster::{Cluster, serve};
 
 fn scratch(cluster: &Cluster) -> PathBuf {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(&cluster.name);
@@ -89,13 +89,12 @@ fn a_member_with_a_full_disk_confirms_nothing_but_can_be_read() {
     cluster.run("set sale on").ok();
 
     is_full.store(true, Ordering::SeqCst);
-    let briefly = |words: &[&str]| {
-        finish(plasmid(&["--timeout", "6s", "--cluster", &cluster.name]).args(words), b"")
-    };
-    briefly(&["set", "sale", "off"]).fails(4, "no member has confirmed");
+    cluster.run("set sale off").fails(4, "no member has confirmed");
     assert_eq!(cluster.run("get sale").ok(), "off");
-    let findings = briefly(&["doctor"]).fails(1, "problem").text();
-    assert!(findings.contains("'full' answers, but confirms no writes"), "{findings}");
+    let finding = "'full' answers, but confirms no writes";
+    cluster
+        .time_out("doctor", |ran| ran.code != Some(3) && ran.text().contains(finding))
+        .fails(1, "problem");
 
     is_full.store(false, Ordering::SeqCst);
     cluster.run("set sale later").ok();

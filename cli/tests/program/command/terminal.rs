@@ -21,7 +21,9 @@ fn on_terminal(mut command: Command) -> String {
         bytes.extend(byte);
     }
     bytes.pop();
-    String::from_utf8(bytes).expect("UTF-8").replace("\r\n", "\n")
+    let text = String::from_utf8(bytes).expect("UTF-8").replace("\r\n", "\n");
+    // A slow command first shows its progress, and then erases that line.
+    text.rsplit("\r\x1b[K").next().unwrap_or_default().to_owned()
 }
 
 #[test]
