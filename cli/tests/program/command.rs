@@ -1,6 +1,5 @@
 //! Runs the short commands as a user does, against real nodes.
 
-mod cluster;
 mod cost;
 mod doctor;
 mod documents;

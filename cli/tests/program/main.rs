@@ -1,4 +1,5 @@
 //! Tests of the program `plasmid`, in processes of its own.
 
 mod agent;
+mod cluster;
 mod command;

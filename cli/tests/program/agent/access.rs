@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::io::Read as _;
-use std::path::Path;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -71,10 +70,10 @@ fn a_public_agent_needs_the_token_except_for_monitoring() {
 #[test]
 fn a_token_from_a_file_also_protects_loopback() {
     let token = unique_name();
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(unique_name());
+    let file = tempfile::NamedTempFile::new().expect("a file").into_temp_path();
     fs::write(&file, format!("\u{feff}{token}\r\n")).expect("a writable directory");
     let agent = Agent::start(&["--http-token-file", file.to_str().expect("UTF-8")]);
-    fs::remove_file(file).expect("a file");
+    drop(file);
     assert_eq!(agent.ask("GET /", &[]).status, 401);
     assert_eq!(agent.ask("GET /", &[&format!("Authorization: Bearer {token}")]).status, 200);
 }

@@ -1,7 +1,7 @@
 //! Tests `--publish` with real followers, over real WebSockets.
 
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::process::{Command, Stdio};
 
 use plasmid::{Follower, Node, Subscription};
@@ -9,6 +9,7 @@ use tokio_tungstenite::tungstenite::protocol::Role;
 use tokio_tungstenite::tungstenite::{Error, Message, WebSocket};
 
 use crate::agent::helpers::{Agent, command, unique_name, until};
+use crate::cluster::listen;
 
 const HANDSHAKE: &str = "GET /follow HTTP/1.1\r\nHost: shop.example\r\nConnection: Upgrade\r\n\
     Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
@@ -253,8 +254,7 @@ fn followers_have_their_own_limit_and_close_no_other_connection() {
 
 #[test]
 fn followers_are_refused_until_the_node_is_ready() {
-    let seed = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let address = seed.local_addr().expect("an address").to_string();
+    let (seed, address) = listen();
     let agent = Agent::start(&["--seeds", &address, "--publish", "flags/"]);
     assert_eq!(agent.ask("GET /healthz", &[]).status, 503);
     assert_eq!(refusal(&agent, ""), (503, "The server does not have the keys yet.\n".into()));

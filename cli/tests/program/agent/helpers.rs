@@ -2,21 +2,13 @@
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::thread::sleep;
-use std::time::Duration;
+use std::process::{Child, Command, ExitStatus};
 
-/// Only a test that fails waits this long.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+use crate::cluster::{PATIENCE, eventually, plasmid, signal};
 
-pub(crate) fn until(mut condition: impl FnMut() -> bool) {
-    for _ in 0..PATIENCE.as_millis() / 20 {
-        if condition() {
-            return;
-        }
-        sleep(Duration::from_millis(20));
-    }
-    panic!("the condition is still false");
+#[track_caller]
+pub(crate) fn until(condition: impl FnMut() -> bool) {
+    eventually("the condition", condition);
 }
 
 pub(crate) fn unique_name() -> String {
@@ -24,12 +16,7 @@ pub(crate) fn unique_name() -> String {
 }
 
 pub(crate) fn command(cluster: &str, arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_plasmid"));
-    command.env_clear().args(["agent", "--cluster", cluster]).args(arguments);
-    // The sockets of Windows need this variable.
-    command.envs(std::env::var_os("SystemRoot").map(|path| ("SystemRoot", path)));
-    command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    command
+    plasmid(&[&["agent", "--cluster", cluster], arguments].concat())
 }
 
 pub(crate) struct Agent {
@@ -58,14 +45,9 @@ impl Agent {
         rest.split('/').next().and_then(|port| port.parse().ok()).expect("a port")
     }
 
-    pub(crate) fn signal(&self, signal: &str) {
-        let kill = format!("kill -{signal} {}", self.child.id());
-        assert!(Command::new("sh").args(["-c", &kill]).status().expect("sh").success());
-    }
-
     /// Sends a signal, and returns the exit status and the rest of the log.
-    pub(crate) fn stop(&mut self, signal: &str) -> (ExitStatus, String) {
-        self.signal(signal);
+    pub(crate) fn stop(&mut self, name: &str) -> (ExitStatus, String) {
+        signal(&self.child, name);
         let mut log = String::new();
         self.child.stderr.take().expect("a pipe").read_to_string(&mut log).expect("text");
         (self.child.wait().expect("a status"), log)

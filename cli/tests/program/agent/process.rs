@@ -1,13 +1,11 @@
 //! Starting, stopping, logging and monitoring.
 
-use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::net::TcpListener;
-use std::path::Path;
 
 use plasmid::{MemberState, Node};
 
 use crate::agent::helpers::{Agent, command, unique_name, until};
+use crate::cluster::listen;
 
 #[test]
 #[cfg_attr(windows, ignore = "SKIPPED: this needs signals")]
@@ -57,22 +55,20 @@ fn a_program_finds_the_page_in_json() {
 #[cfg_attr(windows, ignore = "SKIPPED: this needs signals")]
 fn shared_keys_outlive_an_agent_with_a_data_directory() {
     let cluster = unique_name();
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(&cluster);
+    let directory = tempfile::tempdir().expect("a directory");
     let arguments = ["--http", "0", "--allow-writes", "--data-dir"];
-    let start = || Agent::spawn(command(&cluster, &arguments).arg(&directory));
+    let start = || Agent::spawn(command(&cluster, &arguments).arg(directory.path().join("data")));
     let mut agent = start();
     assert_eq!(agent.put("key=sale", &[], b"on").status, 200);
     // An open page must not keep the agent running.
     let _page = agent.open("GET /changes", &[]);
     assert!(agent.stop("TERM").0.success());
     assert_eq!(start().ask("GET /shared?key=sale", &[]).text(), "on");
-    fs::remove_dir_all(directory).expect("a directory");
 }
 
 #[test]
 fn health_waits_for_a_silent_seed_and_does_not_name_it() {
-    let seed = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let address = seed.local_addr().expect("an address").to_string();
+    let (seed, address) = listen();
     let mut agent = Agent::start(&["--seeds", &address]);
     let reply = agent.ask("GET /healthz", &[]);
     assert_eq!(
@@ -98,8 +94,7 @@ fn metrics_have_the_format_of_prometheus() {
 
 #[test]
 fn an_agent_that_cannot_serve_names_the_cause() {
-    let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let taken = taken.local_addr().expect("an address").to_string();
+    let (_listener, taken) = listen();
     for (arguments, token, cause) in [
         (&["--http", &taken][..], "", "cannot serve HTTP at 127.0.0.1:"),
         (&["--http", "shop:80"], "", "after localhost or an IP address"),

@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::net::Shutdown;
 
 use crate::agent::helpers::{Agent, Reply, command, unique_name, until};
+use crate::cluster::signal;
 
 #[test]
 fn a_client_may_close_its_sending_side_or_omit_the_host_of_a_health_check() {
@@ -44,9 +45,9 @@ fn neither_a_full_log_nor_sighup_stops_the_agent() {
     command.stderr(log.try_clone().expect("a pipe"));
     std::thread::spawn(move || while log.write_all(&[0; 4096]).is_ok() {});
     let mut agent = Agent::spawn(&mut command);
-    agent.signal("HUP");
+    signal(&agent.child, "HUP");
     assert_eq!(agent.ask("GET /", &["Host: pool"]).status, 403);
     until(|| agent.ask("GET /healthz", &[]).status == 200);
-    agent.signal("TERM");
+    signal(&agent.child, "TERM");
     until(|| agent.child.try_wait().expect("a process").is_some_and(|status| status.success()));
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid::Host;
 
-use crate::command::cluster::{Cluster, serve};
+use crate::cluster::{Cluster, serve};
 
 #[test]
 fn short_commands_fetch_no_other_keys() {

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use plasmid::Host;
 
-use crate::command::cluster::{CLOSED_PORT, Cluster, now, serve};
+use crate::cluster::{CLOSED_PORT, Cluster, PATIENCE, now, serve};
 
 #[test]
 fn a_healthy_cluster_has_no_problems() {
     let cluster = Cluster::of(2);
     cluster.host().shared().set("sale", "on").expect("a write");
-    cluster.settle();
+    cluster.host().wait_seen(None, Some(1), PATIENCE).expect("a confirmation");
     let expected = "ok\tmember\treached 2 live members\n\
                     ok\tlimits\t2 members have the same limits\n\
                     ok\tclock\tthis machine has the same time as 2 members\n\
@@ -32,11 +32,7 @@ fn each_of_six_planted_faults_is_named() {
         let host = Host::new(id, cluster.config()).expect("a host");
         host.tick_at(time).expect("a tick");
         // The command may take its list of members from this host.
-        let mut message = host.initiate(1 << 16).ok();
-        for receiver in [cluster.host(), &host].into_iter().cycle() {
-            let Some(bytes) = message else { break };
-            message = receiver.receive(&bytes, 1 << 16).expect("a valid message").message;
-        }
+        cluster.meet(&host);
         serve(host, |_| ())
     });
     let seeds = format!("seed.invalid,{CLOSED_PORT},{foreign_seed},{fast},{slow}");

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::command::cluster::{Cluster, finish, plasmid, shared};
+use crate::cluster::{Cluster, finish, plasmid, shared};
 
 #[test]
 fn a_round_trip_keeps_any_bytes_and_the_ttls() {

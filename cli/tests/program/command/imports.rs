@@ -1,6 +1,6 @@
 //! The formats and the options of `import`, and `delete --prefix`.
 
-use crate::command::cluster::{Cluster, shared};
+use crate::cluster::{Cluster, shared};
 
 #[test]
 fn the_files_that_people_have_are_read() {
@@ -138,11 +138,9 @@ fn an_import_that_stops_says_how_many_keys_are_confirmed() {
 #[cfg(unix)]
 #[test]
 fn an_interrupted_import_says_how_many_keys_are_confirmed() {
-    use nix::sys::signal::{Signal, kill};
-
     let (cluster, (stalled, has_stalled)) = (Cluster::of(0), std::sync::mpsc::channel());
     let host = plasmid::Host::new("stalling", cluster.config()).expect("a host");
-    let seed = crate::command::cluster::serve(host, move |host| {
+    let seed = crate::cluster::serve(host, move |host| {
         while shared(host, "1000").is_some() {
             let _ = stalled.send(());
             std::thread::park();
@@ -153,8 +151,8 @@ fn an_interrupted_import_says_how_many_keys_are_confirmed() {
     std::fs::write(&file, lines).expect("a file");
     let mut import = cluster.command(&["import", "--seed", &seed]);
     let import = import.arg(file.path()).spawn().expect("a start");
-    has_stalled.recv_timeout(crate::command::cluster::PATIENCE).expect("the first step");
-    kill(nix::unistd::Pid::from_raw(import.id() as i32), Signal::SIGTERM).expect("an import");
+    has_stalled.recv_timeout(crate::cluster::PATIENCE).expect("the first step");
+    crate::cluster::signal(&import, "TERM");
     let output = import.wait_with_output().expect("an end");
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success() && error.contains(" of 3000 keys are confirmed"), "{error}");

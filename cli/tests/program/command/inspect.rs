@@ -5,7 +5,7 @@ use std::path::Path;
 
 use plasmid::{DurableState, Host};
 
-use crate::command::cluster::{Cluster, Ran, eventually, finish, plasmid, shared};
+use crate::cluster::{Cluster, Ran, eventually, finish, plasmid, shared};
 
 fn inspect(path: &Path, flags: &[&str]) -> Ran {
     let before = fs::read(path).expect("a file");

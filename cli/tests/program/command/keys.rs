@@ -1,12 +1,11 @@
 //! `get`, `set`, `delete` and `list`, and the exit codes.
 
 use std::io::Write as _;
-use std::net::TcpListener;
 use std::time::Duration;
 
 use plasmid::{Host, Secret};
 
-use crate::command::cluster::{CLOSED_PORT, Cluster, Ran, finish, now, plasmid, serve, shared};
+use crate::cluster::{CLOSED_PORT, Cluster, Ran, finish, listen, now, plasmid, serve, shared};
 
 #[test]
 fn a_key_is_set_read_listed_and_deleted() {
@@ -41,14 +40,10 @@ fn own_keys_are_read_with_member() {
 #[test]
 fn a_value_can_start_with_a_hyphen_but_a_wrong_flag_is_no_value() {
     let cluster = Cluster::of(1);
-    for (rest, value) in
-        [("-5px", "-5px"), ("--ttl 1h -high --all", "-high"), ("-x", "-x"), ("-- --a=b", "--a=b")]
-    {
+    let alone = ["-5px", "-x", "-1.5", "-.5", "-1.2.3"].map(|value| (value, value));
+    let among_flags = [("--ttl 1h -high --all", "-high"), ("-- --a=b", "--a=b")];
+    for (rest, value) in alone.into_iter().chain(among_flags) {
         cluster.run(&format!("set k {rest}")).ok();
-        assert_eq!(shared(cluster.host(), "k"), Some(value.into()));
-    }
-    for value in ["-1.5", "-.5", "-1.2.3"] {
-        cluster.run(&format!("set k {value}")).ok();
         assert_eq!(shared(cluster.host(), "k"), Some(value.into()));
     }
     for line in ["set k --x=y", "set -5px v", "get -5px"] {
@@ -102,17 +97,10 @@ fn the_limits_are_those_of_the_members() {
 }
 
 #[test]
-fn all_means_every_member_of_a_large_cluster() {
-    let cluster = Cluster::of(12);
-    assert_eq!(cluster.run("set sale on --all --json").ok(), "{\"confirmed\":12}\n");
-    assert!(cluster.nodes.iter().all(|node| shared(node.host(), "sale").is_some()));
-}
-
-#[test]
-fn a_member_that_does_not_listen_confirms_too() {
-    let mut cluster = Cluster::of(1);
+fn all_means_every_member_of_a_large_cluster_even_one_that_does_not_listen() {
+    let mut cluster = Cluster::of(11);
     cluster.add("hidden", |node| node.listen(""));
-    assert_eq!(cluster.run("set sale on --all --json").ok(), "{\"confirmed\":2}\n");
+    assert_eq!(cluster.run("set sale on --all --json").ok(), "{\"confirmed\":12}\n");
     assert!(cluster.nodes.iter().all(|node| shared(node.host(), "sale").is_some()));
 }
 
@@ -122,10 +110,7 @@ fn all_names_the_member_that_has_not_confirmed() {
     // The member learns of a host that never gossips again.
     let mute = Host::new("mute", cluster.config()).expect("a host");
     mute.set("k", "v").expect("a write");
-    let mut message = Some(mute.initiate(1400).expect("a Syn"));
-    for host in [cluster.host(), &mute, cluster.host()] {
-        message = host.receive(&message.expect("a round"), 1400).expect("a message").message;
-    }
+    cluster.meet(&mute);
     cluster.run("set sale on").ok();
     let names_only_it = |ran: &Ran| ran.error.contains("'mute'") && !ran.error.contains("m0");
     cluster.time_out("set sale off --all", names_only_it).fails(4, "'mute' has not confirmed");
@@ -174,8 +159,7 @@ fn without_a_cluster_nothing_succeeds() {
 #[test]
 fn a_member_that_still_waits_for_its_seed_is_no_cluster() {
     let cluster = Cluster::of(0);
-    let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let seed = silent.local_addr().expect("an address").to_string();
+    let (_silent, seed) = listen();
     let _starting = plasmid::Node::builder(&cluster.name).seeds([&seed]).start().expect("a node");
     let arguments = ["get", "k", "--timeout", "1s", "--cluster", &cluster.name];
     finish(&mut plasmid(&arguments), b"").fails(3, "found no node of the cluster");
@@ -210,6 +194,7 @@ fn mistakes_of_usage_have_the_code_2() {
     let cluster = Cluster::of(0);
     cluster.run("set k v --ttl 30").fails(2, "give a time with its unit");
     cluster.run("set k v --ttl 0s").fails(2, "between 1ms");
+    cluster.run("set k v --ttl 10M").fails(2, "M is ambiguous");
     cluster.run("set k").fails(2, "<VALUE>");
     cluster.run(&format!("set {} v", "k".repeat(129))).fails(2, "1 to 128");
     cluster.run("get k --listen :7000").fails(2, "unexpected argument");

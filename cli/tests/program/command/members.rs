@@ -2,7 +2,7 @@
 
 use plasmid::{MemberState, Status};
 
-use crate::command::cluster::{Cluster, eventually};
+use crate::cluster::{Cluster, eventually};
 
 #[test]
 fn only_a_dead_member_is_evicted() {
@@ -37,7 +37,7 @@ fn commands_leave_no_member_and_no_departure_behind() {
         let mut command = cluster.command(&line.split(' ').collect::<Vec<_>>());
         // A short command must ignore the variables that describe a long-lived node.
         command.env("PLASMID_ID", "m0").env("PLASMID_PATH", "/nowhere/state");
-        crate::command::cluster::finish(&mut command, b"").ok();
+        crate::cluster::finish(&mut command, b"").ok();
     }
     for node in &cluster.nodes {
         assert_eq!(node.host().view().expect("a view").participants().len(), 2);

@@ -1,6 +1,6 @@
 //! `broadcast`, `send` and `messages`.
 
-use crate::command::cluster::{Cluster, PATIENCE, eventually};
+use crate::cluster::{Cluster, PATIENCE, eventually};
 use crate::command::watch::Watcher;
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 
-use crate::command::cluster::{Cluster, finish, plasmid};
+use crate::cluster::{Cluster, finish, plasmid};
 
 #[test]
 fn a_closed_pipe_ends_a_command_quietly() {

@@ -2,20 +2,13 @@
 
 use std::fs;
 use std::io;
-use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use plasmid::{Disk, DurableState, FileDisk, Host, NodeOptions};
 
-use crate::command::cluster::{Cluster, serve};
-
-fn scratch(cluster: &Cluster) -> PathBuf {
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(&cluster.name);
-    fs::create_dir_all(&directory).expect("a directory");
-    directory
-}
+use crate::cluster::{Cluster, listen, serve};
 
 fn contains(file: &Path, text: &str) -> bool {
     let bytes = fs::read(file).unwrap_or_default();
@@ -24,19 +17,17 @@ fn contains(file: &Path, text: &str) -> bool {
 
 #[test]
 fn a_confirmed_write_is_in_every_file_and_data_directory() {
+    let directory = tempfile::tempdir().expect("a directory");
     let mut cluster = Cluster::of(0);
-    let directory = scratch(&cluster);
-    cluster.add("file", |node| node.path(directory.join("state")));
-    cluster.add("directory", |node| node.data_dir(directory.join("data")));
+    cluster.add("file", |node| node.path(directory.path().join("state")));
+    cluster.add("directory", |node| node.data_dir(directory.path().join("data")));
     for at in 0..10 {
         let value = format!("value-{at}");
         cluster.run(&format!("set key {value} --all")).ok();
-        let mut files = fs::read_dir(directory.join("data")).expect("a directory").flatten();
+        let mut files = fs::read_dir(directory.path().join("data")).expect("a directory").flatten();
         assert!(files.any(|file| contains(&file.path(), &value)), "{value}");
-        assert!(contains(&directory.join("state"), &value), "{value}");
+        assert!(contains(&directory.path().join("state"), &value), "{value}");
     }
-    drop(cluster);
-    fs::remove_dir_all(directory).expect("a directory");
 }
 
 /// A real file whose disk can become full.
@@ -44,13 +35,6 @@ fn a_confirmed_write_is_in_every_file_and_data_directory() {
 struct Filling {
     file: FileDisk,
     is_full: Arc<AtomicBool>,
-}
-
-impl Filling {
-    fn check(&self) -> io::Result<()> {
-        let is_full = self.is_full.load(Ordering::SeqCst);
-        if is_full { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
-    }
 }
 
 impl Disk for Filling {
@@ -63,7 +47,8 @@ impl Disk for Filling {
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        self.check().and_then(|()| self.file.write(at, bytes))
+        let is_full = self.is_full.load(Ordering::SeqCst);
+        if is_full { Err(io::ErrorKind::StorageFull.into()) } else { self.file.write(at, bytes) }
     }
 
     fn sync(&mut self) -> io::Result<()> {
@@ -81,9 +66,9 @@ impl Disk for Filling {
 
 #[test]
 fn a_member_with_a_full_disk_confirms_nothing_but_can_be_read() {
-    let mut cluster = Cluster::of(0);
-    let (directory, is_full) = (scratch(&cluster), Arc::new(AtomicBool::new(false)));
-    let file = FileDisk::open(&directory.join("state")).expect("a file");
+    let directory = tempfile::tempdir().expect("a directory");
+    let (mut cluster, is_full) = (Cluster::of(0), Arc::new(AtomicBool::new(false)));
+    let file = FileDisk::open(&directory.path().join("state")).expect("a file");
     let state = Some(DurableState::on(Filling { file, is_full: is_full.clone() }));
     cluster.add("full", |node| node.options(NodeOptions { state, ..NodeOptions::default() }));
     cluster.run("set sale on").ok();
@@ -98,8 +83,6 @@ fn a_member_with_a_full_disk_confirms_nothing_but_can_be_read() {
 
     is_full.store(false, Ordering::SeqCst);
     cluster.run("set sale later").ok();
-    drop(cluster);
-    fs::remove_dir_all(directory).expect("a directory");
 }
 
 #[test]
@@ -119,13 +102,7 @@ fn reads_include_a_node_that_the_first_one_does_not_know() {
 fn an_export_names_a_silent_seed() {
     let cluster = Cluster::of(0);
     let host = Host::new("a", cluster.config()).expect("a host");
-    let frozen = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let frozen_at = frozen.local_addr().expect("an address");
+    let (_frozen, frozen_at) = listen();
     let ran = cluster.run(&format!("export --seed {} --seed {frozen_at}", serve(host, |_| {})));
     assert!(ran.error.contains("keys that only such a node has are missing"), "{ran:?}");
-}
-
-#[test]
-fn a_capital_m_is_not_taken_for_months() {
-    Cluster::of(0).run("set sale on --ttl 10M").fails(2, "M is ambiguous");
 }

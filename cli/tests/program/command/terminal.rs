@@ -1,10 +1,10 @@
 //! The output on a terminal.
 
 use std::fs::File;
-use std::io::{Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::process::Command;
 
-use crate::command::cluster::{Cluster, finish, plasmid};
+use crate::cluster::{Cluster, finish, listen, plasmid};
 
 /// Returns what the command prints on a terminal.
 fn on_terminal(mut command: Command) -> String {
@@ -13,14 +13,9 @@ fn on_terminal(mut command: Command) -> String {
     command.env("TERM", "xterm").stdout(end()).stderr(end()).status().expect("the command runs");
     // The children of other tests can inherit the terminal, so the end of the output needs a mark.
     File::from(end()).write_all(&[3]).expect("room for a byte");
-    let mut screen = File::from(terminal.master);
     let mut bytes = Vec::new();
-    while bytes.last() != Some(&3) {
-        let mut byte = [0];
-        screen.read_exact(&mut byte).expect("output");
-        bytes.extend(byte);
-    }
-    bytes.pop();
+    BufReader::new(File::from(terminal.master)).read_until(3, &mut bytes).expect("output");
+    assert_eq!(bytes.pop(), Some(3));
     let text = String::from_utf8(bytes).expect("UTF-8").replace("\r\n", "\n");
     // A slow command first shows its progress, and then erases that line.
     text.rsplit("\r\x1b[K").next().unwrap_or_default().to_owned()
@@ -46,8 +41,7 @@ fn a_terminal_gets_tables_and_no_control_characters() {
 
 #[test]
 fn a_long_wait_shows_progress() {
-    let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let (cluster, seed) = (Cluster::of(0), silent.local_addr().expect("an address").to_string());
+    let (cluster, (_silent, seed)) = (Cluster::of(0), listen());
     let terminal = nix::pty::openpty(None, None).expect("a terminal");
     let mut get = cluster.command(&["get", "k", "--seed", &seed]);
     let mut child = get.env("TERM", "xterm").stderr(terminal.slave).spawn().expect("a start");

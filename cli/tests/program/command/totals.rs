@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::command::cluster::{Cluster, eventually};
+use crate::cluster::{Cluster, eventually};
 
 #[test]
 fn total_prints_the_adds_of_running_and_closed_members() {

@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader, Read};
 use std::process::{Child, Command};
 use std::sync::mpsc::{Receiver, channel};
 
-use crate::command::cluster::{Cluster, PATIENCE, eventually};
+use crate::cluster::{Cluster, PATIENCE, eventually};
 
 /// A running watch, with the lines of its output and of its messages.
 pub(super) struct Watcher {
@@ -161,14 +161,12 @@ fn a_settled_watch_waits_for_its_cluster_and_runs_only_for_real_changes() {
 fn the_command_gets_a_signal_and_ends_before_the_watch() {
     use std::os::unix::process::ExitStatusExt as _;
 
-    use nix::sys::signal::{Signal, kill};
-
     let cluster = Cluster::of(1);
     let script = "trap 'sleep 0.1; kill -0 $PPID && echo got; exit' TERM; echo runs; \
                   while kill -0 $PPID; do sleep 0.05; done";
     let mut watcher = Watcher::start(&cluster, &["--", "sh", "-c", script]);
     assert_eq!(watcher.line(), "runs");
-    kill(nix::unistd::Pid::from_raw(watcher.child.id() as i32), Signal::SIGTERM).expect("a watch");
+    crate::cluster::signal(&watcher.child, "TERM");
     assert_eq!(watcher.child.wait().expect("a status").signal(), Some(15));
     assert_eq!(watcher.line(), "got");
 }

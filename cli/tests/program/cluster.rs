@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -13,6 +13,7 @@ use plasmid::{Config, Host, MemberState, Node, NodeBuilder, Rounds};
 /// Only a test that fails waits this long.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
+#[track_caller]
 pub(crate) fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     let start = Instant::now();
     while !is_true() {
@@ -61,11 +62,8 @@ impl Ran {
 
     #[track_caller]
     pub(crate) fn fails(self, code: i32, message: &str) -> Ran {
-        assert!(
-            self.code == Some(code) && self.error.contains(message),
-            "{} {self:?}",
-            self.text()
-        );
+        let has_failed = self.code == Some(code) && self.error.contains(message);
+        assert!(has_failed, "{} {self:?}", self.text());
         self
     }
 }
@@ -102,11 +100,12 @@ impl Cluster {
         self.nodes[0].host()
     }
 
-    /// Waits until the other members have what the first one has written.
-    pub(crate) fn settle(&self) {
-        let others = self.nodes.len() as u64 - 1;
-        if others > 0 {
-            self.host().wait_seen(None, Some(others), PATIENCE).expect("confirmations");
+    /// Runs a round of gossip between the first member and a host that is no node.
+    pub(crate) fn meet(&self, host: &Host) {
+        let mut message = Some(host.initiate(1 << 16).expect("a Syn"));
+        for receiver in [self.host(), host].into_iter().cycle() {
+            let Some(bytes) = message else { break };
+            message = receiver.receive(&bytes, 1 << 16).expect("a valid message").message;
         }
     }
 
@@ -151,11 +150,23 @@ pub(crate) fn shared(host: &Host, key: impl AsRef<[u8]>) -> Option<Vec<u8>> {
     host.shared().get(key).expect("an open host")
 }
 
+/// Opens a free port, and returns it with its address. By itself, it answers nobody.
+pub(crate) fn listen() -> (TcpListener, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = listener.local_addr().expect("an address").to_string();
+    (listener, address)
+}
+
+/// Sends a signal, such as `TERM`.
+pub(crate) fn signal(child: &Child, name: &str) {
+    let kill = format!("kill -{name} {}", child.id());
+    assert!(Command::new("sh").args(["-c", &kill]).status().expect("sh").success());
+}
+
 /// Answers connections with a host that is no node, so it publishes no limits and its clock can be
 /// set. Calls `before` before it handles each message. Returns the address.
 pub(crate) fn serve(host: Host, before: impl FnMut(&Host) + Send + 'static) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let address = listener.local_addr().expect("an address").to_string();
+    let (listener, address) = listen();
     let before = Arc::new(Mutex::new(before));
     thread::spawn(move || {
         for mut socket in listener.incoming().flatten() {
