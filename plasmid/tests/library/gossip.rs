@@ -2,32 +2,9 @@
 
 use std::thread;
 
-use plasmid::{Config, Error, Host, Mode, Rounds, ZSTD};
+use plasmid::ZSTD;
 
-fn host(id: &str) -> Host {
-    Host::new(id, Config::default()).expect("a host")
-}
-
-fn datagram_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
-    let mut message = Some(initiator.initiate(1200)?);
-    for host in [responder, initiator].into_iter().cycle() {
-        let Some(bytes) = message else { break };
-        message = host.receive(&bytes, 1200)?.message;
-    }
-    Ok(())
-}
-
-fn stream_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
-    let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull)?;
-    let mut exchange = responder.exchange(Rounds::One)?;
-    while !(stream.is_finished() && exchange.is_finished()) {
-        let bytes = stream.transmit(1000)?;
-        exchange.receive(&bytes)?;
-        let bytes = exchange.transmit(1000)?;
-        stream.receive(&bytes)?;
-    }
-    Ok(())
-}
+use crate::helpers::{datagram_round, host, stream_round};
 
 /// Every host is used by several threads at once. No call may fail, and the hosts must converge.
 #[test]
@@ -42,17 +19,17 @@ fn threads_gossip_and_write_at_the_same_time() {
                 }
             });
             scope.spawn(move || {
-                (0..200).for_each(|_| datagram_round(host, next).expect("a message"))
+                (0..200).for_each(|_| datagram_round(host, next, 1200).expect("a message"))
             });
             scope.spawn(move || {
                 for _ in 0..50 {
-                    stream_round(next, host).expect("a message");
+                    stream_round(next, host, 1000).expect("a message");
                 }
             });
         }
     });
     for [a, b] in [[0, 1], [1, 2], [2, 0], [0, 1]] {
-        stream_round(&hosts[a], &hosts[b]).expect("a message");
+        stream_round(&hosts[a], &hosts[b], 1000).expect("a message");
     }
     for reader in &hosts {
         let view = reader.view().expect("a host");

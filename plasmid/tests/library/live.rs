@@ -6,6 +6,8 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid::{Batch, Config, Diffs, Error, Host, Live, LiveEntry, MemberState, Process, core};
 
+use crate::helpers::datagram_round;
+
 type Model = BTreeMap<(Vec<u8>, Vec<u8>), Vec<u8>>;
 
 fn host(id: &[u8], generation: u64) -> Host {
@@ -14,15 +16,6 @@ fn host(id: &[u8], generation: u64) -> Host {
     config.limits.change_records = 6;
     let process = Process { generation, nonce: generation, seed: 1 };
     core::Host::new(id, process, config).expect("a valid id").into()
-}
-
-fn gossip(a: &Host, b: &Host) -> Result<(), Error> {
-    let mut message = Some(a.initiate(600)?);
-    for host in [b, a].into_iter().cycle() {
-        let Some(received) = message else { break };
-        message = host.receive(&received, 600)?.message;
-    }
-    Ok(())
 }
 
 fn model(host: &Host, is_shared: bool) -> Result<Model, Error> {
@@ -84,7 +77,7 @@ fn step(hosts: &mut [Host; 4], time: u64, rng: &mut Rng) -> Result<(), Error> {
             hosts[at] = host(&[at as u8], one.view()?.generation() + 1);
             Ok(())
         }
-        _ => gossip(&one, &hosts[other]),
+        _ => datagram_round(&one, &hosts[other], 600),
     }
 }
 
@@ -145,7 +138,7 @@ fn members_own_even_shares_and_a_departure_moves_only_its_own() -> Result<(), Er
     for number in 0..10 {
         let worker = host(format!("web-{number}").as_bytes(), 1);
         worker.set("worker", "")?;
-        gossip(&observer, &worker)?;
+        datagram_round(&observer, &worker, 600)?;
     }
     let owners = |view: &Live| -> Result<Vec<_>, _> {
         (0..10_000).map(|key| view.owners(format!("shard/{key}"), 2)).collect()

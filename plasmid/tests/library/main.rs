@@ -2,9 +2,9 @@
 
 mod following;
 mod gossip;
+mod helpers;
 mod live;
 mod news;
-mod nodes;
 mod open_files;
 mod operating;
 mod push;

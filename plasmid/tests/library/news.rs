@@ -9,12 +9,9 @@ use std::time::Duration;
 
 use plasmid::{Config, Error, Filter, Host, News, Process};
 
-const AT_ONCE: Option<Duration> = Some(Duration::ZERO);
-const TIMEOUT: Option<Duration> = Some(Duration::from_secs(60));
+use crate::helpers::{TIMEOUT, host};
 
-fn host(id: &str) -> Host {
-    Host::new(id, Config::default()).expect("a host")
-}
+const AT_ONCE: Option<Duration> = Some(Duration::ZERO);
 
 /// Reads all changes since `cursor`, advances it, and returns the number of changes.
 fn read(host: &Host, cursor: &mut Option<Vec<u8>>) -> usize {
@@ -106,7 +103,7 @@ fn a_reader_that_waits_misses_nothing() {
     let host = host("a");
     let follow = |news: News| {
         let mut cursor = None;
-        while news.wait(TIMEOUT).expect("an open host") {
+        while news.wait(Some(TIMEOUT)).expect("an open host") {
             read(&host, &mut cursor);
             if host.get("last").expect("a host").is_some() {
                 return;

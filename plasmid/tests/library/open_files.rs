@@ -1,15 +1,10 @@
 //! State files that other programs have open. That matters on Windows.
 
 use std::fs::{self, File};
-use std::path::PathBuf;
 
 use plasmid::{Config, DurableState, Host, Inspection};
 
-fn directory(name: &str) -> PathBuf {
-    let path = std::env::temp_dir().join(format!("plasmid-{name}-{}", std::process::id()));
-    fs::create_dir_all(&path).expect("a directory");
-    path
-}
+use crate::helpers::new_path;
 
 /// Opens a file as a backup program would: without letting others delete or replace it.
 fn hold(path: &std::path::Path) -> File {
@@ -24,8 +19,7 @@ fn hold(path: &std::path::Path) -> File {
 
 #[test]
 fn a_host_goes_on_after_another_program_has_held_its_file() {
-    let directory = directory("held");
-    let path = directory.join("a.state");
+    let path = new_path("held");
     let open = || Host::open("a", Config::default(), DurableState::new(&path)).expect("a host");
     let host = open();
     // Every few of these writes replace the file.
@@ -45,5 +39,4 @@ fn a_host_goes_on_after_another_program_has_held_its_file() {
     assert!(fs::metadata(&path).expect("a file").len() < 200_000);
     host.close().expect("a close");
     assert_eq!(open().get("k").expect("a host").as_deref(), Some(&[14; 30_000][..]));
-    let _ = fs::remove_dir_all(directory);
 }

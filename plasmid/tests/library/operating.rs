@@ -3,6 +3,7 @@
 
 mod helpers;
 mod monitoring;
+mod nodes;
 mod sharing;
 mod visitors;
 mod watching;

@@ -5,17 +5,12 @@ use std::io;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
-use std::time::Duration;
 
 use plasmid::{
-    Compression, Config, Disk, DurableState, Error, Exchange, Host, Mode, Rounds, Stream, WaitSeen,
+    Compression, Config, Disk, DurableState, Error, Exchange, Host, Mode, Rounds, Stream,
 };
 
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-fn host(id: &str) -> Host {
-    Host::new(id, Config::default()).expect("a host")
-}
+use crate::helpers::{TIMEOUT, host, is_seen};
 
 /// An in-memory stream with pushes between a writer and a reader.
 struct Link {
@@ -183,10 +178,6 @@ fn a_durable_host_that_restarts_after_pushing_reports_no_conflict() {
             disk = MemoryDisk(Arc::new(Mutex::new(Files { current, ..Files::default() })));
         }
     }
-}
-
-fn is_seen(waiting: &WaitSeen) -> bool {
-    waiting.wait_or_signal(Some(Duration::ZERO)).expect("an open host")
 }
 
 #[test]

@@ -8,8 +8,7 @@ use std::time::{Duration, Instant};
 
 use plasmid::{Config, Error, Filter, Host};
 
-/// A thread counts as starved if its calls take this long in total.
-const TIMEOUT: Duration = Duration::from_secs(60);
+use crate::helpers::TIMEOUT;
 
 fn host() -> Host {
     let host = Host::new("a", Config::default()).expect("a host");

@@ -3,13 +3,9 @@
 use std::thread;
 use std::time::Duration;
 
-use plasmid::{Config, Error, Exchange, Host, Mode, Rounds, Stream, WaitSeen};
+use plasmid::{Error, Exchange, Host, Mode, Rounds, Stream, WaitSeen};
 
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-fn host(id: &str) -> Host {
-    Host::new(id, Config::default()).expect("a host")
-}
+use crate::helpers::{TIMEOUT, host, is_seen, pass};
 
 /// An in-memory stream between two hosts, for any number of rounds.
 struct Connection {
@@ -25,11 +21,7 @@ impl Connection {
 
     /// Transfers up to `max` bytes in each direction. Returns whether there were any.
     fn pass(&mut self, max: usize) -> bool {
-        let there = self.stream.transmit(max).expect("an open host");
-        self.exchange.receive(&there).expect("valid bytes");
-        let back = self.exchange.transmit(max).expect("an open host");
-        self.stream.receive(&back).expect("valid bytes");
-        !(there.is_empty() && back.is_empty())
+        pass(&mut self.stream, &mut self.exchange, max).expect("valid bytes")
     }
 
     /// Runs a complete round.
@@ -37,10 +29,6 @@ impl Connection {
         self.stream.gossip();
         while self.pass(usize::MAX) {}
     }
-}
-
-fn is_seen(waiting: &WaitSeen) -> bool {
-    waiting.wait_or_signal(Some(Duration::ZERO)).expect("an open host")
 }
 
 fn text(waiting: &WaitSeen) -> String {

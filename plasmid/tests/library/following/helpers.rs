@@ -1,35 +1,11 @@
-//! Connects hosts, and followers with publishers, in memory.
+//! Connects followers with publishers in memory.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use plasmid::{
-    Config, Error, Exchange, Follower, Host, Mode, Publisher, Rounds, Stream, Subscription,
-};
+use plasmid::{Error, Follower, Publisher, Subscription};
 
 pub(crate) type Map = BTreeMap<Vec<u8>, Vec<u8>>;
-
-pub(crate) fn host(id: &str) -> Host {
-    Host::new(id, Config::default()).expect("a valid id")
-}
-
-/// Moves bytes until neither end has more to say.
-pub(crate) fn drain(stream: &mut Stream, exchange: &mut Exchange) -> Result<(), Error> {
-    loop {
-        let request = stream.transmit(usize::MAX)?;
-        exchange.receive(&request)?;
-        let answer = exchange.transmit(usize::MAX)?;
-        stream.receive(&answer)?;
-        if request.is_empty() && answer.is_empty() {
-            return Ok(());
-        }
-    }
-}
-
-/// Brings two hosts up to date with each other.
-pub(crate) fn sync(a: &Host, b: &Host) -> Result<(), Error> {
-    drain(&mut a.create_stream(Rounds::One, Mode::PushPull)?, &mut b.exchange(Rounds::One)?)
-}
 
 /// A follower with its connection.
 pub(crate) struct Tab {

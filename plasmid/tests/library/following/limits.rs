@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use plasmid::{Config, Error, Host, Limits, Mode, Publisher, Rounds, Subscription};
 
-use crate::following::helpers::{Tab, host};
+use crate::following::helpers::Tab;
+use crate::helpers::host;
 
 #[test]
 fn a_large_message_and_a_flood_are_refused_at_once() -> Result<(), Error> {

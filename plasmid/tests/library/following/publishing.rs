@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use plasmid::{Batch, Config, Error, Follower, Host, Publisher, Secret};
 
-use crate::following::helpers::{Tab, host, sync};
+use crate::following::helpers::Tab;
+use crate::helpers::{host, stream_round};
 
 #[test]
 fn sets_deletes_and_expiry_are_pushed() -> Result<(), Error> {
@@ -43,7 +44,7 @@ fn a_follower_receives_no_byte_that_is_not_published() -> Result<(), Error> {
     peer.commit(Batch::new().set("f/public", "visible").set("private-key", "private-value"))?;
     peer.shared().set("private-shared", "private-value")?;
     peer.shared().set("f/deleted", "retracted")?;
-    sync(&server, &peer)?;
+    stream_round(&server, &peer, usize::MAX)?;
     let mut publisher = Publisher::new(&server, "f/")?;
     server.shared().delete("f/deleted")?;
     publisher.update()?;
@@ -63,7 +64,7 @@ fn a_key_with_several_values_causes_a_warning() -> Result<(), Error> {
     let (a, b) = (host("a"), host("b"));
     a.set("k", "same")?;
     b.set("k", "same")?;
-    sync(&a, &b)?;
+    stream_round(&a, &b, usize::MAX)?;
     let mut publisher = Publisher::new(&b, "")?;
     assert_eq!(publisher.take_warning(), None);
 
@@ -102,7 +103,7 @@ fn a_change_of_publisher_reports_only_the_differences() -> Result<(), Error> {
     for number in 0..3000 {
         a.shared().set(format!("same/{number}"), [0; 200])?;
     }
-    sync(&a, &b)?;
+    stream_round(&a, &b, usize::MAX)?;
     a.commit(Batch::new().set("only-a", "1").set("differs", "a"))?;
     b.commit(Batch::new().set("only-b", "1").set("differs", "b"))?;
     let (first, second) = (Publisher::new(&a, "")?, Publisher::new(&b, "")?);

@@ -5,7 +5,8 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid::{Batch, Config, Error, Host, Limits, MemberState, Process, Publisher, core};
 
-use crate::following::helpers::{Map, Tab, sync};
+use crate::following::helpers::{Map, Tab};
+use crate::helpers::stream_round;
 
 const IDS: [&str; 4] = ["a", "b", "c", "d"];
 
@@ -69,7 +70,7 @@ fn run(seed: u64) -> Result<(), Error> {
         hosts[at].tick_at(now)?;
         match rng.u8(..40) {
             0..20 => change(rng, &hosts[at]),
-            20..26 if at != other => sync(&hosts[at], &hosts[other])?,
+            20..26 if at != other => stream_round(&hosts[at], &hosts[other], usize::MAX)?,
             26 if at >= SERVERS => hosts[at] = start(rng, at, now)?,
             27 if at >= SERVERS => drop(hosts[at].leave()),
             28..32 => drop(publishers[at % SERVERS].update()?),

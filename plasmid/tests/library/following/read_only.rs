@@ -1,10 +1,14 @@
 //! Ordinary hosts as the followers of a read-only exchange.
 
-use std::time::Duration;
+use plasmid::{Error, Exchange, Host, Mode, Rounds, Stream};
 
-use plasmid::{Error, Host, Mode, Rounds};
+use crate::helpers::{host, is_seen, pass};
 
-use crate::following::helpers::{drain, host};
+/// Moves bytes until neither end has more to say.
+fn drain(stream: &mut Stream, exchange: &mut Exchange) -> Result<(), Error> {
+    while pass(stream, exchange, usize::MAX)? {}
+    Ok(())
+}
 
 fn is_unchanged(server: &Host, generation: u64) -> Result<bool, Error> {
     server.read(|server| {
@@ -48,7 +52,7 @@ fn neither_end_counts_the_other_as_a_holder() -> Result<(), Error> {
     let (server, tab) = (host("server"), host("tab"));
     let version = server.set("a", "1")?;
     tab.shared().set("b", "2")?;
-    let mut waits = [
+    let waits = [
         server.begin_wait_seen(Some(version), Some(1))?,
         server.begin_wait_seen(None, Some(1))?,
         tab.begin_wait_seen(None, Some(1))?,
@@ -60,9 +64,7 @@ fn neither_end_counts_the_other_as_a_holder() -> Result<(), Error> {
         drain(&mut stream, &mut exchange)?;
     }
     assert_eq!(tab.get_from("server", "a")?, Some(b"1".to_vec()));
-    for wait in &mut waits {
-        assert!(!wait.wait_or_signal(Some(Duration::ZERO))?);
-    }
+    assert!(!waits.iter().any(is_seen));
     Ok(())
 }
 

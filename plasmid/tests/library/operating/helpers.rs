@@ -4,8 +4,7 @@ use std::time::{Duration, Instant};
 
 use plasmid::{Error, Node, NodeBuilder};
 
-/// A timeout that is long enough even on a heavily loaded machine.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+use crate::helpers::TIMEOUT;
 
 /// Returns a builder for a cluster that only this test uses.
 pub(crate) fn builder(test: &str) -> NodeBuilder {
@@ -35,4 +34,8 @@ pub(crate) fn counter(node: &Node, name: &str) -> u64 {
 
 pub(crate) fn has_problem(node: &Node, part: &str) -> bool {
     node.problems().iter().any(|problem| problem.contains(part))
+}
+
+pub(crate) fn has_shared(node: &Node, key: &str, value: &str) -> bool {
+    node.host().shared().get(key) == Ok(Some(value.into()))
 }

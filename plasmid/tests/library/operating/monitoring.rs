@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use plasmid::{Error, ErrorKind, MemberState, Secret, new_secret};
 
+use crate::helpers::new_path;
 use crate::operating::helpers::{builder, counter, has_problem, ready, wait_until};
 
 fn secret() -> Result<[Secret; 1], Error> {
@@ -13,10 +14,8 @@ fn secret() -> Result<[Secret; 1], Error> {
 
 #[test]
 fn metrics_and_counters_describe_the_cluster() -> Result<(), Error> {
-    let path = std::env::temp_dir().join(format!("plasmid-metrics-{}", std::process::id()));
-    std::fs::create_dir_all(&path).expect("a directory");
     let a = ready(builder("metrics").id("a"))?;
-    let b = ready(builder("metrics").id("b").path(path.join("b")))?;
+    let b = ready(builder("metrics").id("b").path(new_path("metrics")))?;
     a.host().set("load", "1")?;
     b.host().set("load", "2")?;
     b.host().set("zone", "west")?;
@@ -47,7 +46,6 @@ fn metrics_and_counters_describe_the_cluster() -> Result<(), Error> {
     let report: serde_json::Value = serde_json::from_str(&a.report()?).expect("JSON");
     assert!(a.counters().iter().all(|(name, _)| report["stats"][name].is_u64()), "{report}");
     assert!(report["stats"]["refused"]["foreign"].is_u64(), "{report}");
-    std::fs::remove_dir_all(&path).expect("a directory");
     Ok(())
 }
 

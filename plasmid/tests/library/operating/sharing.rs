@@ -8,7 +8,8 @@ use std::time::Duration;
 use nix::poll::{PollFd, PollFlags, poll};
 use plasmid::{Error, Filter, Node, Secret, new_secret};
 
-use crate::operating::helpers::{TIMEOUT, builder, ready, wait_until};
+use crate::helpers::TIMEOUT;
+use crate::operating::helpers::{builder, ready, wait_until};
 
 fn has_ring(node: &Node) -> bool {
     node.report().expect("a report").contains(r#""shared_memory":true"#)

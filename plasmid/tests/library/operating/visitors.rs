@@ -2,13 +2,10 @@
 
 use std::time::Duration;
 
-use plasmid::{Error, MemberState, Node, Status};
+use plasmid::{Error, MemberState, Status};
 
-use crate::operating::helpers::{TIMEOUT, builder, ready, wait_until};
-
-fn has_shared(node: &Node, key: &str, value: &str) -> bool {
-    node.host().shared().get(key) == Ok(Some(value.into()))
-}
+use crate::helpers::{TIMEOUT, new_path};
+use crate::operating::helpers::{builder, has_shared, ready, wait_until};
 
 #[test]
 fn visitors_read_and_write_but_leave_nothing_behind() -> Result<(), Error> {
@@ -75,10 +72,8 @@ fn a_visitor_brings_no_old_keys_into_a_new_cluster() -> Result<(), Error> {
 
 #[test]
 fn a_visitor_evicts_a_member_without_becoming_one() -> Result<(), Error> {
-    let path = std::env::temp_dir().join(format!("plasmid-evict-{}", std::process::id()));
-    std::fs::create_dir_all(&path).expect("a directory");
     let node = ready(builder("evict").id("a"))?;
-    ready(builder("evict").id("gone").path(path.join("gone")))?.close()?;
+    ready(builder("evict").id("gone").path(new_path("evict")))?.close()?;
     wait_until(|| {
         node.members().is_ok_and(|all| all.iter().any(|one| one.state == MemberState::Stopped))
     });
@@ -90,6 +85,5 @@ fn a_visitor_evicts_a_member_without_becoming_one() -> Result<(), Error> {
     let view = node.host().view()?;
     let all: Vec<_> = view.participants().iter().map(|one| (one.id(), one.status())).collect();
     assert_eq!(all, [(&b"a"[..], Status::Present), (b"gone", Status::Evicted)]);
-    std::fs::remove_dir_all(&path).expect("a directory");
     Ok(())
 }

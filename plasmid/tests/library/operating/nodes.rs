@@ -1,56 +1,26 @@
 //! Tests of real nodes in one process: discovery, replication and diagnostics.
 //!
 //! Nodes on one machine with the same cluster name find each other, so each test uses its own name.
-#![cfg(feature = "node")]
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener};
 use std::time::{Duration, Instant};
 
-use plasmid::{DurableState, Error, Node, NodeOptions, Secret, new_secret};
+use plasmid::{Error, Node, NodeOptions, Secret, new_secret};
 
-/// A timeout that is long enough even on a heavily loaded machine.
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-fn cluster(test: &str) -> String {
-    format!("{test}-{}", std::process::id())
-}
-
-fn start(test: &str, options: NodeOptions) -> Result<Node, Error> {
-    Node::start(cluster(test), options)
-}
-
-fn with_id(id: &str) -> NodeOptions {
-    NodeOptions { id: Some(id.into()), ..NodeOptions::default() }
-}
-
-/// Polls `condition` until it is true. Panics after `TIMEOUT`.
-fn wait_until(what: &str, condition: impl Fn() -> Result<bool, Error>) -> Result<(), Error> {
-    let start = Instant::now();
-    while !condition()? {
-        assert!(start.elapsed() < TIMEOUT, "timed out waiting until: {what}");
-        std::thread::sleep(Duration::from_millis(1));
-    }
-    Ok(())
-}
-
-fn knows_flag(node: &Node, value: &str) -> Result<bool, Error> {
-    Ok(node.host().shared().get("flag")?.as_deref() == Some(value.as_bytes()))
-}
+use crate::helpers::{TIMEOUT, new_path};
+use crate::operating::helpers::{builder, has_problem, has_shared, wait_until};
 
 #[test]
 fn nodes_of_one_machine_find_each_other() -> Result<(), Error> {
-    let nodes = (0..12)
-        .map(|at| start("neighbours", with_id(&format!("n{at}"))))
-        .collect::<Result<Vec<Node>, Error>>()?;
-    let stranger = start("strangers", NodeOptions::default())?;
-    wait_until("all nodes know all others", || {
-        Ok(nodes.iter().all(|node| node.members().is_ok_and(|all| all.len() == nodes.len())))
-    })?;
+    let start = |at| builder("neighbours").id(format!("n{at}")).start();
+    let nodes = (0..12).map(start).collect::<Result<Vec<Node>, Error>>()?;
+    let stranger = builder("strangers").start()?;
+    wait_until(|| nodes.iter().all(|node| node.members().is_ok_and(|all| all.len() == 12)));
     nodes[3].host().shared().set("flag", "on")?;
     for node in &nodes {
         node.wait_joined(TIMEOUT)?;
-        wait_until("the flag is known", || knows_flag(node, "on"))?;
+        wait_until(|| has_shared(node, "flag", "on"));
         assert!(node.stats().rounds > 0 && node.stats().bytes_in > 0);
     }
     assert_eq!(stranger.members()?.len(), 1);
@@ -59,11 +29,11 @@ fn nodes_of_one_machine_find_each_other() -> Result<(), Error> {
 
 #[test]
 fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
-    let witness = start("close", with_id("witness"))?;
+    let witness = builder("close").id("witness").start()?;
     // A turn can take less than a millisecond. Each writer writes before it has heard of the last.
     for turn in 0..50 {
         let value = turn.to_string();
-        let writer = start("close", with_id("writer"))?;
+        let writer = builder("close").id("writer").start()?;
         writer.host().set("mine", &value)?;
         if turn % 10 == 0 {
             (0..1000).try_for_each(|_| writer.host().shared().set("flag", "burst").map(drop))?;
@@ -71,7 +41,7 @@ fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
         writer.host().shared().set("flag", &value)?;
         writer.close()?;
         // The write and the departure must both have arrived by the time `close` returns.
-        assert!(knows_flag(&witness, &value)?);
+        assert!(has_shared(&witness, "flag", &value));
         assert_eq!(witness.members()?.len(), 1, "the writer has left");
     }
     Ok(())
@@ -79,12 +49,13 @@ fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
 
 #[test]
 fn a_write_that_races_with_close_arrives_or_fails() -> Result<(), Error> {
-    let directory = std::env::temp_dir().join(cluster("plasmid-race"));
-    std::fs::create_dir_all(&directory).expect("a directory");
-    let witness = start("race", with_id("witness"))?;
+    let witness = builder("race").id("witness").start()?;
     for turn in 0..12 {
-        let state = (turn % 3 == 2).then(|| DurableState::new(directory.join(turn.to_string())));
-        let writer = start("race", NodeOptions { state, ..with_id(&format!("writer-{turn}")) })?;
+        let mut writer = builder("race").id(format!("writer-{turn}"));
+        if turn % 3 == 2 {
+            writer = writer.path(new_path(&format!("race-{turn}")));
+        }
+        let writer = writer.start()?;
         writer.wait_joined(TIMEOUT)?;
         let host = writer.host().clone();
         let writing = std::thread::spawn(move || {
@@ -92,28 +63,20 @@ fn a_write_that_races_with_close_arrives_or_fails() -> Result<(), Error> {
                 (0_u64..).map(|at| (at, host.shared().set("flag", format!("{turn}.{at}"))));
             results.take_while(|(_, result)| result.is_ok()).last().map(|(at, _)| at)
         });
-        wait_until("the writes arrive", || {
-            let flag = witness.host().shared().get("flag")?.unwrap_or_default();
-            Ok(flag.starts_with(format!("{turn}.").as_bytes()))
-        })?;
+        let flag = || witness.host().shared().get("flag").expect("a host").unwrap_or_default();
+        wait_until(|| flag().starts_with(format!("{turn}.").as_bytes()));
         if turn % 3 == 1 { writer.leave(TIMEOUT) } else { writer.close() }?;
         let last = format!("{turn}.{}", writing.join().expect("a thread").expect("a write"));
-        wait_until("the last accepted write arrives", || knows_flag(&witness, &last))?;
+        wait_until(|| has_shared(&witness, "flag", &last));
     }
-    std::fs::remove_dir_all(&directory).expect("a removable directory");
     Ok(())
 }
 
 #[test]
 fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> {
-    let directory = std::env::temp_dir().join(cluster("plasmid-nodes"));
-    std::fs::create_dir_all(&directory).expect("a directory");
-    let path = directory.join("a.state");
-    let open = || {
-        let state = Some(DurableState::new(&path));
-        start("file", NodeOptions { state, ..NodeOptions::default() })
-    };
-    let other = start("file", with_id("other"))?;
+    let path = new_path("file");
+    let open = || builder("file").path(&path).start();
+    let other = builder("file").id("other").start()?;
     let node = open()?;
     let id = node.host().read(|host| host.id().to_vec())?;
     node.host().set("color", "red")?;
@@ -122,25 +85,18 @@ fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> 
     assert_eq!(other.host().get_from(&id, "color")?.as_deref(), Some(&b"red"[..]));
 
     // Occupy the freed port, so that the reopened node's default id differs from its stored id.
-    let _port =
-        other.addresses().first().map(|_| start("else", NodeOptions::default())).transpose()?;
+    let _port = builder("else").start()?;
     let node = open()?;
     assert_eq!(node.host().read(|host| host.id().to_vec())?, id);
     assert_eq!(node.host().get("color")?.as_deref(), Some(&b"red"[..]));
-    drop(node);
-    std::fs::remove_dir_all(&directory).expect("a removable directory");
     Ok(())
 }
 
 #[test]
 fn a_node_that_has_left_rejoins_from_its_file() -> Result<(), Error> {
-    let directory = std::env::temp_dir().join(cluster("plasmid-rejoin"));
-    std::fs::create_dir_all(&directory).expect("a directory");
-    let open = || {
-        let state = Some(DurableState::new(directory.join("a.state")));
-        start("rejoin", NodeOptions { state, ..with_id("a") })
-    };
-    let witness = start("rejoin", with_id("witness"))?;
+    let path = new_path("rejoin");
+    let open = || builder("rejoin").id("a").path(&path).start();
+    let witness = builder("rejoin").id("witness").start()?;
     let node = open()?;
     node.host().set("color", "red")?;
     node.wait_joined(TIMEOUT)?;
@@ -150,9 +106,7 @@ fn a_node_that_has_left_rejoins_from_its_file() -> Result<(), Error> {
     let node = open()?;
     assert_eq!(node.host().get("color")?, None);
     node.host().set("size", "9")?;
-    wait_until("the node has rejoined", || Ok(witness.host().get_from("a", "size")?.is_some()))?;
-    drop(node);
-    std::fs::remove_dir_all(&directory).expect("a removable directory");
+    wait_until(|| matches!(witness.host().get_from("a", "size"), Ok(Some(_))));
     Ok(())
 }
 
@@ -162,16 +116,10 @@ fn free_port() -> SocketAddr {
     listener.local_addr().expect("an address")
 }
 
-/// Returns the options for a node that listens outside the port range for local discovery.
-fn undiscoverable(secret: Option<&str>, seeds: &[&str]) -> NodeOptions {
-    let mut options = NodeOptions {
-        listen: Some("127.0.0.1:0".into()),
-        seeds: seeds.iter().map(|seed| (*seed).to_owned()).collect(),
-        ..NodeOptions::default()
-    };
-    options.config.secrets =
-        secret.iter().map(|secret| Secret::new(secret).expect("a secret")).collect();
-    options
+/// Starts a node that listens outside the port range for local discovery.
+fn undiscoverable(test: &str, secret: Option<&str>, seeds: &[&str]) -> Result<Node, Error> {
+    let secret = secret.map(Secret::new).transpose()?;
+    builder(test).listen("127.0.0.1:0").seeds(seeds.iter().copied()).secrets(secret).start()
 }
 
 /// Waits until `wait_joined` fails with a specific reason, and returns that reason.
@@ -195,25 +143,25 @@ fn has_event(node: &Node, text: &str) -> bool {
 #[test]
 fn a_node_reports_why_a_seed_does_not_answer() -> Result<(), Error> {
     let secret = new_secret()?;
-    let seed = start("seeds", undiscoverable(Some(&secret), &[]))?;
+    let seed = undiscoverable("seeds", Some(&secret), &[])?;
     let address = seed.addresses()[0].to_string();
     let closed = format!(
         "{address} has closed the connection: give both nodes the same cluster name and the same \
          secrets, but different ids"
     );
-    let other = start("others", undiscoverable(Some(&secret), &[&address]))?;
+    let other = undiscoverable("others", Some(&secret), &[&address])?;
     assert_eq!(reason(&other), closed);
     assert!(has_event(&other, &closed));
     assert!(other.report()?.contains(&closed));
 
     let free = free_port().to_string();
-    let alone = start("seeds", undiscoverable(Some(&secret), &[&free]))?;
+    let alone = undiscoverable("seeds", Some(&secret), &[&free])?;
     let refused = format!("{free} refuses connections: check that a node listens there");
     assert_eq!(reason(&alone), refused);
 
     let server = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = server.local_addr().expect("an address").to_string();
-    let lost = start("seeds", undiscoverable(Some(&secret), &[&address]))?;
+    let lost = undiscoverable("seeds", Some(&secret), &[&address])?;
     let (mut client, _) = server.accept().expect("a connection");
     client.read_exact(&mut [0]).expect("a Syn");
     let answer = b"HTTP/1.1 400 Bad Request\r\n\r\n".repeat(3);
@@ -227,8 +175,8 @@ fn a_node_reports_why_a_seed_does_not_answer() -> Result<(), Error> {
 #[test]
 fn a_node_reports_why_it_refuses_a_connection() -> Result<(), Error> {
     let (secret, other) = (new_secret()?, new_secret()?);
-    let sealed = start("called", undiscoverable(Some(&secret), &[]))?;
-    let open = start("called", undiscoverable(None, &[]))?;
+    let sealed = undiscoverable("called", Some(&secret), &[])?;
+    let open = undiscoverable("called", None, &[])?;
     let unknown = "a node on this machine connected, but with a secret that this node does not \
                    have: if it should join, give both the same secret";
     for (server, cluster, secret, text) in [
@@ -250,8 +198,8 @@ fn a_node_reports_why_it_refuses_a_connection() -> Result<(), Error> {
         (&open, "called", Some(&secret), unknown),
     ] {
         let address = server.addresses()[0].to_string();
-        let _client = start(cluster, undiscoverable(secret.map(String::as_str), &[&address]))?;
-        wait_until(text, || Ok(has_event(server, text)))?;
+        let _client = undiscoverable(cluster, secret.map(String::as_str), &[&address])?;
+        wait_until(|| has_event(server, text));
         assert!(server.report()?.contains(text));
         assert!(reason(server).contains(text));
     }
@@ -260,12 +208,11 @@ fn a_node_reports_why_it_refuses_a_connection() -> Result<(), Error> {
 
 #[test]
 fn a_node_reports_invalid_seeds() -> Result<(), Error> {
-    let seeds = vec!["loclahost.invalid".to_owned()];
-    let closed = start("names", NodeOptions { seeds, ..NodeOptions::default() }).map(drop);
+    let closed = builder("names").seeds(["loclahost.invalid"]).start().map(drop);
     let is_clear =
         |text: &str| text.contains("is not localhost") && text.contains("correct the name");
     assert!(matches!(&closed, Err(Error::Address(text)) if is_clear(text)), "{closed:?}");
-    let open = start("names", undiscoverable(None, &["loclahost.invalid"]))?;
+    let open = undiscoverable("names", None, &["loclahost.invalid"])?;
     let text = "the name of the seed loclahost.invalid:7527 was not found: correct it, or check \
                 the DNS of this machine";
     assert_eq!(reason(&open), text);
@@ -280,36 +227,31 @@ fn a_node_reports_invalid_seeds() -> Result<(), Error> {
 #[test]
 fn nodes_with_the_same_id_report_the_conflict() -> Result<(), Error> {
     let text = "another process on this machine has the id a, too: give each node an id of its own";
-    let pair = [start("pair", with_id("a"))?, start("pair", with_id("a"))?];
+    let pair = [builder("pair").id("a").start()?, builder("pair").id("a").start()?];
     for node in &pair {
-        wait_until("the conflict is reported", || Ok(has_event(node, text)))?;
+        wait_until(|| has_event(node, text));
         assert_eq!(reason(node), text);
     }
 
     // These two nodes do not listen, so they detect the conflict only through a third node.
     let text = "another process has the id a, too: give each node an id of its own";
-    let _witness = start("hidden", with_id("witness"))?;
-    let hidden = || NodeOptions { listen: Some(String::new()), ..with_id("a") };
-    let pair = [start("hidden", hidden())?, start("hidden", hidden())?];
-    wait_until("one node reports the conflict", || {
-        Ok(pair.iter().any(|node| has_event(node, text)))
-    })
+    let _witness = builder("hidden").id("witness").start()?;
+    let hidden = || builder("hidden").id("a").listen("").start();
+    let pair = [hidden()?, hidden()?];
+    wait_until(|| pair.iter().any(|node| has_event(node, text)));
+    Ok(())
 }
 
 #[test]
 fn a_node_starts_without_its_seeds_and_joins_later() -> Result<(), Error> {
     let (first, second) = (free_port().to_string(), free_port().to_string());
-    let at = |address: &str, seeds: &[&String]| {
-        let seeds = seeds.iter().map(|seed| (*seed).clone()).collect();
-        NodeOptions { listen: Some(address.into()), seeds, ..NodeOptions::default() }
-    };
-    let early = start("later", at(&first, &[&second]))?;
+    let early = builder("later").listen(&first).seeds([&second]).start()?;
     early.host().shared().set("flag", "on")?;
-    std::thread::sleep(Duration::from_millis(100));
-    let late = start("later", at(&second, &[]))?;
-    wait_until("the flag is known", || knows_flag(&late, "on"))?;
+    wait_until(|| has_problem(&early, "refuses connections"));
+    let late = builder("later").listen(&second).start()?;
+    wait_until(|| has_shared(&late, "flag", "on"));
 
-    let guest = start("guest", at(&free_port().to_string(), &[]))?;
+    let guest = undiscoverable("guest", None, &[])?;
     assert!(matches!(guest.join(&["no address"]), Err(Error::Address(_))));
     guest.join(&[&first])?;
     assert!(matches!(guest.wait_joined(Duration::from_secs(1)), Err(Error::TimedOut(_))));
@@ -318,7 +260,7 @@ fn a_node_starts_without_its_seeds_and_joins_later() -> Result<(), Error> {
 
 #[test]
 fn address_errors_suggest_a_fix() {
-    let text = |options| match start("wrong", options) {
+    let text = |options| match Node::start("wrong", options) {
         Err(Error::Address(text)) => text,
         other => panic!("no error: {other:?}"),
     };
@@ -336,23 +278,21 @@ fn address_errors_suggest_a_fix() {
 #[test]
 fn a_node_changes_its_default_id_after_a_conflict() -> Result<(), Error> {
     let id = |node: &Node| node.host().read(|host| String::from_utf8_lossy(host.id()).into_owned());
-    let witness = start("twins", with_id("witness"))?;
+    let witness = builder("twins").id("witness").start()?;
     // The default id contains the port, so reusing the port gives the same id.
     let port = free_port().to_string();
-    let unnamed = || NodeOptions { listen: Some(port.clone()), ..NodeOptions::default() };
-    let taken = id(&start("twins", unnamed())?)?;
-    let owner = start("twins", with_id(&taken))?;
+    let unnamed = || builder("twins").listen(&port).start();
+    let taken = id(&unnamed()?)?;
+    let owner = builder("twins").id(&taken).start()?;
     owner.wait_joined(TIMEOUT)?;
-    let twin = start("twins", unnamed())?;
+    let twin = unnamed()?;
     twin.host().set("color", "red")?;
-    wait_until("the twin has another id", || Ok(id(&twin)? != taken))?;
+    wait_until(|| id(&twin).is_ok_and(|id| id != taken));
     let new = id(&twin)?;
     assert!(new.starts_with(&taken), "{new}");
-    wait_until("all know both", || Ok(witness.host().get_from(&new, "color")?.is_some()))?;
+    wait_until(|| matches!(witness.host().get_from(&new, "color"), Ok(Some(_))));
     owner.host().set("color", "blue")?;
-    wait_until("the other one keeps its id", || {
-        Ok(witness.host().get_from(&taken, "color")?.is_some())
-    })?;
+    wait_until(|| matches!(witness.host().get_from(&taken, "color"), Ok(Some(_))));
     assert_eq!(id(&owner)?, taken);
     Ok(())
 }
@@ -362,7 +302,7 @@ fn a_node_that_accepts_unsealed_messages_stays_on_loopback() -> Result<(), Error
     let mut options = NodeOptions::default();
     options.config.secrets = vec![Secret::new(new_secret()?).expect("a secret")];
     options.config.accept_unsealed = true;
-    let node = start("unsealed", options)?;
+    let node = Node::start("unsealed", options)?;
     assert!(matches!(node.addresses()[..], [address] if address.ip().is_loopback()));
     assert!(matches!(node.join(&["192.0.2.1"]), Err(Error::Address(_))));
     Ok(())

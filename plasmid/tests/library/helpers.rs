@@ -1,0 +1,61 @@
+//! Makes hosts and directories, and connects hosts in memory.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use plasmid::{Config, Error, Exchange, Host, Mode, Rounds, Stream, WaitSeen};
+
+/// A timeout that is long enough even on a heavily loaded machine.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+
+pub(crate) fn host(id: &str) -> Host {
+    Host::new(id, Config::default()).expect("a valid id")
+}
+
+/// Runs a round with datagrams of at most `max` bytes.
+pub(crate) fn datagram_round(initiator: &Host, responder: &Host, max: usize) -> Result<(), Error> {
+    let mut message = Some(initiator.initiate(max)?);
+    for host in [responder, initiator].into_iter().cycle() {
+        let Some(bytes) = message else { break };
+        message = host.receive(&bytes, max)?.message;
+    }
+    Ok(())
+}
+
+/// Moves up to `max` bytes in each direction. Returns whether there were any.
+pub(crate) fn pass(
+    stream: &mut Stream,
+    exchange: &mut Exchange,
+    max: usize,
+) -> Result<bool, Error> {
+    let request = stream.transmit(max)?;
+    exchange.receive(&request)?;
+    let answer = exchange.transmit(max)?;
+    stream.receive(&answer)?;
+    Ok(!request.is_empty() || !answer.is_empty())
+}
+
+/// Runs a round on a new stream, in pieces of at most `max` bytes.
+pub(crate) fn stream_round(initiator: &Host, responder: &Host, max: usize) -> Result<(), Error> {
+    let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull)?;
+    let mut exchange = responder.exchange(Rounds::One)?;
+    while !(stream.is_finished() && exchange.is_finished()) {
+        pass(&mut stream, &mut exchange, max)?;
+    }
+    Ok(())
+}
+
+pub(crate) fn is_seen(waiting: &WaitSeen) -> bool {
+    waiting.wait_or_signal(Some(Duration::ZERO)).expect("an open host")
+}
+
+/// Returns the path for a test's state file, in an empty directory.
+pub(crate) fn new_path(test: &str) -> PathBuf {
+    let directory = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("library").join(test);
+    if directory.exists() {
+        fs::remove_dir_all(&directory).expect("a removable directory");
+    }
+    fs::create_dir_all(&directory).expect("a directory");
+    directory.join("a.state")
+}
