@@ -12,8 +12,7 @@ fn merges(has_file: bool, count: usize, end: fn(&mut Cluster, usize)) -> bool {
     let mut cluster = Cluster::switched_off(3, 1, 1);
     cluster.network.records = Some(vec![0]);
     cluster.nodes[2].disk = has_file.then(Default::default);
-    [0, 2, 1].into_iter().take(count).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = cluster.settle_with([0, 2, 1].into_iter().take(count));
     end(&mut cluster, 2);
     cluster.advance(30 * SECOND);
     let stranger = &mut cluster.nodes[2];
@@ -37,11 +36,9 @@ fn a_partition_heals_although_its_members_were_evicted_and_no_seed_runs() {
     let mut cluster = Cluster::switched_off(5, 1, 1);
     cluster.network.records = Some(vec![0]);
     cluster.nodes.iter_mut().for_each(|node| node.config.evict_after = Some(20 * SECOND));
-    (0..5).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = cluster.settle_with(0..5);
     cluster.stop(0);
-    cluster.network.machines[3..].iter_mut().for_each(|machine| machine.partition = 1);
-    (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+    cluster.network.cut_off(&[3, 4]);
     cluster.advance(300 * SECOND);
     let view = cluster.host(1).expect("a node").view().expect("a host");
     assert_eq!(view.participant(b"node-3").map(|it| it.status().name()), Some("evicted"));
@@ -67,8 +64,7 @@ fn no_worker_borrows_a_named_port_even_if_it_starts_while_that_node_is_down() {
     {
         let mut cluster = Cluster::switched_off(1, 3, 1);
         (0..3).for_each(|at| cluster.nodes[at].can_borrow = at > 0 || !is_named);
-        (0..2).for_each(|at| cluster.start(at));
-        let mut cluster = cluster.settle();
+        let mut cluster = cluster.settle_with(0..2);
         end(&mut cluster, 0);
         cluster.advance(60 * SECOND);
         assert_eq!(cluster.nodes[1].listens_on(FIRST_PORT), !is_named);

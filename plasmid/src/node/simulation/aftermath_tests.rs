@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, converged_cluster, has_converged, with_seeds};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
 
@@ -20,11 +20,6 @@ fn star(count: usize, servers: usize, seconds: u32, seed: u64) -> Cluster {
 
 fn cut(cluster: &mut Cluster, a: usize, b: usize) {
     cluster.network.cuts.extend([((a, b), Cut::Drop), ((b, a), Cut::Drop)]);
-}
-
-fn advance_by(cluster: &mut Cluster, millis: std::ops::Range<u64>) {
-    let time = Duration::from_millis(cluster.rng.u64(millis));
-    cluster.advance(time);
 }
 
 #[test]
@@ -88,7 +83,7 @@ fn the_late_bytes_of_a_killed_process_do_not_keep_it_alive() {
         let mut cluster = star(2, 2, 10, seed);
         cluster.network.delay = SECOND / 50;
         cut(&mut cluster, 0, 1);
-        advance_by(&mut cluster, 1_000..6_000);
+        cluster.advance_randomly(1_000..6_000, MS);
         cluster.network.heal();
         let rounds = cluster.rounds();
         assert!(cluster.run_until(5 * SECOND, |it| it.rounds() > rounds + 1));
@@ -116,7 +111,7 @@ fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
         let mut cluster = cluster.settle();
         cluster.follow();
         cut(&mut cluster, 0, 2);
-        advance_by(&mut cluster, 20_000..30_000);
+        cluster.advance_randomly(20_000..30_000, MS);
         cluster.network.heal();
         cluster.advance(2 * SECOND);
         cut(&mut cluster, 1, 2);
@@ -153,11 +148,8 @@ fn a_watcher_vouches_for_a_member_that_cannot_answer_a_report() {
 #[test]
 fn a_node_that_starts_as_a_partition_heals_does_not_add_up_the_verdicts_of_both_sides() {
     with_seeds(3, |seed| {
-        let mut cluster = Cluster::switched_off(7, 1, seed);
-        (0..6).for_each(|at| cluster.start(at));
-        let mut cluster = cluster.settle();
-        [1, 3, 5].into_iter().for_each(|at| cluster.network.machines[at].partition = 1);
-        (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+        let mut cluster = Cluster::switched_off(7, 1, seed).settle_with(0..6);
+        cluster.network.cut_off(&[1, 3, 5]);
         cluster.advance(30 * SECOND);
         cluster.follow();
         cluster.network.heal();
@@ -175,7 +167,7 @@ fn a_connection_that_a_partition_has_broken_hides_no_kill() {
     with_seeds(25, |seed| {
         let mut cluster = star(3, 3, 10, seed);
         cluster.network.cuts.extend([0, 1].map(|to| ((2, to), Cut::Drop)));
-        advance_by(&mut cluster, 13_000..25_000);
+        cluster.advance_randomly(13_000..25_000, MS);
         cluster.network.heal();
         assert!(cluster.run_until(15 * SECOND, has_converged), "{:?}", cluster.problem());
         cluster.exit(2);

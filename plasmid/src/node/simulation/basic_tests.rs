@@ -50,9 +50,7 @@ fn all_sent_bytes_are_counted() {
         cluster.write(0);
         cluster.advance(SECOND / 10);
     }
-    let stats =
-        |at: usize| cluster.nodes[at].process.as_ref().expect("running").mailbox.stats().network;
-    let [sent, received] =
-        [stats(0).bytes_out + stats(1).bytes_out, stats(0).bytes_in + stats(1).bytes_in];
+    let received: u64 = (0..2).map(|at| cluster.mailbox(at).stats().network.bytes_in).sum();
+    let sent = cluster.bytes_out(&[0, 1]);
     assert!(sent > 0 && sent == received, "{sent} bytes were sent, and {received} received");
 }

@@ -1,5 +1,6 @@
 //! The calls with which tests set up a cluster, write to it, and look at it.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use plasmid_core::{MemberState, Status, View};
@@ -8,6 +9,7 @@ use crate::node::simulation::cluster::{Record, Task};
 use crate::node::simulation::tcp::Cluster;
 use crate::node::status::Progress;
 
+pub(super) const MS: Duration = Duration::from_millis(1);
 pub(super) const SECOND: Duration = Duration::from_secs(1);
 
 /// Starts `count` nodes on as many machines, and runs them until they have converged and settled.
@@ -48,6 +50,27 @@ impl Cluster {
         self
     }
 
+    /// Starts `nodes` at once, and lets the cluster settle.
+    pub(super) fn settle_with(mut self, nodes: impl IntoIterator<Item = usize>) -> Self {
+        nodes.into_iter().for_each(|at| self.start(at));
+        self.settle()
+    }
+
+    /// Likewise, but each node is older than the next one, and so has a better rank as a relay.
+    pub(super) fn settle_in_order(mut self, nodes: impl IntoIterator<Item = usize>) -> Self {
+        for at in nodes {
+            self.start(at);
+            self.advance(MS);
+        }
+        self.settle()
+    }
+
+    /// Runs the simulation for a random `count` of a `unit` of time.
+    pub(super) fn advance_randomly(&mut self, count: Range<u64>, unit: Duration) {
+        let time = unit * self.rng.u64(count) as u32;
+        self.advance(time);
+    }
+
     /// Creates machines whose nodes have no files, and do not start by themselves.
     pub(super) fn switched_off(machines: usize, per_machine: usize, seed: u64) -> Self {
         let mut cluster = Cluster::new(machines * per_machine, per_machine, seed);
@@ -83,12 +106,7 @@ impl Cluster {
 
     /// What `wait_ready` and `wait_joined` see on a running node.
     pub(super) fn progress(&self, at: usize) -> Progress {
-        self.nodes[at]
-            .process
-            .as_ref()
-            .expect("a running node")
-            .mailbox
-            .status(|it| it.progress.clone())
+        self.mailbox(at).status(|it| it.progress.clone())
     }
 
     /// Writes a shared key on a running node.
@@ -135,6 +153,16 @@ impl Cluster {
     pub(super) fn rounds(&self) -> u64 {
         let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
         processes.map(|process| process.mailbox.stats().network.rounds).sum::<u64>() / 2
+    }
+
+    /// The bytes that `nodes` have sent in all.
+    pub(super) fn bytes_out(&self, nodes: &[usize]) -> u64 {
+        nodes.iter().map(|at| self.mailbox(*at).stats().network.bytes_out).sum()
+    }
+
+    /// The id that a running node has now.
+    pub(super) fn id_of(&self, at: usize) -> Vec<u8> {
+        self.host(at).expect("a running node").read(|host| host.id().to_vec()).expect("a host")
     }
 
     /// Returns the state of `member` as seen by the node `at`.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::error::Error;
-use crate::node::simulation::checks::{SECOND, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
 use crate::sys::fake_disk::FakeDisk;
 
@@ -15,8 +15,7 @@ const WRITER: usize = 2;
 fn machine(running: &[usize]) -> Cluster {
     let mut cluster = Cluster::switched_off(1, 3, 1);
     cluster.nodes.iter_mut().for_each(|node| node.seeds.clear());
-    running.iter().for_each(|at| cluster.start(*at));
-    cluster.settle()
+    cluster.settle_with(running.iter().copied())
 }
 
 /// Closes a node, and returns what its one warning says after "the node closes, but".
@@ -93,18 +92,14 @@ fn a_node_with_nothing_to_hand_over_closes_at_once_beside_a_frozen_peer() {
 #[test]
 fn a_cluster_that_ends_gives_no_warning() {
     with_seeds(15, |seed| {
-        let mut cluster = Cluster::switched_off(2, 3, seed);
-        (0..6).for_each(|at| cluster.start(at));
-        let mut cluster = cluster.settle();
+        let mut cluster = Cluster::switched_off(2, 3, seed).settle_with(0..6);
         (0..6).for_each(|at| cluster.set_flag(at, &format!("flag-{at}")));
         cluster.advance(SECOND / 10);
         cluster.exit(5);
-        let pause = cluster.rng.u64(..2_000_000);
-        cluster.advance(Duration::from_micros(pause));
+        cluster.advance_randomly(0..2_000_000, MS / 1000);
         for at in 0..5 {
             cluster.stop(at);
-            let pause = cluster.rng.u64(..500);
-            cluster.advance(Duration::from_micros(pause));
+            cluster.advance_randomly(0..500, MS / 1000);
         }
         for at in 0..5 {
             assert_eq!(cluster.ending(at, Duration::ZERO).1, [""; 0], "SEED={seed}");
@@ -132,14 +127,11 @@ fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
 #[test]
 fn writers_that_close_together_hand_all_writes_to_the_member_that_stays() {
     with_seeds(25, |seed| {
-        let mut cluster = Cluster::switched_off(2, 2, seed);
-        (0..4).for_each(|at| cluster.start(at));
-        let mut cluster = cluster.settle();
+        let mut cluster = Cluster::switched_off(2, 2, seed).settle_with(0..4);
         for at in 1..4 {
             cluster.set_flag(at, &format!("done-{at}"));
             cluster.stop(at);
-            let pause = cluster.rng.u64(..400);
-            cluster.advance(Duration::from_micros(pause));
+            cluster.advance_randomly(0..400, MS / 1000);
         }
         for at in 1..4 {
             assert_eq!(cluster.ending(at, Duration::ZERO).1, [""; 0], "SEED={seed}");

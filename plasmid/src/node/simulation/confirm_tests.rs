@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Host, Status};
+use plasmid_core::Status;
 
 use crate::error::Error;
 use crate::node::engine::Purpose;
@@ -21,8 +21,7 @@ fn cluster(members: usize, prepare: impl FnOnce(&mut Cluster)) -> Cluster {
     let mut cluster = Cluster::switched_off(members + 1, 1, 1);
     cluster.network.records = Some(vec![0]);
     prepare(&mut cluster);
-    (0..members).for_each(|at| cluster.start(at));
-    cluster.settle()
+    cluster.settle_with(0..members)
 }
 
 fn confirm(cluster: &mut Cluster, at: usize, len: usize, peers: Option<u64>) -> Outcome {
@@ -34,10 +33,7 @@ fn confirm(cluster: &mut Cluster, at: usize, len: usize, peers: Option<u64>) -> 
 /// Does what `plasmid set` does.
 fn command(cluster: &mut Cluster, key: &str, len: usize, all: bool) -> Outcome {
     let at = cluster.nodes.len() - 1;
-    let node = &mut cluster.nodes[at];
-    node.id = [Host::VISITOR_PREFIX, key.as_bytes()].concat();
-    (node.purpose, node.port) = (Purpose::Delivery, None);
-    cluster.start(at);
+    cluster.start_visitor(at, key, Purpose::Delivery);
     cluster.advance(SECOND / 50);
     assert_eq!(cluster.answer(at), Some(true));
     cluster.write_flag(at, key, len);
@@ -56,13 +52,8 @@ fn refusal((result, _): Outcome) -> String {
 
 #[test]
 fn the_command_waits_for_a_member_of_its_own_machine() {
-    let mut cluster = Cluster::switched_off(2, 4, 1);
-    (0..7).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
-    let node = &mut cluster.nodes[7];
-    node.id = [Host::VISITOR_PREFIX, b"command"].concat();
-    (node.purpose, node.port) = (Purpose::Delivery, None);
-    cluster.start(7);
+    let mut cluster = Cluster::switched_off(2, 4, 1).settle_with(0..7);
+    cluster.start_visitor(7, "command", Purpose::Delivery);
     cluster.advance(SECOND / 50);
     // The members of the other machine answer first.
     (4..7).for_each(|at| cluster.pause(at, 2 * SECOND));
@@ -201,9 +192,8 @@ fn all_members_of_a_large_cluster_confirm_to_the_command() {
 
 #[test]
 fn the_command_does_not_wait_long_for_the_siblings_that_no_witness_reaches() {
-    let mut cluster = Cluster::switched_off(1, 21, 1);
-    (0..20).for_each(|at| cluster.start(at));
-    let (result, time) = command(&mut cluster.settle(), "sale", 8, true);
+    let mut cluster = Cluster::switched_off(1, 21, 1).settle_with(0..20);
+    let (result, time) = command(&mut cluster, "sale", 8, true);
     assert!(result == Ok(20) && time < SECOND / 50, "{result:?} {time:?}");
 }
 
@@ -243,10 +233,7 @@ fn the_keys_of_a_large_import_stay_deleted_after_the_importer_has_ended() {
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 100);
         cluster.nodes[1].dir = Some(FakeDisk::default());
     });
-    let node = &mut cluster.nodes[2];
-    node.id = [Host::VISITOR_PREFIX, b"import"].concat();
-    (node.purpose, node.port) = (Purpose::Delivery, None);
-    cluster.start(2);
+    cluster.start_visitor(2, "import", Purpose::Delivery);
     cluster.advance(SECOND / 50);
     for key in keys() {
         cluster.set_flag(2, &key);
@@ -267,10 +254,7 @@ fn the_keys_of_a_large_import_stay_deleted_after_the_importer_has_ended() {
 fn an_eviction_is_confirmed_only_when_the_peer_has_it() {
     let mut cluster = cluster(2, |cluster| cluster.nodes[1].disk = Some(FakeDisk::default()));
     cluster.close_node(1);
-    let node = &mut cluster.nodes[2];
-    node.id = [Host::VISITOR_PREFIX, b"evict"].concat();
-    (node.purpose, node.port) = (Purpose::Visit, None);
-    cluster.start(2);
+    cluster.start_visitor(2, "evict", Purpose::Visit);
     cluster.advance(SECOND / 10);
     let host = cluster.host(2).expect("a node").clone();
     host.change(|host| host.evict_as_visitor(b"node-1")).expect("a host").expect("a member");
@@ -309,9 +293,7 @@ fn a_peer_that_lacks_a_live_key_never_objects_to_it() {
 
 #[test]
 fn a_question_behind_many_pushes_is_sent_although_the_program_writes_meanwhile() {
-    let mut cluster = Cluster::switched_off(1, 4, 1);
-    (0..4).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = Cluster::switched_off(1, 4, 1).settle_with(0..4);
     (0..20).for_each(|key| cluster.write_flag(0, &key.to_string(), 100_000));
     let seen = cluster.host(0).expect("a node").begin_wait_seen(None, None).expect("a host");
     cluster.wake(0);

@@ -9,7 +9,7 @@ use plasmid_core::MemberState;
 
 use crate::node::engine::Purpose;
 use crate::node::seeds::{FIRST_PORT, Seed};
-use crate::node::simulation::checks::{SECOND, has_converged};
+use crate::node::simulation::checks::{MS, SECOND, has_converged};
 use crate::node::simulation::cluster::DISK_TIME;
 use crate::node::simulation::process::Node;
 use crate::node::simulation::tcp::Cluster;
@@ -175,8 +175,7 @@ impl Deployment {
         prepare(node);
         self.cluster.start(at);
         self.cluster.network.records = Some(self.pods());
-        let pause = Duration::from_micros(self.cluster.rng.u64(..3_000));
-        self.cluster.advance(pause);
+        self.cluster.advance_randomly(0..3_000, MS / 1000);
         at
     }
 
@@ -187,9 +186,7 @@ impl Deployment {
 
     pub(super) fn boot(&mut self, pod: usize) {
         self.cluster.network.renumber(pod);
-        self.cluster.nodes[pod * PER_MACHINE..][..PER_MACHINE]
-            .iter_mut()
-            .for_each(|one| one.is_powered_off = false);
+        self.cluster.on_machine(pod).for_each(|at| self.cluster.nodes[at].is_powered_off = false);
     }
 
     /// Waits until `wait_ready` would return on all of `nodes`. Each must have all flags then.
@@ -277,8 +274,7 @@ impl Deployment {
         let pod = self.random_pod();
         let at = self.start_process(pod, true);
         for _ in 0..self.cluster.rng.usize(1..6) {
-            let uptime = Duration::from_millis(self.cluster.rng.u64(50..600));
-            self.cluster.advance(uptime);
+            self.cluster.advance_randomly(50..600, MS);
             self.cluster.exit(at);
             self.check_known(&[at], 3 * SECOND);
             self.cluster.start(at);
@@ -311,8 +307,7 @@ impl Deployment {
         let twins: Vec<usize> = free.into_iter().map(start).collect();
         self.cluster.advance(5 * SECOND);
         for at in &twins {
-            let view = self.cluster.host(*at).expect("a running twin").view();
-            self.cluster.nodes[*at].id = view.expect("an open host").id().to_vec();
+            self.cluster.nodes[*at].id = self.cluster.id_of(*at);
         }
         self.check(self.cluster.problem());
         self.wait_ready(&twins);

@@ -159,13 +159,7 @@ impl Cluster {
                     addresses.iter_mut().for_each(|address| address.set_port(ANY_PORT));
                 }
                 let seeds = addresses.into_iter().map(Seed::Address).collect();
-                self.handle(
-                    at,
-                    Event::LookedUp(
-                        seed,
-                        Found { seeds, problems: Vec::new(), ..Found::default() },
-                    ),
-                );
+                self.handle(at, Event::LookedUp(seed, Found { seeds, ..Found::default() }));
             }
         }
         self.perform_actions(at);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::node::card::Card;
 use crate::node::simulation::checks::{
-    SECOND, converged_cluster, first_seed, has_converged, with_seeds,
+    MS, SECOND, converged_cluster, first_seed, has_converged, with_seeds,
 };
 use crate::node::simulation::tcp::Cluster;
 
@@ -23,8 +23,7 @@ fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize, seed: u64) -> 
     let count = cluster.nodes.len();
     for _ in 0..faults {
         cluster.inject_fault(max_nodes);
-        let time = Duration::from_millis(cluster.rng.u64(..30_000));
-        cluster.advance(time);
+        cluster.advance_randomly(0..30_000, MS);
         if cluster.rng.bool() {
             cluster.network.heal();
         }

@@ -27,8 +27,7 @@ impl Cluster {
     /// Picks random running nodes: up to three in half of the calls, and otherwise up to
     /// `max_nodes`.
     fn pick_running(&mut self, max_nodes: usize) -> Vec<usize> {
-        let mut running: Vec<usize> =
-            (0..self.nodes.len()).filter(|at| self.host(*at).is_some()).collect();
+        let mut running = self.running();
         self.rng.shuffle(&mut running);
         let max_nodes = if self.rng.bool() { 3 } else { max_nodes };
         running.truncate(self.rng.usize(1..=max_nodes));

@@ -22,8 +22,6 @@ pub(super) struct Fleet {
     /// The running nodes that have a fault of their own.
     sick: Vec<usize>,
     history: Vec<Truth>,
-    /// What has happened, for the message of a failed check.
-    story: Vec<String>,
 }
 
 /// Draws a size from 2 to 300. Most are small, because those are quick and have the special cases.
@@ -66,13 +64,13 @@ impl Fleet {
         cluster.nodes.iter_mut().for_each(|it| it.place.is_preferred = rng.u8(..100) < preferred);
         let sharing = [100, 100, 70, 0][rng.usize(..4)];
         cluster.nodes.iter_mut().for_each(|it| it.place.shares_memory = rng.u8(..100) < sharing);
-        let story = vec![format!(
+        println!(
             "SEED={seed}: {size} nodes, {per_machine} on a machine, {zones} zones, \
              {servers} servers, {nat} % behind NAT, {deaf} % without a port, a delay of {:?}, \
              mixed timeouts: {has_timeouts}, {sharing} % with shared memory",
             cluster.network.delay
-        )];
-        let mut fleet = Fleet { cluster, born: 0, sick: Vec::new(), history: Vec::new(), story };
+        );
+        let mut fleet = Fleet { cluster, born: 0, sick: Vec::new(), history: Vec::new() };
         fleet.cluster.follow();
         fleet.grow(size);
         fleet.recover(10 * SECOND);
@@ -102,21 +100,15 @@ impl Fleet {
         self.recover(15 * SECOND);
     }
 
-    /// Records a change of the faults.
+    /// Records a change of the faults. Only a failing test shows the text.
     fn tell(&mut self, text: String) {
-        self.story.push(format!("{:?}: {text}", self.cluster.now));
+        println!("{:?}: {text}", self.cluster.now);
         self.history.push(Truth::of(&self.cluster, self.born, &self.sick));
     }
 
     fn check(&self, problem: Option<String>) {
         let problem = false_report(&self.cluster, &self.history).or(problem);
-        let now = self.cluster.now;
-        assert!(
-            problem.is_none(),
-            "{}\n{now:?}: {}",
-            self.story.join("\n"),
-            problem.unwrap_or_default()
-        );
+        assert_eq!(problem, None, "at {:?}", self.cluster.now);
     }
 
     fn pass(&mut self, time: Duration) {
@@ -196,18 +188,13 @@ impl Fleet {
                 self.cluster.running().into_iter().filter(|at| !self.sick.contains(at));
             let state = |at| self.cluster.member_state(at, member);
             let late = healthy.find(|at| state(*at).is_some_and(|it| it != MemberState::Failed));
-            self.check(
-                late.map(|at| format!("node {at} does not know of {member} after {limit:?}")),
-            );
+            assert_eq!(late, None, "a node does not know of {member} after {limit:?}");
         }
         let mut times = BTreeMap::new();
         for (time, _, id) in &self.cluster.record.accusations[known..] {
             let first = *times.entry(id).or_insert(*time);
             let name = id.escape_ascii();
-            self.check(
-                (*time > first + 2 * SECOND)
-                    .then(|| format!("views of {name} differ from {first:?} to {time:?}")),
-            );
+            assert!(*time <= first + 2 * SECOND, "views of {name} differ: {first:?} to {time:?}");
         }
     }
 
@@ -216,9 +203,7 @@ impl Fleet {
         let at = self.born;
         if at < self.cluster.nodes.len() {
             self.grow(1);
-            while self.cluster.answer(at).is_none() {
-                self.cluster.advance(SECOND / 500);
-            }
+            self.cluster.wait_ready(at, SECOND / 500);
             let is_alive = |member: &&usize| {
                 self.cluster.member_state(at, **member) == Some(MemberState::Alive)
             };
@@ -289,11 +274,9 @@ impl Fleet {
         let side =
             Vec::from_iter(self.pick_nodes().iter().map(|at| self.cluster.nodes[*at].machine));
         let network = &mut self.cluster.network;
-        for (at, machine) in network.machines.iter_mut().enumerate() {
-            machine.partition = usize::from(side.contains(&at));
-        }
+        network.cut_off(&side);
         let to = self.cluster.rng.usize(..2);
-        (network.is_blocked[1 - to][to], network.is_blocked[to][1 - to]) = (true, !is_one_way);
+        network.is_blocked[to][1 - to] = !is_one_way;
         self.tell(format!(
             "the machines {side:?} are cut off, only towards side {to}: {is_one_way}"
         ));
@@ -340,13 +323,11 @@ impl Fleet {
                 self.check(Some(format!("node {at} has reported {id} at {first:?} and {time:?}")));
             }
         }
-        let is_due = !members.is_empty() && time > 10 * SECOND;
-        let lacks = self
-            .cluster
-            .running()
-            .into_iter()
-            .find(|at| is_due && !self.cluster.has_flag(*at, &key));
-        self.check(lacks.map(|at| format!("node {at} lacks the write of machine {machine}")));
+        if !members.is_empty() && time > 10 * SECOND {
+            let lacks =
+                self.cluster.running().into_iter().find(|at| !self.cluster.has_flag(*at, &key));
+            assert_eq!(lacks, None, "a node lacks the write of machine {machine}");
+        }
     }
 
     fn drop_large_packets(&mut self) {
@@ -379,12 +360,8 @@ impl Fleet {
             1 => self.cluster.forget_connections(machine),
             _ => self.cluster.network.idle_limit = Duration::from_secs(self.cluster.rng.u64(5..40)),
         }
-        let text = [
-            "has its connections reset",
-            "loses its connections",
-            "and all others forget idle ones",
-        ];
-        self.tell(format!("machine {machine} {}", text[usize::from(kind)]));
+        let fate = ["reset", "forgotten", "forgotten when idle, like all"][usize::from(kind)];
+        self.tell(format!("the connections of machine {machine} are {fate}"));
         self.pass(if kind == 2 { 45 * SECOND } else { 15 * SECOND });
     }
 

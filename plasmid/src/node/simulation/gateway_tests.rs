@@ -6,10 +6,8 @@ use std::time::Duration;
 use crate::node::card::place::Place;
 use crate::node::engine::Purpose;
 use crate::node::seeds::{ANY_PORT, Seed};
-use crate::node::simulation::checks::{SECOND, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
-
-const MS: Duration = Duration::from_millis(1);
 
 /// The longest way: to the own gateway, to another one, and to its sibling.
 const CALM: Duration = Duration::from_micros(3_500);
@@ -21,11 +19,7 @@ fn fleet(seed: u64, prepare: impl Fn(&mut Cluster)) -> Cluster {
     let mut cluster = Cluster::switched_off(3, 4, seed);
     (cluster.network.delay, cluster.network.records) = (MS, Some(vec![0]));
     prepare(&mut cluster);
-    for at in (0..12).filter(|at| at % 4 != 3) {
-        cluster.start(at);
-        cluster.advance(MS);
-    }
-    cluster.settle()
+    cluster.settle_in_order((0..12).filter(|at| at % 4 != 3))
 }
 
 /// Lets all but the `impaired` nodes write for `seconds`, while `fault` fills that time. Returns
@@ -149,12 +143,10 @@ fn frozen_processes_on_the_low_ports_cost_a_new_node_little_time() {
                 cluster.start(at);
                 cluster.pause(at, 100 * SECOND);
             }
-            let new = &mut cluster.nodes[frozen + 1];
-            if purpose == Purpose::Visit {
-                new.id = [plasmid_core::Host::VISITOR_PREFIX, b"get"].concat();
-                (new.purpose, new.port) = (purpose, None);
+            match purpose {
+                Purpose::Member => cluster.start(frozen + 1),
+                _ => cluster.start_visitor(frozen + 1, "get", purpose),
             }
-            cluster.start(frozen + 1);
             cluster.advance(limit);
             assert_eq!(cluster.answer(frozen + 1), Some(true), "{purpose:?} beside {frozen}");
         }

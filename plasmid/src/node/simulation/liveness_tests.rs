@@ -20,33 +20,19 @@ fn many_fleets_keep_all_rules_about_the_states_of_members() {
 }
 
 #[test]
-fn a_deaf_or_isolated_member_with_a_long_timeout_keeps_the_rules() {
-    [3376, 3466].into_iter().for_each(|seed| search(draw_size(seed), seed));
-}
-
-#[test]
-fn the_answers_of_a_sibling_do_not_revive_a_member_behind_a_lossy_network() {
-    search(draw_size(7348), 7348);
-}
-
-#[test]
-fn the_doubts_of_a_node_that_has_lost_its_chain_hasten_no_verdict() {
-    search(draw_size(9261), 9261);
-}
-
-#[test]
-fn both_ends_stop_pushing_on_a_connection_that_one_has_found_dead() {
-    search(draw_size(8260), 8260);
-}
-
-#[test]
-fn last_words_on_a_connection_from_before_a_partition_delay_no_verdict() {
-    search(draw_size(8518), 8518);
-}
-
-#[test]
-fn a_member_that_a_chain_covers_again_gets_time_to_answer() {
-    search(draw_size(6550), 6550);
+fn fleets_with_rare_events_keep_the_rules() {
+    for (seed, rule) in [
+        (3376, "a deaf or isolated member with a long timeout keeps the rules"),
+        (3466, "a deaf or isolated member with a long timeout keeps the rules"),
+        (7348, "the answers of a sibling do not revive a member behind a lossy network"),
+        (9261, "the doubts of a node that has lost its chain hasten no verdict"),
+        (8260, "both ends stop pushing on a connection that one has found dead"),
+        (8518, "last words on a connection from before a partition delay no verdict"),
+        (6550, "a member that a chain covers again gets time to answer"),
+    ] {
+        println!("{rule}");
+        search(draw_size(seed), seed);
+    }
 }
 
 mod deep {

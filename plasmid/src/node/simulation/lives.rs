@@ -154,7 +154,7 @@ impl<O: Oracle + Default> Service<O> {
             Life::AllClose => self.close(&all),
             Life::AllAreKilled => all.iter().for_each(|at| self.cluster.exit(*at)),
             Life::EndsBehindPartition => {
-                self.cut_off_last_machine();
+                self.cluster.network.cut_off(&[MACHINES - 1]);
                 self.work(&all, 20);
                 self.work(&last, 1);
                 self.end(&last);
@@ -164,7 +164,7 @@ impl<O: Oracle + Default> Service<O> {
                 self.work(&seed, 70);
             }
             Life::LongPartition => {
-                self.cut_off_last_machine();
+                self.cluster.network.cut_off(&[MACHINES - 1]);
                 self.work(&all, 70);
             }
             Life::ClockIsWrongForAMoment => {
@@ -174,7 +174,7 @@ impl<O: Oracle + Default> Service<O> {
             }
             Life::LateMachineTakesOver => {
                 // The last machine misses some writes, which then pass through the late one alone.
-                self.cut_off_last_machine();
+                self.cluster.network.cut_off(&[MACHINES - 1]);
                 self.work(&seed, 5);
                 self.close(&workers(1..2));
                 self.cluster.network.machines[1].clock_error = -30;
@@ -276,11 +276,5 @@ impl<O: Oracle + Default> Service<O> {
             true => self.close(nodes),
             false => nodes.iter().for_each(|at| self.cluster.exit(*at)),
         }
-    }
-
-    fn cut_off_last_machine(&mut self) {
-        let network = &mut self.cluster.network;
-        network.machines[MACHINES - 1].partition = 1;
-        (network.is_blocked[0][1], network.is_blocked[1][0]) = (true, true);
     }
 }

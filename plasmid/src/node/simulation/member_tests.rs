@@ -23,9 +23,7 @@ fn check_known(cluster: &mut Cluster, dead: &[usize], limit: Duration) {
 #[test]
 #[ignore = "a slow simulation"]
 fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty() {
-    let mut cluster = Cluster::switched_off(1005, 1, 1);
-    (0..3).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = Cluster::switched_off(1005, 1, 1).settle_with(0..3);
     let idle_bytes = |cluster: &mut Cluster| {
         // Sketches stay large for a while after many changes.
         cluster.advance(60 * SECOND);
@@ -49,9 +47,7 @@ fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty()
     assert!(after < before * 5 / 4, "{before} bytes, then {after}");
 
     [1003, 1004].into_iter().for_each(|at| cluster.start(at));
-    while cluster.answer(1003).is_none() {
-        cluster.advance(SECOND / 10_000);
-    }
+    cluster.wait_ready(1003, SECOND / 10_000);
     assert_eq!(cluster.host(1003).expect("a node").read(|it| it.others_alive() <= 4), Ok(true));
     cluster.advance(SECOND);
     cluster.power_off(1004);
@@ -60,38 +56,38 @@ fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty()
 
 #[test]
 fn each_member_has_its_own_failure_timeout() {
-    with_seeds(1, check_own_timeouts);
-}
-
-fn check_own_timeouts(seed: u64) {
-    let mut cluster = Cluster::switched_off(6, 1, seed);
-    for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
-        cluster.nodes[at].failure_timeout = Some(seconds * SECOND);
-    }
-    (0..6).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
-    let start = cluster.now;
-    (3..6).for_each(|at| cluster.pause(at, 610 * SECOND));
-    for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
-        cluster.advance(start + seconds * SECOND - SECOND / 100 - cluster.now);
-        assert!((0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Alive)), "{at}");
-        // The last second is for a member whose watchers are frozen too.
-        cluster.advance(5 * SECOND);
-        assert!((0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Failed)), "{at}");
-    }
-    cluster.advance(8 * SECOND);
-    assert_eq!(cluster.problem(), None);
-    let counts = cluster.mailbox(0).stats().judgements;
-    assert_eq!(counts.verdicts, 3);
+    with_seeds(1, |seed| {
+        let mut cluster = Cluster::switched_off(6, 1, seed);
+        for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
+            cluster.nodes[at].failure_timeout = Some(seconds * SECOND);
+        }
+        let mut cluster = cluster.settle_with(0..6);
+        let start = cluster.now;
+        (3..6).for_each(|at| cluster.pause(at, 610 * SECOND));
+        for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
+            cluster.advance(start + seconds * SECOND - SECOND / 100 - cluster.now);
+            assert!(
+                (0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Alive)),
+                "{at}"
+            );
+            // The last second is for a member whose watchers are frozen too.
+            cluster.advance(5 * SECOND);
+            assert!(
+                (0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Failed)),
+                "{at}"
+            );
+        }
+        cluster.advance(8 * SECOND);
+        assert_eq!(cluster.problem(), None);
+        let counts = cluster.mailbox(0).stats().judgements;
+        assert_eq!(counts.verdicts, 3);
+    });
 }
 
 #[test]
 fn the_side_that_returns_soon_knows_who_has_died_on_the_other() {
-    let mut cluster = Cluster::switched_off(7, 1, 1);
-    (0..6).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
-    cluster.network.machines[3..6].iter_mut().for_each(|machine| machine.partition = 1);
-    (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+    let mut cluster = Cluster::switched_off(7, 1, 1).settle_with(0..6);
+    cluster.network.cut_off(&[3, 4, 5]);
     cluster.start(6);
     cluster.advance(5 * SECOND);
     cluster.power_off(6);
@@ -197,11 +193,6 @@ fn members_in_a_file_that_do_not_return_are_noticed() {
     check_known(&mut cluster, &[0, 2, 4, 5], VANISHED - 3 * SECOND);
 }
 
-/// The id that a running node has now.
-fn id_of(cluster: &Cluster, at: usize) -> Vec<u8> {
-    cluster.host(at).expect("a running node").read(|host| host.id().to_vec()).expect("a host")
-}
-
 #[test]
 fn a_new_node_with_the_default_id_of_its_seed_is_the_one_that_changes_it() {
     let mut cluster = Cluster::switched_off(3, 1, 1);
@@ -213,8 +204,8 @@ fn a_new_node_with_the_default_id_of_its_seed_is_the_one_that_changes_it() {
         cluster.start(at);
         cluster.advance(3 * SECOND);
     }
-    assert_eq!(id_of(&cluster, 0), b"app:7527");
-    cluster.nodes[2].id = id_of(&cluster, 2);
+    assert_eq!(cluster.id_of(0), b"app:7527");
+    cluster.nodes[2].id = cluster.id_of(2);
     assert_eq!(cluster.problem(), None);
 }
 
@@ -253,7 +244,7 @@ fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
         cluster.start(at);
         cluster.advance(KILLED);
 
-        let (old, new) = (cluster.nodes[at].id.clone(), id_of(&cluster, at));
+        let (old, new) = (cluster.nodes[at].id.clone(), cluster.id_of(at));
         let after = cluster.host(0).expect("a running node").view().expect("an open host");
         assert_eq!(after.participant(&new).map(|new| new.member_state()), Some(MemberState::Alive));
         assert_eq!(new == old, state.is_none(), "{state:?}");
@@ -276,5 +267,5 @@ fn a_node_that_reopens_its_file_keeps_its_default_id() {
     cluster.advance(KILLED);
     cluster.start(3);
     cluster.advance(KILLED);
-    assert_eq!((id_of(&cluster, 3), cluster.problem()), (cluster.nodes[3].id.clone(), None));
+    assert_eq!((cluster.id_of(3), cluster.problem()), (cluster.nodes[3].id.clone(), None));
 }

@@ -7,20 +7,14 @@ use std::time::Duration;
 use plasmid_core::{Message, MessageKind, Status};
 
 use crate::messages::Messages;
-use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
 use crate::node::simulation::tcp::Cluster;
-
-const MS: Duration = Duration::from_millis(1);
 
 /// Three machines with three ready workers each. The fourth place of each is free.
 fn fleet(seed: u64) -> Cluster {
     let mut cluster = Cluster::switched_off(3, 4, seed);
     (cluster.network.delay, cluster.network.records) = (MS, Some(vec![0, 1]));
-    for at in (0..12).filter(|at| at % 4 != 3) {
-        cluster.start(at);
-        cluster.advance(MS);
-    }
-    cluster.settle()
+    cluster.settle_in_order((0..12).filter(|at| at % 4 != 3))
 }
 
 fn subscribe(cluster: &Cluster, at: usize) -> Messages {
@@ -106,8 +100,7 @@ fn scripts_with_one_default_id_send_and_close_while_a_machine_is_cut_off() {
     with_seeds(1, |seed| {
         let mut cluster = fleet(seed);
         let mut readers = [1, 5, 9].map(|at| subscribe(&cluster, at));
-        cluster.network.machines[2].partition = 1;
-        (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+        cluster.network.cut_off(&[2]);
         cluster.reset_connections(2);
         for step in 0..20 {
             (cluster.nodes[7].id, cluster.nodes[7].has_default_id) = (b"script".into(), true);

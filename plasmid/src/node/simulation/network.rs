@@ -48,7 +48,7 @@ pub(super) struct Machine {
 }
 
 /// The machines, and the current faults of the network.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Network {
     pub(super) machines: Vec<Machine>,
     /// `is_blocked[from][to]` is true if packets from partition `from` to partition `to` are
@@ -101,21 +101,13 @@ impl Network {
         };
         let mut network = Network {
             machines: vec![machine; count],
-            is_blocked: Default::default(),
-            cuts: BTreeMap::new(),
             idle_limit: Duration::MAX,
-            read_span: Duration::ZERO,
-            admitted_port: None,
-            loss: 0,
             delay: Duration::from_micros(200),
-            zone_delay: Duration::ZERO,
             bandwidth: BANDWIDTH,
             local_bandwidth: BANDWIDTH,
             lookup_time: LOOKUP_TIME,
-            records: None,
-            drops_pushes: false,
-            by_ip: BTreeMap::new(),
             next_ip: Ipv4Addr::new(10, 0, 0, 1).into(),
+            ..Network::default()
         };
         (0..count).for_each(|machine| network.renumber(machine));
         network
@@ -190,6 +182,14 @@ impl Network {
         let own = if from == to { 0 } else { self.machines[from].loss.max(self.machines[to].loss) };
         let loss = self.loss.max(own);
         loss > 0 && rng.u8(..100) < loss
+    }
+
+    /// Drops all packets between `machines`, which form partition 1, and the others.
+    pub(super) fn cut_off(&mut self, machines: &[usize]) {
+        for (at, machine) in self.machines.iter_mut().enumerate() {
+            machine.partition = usize::from(machines.contains(&at));
+        }
+        (self.is_blocked[0][1], self.is_blocked[1][0]) = (true, true);
     }
 
     /// Removes all faults of the network. The machines keep their addresses and their clocks.

@@ -5,11 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::node::card::place::Place;
-use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
-
-const MS: Duration = Duration::from_millis(1);
 
 fn plan(machines: usize, workers: usize, zones: usize, seed: u64) -> Cluster {
     let mut cluster = Cluster::switched_off(machines, workers, seed);
@@ -20,12 +18,9 @@ fn plan(machines: usize, workers: usize, zones: usize, seed: u64) -> Cluster {
 }
 
 /// Starts the nodes in the order of their indices, which is then the order of their ranks.
-fn start(mut cluster: Cluster) -> Cluster {
-    for at in 0..cluster.nodes.len() {
-        cluster.start(at);
-        cluster.advance(MS);
-    }
-    cluster.settle()
+fn start(cluster: Cluster) -> Cluster {
+    let all = 0..cluster.nodes.len();
+    cluster.settle_in_order(all)
 }
 
 /// Lets `nodes` write for two seconds, and checks that all of them get every write.
@@ -111,8 +106,7 @@ fn the_connections_of_a_machine_do_not_grow_with_the_workers() {
 #[test]
 fn siblings_need_no_other_machine() {
     let mut cluster = start(plan(3, 4, 1, 1));
-    cluster.network.machines[2].partition = 1;
-    (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+    cluster.network.cut_off(&[2]);
     write(&mut cluster, &[8, 9, 10, 11], 50);
     assert!(cluster.latency(100) < 2 * MS, "{:?}", cluster.latency(100));
 }
@@ -217,9 +211,7 @@ fn a_preferred_node_is_the_gateway_of_its_machine() {
 
 #[test]
 fn a_new_node_takes_the_state_from_its_nearest_peer() {
-    let mut cluster = plan(4, 2, 2, 1);
-    (0..5).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = plan(4, 2, 2, 1).settle_with(0..5);
     write_all(&mut cluster, 100);
     for (new, nearest) in [(5, 4), (6, 2)] {
         cluster.follow();
@@ -239,9 +231,7 @@ fn workers_that_start_together_fetch_a_large_state_once() {
         (0..2).for_each(|at| cluster.start(at));
         (0..2_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
         cluster.advance(SECOND);
-        let sent =
-            |it: &Cluster| (0..2).map(|at| it.mailbox(at).stats().network.bytes_out).sum::<u64>();
-        let before = sent(&cluster);
+        let before = cluster.bytes_out(&[0, 1]);
         cluster.follow();
         for at in 6..12 {
             cluster.start(at);
@@ -251,22 +241,13 @@ fn workers_that_start_together_fetch_a_large_state_once() {
         is_killed.then(|| cluster.exit(6));
         let are_ready = |it: &Cluster| it.running().iter().all(|at| it.answer(*at).is_some());
         assert!(cluster.run_until(60 * SECOND, are_ready), "killed: {is_killed}");
-        assert!(
-            cluster
-                .running()
-                .iter()
-                .all(|at| (0..2_000).all(|n| cluster.has_flag(*at, &n.to_string())))
-        );
-        assert!(
-            cluster.record.failed.iter().all(|id| is_killed && id == b"node-6"),
-            "{:?}",
-            cluster.record.accusations
-        );
-        let sent = sent(&cluster) - before;
-        assert!(
-            sent < if is_killed { 16_000_000 } else { 11_000_000 },
-            "killed: {is_killed}: {sent}"
-        );
+        let has_all = |at| (0..2_000).all(|n| cluster.has_flag(at, &n.to_string()));
+        assert!(cluster.running().into_iter().all(has_all));
+        let failed = &cluster.record.failed;
+        assert!(failed.iter().all(|id| is_killed && id == b"node-6"), "{failed:?}");
+        let sent = cluster.bytes_out(&[0, 1]) - before;
+        let limit = if is_killed { 16_000_000 } else { 11_000_000 };
+        assert!(sent < limit, "killed: {is_killed}: {sent}");
     }
 }
 
@@ -337,11 +318,8 @@ fn each_listener_adds_capacity_and_nobody_keeps_calling() {
             let before = dismissed(&cluster);
             check_once(&mut cluster, 100, 4 * MS);
             cluster.advance(60 * SECOND);
-            assert!(
-                before > 0 && dismissed(&cluster) == before,
-                "{before} {}",
-                dismissed(&cluster)
-            );
+            assert!(before > 0);
+            assert_eq!(dismissed(&cluster), before);
             assert_eq!((cluster.problem(), cluster.record.accusations.len()), (None, 0));
         });
     }

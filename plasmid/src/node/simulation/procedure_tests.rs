@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Host, Secret};
+use plasmid_core::Secret;
 
 use crate::node::engine::Purpose;
-use crate::node::simulation::checks::{SECOND, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::process::open_data_dir;
 use crate::node::simulation::site::{REMEMBERED, SEEDS, SPARE, Site, WORKERS};
 use crate::sys::fake_disk::FakeDisk;
@@ -173,8 +173,7 @@ fn machines_behind_such_a_firewall_stay_one_cluster_if_they_reload_at_once() {
         for round in 0..3 {
             let old = site.cluster.running();
             SEEDS.into_iter().for_each(|machine| drop(site.start(machine, WORKERS)));
-            let pause = Duration::from_millis(site.cluster.rng.u64(..3_000));
-            site.cluster.advance(pause);
+            site.cluster.advance_randomly(0..3_000, MS);
             site.stop(&old);
             site.set(&format!("flag-{round}"), 8, None);
             site.check("two reloads");
@@ -194,10 +193,8 @@ fn all_members_behind_such_a_firewall_confirm_to_the_command() {
         }
         site.cluster.advance(60 * SECOND);
         let at = site.cluster.on_machine(0).end - 1;
-        let node = &mut site.cluster.nodes[at];
-        node.id = [Host::VISITOR_PREFIX, b"set"].concat();
-        (node.purpose, node.port, node.seeds) = (Purpose::Delivery, None, Vec::new());
-        site.cluster.start(at);
+        site.cluster.nodes[at].seeds.clear();
+        site.cluster.start_visitor(at, "set", Purpose::Delivery);
         site.cluster.advance(SECOND / 10);
         site.cluster.write_flag(at, "rules", 8);
         let seen = site.cluster.host(at).expect("a visitor").begin_wait_stored(true);
@@ -237,8 +234,7 @@ fn the_only_seed_finds_its_cluster_soon_after_a_restart_without_a_file() {
         site.reload(1);
         site.cluster.advance(20 * SECOND);
         site.stop(&site.workers(0));
-        let pause = Duration::from_millis(site.cluster.rng.u64(..20_000));
-        site.cluster.advance(pause);
+        site.cluster.advance_randomly(0..20_000, MS);
         site.start(0, 1);
         site.cluster.advance(SECOND);
         site.check("a restart");

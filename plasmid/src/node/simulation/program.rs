@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use crate::error::Error;
+use crate::node::engine::Purpose;
 use crate::node::mailbox::Mailbox;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::checks::SECOND;
-use crate::node::simulation::process::{Wait, expect_write};
+use crate::node::simulation::process::{Node, Wait, expect_write};
 use crate::node::simulation::tcp::Cluster;
 use crate::wait::seen::WaitSeen;
 
@@ -18,6 +19,24 @@ impl Cluster {
     /// What `wait_ready` returns now, if it does.
     pub(super) fn answer(&self, at: usize) -> Option<bool> {
         self.mailbox(at).wait_ready(Duration::ZERO).ok()
+    }
+
+    /// Asks after each `step` whether a node is ready. Returns the time until it is.
+    pub(super) fn wait_ready(&mut self, at: usize, step: Duration) -> Duration {
+        let start = self.now;
+        while self.answer(at).is_none() {
+            assert!(self.now < start + 600 * SECOND, "node {at}: {:?}", self.progress(at));
+            self.advance(step);
+        }
+        self.now - start
+    }
+
+    /// Starts a node that takes no port and becomes no member, as the command does.
+    pub(super) fn start_visitor(&mut self, at: usize, name: &str, purpose: Purpose) {
+        let node = &mut self.nodes[at];
+        node.id = [plasmid_core::Host::VISITOR_PREFIX, name.as_bytes()].concat();
+        (node.purpose, node.port) = (purpose, None);
+        self.start(at);
     }
 
     /// Calls `join` with the first port of a machine.
@@ -98,15 +117,11 @@ impl Cluster {
             let view = self.host(at)?.view().expect("a host");
             view.shared_write(key.as_bytes()).map(|write| write.version)
         };
-        let has_stored = |at: usize| {
-            let node = &self.nodes[at];
-            node.disk.iter().all(|it| it.contains(key))
-                && node.dir.iter().all(|it| it.contains(key))
-        };
+        let has_stored = |node: &Node| node.disk.iter().chain(&node.dir).all(|it| it.contains(key));
         let holds = |other: &usize| {
             *other != at
                 && write(*other) >= write(at)
-                && (!seen.goal().wants_store || has_stored(*other))
+                && (!seen.goal().wants_store || has_stored(&self.nodes[*other]))
         };
         let holders = self.running().into_iter().filter(holds).count();
         assert!(

@@ -114,10 +114,7 @@ fn all_nodes_soon_know_a_new_process_that_writes_at_once() {
 fn a_slow_link_gets_only_the_newest_values() {
     let mut cluster = new_cluster(2, |_| {});
     cluster.network.bandwidth = 1_000_000;
-    let sent = |cluster: &Cluster| {
-        cluster.nodes[0].process.as_ref().expect("a running node").mailbox.stats().network.bytes_out
-    };
-    let before = sent(&cluster);
+    let before = cluster.bytes_out(&[0]);
     // The node writes ten times as much as the link carries.
     for n in 0..5000_u32 {
         let value = [n as u8; 10_000];
@@ -125,7 +122,8 @@ fn a_slow_link_gets_only_the_newest_values() {
         cluster.perform_actions(0);
         cluster.advance(HOP);
     }
-    assert!(sent(&cluster) - before < 5_500_000, "{} bytes", sent(&cluster) - before);
+    let sent = cluster.bytes_out(&[0]) - before;
+    assert!(sent < 5_500_000, "{sent} bytes");
     assert!(cluster.run_until(SECOND / 2, has_converged), "{:?}", cluster.problem());
 }
 
@@ -169,9 +167,7 @@ fn the_traffic_of_a_flood_does_not_grow_with_the_keys_that_it_leaves_alone() {
         (0..idle_keys).for_each(|key| _ = shared.set(format!("idle/{key}"), "").expect("space"));
         cluster.perform_actions(0);
         cluster.advance(10 * SECOND);
-        let sent =
-            |it: &Cluster| (0..2).map(|at| it.mailbox(at).stats().network.bytes_out).sum::<u64>();
-        let before = sent(&cluster);
+        let before = cluster.bytes_out(&[0, 1]);
         for step in 0..4_000 {
             let shared = cluster.host(step as usize % 2).expect("a running node").shared();
             for write in step * rate / 100..(step + 1) * rate / 100 {
@@ -180,7 +176,7 @@ fn the_traffic_of_a_flood_does_not_grow_with_the_keys_that_it_leaves_alone() {
             cluster.perform_actions(step as usize % 2);
             cluster.advance(10 * HOP);
         }
-        sent(&cluster) - before
+        cluster.bytes_out(&[0, 1]) - before
     };
     for rate in [200, 2_000, 10_000] {
         let (few, many) = (bytes(0, rate), bytes(20_000, rate));

@@ -175,27 +175,20 @@ fn a_new_node_waits_for_the_seeds_of_join() {
 fn the_successor_of_a_killed_node_has_its_final_id_when_ready_and_logs_nothing() {
     let mut cluster = with_old_node();
     cluster.nodes[1].has_default_id = true;
-    let id = |cluster: &Cluster| {
-        cluster.host(1).expect("a node").read(|host| host.id().to_vec()).expect("a host")
-    };
     cluster.start(1);
     cluster.advance(SECOND);
-    let first = id(&cluster);
+    let first = cluster.id_of(1);
     cluster.start(1);
-    while cluster.answer(1).is_none() {
-        cluster.advance(SECOND / 10_000);
-    }
-    let second = id(&cluster);
+    cluster.wait_ready(1, SECOND / 10_000);
+    let second = cluster.id_of(1);
     cluster.advance(20 * SECOND);
-    assert!(second != first && second == id(&cluster));
+    assert!(second != first && second == cluster.id_of(1));
     assert_eq!(cluster.mailbox(1).wait_events(0, Duration::ZERO), []);
 }
 
 #[test]
 fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
-    let mut cluster = Cluster::switched_off(6, 1, 1);
-    (0..5).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = Cluster::switched_off(6, 1, 1).settle_with(0..5);
     for key in 0..400 {
         let value = Vec::from_iter((0..1000).map(|_| cluster.rng.u8(..)));
         cluster.host(4).expect("a node").set(format!("{key}"), value).expect("an open host");
@@ -206,7 +199,7 @@ fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
     cluster.start(5);
     assert!(cluster.run_until(70 * SECOND, has_converged), "{:?}", cluster.problem());
     cluster.advance(5 * SECOND);
-    let stats = cluster.nodes[5].process.as_ref().expect("a node").mailbox.stats().network;
+    let stats = cluster.mailbox(5).stats().network;
     assert!((400_000..520_000).contains(&stats.bytes_in), "{} bytes", stats.bytes_in);
     assert!(cluster.progress(5).is_settled);
 }
@@ -351,8 +344,7 @@ fn a_node_with_a_slow_disk_stores_its_new_id_before_it_is_ready() {
     (cluster.nodes[1].disk, cluster.nodes[1].disk_time) = (Some(FakeDisk::default()), 3 * SECOND);
     cluster.start(1);
     assert!(cluster.run_until(20 * SECOND, |cluster| cluster.answer(1).is_some()));
-    let id = cluster.host(1).expect("a node").read(|host| host.id().to_vec()).expect("a host");
-    assert!(id.starts_with(b"node-1-") && cluster.has_flag(1, "sale"));
+    assert!(cluster.id_of(1).starts_with(b"node-1-") && cluster.has_flag(1, "sale"));
     cluster.advance(10 * SECOND);
     assert_eq!(cluster.member_state(0, 1), Some(plasmid_core::MemberState::Failed));
 }

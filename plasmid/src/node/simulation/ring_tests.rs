@@ -5,22 +5,16 @@ use std::time::Duration;
 
 use crate::node::engine::io::{Event, Setback};
 use crate::node::seeds::Seed;
-use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
 use crate::node::simulation::cluster::{Happening, Task};
 use crate::node::simulation::tcp::Cluster;
-
-const MS: Duration = Duration::from_millis(1);
 
 /// Starts the nodes of one machine in the order of their indices, after `prepare`.
 fn machine(count: usize, seed: u64, prepare: impl Fn(&mut Cluster)) -> Cluster {
     let mut cluster = Cluster::switched_off(1, count, seed);
     cluster.network.delay = MS;
     prepare(&mut cluster);
-    for at in 0..count {
-        cluster.start(at);
-        cluster.advance(MS);
-    }
-    cluster.settle()
+    cluster.settle_in_order(0..count)
 }
 
 /// Lets `nodes` make 200 writes. Returns the longest delay, and the copies of each on connections.
@@ -39,12 +33,8 @@ fn has_pulled(cluster: &Cluster, at: usize) -> bool {
 
 /// Starts a node, and returns the time until it is ready.
 fn start(cluster: &mut Cluster, at: usize) -> Duration {
-    let start = cluster.now;
     cluster.start(at);
-    while cluster.answer(at).is_none() && cluster.now < start + 20 * SECOND {
-        cluster.advance(MS);
-    }
-    cluster.now - start
+    cluster.wait_ready(at, MS)
 }
 
 /// Returns two machines with room for `count` nodes each. Only the seed runs, on the second one.
@@ -166,13 +156,10 @@ fn a_read_sees_every_write_of_its_machine_from_the_moment_in_which_a_node_is_rea
 fn a_node_that_was_ready_alone_is_in_the_ring_before_its_new_siblings() {
     let mut cluster = Cluster::switched_off(2, 3, 1);
     (cluster.network.delay, cluster.nodes[2].place.is_preferred) = (MS, true);
-    [0, 3].into_iter().for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = cluster.settle_with([0, 3]);
     cluster.pause(0, 450 * MS);
     [1, 2].into_iter().for_each(|at| cluster.start(at));
-    while cluster.answer(1).is_none() {
-        cluster.advance(MS);
-    }
+    cluster.wait_ready(1, MS);
     cluster.set_flag(1, "key");
     assert!(cluster.has_flag(0, "key"));
 }
@@ -211,8 +198,7 @@ fn a_write_wakes_only_the_gateway_and_only_if_there_are_other_machines() {
     for machines in [1, 2] {
         let mut cluster = Cluster::switched_off(machines, 4, 1);
         cluster.network.delay = MS;
-        (0..4 * machines).for_each(|at| cluster.start(at));
-        let mut cluster = cluster.settle();
+        let mut cluster = cluster.settle_with(0..4 * machines);
         let mut woken = [0; 4];
         for _ in 0..100 {
             cluster.set_flag(3, "key");

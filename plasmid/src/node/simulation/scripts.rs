@@ -2,15 +2,13 @@
 //!
 //! Each confirmation is [checked](super::program) in the moment in which it arrives.
 
-use std::time::Duration;
-
 use plasmid_core::Host;
 
 use crate::error::Error;
 use crate::node::engine::Purpose;
-use crate::node::simulation::checks::SECOND;
+use crate::node::simulation::checks::{MS, SECOND};
 use crate::node::simulation::deployment::{
-    Deployment, MACHINES, PER_MACHINE, READY_TIMEOUT, REMEMBERED, VALUE_BYTES,
+    Deployment, MACHINES, READY_TIMEOUT, REMEMBERED, VALUE_BYTES,
 };
 use crate::node::simulation::process::expect_write;
 use crate::sys::fake_disk::FakeDisk;
@@ -29,10 +27,8 @@ impl Deployment {
     }
 
     fn cut_off(&mut self, machine: usize) {
-        let network = &mut self.cluster.network;
-        network.machines.iter_mut().for_each(|machine| machine.partition = 0);
-        network.machines[machine].partition = 1;
-        (network.is_blocked[0][1], network.is_blocked[1][0], self.has_fault) = (true, true, true);
+        self.cluster.network.cut_off(&[machine]);
+        self.has_fault = true;
     }
 
     /// Starts a script, whose limit is higher than that of the workers.
@@ -88,8 +84,7 @@ impl Deployment {
         let start = self.cluster.now;
         self.cluster.stop(at);
         if self.cluster.rng.bool() {
-            let time = Duration::from_micros(self.cluster.rng.u64(..2_000));
-            self.cluster.advance(time);
+            self.cluster.advance_randomly(0..2_000, MS / 1000);
             self.cut_off(machine);
         }
         let (time, mut warnings) = self.cluster.ending(at, start);
@@ -139,8 +134,7 @@ impl Deployment {
     /// Gives the workers a seed that never answers. They stay ready, also for a newcomer.
     pub(super) fn join_silent_seed(&mut self) {
         let (machine, workers) = (self.free_machine(), self.cluster.running());
-        (machine * PER_MACHINE..(machine + 1) * PER_MACHINE)
-            .for_each(|at| self.cluster.power_off(at));
+        self.cluster.on_machine(machine).for_each(|at| self.cluster.power_off(at));
         workers.iter().for_each(|at| self.cluster.join(*at, machine));
         for pause in [SECOND / 10_000, SECOND] {
             self.cluster.advance(pause);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use plasmid_core::Config;
 
 use crate::node::seeds::{ANY_PORT, FIRST_PORT, Seed};
-use crate::node::simulation::checks::{SECOND, has_converged};
+use crate::node::simulation::checks::{MS, SECOND, has_converged};
 use crate::node::simulation::tcp::Cluster;
 use crate::sys::fake_disk::FakeDisk;
 
@@ -60,8 +60,7 @@ impl Site {
             (node.config, node.dir) = (self.config.clone(), self.dir.clone());
             (node.seeds, node.can_borrow) = (vec![Seed::Name("seeds".into(), ANY_PORT)], true);
             cluster.start(at);
-            let pause = Duration::from_millis(cluster.rng.u64(..50));
-            cluster.advance(pause);
+            cluster.advance_randomly(0..50, MS);
             at
         };
         (0..count).map(start).collect()

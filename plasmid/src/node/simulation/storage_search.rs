@@ -111,6 +111,7 @@ pub(super) struct Search {
     state: Arc<Mutex<State>>,
 }
 
+#[derive(Default)]
 pub(super) struct State {
     pub(super) rng: Rng,
     pub(super) model: Model,
@@ -143,16 +144,8 @@ impl Search {
                 Storage::ForgetfulDirectory => true,
                 Storage::StateFile => false,
             },
-            ring: Vec::new(),
-            ring_start: 0,
             rng,
-            model: Model::default(),
-            idle: Vec::new(),
-            started: Vec::new(),
-            most: 0,
-            backups: Vec::new(),
-            has_fault: false,
-            number: 0,
+            ..State::default()
         };
         Search { disk: FakeDisk::new(manners, seed), storage, state: Arc::new(Mutex::new(state)) }
     }

@@ -2,17 +2,14 @@
 
 use std::time::Duration;
 
-use crate::node::simulation::checks::{SECOND, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
 use crate::totals::Totals;
-
-const MS: Duration = Duration::from_millis(1);
 
 /// A total with this TTL outlasts each test.
 const TTL: Duration = Duration::from_secs(3_000);
 
 fn totals(cluster: &mut Cluster, at: usize) -> Totals {
-    cluster.set_clock(at);
     cluster.host(at).expect("a running node").totals("hits/")
 }
 
@@ -24,16 +21,12 @@ fn add(cluster: &mut Cluster, at: usize, amount: i64) -> i64 {
 
 fn start_until_ready(cluster: &mut Cluster, at: usize) {
     cluster.start(at);
-    while cluster.answer(at).is_none() {
-        cluster.advance(MS / 10);
-    }
+    cluster.wait_ready(at, MS / 10);
 }
 
 /// One machine with four workers, each of which has added 20.
 fn workers(seed: u64) -> Cluster {
-    let mut cluster = Cluster::switched_off(1, 4, seed);
-    (0..4).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = Cluster::switched_off(1, 4, seed).settle_with(0..4);
     assert_eq!([0, 1, 2, 3].map(|at| add(&mut cluster, at, 20)), [20, 40, 60, 80]);
     cluster
 }
@@ -61,16 +54,14 @@ fn the_first_add_of_a_replacement_sees_all_adds_and_continues_a_share() {
 fn workers_that_have_all_ended_lose_no_adds_that_only_a_cut_off_machine_has() {
     let mut cluster = Cluster::switched_off(3, 2, 1);
     cluster.network.records = Some(vec![0, 1, 2]);
-    (0..6).for_each(|at| cluster.start(at));
-    let mut cluster = cluster.settle();
+    let mut cluster = cluster.settle_with(0..6);
     let add_and_wait = |cluster: &mut Cluster, amount| {
         let total = add(cluster, 3, amount);
         cluster.advance(5 * SECOND);
         total
     };
     add_and_wait(&mut cluster, 1);
-    cluster.network.machines[2].partition = 1;
-    (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+    cluster.network.cut_off(&[2]);
     // No old connection may deliver the next add later.
     (2..4).for_each(|at| start_until_ready(&mut cluster, at));
     add_and_wait(&mut cluster, 2);
