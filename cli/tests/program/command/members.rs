@@ -20,6 +20,7 @@ fn only_a_dead_member_is_evicted() {
     assert!(cluster.run("members --state stopped").ok().starts_with("old\tstopped\t"));
     cluster.run("evict old --all").ok();
     assert_eq!(old().participant(b"old").map(|old| old.status()), Some(Status::Evicted));
+    assert_eq!(old().participants().len(), 2, "the command has become a member");
     let address = cluster.nodes[0].addresses()[0];
     let machine = cluster.nodes[0].place("m0").expect("a node").machine().expect("a machine");
     let place = format!(r#""machine":"{machine}","zone":null"#);

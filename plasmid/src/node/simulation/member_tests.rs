@@ -210,18 +210,6 @@ fn a_new_node_with_the_default_id_of_its_seed_is_the_one_that_changes_it() {
 }
 
 #[test]
-fn a_new_node_confirms_the_report_of_a_lone_survivor_at_once() {
-    let mut cluster = Cluster::switched_off(3, 1, 1);
-    (0..2).for_each(|at| cluster.start(at));
-    cluster.advance(KILLED);
-    cluster.exit(1);
-    cluster.advance(KILLED);
-    cluster.start(2);
-    cluster.advance(SECOND / 2);
-    assert_eq!(cluster.member_state(2, 1), Some(MemberState::Failed));
-}
-
-#[test]
 fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
     // Node 3 has a file, and node 2 has none.
     let ends = [

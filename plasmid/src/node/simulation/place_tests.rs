@@ -103,14 +103,6 @@ fn the_connections_of_a_machine_do_not_grow_with_the_workers() {
     }
 }
 
-#[test]
-fn siblings_need_no_other_machine() {
-    let mut cluster = start(plan(3, 4, 1, 1));
-    cluster.network.cut_off(&[2]);
-    write(&mut cluster, &[8, 9, 10, 11], 50);
-    assert!(cluster.latency(100) < 2 * MS, "{:?}", cluster.latency(100));
-}
-
 /// Kills or freezes each node in turn, while the others write.
 fn check_any_loss(new: impl Fn() -> Cluster, victims: &[usize]) {
     for (victim, is_frozen) in victims.iter().flat_map(|at| [(*at, false), (*at, true)]) {

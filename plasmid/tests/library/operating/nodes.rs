@@ -1,4 +1,4 @@
-//! Tests of real nodes in one process: discovery, replication and diagnostics.
+//! Tests of real nodes in one process: closing, state files, seeds and diagnostics.
 //!
 //! Nodes on one machine with the same cluster name find each other, so each test uses its own name.
 
@@ -10,22 +10,6 @@ use plasmid::{Error, Node, NodeOptions, Secret, new_secret};
 
 use crate::helpers::{TIMEOUT, new_path};
 use crate::operating::helpers::{builder, has_problem, has_shared, wait_until};
-
-#[test]
-fn nodes_of_one_machine_find_each_other() -> Result<(), Error> {
-    let start = |at| builder("neighbours").id(format!("n{at}")).start();
-    let nodes = (0..12).map(start).collect::<Result<Vec<Node>, Error>>()?;
-    let stranger = builder("strangers").start()?;
-    wait_until(|| nodes.iter().all(|node| node.members().is_ok_and(|all| all.len() == 12)));
-    nodes[3].host().shared().set("flag", "on")?;
-    for node in &nodes {
-        node.wait_joined(TIMEOUT)?;
-        wait_until(|| has_shared(node, "flag", "on"));
-        assert!(node.stats().rounds > 0 && node.stats().bytes_in > 0);
-    }
-    assert_eq!(stranger.members()?.len(), 1);
-    Ok(())
-}
 
 #[test]
 fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {

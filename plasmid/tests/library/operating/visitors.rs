@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use plasmid::{Error, MemberState, Status};
+use plasmid::Error;
 
-use crate::helpers::{TIMEOUT, new_path};
+use crate::helpers::TIMEOUT;
 use crate::operating::helpers::{builder, has_shared, ready, wait_until};
 
 #[test]
@@ -67,23 +67,5 @@ fn a_visitor_brings_no_old_keys_into_a_new_cluster() -> Result<(), Error> {
     visitor.host().wait_seen(None, None, TIMEOUT)?;
     assert!(has_shared(&new, "own", "write"));
     assert_eq!((new.host().shared().get("mode")?, new.host().view()?.count()), (None, 1));
-    Ok(())
-}
-
-#[test]
-fn a_visitor_evicts_a_member_without_becoming_one() -> Result<(), Error> {
-    let node = ready(builder("evict").id("a"))?;
-    ready(builder("evict").id("gone").path(new_path("evict")))?.close()?;
-    wait_until(|| {
-        node.members().is_ok_and(|all| all.iter().any(|one| one.state == MemberState::Stopped))
-    });
-
-    let visitor = ready(builder("evict").visitor())?;
-    visitor.host().change(|host| host.evict_as_visitor(b"gone"))??;
-    visitor.host().wait_seen(None, None, TIMEOUT)?;
-    visitor.close()?;
-    let view = node.host().view()?;
-    let all: Vec<_> = view.participants().iter().map(|one| (one.id(), one.status())).collect();
-    assert_eq!(all, [(&b"a"[..], Status::Present), (b"gone", Status::Evicted)]);
     Ok(())
 }
