@@ -65,17 +65,12 @@ fn each_member_has_its_own_failure_timeout() {
         let start = cluster.now;
         (3..6).for_each(|at| cluster.pause(at, 610 * SECOND));
         for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
+            let states = |cluster: &Cluster| [0, 1, 2].map(|by| cluster.member_state(by, at));
             cluster.advance(start + seconds * SECOND - SECOND / 100 - cluster.now);
-            assert!(
-                (0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Alive)),
-                "{at}"
-            );
+            assert_eq!(states(&cluster), [Some(MemberState::Alive); 3], "{at}");
             // The last second is for a member whose watchers are frozen too.
             cluster.advance(5 * SECOND);
-            assert!(
-                (0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Failed)),
-                "{at}"
-            );
+            assert_eq!(states(&cluster), [Some(MemberState::Failed); 3], "{at}");
         }
         cluster.advance(8 * SECOND);
         assert_eq!(cluster.problem(), None);
