@@ -78,15 +78,20 @@ def create(release: Release) -> None:
 
 
 def add_rust_workspace(release: Release) -> None:
-    """Put the examples into a workspace, and add `plasmid/tests` to their package."""
+    """Put the examples into a workspace, and add the tests of the libraries to their package."""
     workspace = release.mixed / "rust"
     copy(release.source / "examples", workspace / "examples")
     copy(release.source / "plasmid/tests", workspace / "examples/tests")
+    for test in release.source.glob("deprecated/*/tests/*.rs"):
+        copy(test, workspace / "examples/tests" / test.name)
     with (workspace / "examples/Cargo.toml").open("a") as examples:
         # Some of the tests exist only if their own package has this feature.
         examples.write('\n[features]\ndefault = ["node"]\nnode = []\n')
         for crate in ["fastrand", "log", "serde_json"]:
             examples.write(f'[dev-dependencies.{crate}]\nversion = "*"\n')
+        for crate in ["shared", "store"]:
+            examples.write(f"[dev-dependencies.plasmid-{crate}]\n")
+            examples.write(f'path = "{ROOT}/deprecated/{crate}"\n')
         examples.write('[dev-dependencies.nix]\nversion = "*"\n')
         examples.write('default-features = false\nfeatures = ["poll"]\n')
     copy(ROOT / "Cargo.lock", workspace / "Cargo.lock")

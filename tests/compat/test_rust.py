@@ -62,9 +62,9 @@ def test_the_demo_runs(release):
         pytest.skip(printed.splitlines()[0])
 
 
-def test_a_released_suite_calls_the_deprecated_names():
+@pytest.mark.parametrize("name", ["plasmid/tests/library/deprecated.rs", "deprecated/store/tests"])
+def test_a_released_suite_calls_the_deprecated_names(name):
     """Today's tests leave that to 5af267ac. See "Adding a release" in README.md."""
-    name = "plasmid/tests/library/deprecated.rs"
     assert any((release.source / name).exists() for release in SUITE_RELEASES)
 
 
