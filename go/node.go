@@ -49,6 +49,7 @@ func startNode(
 	var host *C.plasmid_host
 	config := options.config(options.ID)
 	defer C.plasmid_config_free(config)
+	C.plasmid_config_keep_events(config)
 	err := check(&node, start(config, &node))
 	if err == nil {
 		err = check(&host, C.plasmid_node_host(node, &host))

@@ -2815,7 +2815,8 @@ plasmid_status plasmid_node_zone_of(const plasmid_node *node,
 /*
  * ---- Monitoring a node --------------------------------------------------------------------------
  *
- * A node reports problems as events. To log them, run this loop in a dedicated thread:
+ * A node reports problems as events. It prints them to standard error until the program first asks
+ * for one. To put them into your own log, run this loop in a dedicated thread:
  *
  *   char *text = NULL;
  *   size_t cap = 0, len;
@@ -2854,6 +2855,12 @@ plasmid_status plasmid_node_event(const plasmid_node *node,
                                   size_t out_cap,
                                   size_t *out_len,
                                   uint64_t *number);
+
+/**
+ * Make a node keep its events for `plasmid_node_event` from its start. By default, it also prints
+ * them to standard error until the first call of that function. A host ignores this.
+ */
+PLASMID_API plasmid_status plasmid_config_keep_events(plasmid_config *config);
 
 /**
  * Copy the node's current problems to `out`, each as one line that ends in a newline. The text is

@@ -347,6 +347,11 @@ class Config {
   Config& read_env() & { return check(plasmid_config_read_env(handle())); }
   [[nodiscard]] Config read_env() && { return std::move(read_env()); }
 
+  /// Make a node keep its events for Node::event from its start. By default, it also prints them to
+  /// standard error until the first call of that function.
+  Config& keep_events() & { return check(plasmid_config_keep_events(handle())); }
+  [[nodiscard]] Config keep_events() && { return std::move(keep_events()); }
+
   /// Set an option by name to a number, as in `set("key_bytes", 100)`.
   Config& set(View name, std::uint64_t value) & {
     return check(plasmid_config_set(handle(), name.data(), name.size(), value));

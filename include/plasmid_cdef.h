@@ -638,6 +638,7 @@ plasmid_status plasmid_node_event(const plasmid_node *node,
                                   size_t out_cap,
                                   size_t *out_len,
                                   uint64_t *number);
+plasmid_status plasmid_config_keep_events(plasmid_config *config);
 plasmid_status plasmid_node_problems(const plasmid_node *node,
                                      void *out,
                                      size_t out_cap,

@@ -46,6 +46,7 @@ pub(crate) struct LockedSettings(Mutex<Draft>);
 #[derive(Default)]
 pub(crate) struct Draft {
     settings: Settings,
+    pub(crate) keeps_events: bool,
     /// The error of the first setter that failed. It is returned instead of a new host or node,
     /// which would otherwise silently run without the requested option.
     first_error: Option<Failure>,

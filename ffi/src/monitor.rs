@@ -233,6 +233,7 @@ pub unsafe extern "C" fn plasmid_node_event(
 }
 
 pub(crate) fn next_event(node: &Node, after: u64, timeout_ms: u64) -> Outcome<Event> {
+    node.set_printer(None);
     let events = node.events(after, Duration::from_millis(timeout_ms));
     events.into_iter().next().ok_or_else(exhausted)
 }

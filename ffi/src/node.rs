@@ -28,7 +28,11 @@ impl Object for Arc<Node> {
     }
 }
 
-fn start(settings: Settings) -> Outcome<Arc<Node>> {
+fn keeps_events(config: Ref<'_, plasmid_config>) -> bool {
+    config.try_call(|draft| Ok(draft.keeps_events)).unwrap_or(false)
+}
+
+fn start(settings: Settings, keeps_events: bool) -> Outcome<Arc<Node>> {
     // A lookup of a name cannot be stopped, so its thread can outlive the node and all handles.
     crate::sys::stay_loaded();
     // The crate would report `PLASMID_ADDRESS`, and name no C function.
@@ -38,7 +42,11 @@ fn start(settings: Settings) -> Outcome<Arc<Node>> {
              PLASMID_CLUSTER for a node that reads the environment",
         ));
     }
-    Ok(Arc::new(NodeBuilder::from(settings).start()?))
+    let node = NodeBuilder::from(settings).start()?;
+    if !keeps_events {
+        node.set_printer(Some(crate::sys::try_warn));
+    }
+    Ok(Arc::new(node))
 }
 
 /// Start a node. `config` must have a cluster name. The call does not wait for other nodes, so it
@@ -68,11 +76,12 @@ pub unsafe extern "C" fn plasmid_node_new(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (id, config, node) =
         unsafe { (Input::new("id", id, id_len), Ref::new(config), Out::new("node", node)) };
+    let keeps_events = keeps_events(config);
     create_from_config(config, node, |mut settings| {
         if let id @ [_, ..] = id.bytes()? {
             settings.set("id", id)?;
         }
-        start(settings)
+        start(settings, keeps_events)
     })
 }
 
@@ -88,9 +97,10 @@ pub unsafe extern "C" fn plasmid_node_from_env(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (defaults, node) = unsafe { (Ref::new(defaults), Out::new("node", node)) };
+    let keeps_events = keeps_events(defaults);
     create_from_config(defaults, node, |mut settings| {
         settings.read_env()?;
-        start(settings)
+        start(settings, keeps_events)
     })
 }
 
@@ -332,6 +342,18 @@ pub unsafe extern "C" fn plasmid_config_set_advertise(
             "" => settings.unset("advertise"),
             address => settings.set("advertise", address)?,
         }
+        Ok(())
+    })
+}
+
+/// Make a node keep its events for `plasmid_node_event` from its start. By default, it also prints
+/// them to standard error until the first call of that function. A host ignores this.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_config_keep_events(config: *mut plasmid_config) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let config = unsafe { Ref::new(config) };
+    config.call(|mut draft| {
+        draft.keeps_events = true;
         Ok(())
     })
 }

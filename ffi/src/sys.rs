@@ -69,6 +69,23 @@ mod unix {
         Some(news.as_raw_fd())
     }
 
+    /// Prints a warning, unless standard error is full or closed. Returns whether it did.
+    pub(crate) fn try_warn(text: &str) -> bool {
+        // A longer line could block, although a pipe has some room.
+        let mut line = format!("plasmid: {text}").into_bytes();
+        line.truncate(libc::PIPE_BUF - 1);
+        line.push(b'\n');
+        let mut stderr =
+            libc::pollfd { fd: libc::STDERR_FILENO, events: libc::POLLOUT, revents: 0 };
+        // SAFETY: both pointers are valid for their lengths.
+        unsafe {
+            libc::poll(&raw mut stderr, 1, 0);
+            // macOS cannot poll every device, and then reports `POLLNVAL`.
+            matches!(stderr.revents, libc::POLLOUT | libc::POLLNVAL)
+                && libc::write(stderr.fd, line.as_ptr().cast(), line.len()) > 0
+        }
+    }
+
     /// Makes `exit` call a function. This fails only if memory is exhausted.
     pub(crate) const RUN_AT_EXIT: Option<fn(extern "C" fn())> = Some(|hook| {
         // SAFETY: the hook is a function of this library, which stays loaded.
@@ -113,6 +130,7 @@ mod unix {
 #[cfg(not(unix))]
 mod without_unix {
     use std::ffi::OsStr;
+    use std::io::Write as _;
 
     use plasmid::News;
 
@@ -124,6 +142,11 @@ mod without_unix {
     /// There are no file descriptors.
     pub(crate) const fn descriptor(_: &News) -> Option<i32> {
         None
+    }
+
+    /// Prints a warning, and returns whether it did. A pipe cannot be polled, so it can block.
+    pub(crate) fn try_warn(text: &str) -> bool {
+        writeln!(std::io::stderr(), "plasmid: {text}").is_ok()
     }
 
     /// Such a hook would run when all other threads have ended.

@@ -190,6 +190,16 @@ impl Node {
         self.mailbox.wait_events(after, timeout)
     }
 
+    /// Passes each past and future event to `printer`, for a language that has no logger. It runs
+    /// in the node's thread, so it must neither block nor use the node. If it returns `false`, it
+    /// gets that event again with the next one.
+    #[doc(hidden)]
+    pub fn set_printer(&self, printer: Option<fn(&str) -> bool>) {
+        if !self.is_forked() {
+            self.mailbox.set_printer(printer);
+        }
+    }
+
     /// Returns the statistics of the network. [`counters`](Node::counters) has these and more.
     pub fn stats(&self) -> Stats {
         if self.is_forked() {

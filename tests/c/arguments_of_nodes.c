@@ -30,6 +30,7 @@ static void check_configs(void) {
   INVALID(plasmid_config_set_text(config, BYTES("id"), NULL, 1));
   INVALID(plasmid_config_set_text(config, BYTES("id"), "a", TOO_LONG));
   INVALID(plasmid_config_read_env(NULL));
+  INVALID(plasmid_config_keep_events(NULL));
   INVALID(plasmid_node_from_env(NULL, NULL));
   FAILS(node, plasmid_node_from_env(config, &created));
   FAILS(node, plasmid_node_new(BYTES("a"), config, &created));

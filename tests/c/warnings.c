@@ -8,6 +8,7 @@
 
 #include "arguments.h"
 #include "hosts.h"
+#include "printed.h"
 
 static uint64_t now;
 
@@ -37,16 +38,9 @@ static void receive_junk(plasmid_host *host) {
 
 // Return what `mistake` writes to standard error.
 static const char *printed_by(void (*mistake)(plasmid_host *), plasmid_host *host) {
-  FILE *file = tmpfile();
-  const int original = dup(STDERR_FILENO);
-  CHECK(file && dup2(fileno(file), STDERR_FILENO) >= 0);
+  begin_capture();
   mistake(host);
-  CHECK(dup2(original, STDERR_FILENO) >= 0);
-  close(original);
-  rewind(file);
-  out[fread(out, 1, sizeof out - 1, file)] = 0;
-  fclose(file);
-  return out;
+  return end_capture();
 }
 
 static const char *take(plasmid_host *host) {

@@ -52,7 +52,7 @@ void two_nodes() {
 }
 
 void options() {
-  const auto config = plasmid::Config().set_cluster(cluster).set_listen("");
+  const auto config = plasmid::Config().set_cluster(cluster).set_listen("").keep_events();
   plasmid::Node node(config);
   CHECK(!node.address());
   fails_with(PLASMID_TIMED_OUT, "node", [&] { node.wait_joined(0ms); });

@@ -96,6 +96,7 @@ impl Mailbox {
     ) -> Vec<String> {
         let mut state = self.state();
         notes.retain(|note| state.events.add(&note.subject, &note.text, at));
+        state.events.print();
         let is_news = status.is_some() || !notes.is_empty();
         if let Some(status) = status {
             (state.status, state.stats) = status;
@@ -197,9 +198,16 @@ impl Mailbox {
         self.wait(timeout, |state| !state.events.after(after).is_empty()).0.events.after(after)
     }
 
-    /// Whether the program has ever asked for events.
+    /// Whether the program has ever asked for events, or its printer has printed them all.
     pub(crate) fn has_listener(&self) -> bool {
-        self.state().has_listener
+        let state = self.state();
+        state.has_listener || state.events.printed == state.events.last
+    }
+
+    pub(crate) fn set_printer(&self, printer: Option<fn(&str) -> bool>) {
+        let events = &mut self.state().events;
+        events.printer = printer;
+        events.print();
     }
 }
 
@@ -223,6 +231,9 @@ struct Events {
     events: VecDeque<Event>,
     last: u64,
     throttle: Throttle,
+    printer: Option<fn(&str) -> bool>,
+    /// The number of the last event that the printer has accepted.
+    printed: u64,
 }
 
 impl Events {
@@ -237,6 +248,17 @@ impl Events {
             self.events.pop_front();
         }
         true
+    }
+
+    /// Passes the new events to the printer, until it refuses one.
+    fn print(&mut self) {
+        let Some(printer) = self.printer else { return };
+        for event in self.after(self.printed) {
+            if !printer(&event.text) {
+                break;
+            }
+            self.printed = event.number;
+        }
     }
 
     /// Returns the events with a sequence number greater than `number`.
