@@ -1,10 +1,9 @@
 //! Generates include/plasmid_cdef.h and go/declarations.h from plasmid.h, and checks them.
 
-use std::fs;
 use std::process::Command;
 
 use crate::generate;
-use crate::toolchain::{Language, compile, compiler, prefix, repository, run};
+use crate::toolchain::{C99, check_generated, compile, compiler, prefix, repository, run};
 
 const INTRODUCTION: &str = "\
 /*
@@ -58,7 +57,7 @@ fn without_preprocessor(header: &str) -> String {
 
 /// The statements of a header after preprocessing, without attributes and white space.
 fn statements(header: &str) -> Vec<String> {
-    let output = run(compiler(Language::C("c99"))
+    let output = run(compiler(C99)
         .args(["-E", "-P", "-w", "-D__attribute__(x)="])
         .arg(repository().join("include").join(header)));
     let code: String = String::from_utf8_lossy(&output.stdout).split_whitespace().collect();
@@ -67,20 +66,15 @@ fn statements(header: &str) -> Vec<String> {
 
 #[test]
 fn the_plain_header_is_generated_and_agrees_with_plasmid_h() {
-    let path = repository().join("include/plasmid_cdef.h");
     let generated = INTRODUCTION.to_owned() + &without_preprocessor(&generate::header());
+    check_generated("include/plasmid_cdef.h", &generated);
     if std::env::var_os("UPDATE").is_some() {
-        fs::write(&path, &generated).expect("write the header");
         // Another test may be rewriting plasmid.h.
         return;
     }
-    assert!(
-        fs::read_to_string(path).is_ok_and(|text| text == generated),
-        "include/plasmid_cdef.h is out of date: UPDATE=1 cargo test -p plasmid-ffi"
-    );
     assert!(!generated.contains('#'));
     let source = "#include <stddef.h>\n#include <stdint.h>\n#include \"plasmid_cdef.h\"\n";
-    compile("plain", Language::C("c99"), source);
+    compile("plain", C99, source);
 
     // The compiler sees the same types and functions in both, in the same order.
     let mut plain = statements("plasmid_cdef.h");
@@ -99,14 +93,6 @@ fn luajit_loads_the_plain_header() {
 
 #[test]
 fn the_declarations_for_go_are_generated() {
-    let path = repository().join("go/declarations.h");
     let declarations = without_preprocessor(&generate::header()).replace("void *", "char *");
-    let generated = FOR_GO.to_owned() + &declarations;
-    if std::env::var_os("UPDATE").is_some() {
-        fs::write(&path, &generated).expect("write the header");
-    }
-    assert!(
-        fs::read_to_string(path).is_ok_and(|text| text == generated),
-        "go/declarations.h is out of date: UPDATE=1 cargo test -p plasmid-ffi"
-    );
+    check_generated("go/declarations.h", &(FOR_GO.to_owned() + &declarations));
 }

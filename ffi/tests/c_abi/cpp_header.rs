@@ -3,11 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use crate::toolchain::{Language, compile, repository};
-
-fn read(path: &str) -> String {
-    fs::read_to_string(repository().join(path)).expect(path)
-}
+use crate::toolchain::{CPP17, check_generated, compile, read, repository};
 
 /// The names of the headers in ffi/cpp.
 fn topics() -> BTreeSet<String> {
@@ -46,14 +42,7 @@ fn generate() -> String {
 
 #[test]
 fn the_cpp_header_is_generated_from_its_topics() {
-    let generated = generate();
-    if std::env::var_os("UPDATE").is_some() {
-        fs::write(repository().join("include/plasmid.hpp"), &generated).expect("write the header");
-    }
-    assert!(
-        read("include/plasmid.hpp") == generated,
-        "include/plasmid.hpp is out of date. Edit ffi/cpp, then: UPDATE=1 cargo test -p plasmid-ffi"
-    );
+    check_generated("include/plasmid.hpp", &generate());
 }
 
 #[test]
@@ -61,7 +50,7 @@ fn the_cpp_header_is_generated_from_its_topics() {
 fn each_topic_compiles_alone_and_twice() {
     for name in topics() {
         let include = format!("#include \"../ffi/cpp/{name}\"\n");
-        compile(&name, Language::Cpp("c++17"), &include.repeat(2));
+        compile(&name, CPP17, &include.repeat(2));
     }
 }
 

@@ -7,9 +7,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use plasmid_tests::transcript::Storage;
 
 use crate::install::pkg_config_in;
-use crate::programs::{C99, EXAMPLES, PROGRAMS, build_examples};
+use crate::programs::{EXAMPLES, PROGRAMS, build_examples};
 use crate::recordings::{recorded, replay_all};
-use crate::toolchain::{Language, Linking, build, install, make, prefix, repository, run, scratch};
+use crate::toolchain::{
+    C99, Language, Linking, build, build_with, compiler, install, make, prefix, repository, run,
+    scratch,
+};
 
 /// Waits until no other test of this file runs, because valgrind needs a whole processor for
 /// programs with threads.
@@ -51,7 +54,7 @@ fn valgrind_finds_no_errors_in_replays() {
 fn valgrind_finds_no_errors_in_the_programs() {
     let _alone = run_alone();
     for (source, language) in PROGRAMS.into_iter().chain(EXAMPLES) {
-        let program = build(source, language, Linking::Shared, prefix());
+        let program = build(source, language, Linking::Shared, &[]);
         run_in_valgrind(&program, &[&scratch("files")]);
     }
 }
@@ -73,10 +76,13 @@ fn panicking_library() -> PathBuf {
 fn a_panic_becomes_a_status() {
     let _alone = run_alone();
     let prefix = panicking_library();
+    let program = |linking: Linking| {
+        build_with(compiler(C99).arg("-pthread"), "tests/c/panic.c", &linking.flags(&prefix))
+    };
     for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
-        run(&mut Command::new(build("tests/c/panic.c", C99, linking, &prefix)));
+        run(&mut Command::new(program(linking)));
     }
-    run_in_valgrind(&build("tests/c/panic.c", C99, Linking::Shared, &prefix), &[]);
+    run_in_valgrind(&program(Linking::Shared), &[]);
 }
 
 #[test]
@@ -107,13 +113,8 @@ fn programs_can_use_musl() {
         .arg(format!("PREFIX={}", prefix.display())));
     let flags = pkg_config_in(&prefix.join("lib"), &["--static", "--cflags", "--libs"]);
     for linking in [None, Some("-static")] {
-        let program = prefix.join("program");
-        run(Command::new("musl-gcc")
-            .args(linking)
-            .arg(repository().join("examples/two_hosts.c"))
-            .args(&flags)
-            .arg("-o")
-            .arg(&program));
+        let program =
+            build_with(Command::new("musl-gcc").args(linking), "examples/two_hosts.c", &flags);
         run(&mut Command::new(&program));
     }
 }

@@ -1,10 +1,7 @@
 //! Checks the warnings that `PLASMID_WARN_DEPRECATED` enables. The tests in programs.rs run the
 //! same programs without it, and with warnings as errors.
 
-use crate::toolchain::{Language, compiler_of, repository, run};
-
-const C: Language = Language::C("c99");
-const CPP: Language = Language::Cpp("c++17");
+use crate::toolchain::{C99, CPP17, Language, compiler_of, repository, run};
 
 /// Compiles `source` with `PLASMID_WARN_DEPRECATED`, and checks that the compiler gives each piece
 /// of `advice` in a warning. Without advice, there must be no warning.
@@ -21,8 +18,8 @@ fn warns(family: &str, source: &str, language: Language, advice: &[&str]) {
 }
 
 fn current_names_cause_no_warning(family: &str) {
-    warns(family, "tests/c/arguments.c", C, &[]);
-    warns(family, "tests/c/wrapper.cpp", CPP, &[]);
+    warns(family, "tests/c/arguments.c", C99, &[]);
+    warns(family, "tests/c/wrapper.cpp", CPP17, &[]);
 }
 
 fn old_c_names_warn_with_their_replacement(family: &str) {
@@ -35,7 +32,7 @@ fn old_c_names_warn_with_their_replacement(family: &str) {
         "call plasmid_changes_next until it returns PLASMID_NOT_FOUND",
         "handle PLASMID_CHANGE_RESET",
     ];
-    warns(family, "tests/c/deprecated.c", C, &advice);
+    warns(family, "tests/c/deprecated.c", C99, &advice);
 }
 
 fn old_cpp_names_warn_with_their_replacement(family: &str) {
@@ -49,7 +46,7 @@ fn old_cpp_names_warn_with_their_replacement(family: &str) {
         "pass {view.data(), view.size()}",
         "keep the reader from changes(prefix, participant)",
     ];
-    warns(family, "tests/c/deprecated.cpp", CPP, &advice);
+    warns(family, "tests/c/deprecated.cpp", CPP17, &advice);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use plasmid::{Node, Status};
 
 use crate::running::{Member, wait_until};
-use crate::toolchain::{prefix, repository, run, scratch};
+use crate::toolchain::{error_of, prefix, repository, run, scratch};
 
 /// Where Debian's package libjna-java puts JNA.
 const JNA: &str = "/usr/share/java/jna.jar";
@@ -61,9 +61,7 @@ fn command(words: &[String], cluster: &str) -> Command {
 fn java_ruby_and_lua_form_one_cluster() {
     let examples = [java(), lua(), ruby()];
     for (language, words) in &examples {
-        let output = command(words, "").output().expect("the program runs");
-        let error = String::from_utf8_lossy(&output.stderr);
-        assert!(!output.status.success(), "{language}");
+        let error = error_of(&mut command(words, ""));
         assert!(error.contains("a node needs the name of its cluster"), "{language}: {error}");
     }
 
@@ -89,7 +87,7 @@ fn java_ruby_and_lua_form_one_cluster() {
         let mut member = Member::start(command.env("PLASMID_ID", &id).stderr(Stdio::null()));
         member.lines(1);
         wait_until(&node, &id, Status::Present);
-        member.interrupt();
+        member.signal(libc::SIGINT);
         member.wait();
         wait_until(&node, &id, Status::Left);
     }

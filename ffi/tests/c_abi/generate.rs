@@ -1,17 +1,15 @@
 //! Generates include/plasmid.h from the template ffi/plasmid.h.in and the Rust sources.
 
 use std::collections::BTreeMap;
-use std::fs;
 
 use plasmid::{OptionInfo, OptionType, Settings};
 
-use crate::toolchain::repository;
+use crate::toolchain::{read, repository};
 
 /// Expands the template. A line `@name` is replaced by the declaration of `name` and its
 /// documentation. A line `@ path` is replaced by that file, formatted as part of a block comment.
 /// The line `@options` is replaced by the list of all options.
 pub(crate) fn header() -> String {
-    let read = |path| fs::read_to_string(repository().join(path)).expect(path);
     let mut declarations = declarations();
     declarations.insert("options".to_owned(), Settings::options().iter().map(describe).collect());
     let mut header = String::new();

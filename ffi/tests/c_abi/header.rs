@@ -1,11 +1,9 @@
 //! Checks that plasmid.h is up to date and documented, and that both headers compile.
 
-use std::fs;
-use std::path::PathBuf;
 use std::process::Command;
 
 use crate::generate;
-use crate::toolchain::{Language, compile, repository, run};
+use crate::toolchain::{Language, check_generated, compile, read, repository, run};
 
 /// The first functions of plasmid.h, in their order.
 const FIRST_FUNCTIONS: [&str; 18] = [
@@ -34,29 +32,14 @@ const CPP: [&str; 3] = ["c++17", "c++20", "c++2b"];
 /// The oldest C++ standard that plasmid.h supports. plasmid.hpp needs C++17.
 const OLDEST_CPP: &str = "c++11";
 
-fn header() -> PathBuf {
-    repository().join("include/plasmid.h")
-}
-
-fn header_text() -> String {
-    fs::read_to_string(header()).expect("include/plasmid.h")
-}
-
 #[test]
 fn header_is_generated_from_the_sources() {
-    let generated = generate::header();
-    if std::env::var_os("UPDATE").is_some() {
-        fs::write(header(), &generated).expect("write the header");
-    }
-    assert!(
-        header_text() == generated,
-        "include/plasmid.h is out of date: UPDATE=1 cargo test -p plasmid-ffi"
-    );
+    check_generated("include/plasmid.h", &generate::header());
 }
 
 #[test]
 fn everything_in_the_header_has_a_comment() {
-    let text = header_text();
+    let text = read("include/plasmid.h");
     let lines: Vec<&str> =
         text.lines().skip_while(|line| !line.contains("- Start here -")).collect();
     let mut documented = 0;
@@ -73,7 +56,7 @@ fn everything_in_the_header_has_a_comment() {
 
 #[test]
 fn the_header_starts_with_hosts_buffers_and_the_gossiper() {
-    let text = header_text();
+    let text = read("include/plasmid.h");
     let declared = text.split("PLASMID_API").skip_while(|part| !part.contains("- Start here -"));
     let names: Vec<&str> = declared
         .skip(1)

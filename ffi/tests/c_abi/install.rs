@@ -4,7 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::toolchain::{Language, compiler, make, prefix, repository, run, scratch};
+use crate::toolchain::{
+    C99, build_with, compiler, error_of, make, output_of, prefix, read, repository, run, scratch,
+};
 
 /// Runs pkg-config for the library in the test prefix.
 pub(crate) fn pkg_config(arguments: &[&str]) -> Vec<String> {
@@ -13,52 +15,26 @@ pub(crate) fn pkg_config(arguments: &[&str]) -> Vec<String> {
 
 /// Runs pkg-config for the library in the directory `lib`.
 pub(crate) fn pkg_config_in(lib: &Path, arguments: &[&str]) -> Vec<String> {
-    let output = run(Command::new("pkg-config")
-        .args(arguments)
-        .arg("plasmid")
-        .env("PKG_CONFIG_PATH", lib.join("pkgconfig")));
-    let text = String::from_utf8(output.stdout).expect("pkg-config prints text");
+    let mut command = Command::new("pkg-config");
+    command.args(arguments).arg("plasmid").env("PKG_CONFIG_PATH", lib.join("pkgconfig"));
+    let text = output_of(&mut command);
     text.split_whitespace().map(str::to_string).collect()
-}
-
-/// Runs a dynamically linked program, with the test prefix on its library path.
-fn run_with_library(program: &Path) {
-    run(Command::new(program).env("LD_LIBRARY_PATH", prefix().join("lib")));
 }
 
 #[test]
 #[ignore = "needs Linux and pkg-config"]
 fn pkg_config_finds_the_library() {
     assert_eq!(pkg_config(&["--modversion"]), [env!("CARGO_PKG_VERSION")]);
-    let directory = scratch("pkg_config");
-    let source = repository().join("examples/two_hosts.c");
-
-    let shared = directory.join("shared");
-    run(compiler(Language::C("c99"))
-        .arg(&source)
-        .args(pkg_config(&["--cflags", "--libs"]))
-        .arg("-o")
-        .arg(&shared));
-    run_with_library(&shared);
+    let program = |options: &[&str], extra: Option<&str>| {
+        let mut flags = pkg_config(options);
+        flags.extend(extra.map(str::to_owned));
+        Command::new(build_with(&mut compiler(C99), "examples/two_hosts.c", &flags))
+    };
+    run(program(&["--cflags", "--libs"], None).env("LD_LIBRARY_PATH", prefix().join("lib")));
 
     // Link a fully static program, and then one that links only libplasmid statically.
-    let static_program = directory.join("static_program");
-    let flags = pkg_config(&["--static", "--cflags", "--libs"]);
-    run(compiler(Language::C("c99"))
-        .arg("-static")
-        .arg(&source)
-        .args(flags)
-        .arg("-o")
-        .arg(&static_program));
-    run(&mut Command::new(&static_program));
-    let flags = pkg_config(&["--cflags", "--libs-only-L"]);
-    run(compiler(Language::C("c99"))
-        .arg(&source)
-        .args(flags)
-        .arg("-l:libplasmid.a")
-        .arg("-o")
-        .arg(&static_program));
-    run(&mut Command::new(&static_program));
+    run(&mut program(&["--static", "--cflags", "--libs"], Some("-static")));
+    run(&mut program(&["--cflags", "--libs-only-L"], Some("-l:libplasmid.a")));
 }
 
 /// Runs the compile line of a page with the test prefix, and returns what its program prints.
@@ -78,7 +54,6 @@ fn output_of_first_program(page: &str, program: &str) -> String {
 #[test]
 #[ignore = "needs Linux and pkg-config"]
 fn the_compile_lines_of_the_pages_work_with_a_private_prefix() {
-    let read = |name| fs::read_to_string(repository().join(name)).expect("a page");
     let printed = output_of_first_program(&read("README.md"), "target/hello");
     assert!(read("README.md").contains(&format!("# prints: {}\n", printed.trim())), "{printed}");
     assert!(output_of_first_program(&read("docs/c.md"), "two_hosts").ends_with("is red\n"));
@@ -88,20 +63,23 @@ fn the_compile_lines_of_the_pages_work_with_a_private_prefix() {
 #[ignore = "needs Linux and pkg-config"]
 fn a_program_without_nodes_links_no_code_of_them() {
     let flags = pkg_config(&["--static", "--cflags", "--libs"]);
+    let flags = Vec::from_iter(flags.iter().map(|it| it.replace("-lplasmid", "-l:libplasmid.a")));
     for (source, has_node) in [("two_hosts.c", false), ("c/udp.c", false), ("shortest.c", true)] {
-        let program = scratch("static").join("program");
-        run(compiler(Language::C("c99"))
-            .arg(repository().join("examples").join(source))
-            .args(flags.iter().map(|flag| flag.replace("-lplasmid", "-l:libplasmid.a")))
-            .arg("-o")
-            .arg(&program));
-        let symbols = run(Command::new("nm").arg("-C").arg(&program)).stdout;
-        let symbols = String::from_utf8_lossy(&symbols);
+        let program = build_with(&mut compiler(C99), &format!("examples/{source}"), &flags);
+        let symbols = output_of(Command::new("nm").arg("-C").arg(&program));
         // The compiler merges equal destructors, and keeps any one of their names.
         let mut functions = symbols.lines().filter(|line| !line.contains("drop_in_place<"));
         let found = functions.find(|line| line.contains("plasmid::node::"));
         assert_eq!(found.is_some(), has_node, "{source}: {found:?}");
     }
+}
+
+/// Returns the command that configures the project in `source`, with the library in `prefix`.
+pub(crate) fn cmake(source: &Path, build: &Path, prefix: &Path) -> Command {
+    let mut command = Command::new("cmake");
+    command.arg("-S").arg(source).arg("-B").arg(build);
+    command.arg(format!("-DCMAKE_PREFIX_PATH={}", prefix.display()));
+    command
 }
 
 #[test]
@@ -123,12 +101,7 @@ fn cmake_finds_the_library() {
     );
     fs::write(directory.join("CMakeLists.txt"), project).expect("write the project");
     let build = directory.join("build");
-    run(Command::new("cmake")
-        .arg("-S")
-        .arg(&directory)
-        .arg("-B")
-        .arg(&build)
-        .arg(format!("-DCMAKE_PREFIX_PATH={}", prefix().display())));
+    run(&mut cmake(&directory, &build, prefix()));
     run(Command::new("cmake").arg("--build").arg(&build));
     run(&mut Command::new(build.join("shared")));
     run(&mut Command::new(build.join("static_program")));
@@ -139,15 +112,17 @@ fn cmake_finds_the_library() {
                    project(consumer C)\n\
                    find_package(plasmid 99.0 REQUIRED CONFIG)\n";
     fs::write(other.join("CMakeLists.txt"), project).expect("write the project");
-    let output = Command::new("cmake")
-        .arg("-S")
-        .arg(&other)
-        .arg("-B")
-        .arg(other.join("build"))
-        .arg(format!("-DCMAKE_PREFIX_PATH={}", prefix().display()))
-        .output()
-        .expect("cmake runs");
-    assert!(!output.status.success(), "version 99.0 was found");
+    error_of(&mut cmake(&other, &other.join("build"), prefix()));
+}
+
+/// Returns a `make` command with unusual directories below `stage`, for the files in `build`.
+fn make_in(target: &str, stage: &Path, build: &Path) -> Command {
+    let mut command = make(target);
+    command
+        .args(["PREFIX=/opt/plasmid", "LIBDIR=/opt/plasmid/lib/x86_64", "INCLUDEDIR=/opt/headers"])
+        .arg(format!("DESTDIR={}", stage.display()))
+        .arg(format!("PLASMID_BUILD={}", build.display()));
+    command
 }
 
 /// Installs empty files into unusual directories, and returns the root of those.
@@ -155,10 +130,7 @@ fn install_into_chosen_directories() -> PathBuf {
     let (stage, build) = (scratch("stage"), scratch("build"));
     fs::write(build.join("libplasmid.a"), "").expect("a file");
     fs::write(build.join("plasmid"), "").expect("a file");
-    run(make("install")
-        .args(["PREFIX=/opt/plasmid", "LIBDIR=/opt/plasmid/lib/x86_64", "INCLUDEDIR=/opt/headers"])
-        .arg(format!("DESTDIR={}", stage.display()))
-        .arg(format!("PLASMID_BUILD={}", build.display())));
+    run(&mut make_in("install", &stage, &build));
     stage
 }
 
@@ -182,12 +154,19 @@ fn pkg_config_finds_the_chosen_directories() {
 #[test]
 fn nothing_is_installed_before_it_is_built() {
     let (stage, build) = (scratch("stage"), scratch("build"));
-    let output = make("install")
-        .arg(format!("DESTDIR={}", stage.display()))
-        .arg(format!("PLASMID_BUILD={}", build.display()))
-        .output()
-        .expect("make runs");
-    let error = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && error.contains("run make first"), "{error}");
+    let error = error_of(&mut make_in("install", &stage, &build));
+    assert!(error.contains("run make first"), "{error}");
     assert_eq!(fs::read_dir(stage).expect("a directory").count(), 0);
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn all_users_can_read_the_installed_files_whatever_the_umask() {
+    let build = scratch("build");
+    fs::write(build.join("libplasmid.a"), "").expect("write the library");
+    let script = "umask 077 && make -s -f ffi/install.mk install PLASMID_BUILD=\"$0\" \
+                  DESTDIR=\"$0/root\" && find \"$0/root\" ! -perm -004";
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script]).arg(&build).env_remove("MAKEFLAGS").current_dir(repository());
+    assert_eq!(output_of(&mut shell), "");
 }

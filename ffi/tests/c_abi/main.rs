@@ -20,4 +20,3 @@ mod recordings;
 mod running;
 mod symbols;
 mod toolchain;
-mod umask;

@@ -7,22 +7,16 @@ use std::process::{Command, Stdio};
 
 use plasmid::{Node, Status};
 
+use crate::install::cmake;
 use crate::running::{Member, TIMEOUT, wait_until};
-use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
+use crate::toolchain::{C99, CPP17, Linking, build, prefix, repository, run, scratch};
 
 const SECRET: &str = "276770d95e82fa3b2e626b76a38133d769c981fc1d9011628ceb2e4455e39b18";
 
-fn build(source: &str, libraries: &[&str]) -> PathBuf {
-    let program = scratch("example").join("program");
-    run(compiler(Language::C("c99"))
-        .args(cfg!(target_os = "linux").then_some("-fsanitize=address,undefined"))
-        .arg(format!("-I{}", prefix().join("include").display()))
-        .arg(repository().join("examples").join(source))
-        .args(Linking::Shared.flags(prefix()))
-        .args(libraries)
-        .arg("-o")
-        .arg(&program));
-    program
+fn example(source: &str, libraries: &[&str]) -> PathBuf {
+    let mut flags = libraries.to_vec();
+    flags.extend(cfg!(target_os = "linux").then_some("-fsanitize=address,undefined"));
+    build(&format!("examples/{source}"), C99, Linking::Shared, &flags)
 }
 
 /// Returns a node, and a command that runs `program` as the member `example` of its cluster.
@@ -35,7 +29,7 @@ fn beside_a_node(program: &Path, name: &str) -> (Node, Command) {
 
 #[test]
 fn the_shortest_program_delivers_its_write_or_names_the_error() {
-    let (node, mut command) = beside_a_node(&build("shortest.c", &[]), "shortest");
+    let (node, mut command) = beside_a_node(&example("shortest.c", &[]), "shortest");
     run(&mut command);
     assert_eq!(node.host().shared().get("sale"), Ok(Some(b"off".into())));
 
@@ -48,15 +42,10 @@ fn the_shortest_program_delivers_its_write_or_names_the_error() {
 
 #[test]
 fn the_members_leave_at_sigterm() {
-    let cpp = crate::toolchain::build(
-        "examples/member.cpp",
-        Language::Cpp("c++17"),
-        Linking::Shared,
-        prefix(),
-    );
+    let cpp = build("examples/member.cpp", CPP17, Linking::Shared, &[]);
     let cluster = format!("manual-sigterm-{}", std::process::id());
     let node = Node::builder(&*cluster).start().expect("a node");
-    for (number, program) in [build("member.c", &[]), cpp].into_iter().enumerate() {
+    for (number, program) in [example("member.c", &[]), cpp].into_iter().enumerate() {
         let mut member = Member::start(Command::new(program).args([&cluster, &number.to_string()]));
         let own = member.lines(1).remove(0);
         member.signal(libc::SIGTERM);
@@ -68,7 +57,7 @@ fn the_members_leave_at_sigterm() {
 
 #[test]
 fn the_loop_with_poll_reads_and_writes() {
-    let (node, mut command) = beside_a_node(&build("c/poll.c", &[]), "poll");
+    let (node, mut command) = beside_a_node(&example("c/poll.c", &[]), "poll");
     let mut member = Member::start(&mut command);
     let mut input = member.input();
     node.host().shared().set("note", "theirs\n").expect("a write");
@@ -82,7 +71,7 @@ fn the_loop_with_poll_reads_and_writes() {
 
 #[test]
 fn the_routing_table_follows_a_backend() {
-    let (node, mut command) = beside_a_node(&build("c/routes.c", &[]), "routes");
+    let (node, mut command) = beside_a_node(&example("c/routes.c", &[]), "routes");
     let id = node.host().read(|host| host.id().escape_ascii().to_string()).expect("a host");
     let member = Member::start(&mut command);
     node.host().set("address", "10.0.0.7:80").expect("a write");
@@ -94,7 +83,7 @@ fn the_routing_table_follows_a_backend() {
 #[test]
 #[ignore = "needs libuv"]
 fn the_loop_of_libuv_keeps_a_routing_table() {
-    let (node, mut command) = beside_a_node(&build("c/libuv.c", &["-luv"]), "libuv");
+    let (node, mut command) = beside_a_node(&example("c/libuv.c", &["-luv"]), "libuv");
     let mut member = Member::start(&mut command);
     node.host().set("address", "10.0.0.7:80").expect("a write");
     member.expect("routes: 10.0.0.7:80");
@@ -137,7 +126,7 @@ fn start_ring<const N: usize>(
     addresses: &[String; N],
     line: fn(&str) -> String,
 ) -> [Member; N] {
-    let program = build(source, &[]);
+    let program = example(source, &[]);
     let hosts: [Member; N] = std::array::from_fn(|at| {
         let arguments = [&addresses[at], &addresses[(at + 1) % N]];
         Member::start(Command::new(&program).args(arguments).env("PLASMID_SECRETS", SECRET))
@@ -160,9 +149,7 @@ fn the_project_for_cmake_follows_flags_in_a_thread() {
     let directory = scratch("project");
     std::os::unix::fs::symlink(prefix().join("lib"), directory.join("lib")).expect("a link");
     let build = directory.join("build");
-    run(Command::new("cmake")
-        .args([Path::new("-S"), &repository().join("examples/cpp"), Path::new("-B"), &build])
-        .arg(format!("-DCMAKE_PREFIX_PATH={}", directory.display())));
+    run(&mut cmake(&repository().join("examples/cpp"), &build, &directory));
     run(Command::new("cmake").arg("--build").arg(&build));
 
     let (node, mut command) = beside_a_node(&build.join("flags"), "cmake");

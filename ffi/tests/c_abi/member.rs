@@ -5,14 +5,14 @@ use std::process::Command;
 use std::sync::OnceLock;
 
 use crate::running::Member;
-use crate::toolchain::{Language, Linking, build, compiler, prefix, repository, run, scratch};
+use crate::toolchain::{C99, CPP17, Linking, build, build_with, compiler};
 
 /// The example in C, and the one in C++.
 fn programs() -> &'static [PathBuf; 2] {
     static PROGRAMS: OnceLock<[PathBuf; 2]> = OnceLock::new();
     PROGRAMS.get_or_init(|| {
-        [("examples/member.c", Language::C("c99")), ("examples/member.cpp", Language::Cpp("c++17"))]
-            .map(|(source, language)| build(source, language, Linking::Shared, prefix()))
+        [("examples/member.c", C99), ("examples/member.cpp", CPP17)]
+            .map(|(source, language)| build(source, language, Linking::Shared, &[]))
     })
 }
 
@@ -36,11 +36,8 @@ fn members_set_the_flag_and_learn_from_each_other() {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn members_survive_signals() {
-    let signals = scratch("signals").join("with_signals.so");
-    run(compiler(Language::C("c99"))
-        .args(["-shared", "-fPIC", "-o"])
-        .arg(&signals)
-        .arg(repository().join("tests/c/with_signals.c")));
+    let signals =
+        build_with(compiler(C99).args(["-shared", "-fPIC"]), "tests/c/with_signals.c", &[]);
     for (number, program) in programs().iter().enumerate() {
         let cluster = format!("signals-{number}-{}", std::process::id());
         let member = Member::start(Command::new(program).arg(&cluster).env("LD_PRELOAD", &signals));

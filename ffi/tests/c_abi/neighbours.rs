@@ -1,10 +1,10 @@
 //! Checks that libplasmid links alongside another Rust library and a program's own Zstandard.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
-use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
+use crate::toolchain::{C99, Linking, build, repository, run, scratch};
 
 /// The source of the other Rust library. Its function catches the panic of a division by zero.
 const LIBRARY: &str = r#"
@@ -31,21 +31,10 @@ fn neighbour(lto: &str) -> PathBuf {
 #[test]
 #[ignore = "slow: builds another Rust library twice"]
 fn symbols_do_not_clash_with_other_libraries() {
-    link_beside(&neighbour("-Clto=fat"));
-    link_beside(&neighbour("-Clto=off"));
-}
-
-fn link_beside(neighbour: &Path) {
-    for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
-        let program = scratch("program").join("program");
-        run(compiler(Language::C("c99"))
-            .arg("-I")
-            .arg(prefix().join("include"))
-            .arg(repository().join("tests/c/neighbours.c"))
-            .args(linking.flags(prefix()))
-            .arg(neighbour)
-            .arg("-o")
-            .arg(&program));
-        run(&mut Command::new(&program));
+    for lto in ["-Clto=fat", "-Clto=off"] {
+        let neighbour = neighbour(lto).display().to_string();
+        for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
+            run(&mut Command::new(build("tests/c/neighbours.c", C99, linking, &[&neighbour])));
+        }
     }
 }

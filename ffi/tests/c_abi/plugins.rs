@@ -3,32 +3,18 @@
 #![cfg(target_os = "linux")]
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use crate::install::pkg_config;
-use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
-
-fn compile(source: &str, flags: &[String], output: PathBuf) -> PathBuf {
-    run(compiler(Language::C("c11"))
-        .arg(format!("-I{}", prefix().join("include").display()))
-        .arg(repository().join("tests/c").join(source))
-        .args(flags)
-        .arg("-o")
-        .arg(&output));
-    output
-}
+use crate::toolchain::{C11, Linking, build, build_with, compiler, output_of, prefix};
 
 /// Loads, runs and unloads the plugin. Returns what became of it and of the library's code.
 fn after_unloading(linking: Linking, define: &str) -> String {
-    let directory = scratch("plugin");
-    let flags =
-        [vec!["-shared".into(), "-fPIC".into(), format!("-D{define}")], linking.flags(prefix())]
-            .concat();
-    let plugin = compile("plugin.c", &flags, directory.join("plugin.so"));
-    let loader =
-        compile("plugin_loader.c", &["-pthread".into(), "-ldl".into()], directory.join("a"));
-    String::from_utf8(run(Command::new(loader).arg(plugin)).stdout).expect("text")
+    let plugin = build("tests/c/plugin.c", C11, linking, &["-shared", "-fPIC", "-D", define]);
+    let flags = [format!("-I{}/include", prefix().display()), "-pthread".into(), "-ldl".into()];
+    let loader = build_with(&mut compiler(C11), "tests/c/plugin_loader.c", &flags);
+    output_of(Command::new(loader).arg(plugin))
 }
 
 #[test]
@@ -60,8 +46,7 @@ fn the_installed_files_keep_a_static_plugin_loaded() {
 #[test]
 #[ignore = "needs ThreadSanitizer"]
 fn the_suppressions_hide_the_library_but_not_a_race_of_the_program() {
-    let flags = [vec!["-fsanitize=thread".into()], Linking::Shared.flags(prefix())].concat();
-    let program = compile("sanitized.c", &flags, scratch("sanitized").join("program"));
+    let program = build("tests/c/sanitized.c", C11, Linking::Shared, &["-fsanitize=thread"]);
     let file = prefix().join("share/plasmid/tsan.supp");
     let reports = |arguments: &[&str]| {
         // Older versions of ThreadSanitizer fail with some random layouts of memory.

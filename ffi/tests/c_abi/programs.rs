@@ -4,13 +4,9 @@
 use std::process::Command;
 
 use crate::toolchain::{
-    Language, Linking, build, compiler, compiler_of, prefix, repository, run, scratch,
+    C11, C99, CPP17, CPP20, Language, Linking, build, build_with, compiler, compiler_of, output_of,
+    prefix, run, scratch,
 };
-
-pub(crate) const C99: Language = Language::C("c99");
-const C11: Language = Language::C("c11");
-const CPP17: Language = Language::Cpp("c++17");
-const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
 pub(crate) const PROGRAMS: [(&str, Language); 38] = [
@@ -62,7 +58,7 @@ const MEMBERS: [(&str, Language); 2] = [("examples/member.c", C99), ("examples/m
 #[test]
 fn programs_succeed_with_the_shared_library() {
     for (source, language) in PROGRAMS {
-        let program = build(source, language, Linking::Shared, prefix());
+        let program = build(source, language, Linking::Shared, &[]);
         run(Command::new(program).arg(scratch("files")));
     }
 }
@@ -71,7 +67,7 @@ fn programs_succeed_with_the_shared_library() {
 #[test]
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs Linux and glibc")]
 fn nodes_leak_nothing() {
-    run(&mut Command::new(build("tests/c/node_starts.c", C99, Linking::Shared, prefix())));
+    run(&mut Command::new(build("tests/c/node_starts.c", C99, Linking::Shared, &[])));
 }
 
 #[test]
@@ -86,30 +82,21 @@ fn programs_succeed_with_the_static_library() {
         ("tests/c/deprecated.cpp", CPP20, Linking::Static),
     ];
     for (source, language, linking) in programs {
-        run(&mut Command::new(build(source, language, linking, prefix())));
+        run(&mut Command::new(build(source, language, linking, &[])));
     }
+}
+
+/// Compiles `source` without linking it, and returns the path of the object file.
+fn object_of(mut compiler: Command, source: &str) -> String {
+    compiler.arg("-c").arg("-I").arg(prefix().join("include"));
+    build_with(&mut compiler, source, &[]).display().to_string()
 }
 
 #[test]
 fn the_wrapper_works_without_exceptions() {
-    let program = scratch("no_exceptions").join("program");
-    let object = program.with_file_name("with_exceptions.o");
-    run(compiler(CPP17)
-        .arg("-c")
-        .arg(repository().join("tests/c/with_exceptions.cpp"))
-        .arg("-I")
-        .arg(prefix().join("include"))
-        .arg("-o")
-        .arg(&object));
-    run(compiler(CPP17)
-        .arg("-fno-exceptions")
-        .arg(repository().join("tests/c/no_exceptions.cpp"))
-        .arg(object)
-        .arg("-I")
-        .arg(prefix().join("include"))
-        .args(Linking::Shared.flags(prefix()))
-        .arg("-o")
-        .arg(&program));
+    let object = object_of(compiler(CPP17), "tests/c/with_exceptions.cpp");
+    let flags = ["-fno-exceptions", &object];
+    let program = build("tests/c/no_exceptions.cpp", CPP17, Linking::Shared, &flags);
     run(&mut Command::new(program));
 }
 
@@ -123,8 +110,7 @@ fn the_examples_can_be_built_in_the_newest_standards() {
 /// Builds the examples in these standards, with gcc and clang, and with shared and static linking.
 pub(crate) fn build_examples(c_standards: &[Language], cpp_standards: &[Language]) {
     let expected = "a knows that b's shape is round\nb knows that a's color is red\n";
-    let dir = scratch("variants");
-    let (object, program) = (dir.join("object.o"), dir.join("program"));
+    let program = scratch("variants").join("program");
     for family in ["gcc", "clang"] {
         for (source, language) in EXAMPLES.into_iter().chain(MEMBERS) {
             let standards = match language {
@@ -132,13 +118,7 @@ pub(crate) fn build_examples(c_standards: &[Language], cpp_standards: &[Language
                 Language::Cpp(_) => cpp_standards,
             };
             for &language in standards {
-                run(compiler_of(family, language)
-                    .arg("-I")
-                    .arg(prefix().join("include"))
-                    .arg("-c")
-                    .arg(repository().join(source))
-                    .arg("-o")
-                    .arg(&object));
+                let object = object_of(compiler_of(family, language), source);
                 for linking in [Linking::Shared, Linking::Static] {
                     run(compiler_of(family, language)
                         .arg(&object)
@@ -148,8 +128,7 @@ pub(crate) fn build_examples(c_standards: &[Language], cpp_standards: &[Language
                     if MEMBERS.iter().any(|(member, _)| *member == source) {
                         continue;
                     }
-                    let printed = run(&mut Command::new(&program)).stdout;
-                    let printed = String::from_utf8_lossy(&printed);
+                    let printed = output_of(&mut Command::new(&program));
                     assert_eq!(printed, expected, "{source}: {family} {language:?} {linking:?}");
                 }
             }

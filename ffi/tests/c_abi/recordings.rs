@@ -3,12 +3,12 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Command;
 
 use plasmid_tests::recordings;
 use plasmid_tests::transcript::Storage;
 
-use crate::toolchain::{Language, Linking, build, prefix, run, scratch};
+use crate::toolchain::{C99, Linking, build, error_of, run, scratch};
 
 /// Generates the recordings and builds tests/c/replay.c. Returns the paths of both.
 pub(crate) fn recorded(storage: Storage) -> (Vec<PathBuf>, PathBuf) {
@@ -17,7 +17,7 @@ pub(crate) fn recorded(storage: Storage) -> (Vec<PathBuf>, PathBuf) {
     let files = fs::read_dir(dir).expect("the recordings");
     let files: Vec<PathBuf> = files.map(|file| file.expect("a recording").path()).collect();
     assert!(files.len() > 70, "only {} recordings were generated", files.len());
-    (files, build("tests/c/replay.c", Language::C("c99"), Linking::Shared, prefix()))
+    (files, build("tests/c/replay.c", C99, Linking::Shared, &[]))
 }
 
 fn replay(program: &Path, recording: &Path) -> Command {
@@ -47,10 +47,8 @@ fn a_replay_detects_every_corrupted_result() {
     let path = scratch("changed").join("changed.txt");
     let fails_at = |line: usize, text: &str| {
         fs::write(&path, text).expect("a recording");
-        let Output { status, stderr, .. } = replay(&program, &path).output().expect("it runs");
-        let place = format!("{}:{line}: ", path.display());
-        let found = String::from_utf8_lossy(&stderr);
-        assert!(!status.success() && found.starts_with(&place), "{place}{found}");
+        let found = error_of(&mut replay(&program, &path));
+        assert!(found.starts_with(&format!("{}:{line}: ", path.display())), "{line}: {found}");
     };
     let mut end = 0;
     for (at, line) in recording.lines().enumerate() {

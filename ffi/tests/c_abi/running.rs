@@ -59,11 +59,6 @@ impl Member {
         self.process.stdin.take().expect("a pipe")
     }
 
-    /// Sends the signal of Ctrl-C.
-    pub(crate) fn interrupt(&self) {
-        self.signal(libc::SIGINT);
-    }
-
     pub(crate) fn signal(&self, number: i32) {
         let id = self.process.id().try_into().expect("a process id");
         // SAFETY: the call takes no pointers. The child is not reaped, so the id is its own.

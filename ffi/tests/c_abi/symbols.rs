@@ -1,11 +1,10 @@
 //! Checks that the library exports exactly the functions that the header declares.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::toolchain::{prefix, repository, run};
+use crate::toolchain::{output_of, prefix, read};
 
 /// Every function that `text` declares or calls: a name `plasmid_...` before a parenthesis.
 fn functions(text: &str) -> BTreeSet<String> {
@@ -22,15 +21,14 @@ fn functions(text: &str) -> BTreeSet<String> {
 }
 
 fn declared() -> BTreeSet<String> {
-    let header = fs::read_to_string(repository().join("include/plasmid.h")).expect("plasmid.h");
+    let header = read("include/plasmid.h");
     let code: String =
         header.lines().filter(|line| !line.trim_start().starts_with(['*', '/'])).collect();
     functions(&code)
 }
 
 fn defined(library: &Path, flags: &[&str]) -> BTreeSet<String> {
-    let output = run(Command::new("nm").args(flags).arg("--defined-only").arg(library));
-    let text = String::from_utf8(output.stdout).expect("nm prints text");
+    let text = output_of(Command::new("nm").args(flags).arg("--defined-only").arg(library));
     text.lines().filter_map(|line| line.split(' ').nth(2)).map(str::to_string).collect()
 }
 
@@ -57,7 +55,7 @@ fn every_function_is_called_with_wrong_arguments() {
         "totals",
     ] {
         let file = &format!("tests/c/{name}.c");
-        called.extend(functions(&fs::read_to_string(repository().join(file)).expect(file)));
+        called.extend(functions(&read(file)));
     }
     let missing: Vec<_> = declared().difference(&called).cloned().collect();
     assert!(missing.is_empty(), "no test of invalid arguments calls {missing:?}");
@@ -67,8 +65,7 @@ fn every_function_is_called_with_wrong_arguments() {
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn soname_names_the_abi() {
     let library = prefix().join("lib/libplasmid.so");
-    let output = run(Command::new("readelf").arg("-d").arg(&library));
-    let text = String::from_utf8(output.stdout).expect("readelf prints text");
+    let text = output_of(Command::new("readelf").arg("-d").arg(&library));
     let soname = format!(
         "libplasmid.so.{}.{}",
         env!("CARGO_PKG_VERSION_MAJOR"),

@@ -14,6 +14,11 @@ pub(crate) enum Language {
     Cpp(&'static str),
 }
 
+pub(crate) const C99: Language = Language::C("c99");
+pub(crate) const C11: Language = Language::C("c11");
+pub(crate) const CPP17: Language = Language::Cpp("c++17");
+pub(crate) const CPP20: Language = Language::Cpp("c++20");
+
 /// How a program is linked with the library.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Linking {
@@ -25,23 +30,38 @@ pub(crate) enum Linking {
 }
 
 impl Linking {
-    /// Returns the linker flags for the library in `prefix`. They must follow the source files.
+    /// Returns the flags for the library in `prefix`. They must follow the source files.
     pub(crate) fn flags(self, prefix: &Path) -> Vec<String> {
         let lib = prefix.join("lib").display().to_string();
         let archive = format!("{lib}/libplasmid.a");
-        match self {
+        let mut flags = match self {
             Linking::Shared => {
                 vec![format!("-L{lib}"), "-lplasmid".into(), format!("-Wl,-rpath,{lib}")]
             }
             Linking::FullyStatic if cfg!(target_os = "linux") => vec!["-static".into(), archive],
             Linking::Static | Linking::FullyStatic => vec![archive],
-        }
+        };
+        flags.push(format!("-I{}", prefix.join("include").display()));
+        flags
     }
 }
 
 /// The root of the repository.
 pub(crate) fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("ffi/ is in the repository")
+}
+
+/// The text of a file of the repository.
+pub(crate) fn read(path: &str) -> String {
+    fs::read_to_string(repository().join(path)).expect(path)
+}
+
+/// Checks that a file of the repository has the `generated` text. `UPDATE=1` writes it first.
+pub(crate) fn check_generated(path: &str, generated: &str) {
+    if std::env::var_os("UPDATE").is_some() {
+        fs::write(repository().join(path), generated).expect(path);
+    }
+    assert!(read(path) == generated, "{path} is out of date: UPDATE=1 cargo test -p plasmid-ffi");
 }
 
 /// Creates an empty directory that is private to the current test.
@@ -127,22 +147,31 @@ pub(crate) fn compile(name: &str, language: Language, source: &str) {
         .arg(path));
 }
 
-/// Compiles the repository file `source`, and links it with the library in `prefix`. Returns the
-/// path of the executable.
-pub(crate) fn build(source: &str, language: Language, linking: Linking, prefix: &Path) -> PathBuf {
-    let name = source.replace(['/', '.'], "_");
-    let program =
-        scratch(&format!("{name}_{linking:?}_{language:?}").replace(['(', ')', '"'], "_"))
-            .join("program");
-    run(compiler(language)
-        .arg("-pthread")
-        .arg("-I")
-        .arg(prefix.join("include"))
-        .arg(repository().join(source))
-        .args(linking.flags(prefix))
-        .arg("-o")
-        .arg(&program));
-    program
+/// Compiles the repository file `source` with only these `flags`. Returns the path of the output,
+/// which the test's next build of that source replaces.
+pub(crate) fn build_with(compiler: &mut Command, source: &str, flags: &[String]) -> PathBuf {
+    let output = scratch(&source.replace(['/', '.'], "_")).join("program");
+    run(compiler.arg(repository().join(source)).args(flags).arg("-o").arg(&output));
+    output
+}
+
+/// Like [`build_with`], for the installed library. The `extra` flags come last.
+pub(crate) fn build(source: &str, language: Language, linking: Linking, extra: &[&str]) -> PathBuf {
+    let mut flags = linking.flags(prefix());
+    flags.extend(extra.iter().map(|&flag| flag.to_owned()));
+    build_with(compiler(language).arg("-pthread"), source, &flags)
+}
+
+/// Runs a command, and returns what it prints. Panics if it fails.
+pub(crate) fn output_of(command: &mut Command) -> String {
+    String::from_utf8_lossy(&run(command).stdout).into_owned()
+}
+
+/// Runs a command that must fail, and returns its standard error.
+pub(crate) fn error_of(command: &mut Command) -> String {
+    let output = command.output().expect("the command starts");
+    assert!(!output.status.success(), "{command:?} has succeeded");
+    String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
 /// Runs a command, and panics if it fails.
