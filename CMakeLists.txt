@@ -4,6 +4,9 @@
 
 cmake_minimum_required(VERSION 3.16)
 project(plasmid C)
+if(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)
+  message(WARNING "This project installs nothing by itself. Run `make library` and `make install`.")
+endif()
 
 find_program(PLASMID_CARGO cargo HINTS "$ENV{HOME}/.cargo/bin" DOC "Rust's build tool")
 if(NOT PLASMID_CARGO)

@@ -155,7 +155,7 @@ plasmid_up = $(call plasmid_join,/,$(call plasmid_relative,\
 	$(call plasmid_split,$(LIBDIR)/pkgconfig),$(call plasmid_split,$(PREFIX))))
 plasmid_rpath_macho := -Wl,-rpath,$${libdir}
 plasmid_fill = sed -e 's|@VERSION@|$(plasmid_version)|g' -e 's|@SONAME@|$(plasmid_soname)|g' \
-	-e 's|@UP@|$(plasmid_up)|g' \
+	-e 's|@FILE@|$(plasmid_file)|g' -e 's|@UP@|$(plasmid_up)|g' \
 	-e 's|@BINDIR@|$(BINDIR:$(PREFIX)/%=$${prefix}/%)|g' \
 	-e 's|@LIBDIR@|$(LIBDIR:$(PREFIX)/%=$${prefix}/%)|g' \
 	-e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|g' \

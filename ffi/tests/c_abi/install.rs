@@ -85,18 +85,27 @@ pub(crate) fn cmake(source: &Path, build: &Path, prefix: &Path) -> Command {
 #[test]
 #[ignore = "needs CMake"]
 fn cmake_finds_the_library() {
-    let directory = scratch("cmake");
+    let (directory, shipped) = (scratch("cmake"), scratch("shipped"));
     let project = format!(
-        "cmake_minimum_required(VERSION 3.16)\n\
+        "cmake_minimum_required(VERSION 3.21)\n\
          project(consumer C CXX)\n\
          set(CMAKE_CXX_STANDARD 17)\n\
          find_package(plasmid {}.{} REQUIRED CONFIG)\n\
          add_executable(shared {root}/examples/two_hosts.c)\n\
          target_link_libraries(shared plasmid::plasmid)\n\
          add_executable(static_program {root}/examples/two_hosts.cpp)\n\
-         target_link_libraries(static_program plasmid::static)\n",
+         target_link_libraries(static_program plasmid::static)\n\
+         install(IMPORTED_RUNTIME_ARTIFACTS plasmid::plasmid DESTINATION {shipped})\n\
+         foreach(other 99.0 0...0.1.1 0...<${{plasmid_VERSION}})\n\
+           find_package(plasmid ${{other}} QUIET)\n\
+           if(plasmid_FOUND)\n\
+             message(FATAL_ERROR \"version ${{other}} was found\")\n\
+           endif()\n\
+         endforeach()\n\
+         find_package(plasmid 0.1...<99 REQUIRED)\n",
         env!("CARGO_PKG_VERSION_MAJOR"),
         env!("CARGO_PKG_VERSION_MINOR"),
+        shipped = shipped.display(),
         root = repository().display(),
     );
     fs::write(directory.join("CMakeLists.txt"), project).expect("write the project");
@@ -106,13 +115,10 @@ fn cmake_finds_the_library() {
     run(&mut Command::new(build.join("shared")));
     run(&mut Command::new(build.join("static_program")));
 
-    // A request for an incompatible version must fail.
-    let other = scratch("cmake_other");
-    let project = "cmake_minimum_required(VERSION 3.16)\n\
-                   project(consumer C)\n\
-                   find_package(plasmid 99.0 REQUIRED CONFIG)\n";
-    fs::write(other.join("CMakeLists.txt"), project).expect("write the project");
-    error_of(&mut cmake(&other, &other.join("build"), prefix()));
+    // A program that ships the library gets its file, and a link that leads to it.
+    run(Command::new("cmake").arg("--install").arg(&build));
+    let files = fs::read_dir(shipped).expect("a directory").flatten();
+    assert_eq!(files.filter(|file| file.path().exists()).count(), 2);
 }
 
 /// Returns a `make` command with unusual directories below `stage`, for the files in `build`.
