@@ -162,7 +162,7 @@ plasmid_fill = sed -e 's|@VERSION@|$(plasmid_version)|g' -e 's|@SONAME@|$(plasmi
 	-e 's|@RPATH@|$(plasmid_rpath_$(plasmid_format))|g' \
 	-e 's|@NEEDS@|$(call plasmid_join,;,$(plasmid_needs) $(plasmid_stay))|g' \
 	-e 's|@PRUNE@|$(plasmid_prune)|g' \
-	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs)) $(plasmid_stay)|g' -e 's| *$$||'
+	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs))|g' -e 's| *$$||'
 
 # Windows looks for a DLL where it looks for programs. On Linux, the files of other versions must go,
 # because ldconfig would choose the newest.

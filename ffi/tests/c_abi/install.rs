@@ -9,7 +9,7 @@ use crate::toolchain::{
 };
 
 /// Runs pkg-config for the library in the test prefix.
-pub(crate) fn pkg_config(arguments: &[&str]) -> Vec<String> {
+fn pkg_config(arguments: &[&str]) -> Vec<String> {
     pkg_config_in(&prefix().join("lib"), arguments)
 }
 
@@ -25,6 +25,8 @@ pub(crate) fn pkg_config_in(lib: &Path, arguments: &[&str]) -> Vec<String> {
 #[ignore = "needs Linux and pkg-config"]
 fn pkg_config_finds_the_library() {
     assert_eq!(pkg_config(&["--modversion"]), [env!("CARGO_PKG_VERSION")]);
+    // cgo refuses most other flags.
+    assert_eq!(pkg_config(&["--static", "--libs-only-other"]), [""; 0]);
     let program = |options: &[&str], extra: Option<&str>| {
         let mut flags = pkg_config(options);
         flags.extend(extra.map(str::to_owned));
@@ -65,7 +67,8 @@ fn a_program_without_nodes_links_no_code_of_them() {
     let flags = pkg_config(&["--static", "--cflags", "--libs"]);
     let flags = Vec::from_iter(flags.iter().map(|it| it.replace("-lplasmid", "-l:libplasmid.a")));
     for (source, has_node) in [("two_hosts.c", false), ("c/udp.c", false), ("shortest.c", true)] {
-        let program = build_with(&mut compiler(C99), &format!("examples/{source}"), &flags);
+        let source = format!("examples/{source}");
+        let program = build_with(compiler(C99).arg("-Wl,--gc-sections"), &source, &flags);
         let symbols = output_of(Command::new("nm").arg("-C").arg(&program));
         // The compiler merges equal destructors, and keeps any one of their names.
         let mut functions = symbols.lines().filter(|line| !line.contains("drop_in_place<"));

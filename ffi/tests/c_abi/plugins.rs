@@ -6,7 +6,6 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::install::pkg_config;
 use crate::toolchain::{C11, Linking, build, build_with, compiler, output_of, prefix};
 
 /// Loads, runs and unloads the plugin. Returns what became of it and of the library's code.
@@ -35,12 +34,10 @@ fn a_plugin_with_the_shared_library_is_unloaded_without_the_library() {
 }
 
 #[test]
-#[ignore = "needs pkg-config"]
-fn the_installed_files_keep_a_static_plugin_loaded() {
+fn the_target_for_cmake_keeps_a_static_plugin_loaded() {
     let cmake = Path::new("lib/cmake/plasmid/plasmidConfig.cmake");
     let cmake = fs::read_to_string(prefix().join(cmake)).expect("an installed file");
     assert!(cmake.contains(r#"INTERFACE_LINK_LIBRARIES "pthread;dl;-Wl,-z,nodelete""#), "{cmake}");
-    assert!(pkg_config(&["--static", "--libs"]).contains(&"-Wl,-z,nodelete".to_owned()));
 }
 
 #[test]
