@@ -3,6 +3,7 @@
 #   make                                          builds both into target/release
 #   make library                                  builds only the library
 #   make install [PREFIX=/usr/local] [DESTDIR=]   installs what is built (needs no Rust)
+#   make uninstall [PREFIX=/usr/local]            removes the installed files
 #   make deb                                      builds Debian packages in target/deb
 #
 # For musl, pass TARGET=x86_64-unknown-linux-musl to `make` and `make install`. For Windows, pass
@@ -64,7 +65,7 @@ plasmid_stay := -Wl,-z,nodelete
 plasmid_prune := -Wl,--gc-sections
 endif
 
-.PHONY: all library command archive install deb packages
+.PHONY: all library command archive install uninstall deb packages
 
 # Only ELF archives always hide Zstandard. A program can use the copy in another one, so that copy
 # must be whole. Any value of this variable replaces that in .cargo/config.toml.
@@ -176,7 +177,7 @@ plasmid_install_shared = install -m 755 $(PLASMID_BUILD)/$(plasmid_built) $(lib)
 	find $(lib)/ -maxdepth 1 -name '$(plasmid_soname).*' ! -name $(plasmid_file) -delete
 endif
 
-install: lib = $(DESTDIR)$(LIBDIR)
+install uninstall: lib = $(DESTDIR)$(LIBDIR)
 install: | $(filter all library command,$(MAKECMDGOALS))
 install: ## Installs the C library and the command below PREFIX
 	@test -e $(PLASMID_BUILD)/libplasmid.a || \
@@ -199,6 +200,17 @@ install: ## Installs the C library and the command below PREFIX
 		install -m 755 $(PLASMID_COMMAND) $(DESTDIR)$(BINDIR)/plasmid$(plasmid_exe); fi
 	@# Refresh the loader's cache so that programs find the library. This fails without root, and on
 	@# systems that have no such cache.
+	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
+
+uninstall: ## Removes the C library and the command from PREFIX
+	rm -f $(foreach name,libplasmid.a $(plasmid_file) $(plasmid_soname) $(plasmid_link) \
+			pkgconfig/plasmid.pc cmake/plasmid/plasmidConfig.cmake \
+			cmake/plasmid/plasmidConfigVersion.cmake,"$(lib)/$(name)") \
+		$(foreach name,$(notdir $(wildcard include/*)),"$(DESTDIR)$(INCLUDEDIR)/$(name)") \
+		$(foreach name,tsan.supp valgrind.supp,"$(DESTDIR)$(DATADIR)/plasmid/$(name)") \
+		$(foreach name,plasmid$(plasmid_exe) $(plasmid_soname),"$(DESTDIR)$(BINDIR)/$(name)")
+	@# These stay if they have other files, such as a node's data in ~/.local/share/plasmid.
+	@rmdir "$(lib)/cmake/plasmid" "$(DESTDIR)$(DATADIR)/plasmid" 2>/dev/null || true
 	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
 
 deb: library $(if $(filter file,$(origin PLASMID_COMMAND)),command) ## Builds Debian packages

@@ -137,8 +137,9 @@ fn make_in(target: &str, stage: &Path, build: &Path) -> Command {
 /// Installs empty files into unusual directories, and returns the root of those.
 fn install_into_chosen_directories() -> PathBuf {
     let (stage, build) = (scratch("stage"), scratch("build"));
-    fs::write(build.join("libplasmid.a"), "").expect("a file");
-    fs::write(build.join("plasmid"), "").expect("a file");
+    for name in ["libplasmid.a", "libplasmid_ffi.so", "plasmid"] {
+        fs::write(build.join(name), "").expect("a file");
+    }
     run(&mut make_in("install", &stage, &build));
     stage
 }
@@ -149,6 +150,9 @@ fn directories_can_be_chosen() {
     let lib = stage.join("opt/plasmid/lib/x86_64");
     assert!(lib.join("libplasmid.a").exists() && stage.join("opt/headers/plasmid.hpp").exists());
     assert!(stage.join("opt/plasmid/bin/plasmid").exists());
+
+    run(&mut make_in("uninstall", &stage, &scratch("build")));
+    assert_eq!(output_of(Command::new("find").arg(stage).args(["!", "-type", "d"])), "");
 }
 
 #[test]
