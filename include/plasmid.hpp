@@ -40,7 +40,9 @@
 // docs/c.md is the manual. plasmid.h defines the terms, and documents each function in full. Its
 // `_delete` functions are named delete_key here, because `delete` is a keyword.
 
-#ifndef PLASMID_HPP
+#if __cplusplus < 201703L && !(defined(_MSVC_LANG) && _MSVC_LANG >= 201703L)
+#error "plasmid.hpp needs C++17: compile with -std=c++17, or set CMAKE_CXX_STANDARD to 17"
+#elif !defined(PLASMID_HPP)
 #define PLASMID_HPP
 
 // Generated from ffi/plasmid.hpp.in and the files in ffi/cpp. To update it:
@@ -75,6 +77,14 @@
 #endif
 
 #include "plasmid.h"
+
+// Xlib, Apple's AssertMacros.h and curses define these macros. The end of this file restores them.
+#pragma push_macro("Status")
+#pragma push_macro("check")
+#pragma push_macro("timeout")
+#undef Status
+#undef check
+#undef timeout
 
 namespace plasmid {
 #ifndef __cpp_exceptions
@@ -2809,5 +2819,9 @@ inline ChangesPage Host::changes(View cursor, std::size_t limit, View prefix,
 }  // namespace without_exceptions
 #endif
 }  // namespace plasmid
+
+#pragma pop_macro("Status")
+#pragma pop_macro("check")
+#pragma pop_macro("timeout")
 
 #endif  // PLASMID_HPP

@@ -3,7 +3,9 @@
 use std::process::Command;
 
 use crate::generate;
-use crate::toolchain::{Language, check_generated, compile, read, repository, run};
+use crate::toolchain::{
+    CPP17, Language, check_generated, compile, compiler, error_of, read, repository, run,
+};
 
 /// The first functions of plasmid.h, in their order.
 const FIRST_FUNCTIONS: [&str; 18] = [
@@ -97,4 +99,29 @@ fn plasmid_hpp_compiles_alone_and_twice() {
     for standard in CPP {
         compile(&format!("alone_hpp_{standard}"), Language::Cpp(standard), source);
     }
+}
+
+#[test]
+fn an_older_standard_gets_one_error_that_names_cpp17() {
+    let mut command = compiler(Language::Cpp("c++14"));
+    let error =
+        error_of(command.arg("-fsyntax-only").arg(repository().join("include/plasmid.hpp")));
+    assert!(error.matches("error: ").count() == 1 && error.contains("needs C++17"), "{error}");
+}
+
+#[test]
+fn plasmid_hpp_compiles_after_the_usual_macros_and_keeps_them() {
+    let xlib = "Status Bool True False None Always Success Above Below Complex Expose";
+    let windows = "min(a,b) max(a,b) interface near far small IN OUT ERROR DELETE GetMessage";
+    let qt = "signals slots emit foreach forever";
+    let others = "check(a) verify(a) require(a,b) timeout(a) major(a) minor(a) linux unix";
+    // The standard headers come first, because they have their own rules for such macros.
+    let mut source = read("ffi/cpp/prelude.hpp").replace("#pragma once", "");
+    source = source.replace("#include \"plasmid.h\"", "");
+    for name in [xlib, windows, qt, others].join(" ").split(' ') {
+        source += &format!("#define {name} @\n");
+    }
+    source += "#include \"plasmid.hpp\"\n";
+    source += "#if !defined(Status) || !defined(check) || !defined(timeout)\n#error lost\n#endif\n";
+    compile("macros", CPP17, &source);
 }
