@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.jna.Library;
 import com.sun.jna.Native;
+import com.sun.jna.Platform;
 import com.sun.jna.Pointer;
 import com.sun.jna.Structure;
 import com.sun.jna.ptr.PointerByReference;
@@ -14,7 +15,8 @@ import java.util.function.ToIntFunction;
 public final class Member {
   static final int OK = 0, NOT_FOUND = 1, CLOSED = 12, CHANGE_SET = 1;
   static final long FOREVER = -1;
-  static final Plasmid C = Native.load("plasmid", Plasmid.class);
+  static final String LIBRARY = Platform.isLinux() ? "libplasmid.so.0.1" : "plasmid";
+  static final Plasmid C = Native.load(LIBRARY, Plasmid.class);
 
   /** The part of plasmid.h that this program uses. On a 64-bit JVM, a size_t is a long. */
   public interface Plasmid extends Library {

@@ -9,7 +9,8 @@ import java.nio.file.*;
 
 public final class Udp {
   static final int NOT_FOUND = 1, CHANGE_SET = 1, CHANGE_LEAVE = 4, CHANGE_FAIL = 10;
-  static final NativeLibrary C = NativeLibrary.getInstance("plasmid");
+  static final String LIBRARY = Platform.isLinux() ? "libplasmid.so.0.1" : "plasmid";
+  static final NativeLibrary C = NativeLibrary.getInstance(LIBRARY);
 
   @Structure.FieldOrder({"kind", "shared", "id", "idLen", "key", "keyLen", "value", "len", "rest"})
   public static final class Change extends Structure {

@@ -3,7 +3,8 @@
 // It needs ffi.enable=true, and env[PLASMID_CLUSTER] in the pool's configuration.
 
 $prefix = getenv('PLASMID_PREFIX') ?: '/usr/local';
-$c = FFI::cdef(file_get_contents("$prefix/include/plasmid_cdef.h"), "$prefix/lib/libplasmid.so");
+$header = file_get_contents("$prefix/include/plasmid_cdef.h");
+$c = FFI::cdef($header, "$prefix/lib/libplasmid.so.0.1");
 // PHP forgets its variables after each request, so the environment of the process keeps the host.
 $libc = FFI::cdef('int setenv(const char *, const char *, int); const char *getenv(const char *);');
 

@@ -7,7 +7,7 @@ local here = arg[0]:match("^(.*/)") or ""
 local header = assert(io.open(here .. "../../include/plasmid_cdef.h"))
 ffi.cdef(header:read("*a"))
 header:close()
-local C = ffi.load("plasmid")
+local C = ffi.load(ffi.os == "Linux" and "libplasmid.so.0.1" or "plasmid")
 -- Collecting `C` would unload the library, while its thread and its finalisers still need it.
 package.loaded.libplasmid = C
 assert(C.plasmid_abi_version() == C.PLASMID_ABI_VERSION, "libplasmid has another ABI")

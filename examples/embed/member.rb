@@ -9,7 +9,7 @@ require 'io/wait'
 # The part of plasmid.h that this program uses.
 module Plasmid
   extend FFI::Library
-  ffi_lib 'plasmid'
+  ffi_lib FFI::Platform::IS_LINUX ? 'libplasmid.so.0.1' : 'plasmid'
 
   OK = 0
   NOT_FOUND = 1

@@ -30,7 +30,7 @@ function M.configure(prefix, data_dir)
   local header = assert(io.open(prefix .. "/include/plasmid_cdef.h"))
   ffi.cdef(header:read("*a"))
   header:close()
-  C = ffi.load(prefix .. "/lib/libplasmid.so")
+  C = ffi.load(prefix .. "/lib/libplasmid.so.0.1")
   config = new("config", C.plasmid_config_new)
   check(config, C.plasmid_config_set_cluster(config, "shop", 4))
   -- A reload can end all old workers before a new one has their keys.

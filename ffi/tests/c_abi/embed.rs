@@ -1,7 +1,9 @@
 //! Runs the programs in examples/embed, which load the library into Java, Ruby and LuaJIT.
 
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 
 use plasmid::{Node, Status};
 
@@ -50,9 +52,19 @@ fn lua() -> Example {
     ("Lua", words(&["luajit", "-e", collecting], &example("member.lua")))
 }
 
+/// A directory that lacks the link `libplasmid.so`, as a server without the headers does.
+fn run_time_files() -> &'static Path {
+    static DIRECTORY: OnceLock<PathBuf> = OnceLock::new();
+    DIRECTORY.get_or_init(|| {
+        let (directory, name) = (scratch("lib"), "libplasmid.so.0.1");
+        symlink(prefix().join("lib").join(name), directory.join(name)).expect("a link");
+        directory
+    })
+}
+
 fn command(words: &[String], cluster: &str) -> Command {
     let mut command = Command::new(&words[0]);
-    command.args(&words[1..]).arg(cluster).env("LD_LIBRARY_PATH", prefix().join("lib"));
+    command.args(&words[1..]).arg(cluster).env("LD_LIBRARY_PATH", run_time_files());
     command
 }
 
