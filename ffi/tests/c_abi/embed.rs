@@ -1,5 +1,6 @@
-//! Runs the programs in examples/embed, which load the library into Java, Ruby and LuaJIT.
+//! Runs the programs in examples/embed, which load the library into other runtimes.
 
+use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -109,4 +110,26 @@ fn java_ruby_and_lua_form_one_cluster() {
         assert!(member.wait().success(), "{language}");
         wait_until(&node, language, Status::Left);
     }
+}
+
+#[test]
+#[ignore = "needs the SDK of .NET 10"]
+fn dotnet_delivers_a_write() {
+    let (home, cluster) = (scratch("home"), format!("dotnet-{}", std::process::id()));
+    fs::copy(example("Flag.cs"), home.join("Flag.cs")).expect("the example");
+    // Without sources of packages, telemetry and updates, the SDK uses no network.
+    let no_sources = "<configuration><packageSources><clear/></packageSources></configuration>";
+    fs::write(home.join("nuget.config"), no_sources).expect("a file");
+    let node = Node::builder(&*cluster).start().expect("a node");
+    run(Command::new("dotnet")
+        .args(["run", "Flag.cs", "--disable-build-servers", "--", "on"])
+        .current_dir(&home)
+        .envs([("HOME", &home), ("XDG_DATA_HOME", &home)])
+        .env("DOTNET_CLI_TELEMETRY_OPTOUT", "true")
+        .env("DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE", "true")
+        .env("DOTNET_GENERATE_ASPNET_CERTIFICATE", "false")
+        .env("DOTNET_SYSTEM_GLOBALIZATION_INVARIANT", "true")
+        .env("LD_LIBRARY_PATH", run_time_files())
+        .env("PLASMID_CLUSTER", cluster));
+    assert_eq!(node.host().shared().get("sale"), Ok(Some(b"on".into())));
 }
