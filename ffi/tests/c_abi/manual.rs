@@ -9,7 +9,7 @@ use plasmid::{Node, Status};
 
 use crate::install::cmake;
 use crate::running::{Member, TIMEOUT, wait_until};
-use crate::toolchain::{C99, CPP17, Linking, build, prefix, repository, run, scratch};
+use crate::toolchain::{C99, CPP17, Linking, build, output_of, prefix, repository, run, scratch};
 
 const SECRET: &str = "276770d95e82fa3b2e626b76a38133d769c981fc1d9011628ceb2e4455e39b18";
 
@@ -78,6 +78,36 @@ fn the_routing_table_follows_a_backend() {
     member.expect(&format!("route {id} to 10.0.0.7:80"));
     node.close().expect("a node");
     member.expect(&format!("drop {id}"));
+}
+
+#[test]
+fn the_example_for_messages_sends_and_receives() {
+    let (node, mut command) = beside_a_node(&example("c/messages.c", &[]), "messages");
+    let mut reader = node.host().messages("chat").expect("a reader");
+    let member = Member::start(&mut command);
+    let greeting = reader.next_timeout(TIMEOUT).expect("a host").expect("a message");
+    assert_eq!(greeting.value(), b"hello");
+    node.host().broadcast("chat", "welcome").expect("a write");
+    member.expect("welcome");
+}
+
+#[test]
+#[ignore = "needs Meson"]
+fn the_project_for_meson_adds_to_a_total() {
+    let build = scratch("build");
+    run(Command::new("meson")
+        .arg("setup")
+        .args([&build, &repository().join("examples/c")])
+        .args(["--werror", "--warnlevel=3"])
+        .env("PKG_CONFIG_PATH", prefix().join("lib/pkgconfig")));
+    run(Command::new("ninja").current_dir(&build));
+
+    let (node, mut command) = beside_a_node(&build.join("totals"), "meson");
+    node.wait_ready(TIMEOUT).expect("a node");
+    node.host().add_to_total(b"visits/", b"ada", 2, 60 * TIMEOUT).expect("an add");
+    // The example waits for a seed, however slow the machine is.
+    command.env("PLASMID_SEEDS", node.addresses()[0].to_string());
+    assert_eq!(output_of(&mut command), "visits: 3\n");
 }
 
 #[test]

@@ -1,0 +1,2 @@
+project('totals', 'c')
+executable('totals', 'totals.c', dependencies: dependency('plasmid'))
