@@ -170,7 +170,8 @@ inline ChangesPage Host::changes(View cursor, std::size_t limit, View prefix,
     if (change.kind == ChangeKind::reset) {
       detail::fail(Error(PLASMID_CURSOR,
                          "the cursor is too old or not from this host: discard what you have "
-                         "read, and start again with an empty cursor"));
+                         "read, and start again with an empty cursor. For a prefix, call "
+                         "changes(prefix) without a limit"));
     }
     page.list.push_back(change);
     page.cursor = position();

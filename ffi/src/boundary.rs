@@ -174,7 +174,7 @@ fn check_extent(name: &str, start: *const u8, len: usize) -> Outcome {
 #[inline(never)]
 fn invalid_extent(name: &str, len: usize) -> Failure {
     Failure::invalid(if isize::try_from(len).is_err() {
-        format!("{name} is longer than any object can be: {len}")
+        format!("{name} is longer than any object can be: {len}; for a string, use PLASMID_TEXT")
     } else {
         format!("{name} is NULL, but its length is {len}")
     })

@@ -89,7 +89,11 @@ impl Header {
     }
 
     fn mismatch<H: Handle>(&self) -> String {
-        format!("the call needs a {}, but the handle is a {}", H::kind(), self.kind)
+        let advice = match (*H::kind(), *self.kind) {
+            ("plasmid_host", "plasmid_node") => ": get its host with plasmid_node_host",
+            _ => "",
+        };
+        format!("the call needs a {}, but the handle is a {}{advice}", H::kind(), self.kind)
     }
 }
 
@@ -114,7 +118,8 @@ impl<T: Send> Object for Mutex<T> {
     fn acquire(&self) -> Outcome<MutexGuard<'_, T>> {
         self.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => {
-                Failure::new(PLASMID_BUSY, "another thread is using this handle; try again")
+                let text = "another thread is using this handle; try again, or give each its own";
+                Failure::new(PLASMID_BUSY, text)
             }
             TryLockError::Poisoned(_) => Failure::panicked(),
         })

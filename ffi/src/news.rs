@@ -1,8 +1,9 @@
 //! `plasmid_news`: waiting for changes to a host.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use plasmid::News;
+use plasmid::{Error, News};
 
 use crate::boundary::Out;
 use crate::cancel::in_slices;
@@ -22,15 +23,37 @@ use crate::sys;
 /// Local writes are news too. Spurious wakeups are possible. Each waiting thread needs its own
 /// notifier. A notifier can outlive its host.
 pub struct plasmid_news {
-    inner: Inner<News>,
+    inner: Inner<Notifier>,
 }
-impl_handle!(plasmid_news, News);
+impl_handle!(plasmid_news, Notifier);
 
-impl Object for News {
-    type Guard<'a> = &'a News;
+pub(crate) struct Notifier {
+    news: News,
+    has_waiter: AtomicBool,
+    has_warned: AtomicBool,
+}
 
-    fn acquire(&self) -> Outcome<&News> {
+impl Object for Notifier {
+    type Guard<'a> = &'a Notifier;
+
+    fn acquire(&self) -> Outcome<&Notifier> {
         Ok(self)
+    }
+}
+
+impl Notifier {
+    /// Runs `wait`. A second waiter gets only a warning, because a pool of threads can work so.
+    fn wait(&self, wait: impl FnOnce(&News) -> Result<bool, Error>) -> Outcome {
+        let is_second = self.has_waiter.swap(true, Ordering::Relaxed);
+        if is_second && !self.has_warned.swap(true, Ordering::Relaxed) {
+            sys::try_warn(
+                "two threads wait on one plasmid_news, but a change wakes only one of them: \
+                 give each thread its own notifier",
+            );
+        }
+        let is_news = wait(&self.news);
+        self.has_waiter.store(false, Ordering::Relaxed);
+        if is_news? { Ok(()) } else { Err(Failure::new(PLASMID_TIMED_OUT, "there is no news")) }
     }
 }
 
@@ -42,7 +65,9 @@ pub unsafe extern "C" fn plasmid_news_new(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, news) = unsafe { (Ref::new(host), Out::new("news", news)) };
-    host.create(news, |host| Ok(host.news()?))
+    host.create(news, |host| {
+        Ok(Notifier { news: host.news()?, has_waiter: false.into(), has_warned: false.into() })
+    })
 }
 
 /// Free a notifier. NULL is allowed.
@@ -67,7 +92,7 @@ pub unsafe extern "C" fn plasmid_news_wait_uninterrupted(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let news = unsafe { Ref::new(news) };
-    in_slices(timeout_ms, |time| news.call(|news| or_timed_out(news.wait(Some(time))?)))
+    in_slices(timeout_ms, |time| news.call(|it| it.wait(|news| news.wait(Some(time)))))
 }
 
 /// Like `plasmid_news_wait_uninterrupted`, but also return `PLASMID_TIMED_OUT` when a signal
@@ -79,7 +104,7 @@ pub unsafe extern "C" fn plasmid_news_wait(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let news = unsafe { Ref::new(news) };
-    in_slices(timeout_ms, |time| news.call(|news| or_timed_out(news.wait_or_signal(Some(time))?)))
+    in_slices(timeout_ms, |time| news.call(|it| it.wait(|news| news.wait_or_signal(Some(time)))))
 }
 
 /// Signal the notifier, as a change would. The current or next wait then returns `PLASMID_OK`. Use
@@ -91,11 +116,7 @@ pub unsafe extern "C" fn plasmid_news_wake(news: *const plasmid_news) -> plasmid
     // SAFETY: the C program passes a valid handle, as the header requires.
     let news = unsafe { Ref::new(news) };
     // Recording an error would take a lock, which a signal handler must not do.
-    news.peek().map(News::wake).err().unwrap_or(PLASMID_OK)
-}
-
-fn or_timed_out(is_news: bool) -> Outcome {
-    if is_news { Ok(()) } else { Err(Failure::new(PLASMID_TIMED_OUT, "there is no news")) }
+    news.peek().map(|it| it.news.wake()).err().unwrap_or(PLASMID_OK)
 }
 
 /// Get a file descriptor for `poll` and event loops that becomes readable when the host may have
@@ -114,9 +135,9 @@ pub unsafe extern "C" fn plasmid_news_fd(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (news, fd) = unsafe { (Ref::new(news), Out::new("fd", fd)) };
-    news.call(|news| {
+    news.call(|it| {
         let place = fd.required()?;
-        place.put(sys::descriptor(news).ok_or_else(|| {
+        place.put(sys::descriptor(&it.news).ok_or_else(|| {
             Failure::not_found("this platform has no file descriptors: wait in a thread instead")
         })?);
         Ok(())
