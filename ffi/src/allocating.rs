@@ -2,7 +2,7 @@
 
 use std::ffi::c_void;
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::handle::{self, Ref};
 use crate::host::plasmid_host;
 use crate::monitor::{next_event, problem_lines};
@@ -24,8 +24,7 @@ pub unsafe extern "C" fn plasmid_error_text(
     status: plasmid_status,
     text: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid pointer, as the header requires.
-    let text = unsafe { Out::new("text", text) };
+    from_c!(Out(text));
     // SAFETY: the C program passes a valid handle, as the header requires.
     handle::create(text, || Ok(unsafe { handle::error_text(handle, status) }?.into_bytes()))
 }
@@ -38,9 +37,7 @@ pub unsafe extern "C" fn plasmid_host_get_bytes(
     key_len: usize,
     value: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, value) =
-        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("value", value)) };
+    from_c!(Ref(host), Input(key, key_len), Out(value));
     host.create(value, |host| or_not_found(host.get(key.bytes()?)?, NO_VALUE))
 }
 
@@ -52,9 +49,7 @@ pub unsafe extern "C" fn plasmid_shared_get_bytes(
     key_len: usize,
     value: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, value) =
-        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("value", value)) };
+    from_c!(Ref(host), Input(key, key_len), Out(value));
     host.create(value, |host| or_not_found(host.shared().get(key.bytes()?)?, NO_SHARED_VALUE))
 }
 
@@ -64,8 +59,7 @@ pub unsafe extern "C" fn plasmid_shared_last_refusal_bytes(
     host: *const plasmid_host,
     text: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, text) = unsafe { (Ref::new(host), Out::new("text", text)) };
+    from_c!(Ref(host), Out(text));
     host.create(text, |host| Ok(host.read(last_refusal)??.into_bytes()))
 }
 
@@ -78,9 +72,7 @@ pub unsafe extern "C" fn plasmid_node_event_bytes(
     text: *mut *mut plasmid_bytes,
     number: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, text, number) =
-        unsafe { (Ref::new(node), Out::new("text", text), Out::new("number", number)) };
+    from_c!(Ref(node), Out(text), Out(number));
     node.create(text, |node| {
         let number = number.required()?;
         let event = next_event(node, after, timeout_ms)?;
@@ -95,8 +87,7 @@ pub unsafe extern "C" fn plasmid_node_problems_bytes(
     node: *const plasmid_node,
     text: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, text) = unsafe { (Ref::new(node), Out::new("text", text)) };
+    from_c!(Ref(node), Out(text));
     node.create(text, |node| Ok(problem_lines(node).into_bytes()))
 }
 
@@ -106,8 +97,7 @@ pub unsafe extern "C" fn plasmid_node_report_bytes(
     node: *const plasmid_node,
     text: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, text) = unsafe { (Ref::new(node), Out::new("text", text)) };
+    from_c!(Ref(node), Out(text));
     node.create(text, |node| Ok(node.report()?.into_bytes()))
 }
 
@@ -117,7 +107,6 @@ pub unsafe extern "C" fn plasmid_node_metrics_bytes(
     node: *const plasmid_node,
     text: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, text) = unsafe { (Ref::new(node), Out::new("text", text)) };
+    from_c!(Ref(node), Out(text));
     node.create(text, |node| Ok(node.metrics().into_bytes()))
 }

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use plasmid::{Batch, Host};
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::plasmid_status;
@@ -32,8 +32,7 @@ pub unsafe extern "C" fn plasmid_batch_new(
     host: *mut plasmid_host,
     batch: *mut *mut plasmid_batch,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, batch) = unsafe { (Ref::new(host), Out::new("batch", batch)) };
+    from_c!(Ref(host), Out(batch));
     host.create(batch, |host| {
         // If a panic has poisoned the host, fail now instead of at the commit.
         host.read(|_| ())?;
@@ -57,8 +56,7 @@ pub unsafe extern "C" fn plasmid_batch_error(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (batch, out) = unsafe { (Ref::new(batch), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(batch), Buffer(out, out_cap, out_len));
     batch.copy_error(status, out)
 }
 
@@ -73,10 +71,7 @@ pub unsafe extern "C" fn plasmid_batch_set(
     value: *const c_void,
     value_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (batch, key, value) = unsafe {
-        (Ref::new(batch), Input::new("key", key, key_len), Input::new("value", value, value_len))
-    };
+    from_c!(Ref(batch), Input(key, key_len), Input(value, value_len));
     batch.call(|mut state| {
         state.batch.set(key.bytes()?, value.bytes()?);
         Ok(())
@@ -92,8 +87,7 @@ pub unsafe extern "C" fn plasmid_batch_delete(
     key: *const c_void,
     key_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (batch, key) = unsafe { (Ref::new(batch), Input::new("key", key, key_len)) };
+    from_c!(Ref(batch), Input(key, key_len));
     batch.call(|mut state| {
         state.batch.delete(key.bytes()?);
         Ok(())
@@ -113,8 +107,7 @@ pub unsafe extern "C" fn plasmid_batch_commit(
     batch: *mut plasmid_batch,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (batch, version) = unsafe { (Ref::new(batch), Out::new("version", version)) };
+    from_c!(Ref(batch), Out(version));
     batch.call(|mut state| {
         let committed = state.host.commit(&state.batch)?;
         state.batch.clear();

@@ -13,6 +13,24 @@ use std::slice;
 use crate::status::{Failure, Outcome, PLASMID_BUFFER_TOO_SHORT};
 use crate::sys;
 
+/// Replaces the pointer arguments of an exported function by safe values with the same names. For
+/// example, `from_c!(Ref(host), Input(key, key_len))` makes `host` a `Ref`, and `key` an [`Input`].
+///
+/// # Safety
+///
+/// The arguments must be those that the C program has passed, so that the contract above holds.
+macro_rules! from_c {
+    ($($kind:ident($name:ident $(, $more:ident)*)),+) => {
+        // SAFETY: the C program passes valid pointers, as the header requires.
+        $(let $name = unsafe { from_c!(@$kind $name $($more)*) };)+
+    };
+    (@Ref $handle:ident) => { Ref::new($handle) };
+    (@Input $start:ident $len:ident) => { Input::new(stringify!($start), $start, $len) };
+    (@Out $place:ident) => { Out::new(stringify!($place), $place) };
+    (@Buffer $out:ident $capacity:ident $len:ident) => { Buffer::new($out, $capacity, $len) };
+}
+pub(crate) use from_c;
+
 /// An input argument: bytes borrowed from the C program for the duration of one call.
 pub(crate) struct Input<'a> {
     name: &'static str,

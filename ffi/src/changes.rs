@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use plasmid::{Change, Changes, Error, Filter, Host};
 
-use crate::boundary::{Buffer, Out};
+use crate::boundary::{Buffer, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::iterate::exhausted;
@@ -262,13 +262,8 @@ pub unsafe extern "C" fn plasmid_changes_next(
     changes: *mut plasmid_changes,
     change: *mut plasmid_change,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (changes, change) = unsafe { (Ref::new(changes), Out::new("change", change)) };
-    changes.call(|mut reader| {
-        let place = change.required()?;
-        place.put(reader.next()?);
-        Ok(())
-    })
+    from_c!(Ref(changes), Out(change));
+    changes.get(change, |mut reader| reader.next())
 }
 
 const fn kind_of(change: &Change<'_>) -> u32 {
@@ -301,8 +296,7 @@ pub unsafe extern "C" fn plasmid_changes_cursor(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (changes, out) = unsafe { (Ref::new(changes), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(changes), Buffer(out, out_cap, out_len));
     changes.call(|reader| out.check()?.put(reader.cursor()))
 }
 

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard};
 
 use plasmid::Settings;
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{self, Handle, Inner, Object, Ref, free, impl_handle};
 use crate::status::{Failure, Outcome, plasmid_status};
 use crate::sys;
@@ -97,8 +97,7 @@ pub(crate) fn create_from_config<H: Handle>(
 /// Create a config with the default options. Free `*config` with `plasmid_config_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_new(config: *mut *mut plasmid_config) -> plasmid_status {
-    // SAFETY: the C program passes a valid pointer, as the header requires.
-    let config = unsafe { Out::new("config", config) };
+    from_c!(Out(config));
     handle::create(config, || Ok(LockedSettings::default()))
 }
 
@@ -118,8 +117,7 @@ pub unsafe extern "C" fn plasmid_config_error(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, out) = unsafe { (Ref::new(config), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(config), Buffer(out, out_cap, out_len));
     config.copy_error(status, out)
 }
 
@@ -134,8 +132,7 @@ pub unsafe extern "C" fn plasmid_config_set_cluster(
     name: *const c_void,
     name_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, name) = unsafe { (Ref::new(config), Input::new("name", name, name_len)) };
+    from_c!(Ref(config), Input(name, name_len));
     config.set(|settings| Ok(settings.set("cluster", name.bytes()?)?))
 }
 

@@ -3,7 +3,7 @@
 
 use std::ffi::c_void;
 
-use crate::boundary::Out;
+use crate::boundary::{Out, from_c};
 use crate::changes::plasmid_changes;
 use crate::config::{plasmid_config, plasmid_config_set_compression};
 use crate::handle::Ref;
@@ -149,8 +149,7 @@ pub unsafe extern "C" fn plasmid_config_set_remembered_deletes(
     limit: u64,
 ) -> plasmid_status {
     let _ = limit;
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let config = unsafe { Ref::new(config) };
+    from_c!(Ref(config));
     config.set(|_| Ok(()))
 }
 
@@ -254,11 +253,6 @@ pub unsafe extern "C" fn plasmid_changes_more(
     changes: *const plasmid_changes,
     flag: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (changes, flag) = unsafe { (Ref::new(changes), Out::new("flag", flag)) };
-    changes.call(|mut reader| {
-        let place = flag.required()?;
-        place.put(reader.has_next()?.into());
-        Ok(())
-    })
+    from_c!(Ref(changes), Out(flag));
+    changes.get(flag, |mut reader| Ok(reader.has_next()?.into()))
 }

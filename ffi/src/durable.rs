@@ -3,7 +3,7 @@
 use std::ffi::c_void;
 use std::path::PathBuf;
 
-use crate::boundary::Input;
+use crate::boundary::{Input, from_c};
 use crate::config::{plasmid_config, set};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
@@ -31,8 +31,7 @@ pub unsafe extern "C" fn plasmid_config_set_path(
     path: *const c_void,
     path_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, path) = unsafe { (Ref::new(config), Input::new("path", path, path_len)) };
+    from_c!(Ref(config), Input(path, path_len));
     config.set(|settings| {
         match path.bytes()? {
             [] => settings.unset("path"),
@@ -56,8 +55,7 @@ pub unsafe extern "C" fn plasmid_config_set_data_dir(
     path: *const c_void,
     path_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, path) = unsafe { (Ref::new(config), Input::new("path", path, path_len)) };
+    from_c!(Ref(config), Input(path, path_len));
     config.set(|settings| match path.bytes()? {
         [] => Err(Failure::invalid("the path of the data directory is empty")),
         _ => Ok(settings.set("data_dir", path_of(&path)?)?),
@@ -91,8 +89,7 @@ pub unsafe extern "C" fn plasmid_config_set_relaxed(
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_close(host: *mut plasmid_host) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let host = unsafe { Ref::new(host) };
+    from_c!(Ref(host));
     host.call(|host| Ok(host.close()?))
 }
 

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use plasmid::{Exchange, Rounds};
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::plasmid_status;
@@ -36,8 +36,7 @@ pub unsafe extern "C" fn plasmid_exchange_new(
     one_round: u32,
     exchange: *mut *mut plasmid_exchange,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, exchange) = unsafe { (Ref::new(host), Out::new("exchange", exchange)) };
+    from_c!(Ref(host), Out(exchange));
     host.create(exchange, |host| {
         let rounds = rounds(one_round)?;
         Ok(Mutex::new(ExchangeState { exchange: host.exchange(rounds)?, rounds }))
@@ -55,8 +54,7 @@ pub unsafe extern "C" fn plasmid_exchange_new_read_only(
     one_round: u32,
     exchange: *mut *mut plasmid_exchange,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, exchange) = unsafe { (Ref::new(host), Out::new("exchange", exchange)) };
+    from_c!(Ref(host), Out(exchange));
     host.create(exchange, |host| {
         let rounds = rounds(one_round)?;
         Ok(Mutex::new(ExchangeState { exchange: host.read_only_exchange(rounds)?, rounds }))
@@ -79,8 +77,7 @@ pub unsafe extern "C" fn plasmid_exchange_error(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (exchange, out) = unsafe { (Ref::new(exchange), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(exchange), Buffer(out, out_cap, out_len));
     exchange.copy_error(status, out)
 }
 
@@ -89,8 +86,7 @@ pub unsafe extern "C" fn plasmid_exchange_error(
 pub unsafe extern "C" fn plasmid_exchange_enable_push(
     exchange: *mut plasmid_exchange,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let exchange = unsafe { Ref::new(exchange) };
+    from_c!(Ref(exchange));
     exchange.call(|mut state| {
         check_push(state.rounds)?;
         Ok(state.exchange.enable_push()?)
@@ -107,8 +103,7 @@ pub unsafe extern "C" fn plasmid_exchange_receive(
     data: *const c_void,
     data_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (exchange, data) = unsafe { (Ref::new(exchange), Input::new("data", data, data_len)) };
+    from_c!(Ref(exchange), Input(data, data_len));
     exchange.call(|mut state| Ok(state.exchange.receive(data.bytes()?)?))
 }
 
@@ -120,8 +115,7 @@ pub unsafe extern "C" fn plasmid_exchange_transmit(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (exchange, out) = unsafe { (Ref::new(exchange), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(exchange), Buffer(out, out_cap, out_len));
     exchange.call(|mut state| {
         let out = out.check()?;
         let bytes = state.exchange.transmit(out.capacity)?;
@@ -137,12 +131,8 @@ pub unsafe extern "C" fn plasmid_exchange_is_finished(
     exchange: *const plasmid_exchange,
     flag: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (exchange, flag) = unsafe { (Ref::new(exchange), Out::new("flag", flag)) };
-    exchange.call(|state| {
-        flag.required()?.put(state.exchange.is_finished().into());
-        Ok(())
-    })
+    from_c!(Ref(exchange), Out(flag));
+    exchange.get(flag, |state| Ok(state.exchange.is_finished().into()))
 }
 
 /// Get the number of rounds that the exchange has completed.
@@ -151,10 +141,6 @@ pub unsafe extern "C" fn plasmid_exchange_rounds(
     exchange: *const plasmid_exchange,
     rounds: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (exchange, rounds) = unsafe { (Ref::new(exchange), Out::new("rounds", rounds)) };
-    exchange.call(|state| {
-        rounds.required()?.put(state.exchange.rounds());
-        Ok(())
-    })
+    from_c!(Ref(exchange), Out(rounds));
+    exchange.get(rounds, |state| Ok(state.exchange.rounds()))
 }

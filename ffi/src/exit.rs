@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, Once, PoisonError, Weak};
 
 use plasmid::Node;
 
+use crate::boundary::from_c;
 use crate::handle::{Ref, catch};
 use crate::node::plasmid_node;
 use crate::status::{Failure, plasmid_status};
@@ -18,8 +19,7 @@ static NODES: Mutex<Vec<Weak<Node>>> = Mutex::new(Vec::new());
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_close_at_exit(node: *mut plasmid_node) -> plasmid_status {
     static HOOK: Once = Once::new();
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let node = unsafe { Ref::new(node) };
+    from_c!(Ref(node));
     node.call(|node| {
         let run_at_exit = sys::RUN_AT_EXIT
             .ok_or_else(|| Failure::not_found("this platform cannot close a node at exit"))?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use plasmid::{Error, Gossiper, GossiperConfig, Host};
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::metrics::{counter_named, plasmid_counters};
@@ -143,9 +143,7 @@ pub unsafe extern "C" fn plasmid_gossiper_add_seed(
     address: *const c_void,
     address_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, address) =
-        unsafe { (Ref::new(gossiper), Input::new("address", address, address_len)) };
+    from_c!(Ref(gossiper), Input(address, address_len));
     gossiper.call(|mut state| Ok(state.gossiper.add_seed(address.bytes()?)?))
 }
 
@@ -156,9 +154,7 @@ pub unsafe extern "C" fn plasmid_gossiper_remove_seed(
     address: *const c_void,
     address_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, address) =
-        unsafe { (Ref::new(gossiper), Input::new("address", address, address_len)) };
+    from_c!(Ref(gossiper), Input(address, address_len));
     gossiper.call(|mut state| {
         state.gossiper.remove_seed(address.bytes()?);
         Ok(())
@@ -183,14 +179,7 @@ pub unsafe extern "C" fn plasmid_gossiper_receive(
     sender_len: usize,
     now_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, data, sender) = unsafe {
-        (
-            Ref::new(gossiper),
-            Input::new("data", data, data_len),
-            Input::new("sender", sender, sender_len),
-        )
-    };
+    from_c!(Ref(gossiper), Input(data, data_len), Input(sender, sender_len));
     gossiper.call(|mut state| {
         let (data, sender, now) =
             (data.bytes()?, sender.bytes()?, checked_time(state.gossiper.host(), now_ms)?);
@@ -220,14 +209,11 @@ pub unsafe extern "C" fn plasmid_gossiper_transmit(
     address_len: *mut usize,
     now_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, out, address) = unsafe {
-        (
-            Ref::new(gossiper),
-            Buffer::new(out, out_cap, out_len),
-            Buffer::new(address, address_cap, address_len),
-        )
-    };
+    from_c!(
+        Ref(gossiper),
+        Buffer(out, out_cap, out_len),
+        Buffer(address, address_cap, address_len)
+    );
     gossiper.call(|mut state| {
         let (out, address) = (out.check()?, address.check_as("address", "address_len")?);
         state.gossiper.check_open()?;
@@ -254,8 +240,7 @@ pub unsafe extern "C" fn plasmid_gossiper_timeout(
     gossiper: *const plasmid_gossiper,
     ms: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, ms) = unsafe { (Ref::new(gossiper), Out::new("ms", ms)) };
+    from_c!(Ref(gossiper), Out(ms));
     gossiper.call(|state| {
         let timeout = if state.pending.is_empty() { millis(state.gossiper.timeout()) } else { 0 };
         ms.required()?.put(timeout);
@@ -273,12 +258,8 @@ pub unsafe extern "C" fn plasmid_gossiper_is_ready(
     gossiper: *const plasmid_gossiper,
     flag: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, flag) = unsafe { (Ref::new(gossiper), Out::new("flag", flag)) };
-    gossiper.call(|state| {
-        flag.required()?.put(state.gossiper.is_ready().into());
-        Ok(())
-    })
+    from_c!(Ref(gossiper), Out(flag));
+    gossiper.get(flag, |state| Ok(state.gossiper.is_ready().into()))
 }
 
 /// Set `*flag` to 1 if the program can stop after `plasmid_host_leave`, or after
@@ -292,12 +273,8 @@ pub unsafe extern "C" fn plasmid_gossiper_has_left(
     gossiper: *const plasmid_gossiper,
     flag: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, flag) = unsafe { (Ref::new(gossiper), Out::new("flag", flag)) };
-    gossiper.call(|state| {
-        flag.required()?.put((state.pending.is_empty() && state.gossiper.has_left()?).into());
-        Ok(())
-    })
+    from_c!(Ref(gossiper), Out(flag));
+    gossiper.get(flag, |state| Ok((state.pending.is_empty() && state.gossiper.has_left()?).into()))
 }
 
 /// Create an iterator over all members that have not left or been evicted, including this host,
@@ -307,8 +284,7 @@ pub unsafe extern "C" fn plasmid_gossiper_members(
     gossiper: *const plasmid_gossiper,
     members: *mut *mut plasmid_members,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, members) = unsafe { (Ref::new(gossiper), Out::new("members", members)) };
+    from_c!(Ref(gossiper), Out(members));
     gossiper.create(members, |state| {
         let mut rows = Rows::new();
         for member in state.gossiper.members()? {
@@ -329,15 +305,8 @@ pub unsafe extern "C" fn plasmid_gossiper_counter(
     name_len: usize,
     value: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, name, value) = unsafe {
-        (Ref::new(gossiper), Input::new("name", name, name_len), Out::new("value", value))
-    };
-    gossiper.call(|state| {
-        let (name, place) = (name.bytes()?, value.required()?);
-        place.put(counter_named(state.gossiper.counters()?, name)?);
-        Ok(())
-    })
+    from_c!(Ref(gossiper), Input(name, name_len), Out(value));
+    gossiper.get(value, |state| counter_named(state.gossiper.counters()?, name.bytes()?))
 }
 
 /// Create an iterator over all counters of the gossiper: members by state, failing seeds, traffic
@@ -347,7 +316,6 @@ pub unsafe extern "C" fn plasmid_gossiper_counters(
     gossiper: *const plasmid_gossiper,
     counters: *mut *mut plasmid_counters,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (gossiper, counters) = unsafe { (Ref::new(gossiper), Out::new("counters", counters)) };
+    from_c!(Ref(gossiper), Out(counters));
     gossiper.create(counters, |state| Ok(Mutex::new(state.gossiper.counters()?.into_iter())))
 }

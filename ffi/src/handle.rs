@@ -108,6 +108,17 @@ pub(crate) trait Object: Send + Sync {
     fn acquire(&self) -> Outcome<Self::Guard<'_>>;
 }
 
+/// An object that several threads can use at once.
+pub(crate) trait Concurrent: Send + Sync + 'static {}
+
+impl<T: Concurrent> Object for T {
+    type Guard<'a> = &'a T;
+
+    fn acquire(&self) -> Outcome<&T> {
+        Ok(self)
+    }
+}
+
 /// An object for one thread at a time. A concurrent call fails with `PLASMID_BUSY`.
 impl<T: Send> Object for Mutex<T> {
     type Guard<'a>
@@ -230,6 +241,20 @@ impl<'a, H: Handle> Ref<'a, H> {
         work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome,
     ) -> plasmid_status {
         self.try_call(work).map_or_else(|failure| failure.status, |()| PLASMID_OK)
+    }
+
+    /// Runs `work` on the handle's object, and writes the result to `out`. If `out` is NULL, this
+    /// fails before `work` can change anything.
+    pub(crate) fn get<T>(
+        self,
+        out: Out<T>,
+        work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<T>,
+    ) -> plasmid_status {
+        self.call(|object| {
+            let place = out.required()?;
+            place.put(work(object)?);
+            Ok(())
+        })
     }
 
     /// Runs `work` on the handle's object, and writes the result to `out` as a new handle. An error

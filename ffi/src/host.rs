@@ -4,9 +4,9 @@ use std::ffi::c_void;
 
 use plasmid::{Answer, Error, Host, core};
 
-use crate::boundary::{Buffer, CheckedBuffer, Input, Out};
+use crate::boundary::{Buffer, CheckedBuffer, Input, Out, from_c};
 use crate::config::{create_from_config, plasmid_config, without_addresses};
-use crate::handle::{Inner, Object, Ref, free, impl_handle, status_of};
+use crate::handle::{Concurrent, Inner, Ref, free, impl_handle, status_of};
 use crate::status::{Outcome, plasmid_status};
 
 /// The minimum budget (size limit) of a message, in bytes. A host with secrets needs 33 more.
@@ -34,13 +34,7 @@ pub struct plasmid_host {
 }
 impl_handle!(plasmid_host, Host);
 
-impl Object for Host {
-    type Guard<'a> = &'a Host;
-
-    fn acquire(&self) -> Outcome<&Host> {
-        Ok(self)
-    }
-}
+impl Concurrent for Host {}
 
 impl Ref<'_, plasmid_host> {
     /// Runs `work` under the host's read lock. `work` must be quick, because it blocks writers.
@@ -73,9 +67,7 @@ pub unsafe extern "C" fn plasmid_host_new(
     config: *const plasmid_config,
     host: *mut *mut plasmid_host,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (id, config, host) =
-        unsafe { (Input::new("id", id, id_len), Ref::new(config), Out::new("host", host)) };
+    from_c!(Input(id, id_len), Ref(config), Out(host));
     create_from_config(config, host, |settings| {
         Ok(without_addresses(settings).create_host(id.bytes()?)?)
     })
@@ -110,8 +102,7 @@ pub unsafe extern "C" fn plasmid_host_error(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, out) = unsafe { (Ref::new(host), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(host), Buffer(out, out_cap, out_len));
     host.copy_error(status, out)
 }
 
@@ -137,8 +128,7 @@ pub unsafe extern "C" fn plasmid_host_initiate(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, out) = unsafe { (Ref::new(host), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(host), Buffer(out, out_cap, out_len));
     host.call(|host| {
         let out = out.check()?;
         let message = host.initiate(out.capacity);
@@ -175,15 +165,7 @@ pub unsafe extern "C" fn plasmid_host_receive(
     out_len: *mut usize,
     again: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, data, out, again) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("data", data, data_len),
-            Buffer::new(out, out_cap, out_len),
-            Out::new("again", again),
-        )
-    };
+    from_c!(Ref(host), Input(data, data_len), Buffer(out, out_cap, out_len), Out(again));
     host.call(|host| {
         let out = out.check()?;
         let data = data.bytes()?;

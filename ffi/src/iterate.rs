@@ -7,7 +7,7 @@ use std::sync::Mutex;
 
 use plasmid::{Participant, Update};
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::participant::{millis, presence_filter, presence_of};
@@ -103,8 +103,7 @@ pub unsafe extern "C" fn plasmid_host_participants(
     presence: u32,
     participants: *mut *mut plasmid_participants,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participants) = unsafe { (Ref::new(host), Out::new("participants", participants)) };
+    from_c!(Ref(host), Out(participants));
     host.create(participants, |host| {
         let (presence, mut rows) = (presence_filter(presence)?, Rows::new());
         for participant in host.view()?.participants() {
@@ -126,18 +125,14 @@ pub unsafe extern "C" fn plasmid_participants_next(
     participants: *mut plasmid_participants,
     participant: *mut plasmid_participant,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (participants, participant) =
-        unsafe { (Ref::new(participants), Out::new("participant", participant)) };
-    participants.call(|mut participants| {
-        let place = participant.required()?;
+    from_c!(Ref(participants), Out(participant));
+    participants.get(participant, |mut participants| {
         let (next, bytes) = participants.next().ok_or_else(exhausted)?;
-        place.put(plasmid_participant {
+        Ok(plasmid_participant {
             id: plasmid_slice::lend(Some(&bytes[next.id.clone()])),
             presence: next.presence,
             last_heard_ms: next.last_heard_ms,
-        });
-        Ok(())
+        })
     })
 }
 
@@ -160,9 +155,7 @@ pub unsafe extern "C" fn plasmid_host_get_from_all(
     key_len: usize,
     values: *mut *mut plasmid_values,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, values) =
-        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("values", values)) };
+    from_c!(Ref(host), Input(key, key_len), Out(values));
     host.create(values, |host| Ok(value_rows(host.get_from_all(key.bytes()?)?)))
 }
 
@@ -174,9 +167,7 @@ pub unsafe extern "C" fn plasmid_host_get_from_alive(
     key_len: usize,
     values: *mut *mut plasmid_values,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, values) =
-        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("values", values)) };
+    from_c!(Ref(host), Input(key, key_len), Out(values));
     host.create(values, |host| Ok(value_rows(host.get_from_alive(key.bytes()?)?)))
 }
 
@@ -199,15 +190,12 @@ pub unsafe extern "C" fn plasmid_values_next(
     values: *mut plasmid_values,
     value: *mut plasmid_value,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (values, value) = unsafe { (Ref::new(values), Out::new("value", value)) };
-    values.call(|mut values| {
-        let place = value.required()?;
+    from_c!(Ref(values), Out(value));
+    values.get(value, |mut values| {
         let (next, bytes) = values.next().ok_or_else(exhausted)?;
         let [participant, value] =
             next.clone().map(|range| plasmid_slice::lend(Some(&bytes[range])));
-        place.put(plasmid_value { participant, value });
-        Ok(())
+        Ok(plasmid_value { participant, value })
     })
 }
 
@@ -233,14 +221,7 @@ pub unsafe extern "C" fn plasmid_host_entries(
     order: u32,
     entries: *mut *mut plasmid_entries,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, entries) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("entries", entries),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(entries));
     iterate(host, participant, entries, |participant| match order {
         PLASMID_BY_KEY => Ok(participant.entries()),
         PLASMID_BY_VERSION => Ok(participant.updates().collect()),
@@ -263,15 +244,7 @@ pub unsafe extern "C" fn plasmid_host_history(
     key_len: usize,
     entries: *mut *mut plasmid_entries,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, key, entries) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Input::new("key", key, key_len),
-            Out::new("entries", entries),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Input(key, key_len), Out(entries));
     iterate(host, participant, entries, |participant| Ok(participant.history(key.bytes()?)))
 }
 
@@ -283,17 +256,14 @@ pub unsafe extern "C" fn plasmid_entries_next(
     entries: *mut plasmid_entries,
     entry: *mut plasmid_entry,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (entries, entry) = unsafe { (Ref::new(entries), Out::new("entry", entry)) };
-    entries.call(|mut entries| {
-        let place = entry.required()?;
+    from_c!(Ref(entries), Out(entry));
+    entries.get(entry, |mut entries| {
         let (next, bytes) = entries.next().ok_or_else(exhausted)?;
-        place.put(plasmid_entry {
+        Ok(plasmid_entry {
             key: plasmid_slice::lend(Some(&bytes[next.key.clone()])),
             value: plasmid_slice::lend(next.value.clone().map(|value| &bytes[value])),
             version: next.version,
-        });
-        Ok(())
+        })
     })
 }
 

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use plasmid::{Diff, Diffs, Live, LiveEntry};
 
-use crate::boundary::{Buffer, Input, Out};
-use crate::handle::{Inner, Object, Ref, free, impl_handle};
+use crate::boundary::{Buffer, Input, Out, from_c};
+use crate::handle::{Concurrent, Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::news::timeout;
 use crate::slice::plasmid_slice;
-use crate::status::{Failure, Outcome, PLASMID_TIMED_OUT, plasmid_status};
+use crate::status::{Failure, PLASMID_TIMED_OUT, plasmid_status};
 
 /// A live view: the current keys with a prefix. Each call sees the host at one moment, so a batch
 /// appears at once. A view is thread-safe, and can outlive its host.
@@ -20,13 +20,7 @@ pub struct plasmid_live {
 }
 impl_handle!(plasmid_live, Live);
 
-impl Object for Live {
-    type Guard<'a> = &'a Live;
-
-    fn acquire(&self) -> Outcome<&Live> {
-        Ok(self)
-    }
-}
+impl Concurrent for Live {}
 
 /// A reader of the differences of a view, for one thread at a time. It can outlive the view.
 pub struct plasmid_diffs {
@@ -91,10 +85,7 @@ pub unsafe extern "C" fn plasmid_host_live(
     prefix_len: usize,
     live: *mut *mut plasmid_live,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix, live) = unsafe {
-        (Ref::new(host), Input::new("prefix", prefix, prefix_len), Out::new("live", live))
-    };
+    from_c!(Ref(host), Input(prefix, prefix_len), Out(live));
     host.create(live, |host| Ok(host.live(prefix.bytes()?)?))
 }
 
@@ -106,10 +97,7 @@ pub unsafe extern "C" fn plasmid_shared_live(
     prefix_len: usize,
     live: *mut *mut plasmid_live,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix, live) = unsafe {
-        (Ref::new(host), Input::new("prefix", prefix, prefix_len), Out::new("live", live))
-    };
+    from_c!(Ref(host), Input(prefix, prefix_len), Out(live));
     host.create(live, |host| Ok(host.shared().live(prefix.bytes()?)?))
 }
 
@@ -119,8 +107,7 @@ pub unsafe extern "C" fn plasmid_live_entries(
     live: *const plasmid_live,
     items: *mut *mut plasmid_items,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (live, items) = unsafe { (Ref::new(live), Out::new("items", items)) };
+    from_c!(Ref(live), Out(items));
     live.create(items, |live| Ok(items_of(live.entries()?.into_iter().map(row))))
 }
 
@@ -138,10 +125,7 @@ pub unsafe extern "C" fn plasmid_live_owner(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (live, key, out) = unsafe {
-        (Ref::new(live), Input::new("key", key, key_len), Buffer::new(out, out_cap, out_len))
-    };
+    from_c!(Ref(live), Input(key, key_len), Buffer(out, out_cap, out_len));
     live.call(|live| {
         let (out, owner) = (out.check()?, live.owner(key.bytes()?)?);
         out.put(&owner.ok_or_else(|| Failure::not_found("the view has no member"))?)
@@ -158,9 +142,7 @@ pub unsafe extern "C" fn plasmid_live_owners(
     count: usize,
     items: *mut *mut plasmid_items,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (live, key, items) =
-        unsafe { (Ref::new(live), Input::new("key", key, key_len), Out::new("items", items)) };
+    from_c!(Ref(live), Input(key, key_len), Out(items));
     live.create(items, |live| {
         let owners = live.owners(key.bytes()?, count)?.into_iter();
         Ok(items_of(owners.map(|id| [Some(id.into()), None, None, None])))
@@ -174,8 +156,7 @@ pub unsafe extern "C" fn plasmid_live_diffs(
     live: *const plasmid_live,
     diffs: *mut *mut plasmid_diffs,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (live, diffs) = unsafe { (Ref::new(live), Out::new("diffs", diffs)) };
+    from_c!(Ref(live), Out(diffs));
     live.create(diffs, |live| Ok(Mutex::new(live.diffs()?)))
 }
 
@@ -194,8 +175,7 @@ pub unsafe extern "C" fn plasmid_diffs_next(
     timeout_ms: u64,
     items: *mut *mut plasmid_items,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (diffs, items) = unsafe { (Ref::new(diffs), Out::new("items", items)) };
+    from_c!(Ref(diffs), Out(items));
     diffs.create(items, |mut diffs| {
         let diff = diffs.next_timeout(timeout(timeout_ms).unwrap_or(Duration::MAX))?;
         let timed_out = || Failure::new(PLASMID_TIMED_OUT, "the view has not changed");
@@ -209,8 +189,7 @@ pub unsafe extern "C" fn plasmid_items_next(
     items: *mut plasmid_items,
     item: *mut plasmid_item,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (items, item) = unsafe { (Ref::new(items), Out::new("item", item)) };
+    from_c!(Ref(items), Out(item));
     items.call(|mut items| {
         let place = item.required()?;
         let row =

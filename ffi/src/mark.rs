@@ -4,7 +4,7 @@ use std::ffi::c_void;
 
 use plasmid::MemberState::{Alive, Failed, Stopped, Suspect};
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::monitor::state_of;
@@ -22,14 +22,7 @@ pub unsafe extern "C" fn plasmid_host_member_state(
     participant_len: usize,
     state: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, state) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("state", state),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(state));
     host.call(|host| {
         let (state, found) = (state.required()?, host.member_state(participant.bytes()?)?);
         state.put(state_of(or_not_found(found, "this participant is not present")?));
@@ -54,9 +47,7 @@ pub unsafe extern "C" fn plasmid_host_mark(
     participant_len: usize,
     state: u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant) =
-        unsafe { (Ref::new(host), Input::new("participant", participant, participant_len)) };
+    from_c!(Ref(host), Input(participant, participant_len));
     host.call(|host| {
         let known = [Alive, Suspect, Failed, Stopped].into_iter().find(|it| state_of(*it) == state);
         let state = known.ok_or_else(|| {

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use plasmid::{Message, MessageKind, Messages};
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::cancel::in_slices;
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
@@ -57,14 +57,7 @@ pub unsafe extern "C" fn plasmid_host_broadcast(
     value: *const c_void,
     value_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, topic, value) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("topic", topic, topic_len),
-            Input::new("value", value, value_len),
-        )
-    };
+    from_c!(Ref(host), Input(topic, topic_len), Input(value, value_len));
     host.call(|host| Ok(host.broadcast(topic.bytes()?, value.bytes()?)?))
 }
 
@@ -83,15 +76,7 @@ pub unsafe extern "C" fn plasmid_host_send(
     value: *const c_void,
     value_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, member, topic, value) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("member", member, member_len),
-            Input::new("topic", topic, topic_len),
-            Input::new("value", value, value_len),
-        )
-    };
+    from_c!(Ref(host), Input(member, member_len), Input(topic, topic_len), Input(value, value_len));
     host.call(|host| Ok(host.send(member.bytes()?, topic.bytes()?, value.bytes()?)?))
 }
 
@@ -106,10 +91,7 @@ pub unsafe extern "C" fn plasmid_host_messages(
     prefix_len: usize,
     messages: *mut *mut plasmid_messages,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix, messages) = unsafe {
-        (Ref::new(host), Input::new("prefix", prefix, prefix_len), Out::new("messages", messages))
-    };
+    from_c!(Ref(host), Input(prefix, prefix_len), Out(messages));
     host.create(messages, |host| {
         Ok(Mutex::new(Reader { messages: host.messages(prefix.bytes()?)?, lent: None }))
     })
@@ -128,8 +110,7 @@ pub unsafe extern "C" fn plasmid_messages_next(
     timeout_ms: u64,
     message: *mut plasmid_message,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (messages, message) = unsafe { (Ref::new(messages), Out::new("message", message)) };
+    from_c!(Ref(messages), Out(message));
     in_slices(timeout_ms, |time| {
         messages.call(|mut reader| {
             let (place, next) = (message.required()?, reader.messages.next_timeout(time)?);

@@ -4,7 +4,7 @@ use std::ffi::c_void;
 use std::sync::Mutex;
 use std::vec;
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::iterate::exhausted;
 use crate::node::plasmid_node;
@@ -35,8 +35,7 @@ pub unsafe extern "C" fn plasmid_node_metrics(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(node), Buffer(out, out_cap, out_len));
     node.call(|node| out.check()?.put(node.metrics().as_bytes()))
 }
 
@@ -51,14 +50,8 @@ pub unsafe extern "C" fn plasmid_node_counter(
     name_len: usize,
     value: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, name, value) =
-        unsafe { (Ref::new(node), Input::new("name", name, name_len), Out::new("value", value)) };
-    node.call(|node| {
-        let (name, place) = (name.bytes()?, value.required()?);
-        place.put(counter_named(node.counters(), name)?);
-        Ok(())
-    })
+    from_c!(Ref(node), Input(name, name_len), Out(value));
+    node.get(value, |node| counter_named(node.counters(), name.bytes()?))
 }
 
 pub(crate) fn counter_named(counters: Vec<(&str, u64)>, name: &[u8]) -> Outcome<u64> {
@@ -79,8 +72,7 @@ pub unsafe extern "C" fn plasmid_node_counters(
     node: *const plasmid_node,
     counters: *mut *mut plasmid_counters,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, counters) = unsafe { (Ref::new(node), Out::new("counters", counters)) };
+    from_c!(Ref(node), Out(counters));
     node.create(counters, |node| Ok(Mutex::new(node.counters().into_iter())))
 }
 
@@ -92,13 +84,10 @@ pub unsafe extern "C" fn plasmid_counters_next(
     counters: *mut plasmid_counters,
     counter: *mut plasmid_counter,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (counters, counter) = unsafe { (Ref::new(counters), Out::new("counter", counter)) };
-    counters.call(|mut counters| {
-        let place = counter.required()?;
+    from_c!(Ref(counters), Out(counter));
+    counters.get(counter, |mut counters| {
         let (name, value) = counters.next().ok_or_else(exhausted)?;
-        place.put(plasmid_counter { name: plasmid_slice::lend(Some(name.as_bytes())), value });
-        Ok(())
+        Ok(plasmid_counter { name: plasmid_slice::lend(Some(name.as_bytes())), value })
     })
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use plasmid::{Event, MemberState, Node, Stats};
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::iterate::exhausted;
 use crate::node::plasmid_node;
@@ -74,8 +74,7 @@ pub unsafe extern "C" fn plasmid_node_members(
     node: *const plasmid_node,
     members: *mut *mut plasmid_members,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, members) = unsafe { (Ref::new(node), Out::new("members", members)) };
+    from_c!(Ref(node), Out(members));
     node.create(members, |node| {
         let mut rows = Rows::new();
         for member in node.members()? {
@@ -114,17 +113,14 @@ pub unsafe extern "C" fn plasmid_members_next(
     members: *mut plasmid_members,
     member: *mut plasmid_member,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (members, member) = unsafe { (Ref::new(members), Out::new("member", member)) };
-    members.call(|mut members| {
-        let place = member.required()?;
+    from_c!(Ref(members), Out(member));
+    members.get(member, |mut members| {
         let (next, bytes) = members.next().ok_or_else(exhausted)?;
-        place.put(plasmid_member {
+        Ok(plasmid_member {
             id: plasmid_slice::lend(Some(&bytes[next.id.clone()])),
             state: next.state,
             address: plasmid_slice::lend(next.address.clone().map(|address| &bytes[address])),
-        });
-        Ok(())
+        })
     })
 }
 
@@ -148,10 +144,7 @@ pub unsafe extern "C" fn plasmid_node_machine_of(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, id, out) = unsafe {
-        (Ref::new(node), Input::new("id", id, id_len), Buffer::new(out, out_cap, out_len))
-    };
+    from_c!(Ref(node), Input(id, id_len), Buffer(out, out_cap, out_len));
     node.call(|node| {
         let (out, place) = (out.check()?, node.place(id.bytes()?)?);
         out.put(or_not_found(place.machine(), "this member has no known machine")?.as_bytes())
@@ -170,10 +163,7 @@ pub unsafe extern "C" fn plasmid_node_zone_of(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, id, out) = unsafe {
-        (Ref::new(node), Input::new("id", id, id_len), Buffer::new(out, out_cap, out_len))
-    };
+    from_c!(Ref(node), Input(id, id_len), Buffer(out, out_cap, out_len));
     node.call(|node| {
         let (out, place) = (out.check()?, node.place(id.bytes()?)?);
         out.put(or_not_found(place.zone(), "this member has no known zone")?.as_bytes())
@@ -191,8 +181,7 @@ pub unsafe extern "C" fn plasmid_node_address(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(node), Buffer(out, out_cap, out_len));
     node.call(|node| {
         let out = out.check()?;
         let address =
@@ -220,9 +209,7 @@ pub unsafe extern "C" fn plasmid_node_event(
     out_len: *mut usize,
     number: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, out, number) =
-        unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len), Out::new("number", number)) };
+    from_c!(Ref(node), Buffer(out, out_cap, out_len), Out(number));
     node.call(|node| {
         let (out, number) = (out.check()?, number.required()?);
         let event = next_event(node, after, timeout_ms)?;
@@ -247,8 +234,7 @@ pub unsafe extern "C" fn plasmid_node_report(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(node), Buffer(out, out_cap, out_len));
     node.call(|node| out.check()?.put(node.report()?.as_bytes()))
 }
 
@@ -262,8 +248,7 @@ pub unsafe extern "C" fn plasmid_node_problems(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(node), Buffer(out, out_cap, out_len));
     node.call(|node| out.check()?.put(problem_lines(node).as_bytes()))
 }
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use plasmid::{Error, News};
 
-use crate::boundary::Out;
+use crate::boundary::{Out, from_c};
 use crate::cancel::in_slices;
-use crate::handle::{Inner, Object, Ref, free, impl_handle};
+use crate::handle::{Concurrent, Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, PLASMID_OK, PLASMID_TIMED_OUT, plasmid_status};
 use crate::sys;
@@ -33,13 +33,7 @@ pub(crate) struct Notifier {
     has_warned: AtomicBool,
 }
 
-impl Object for Notifier {
-    type Guard<'a> = &'a Notifier;
-
-    fn acquire(&self) -> Outcome<&Notifier> {
-        Ok(self)
-    }
-}
+impl Concurrent for Notifier {}
 
 impl Notifier {
     /// Runs `wait`. A second waiter gets only a warning, because a pool of threads can work so.
@@ -63,8 +57,7 @@ pub unsafe extern "C" fn plasmid_news_new(
     host: *const plasmid_host,
     news: *mut *mut plasmid_news,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, news) = unsafe { (Ref::new(host), Out::new("news", news)) };
+    from_c!(Ref(host), Out(news));
     host.create(news, |host| {
         Ok(Notifier { news: host.news()?, has_waiter: false.into(), has_warned: false.into() })
     })
@@ -90,8 +83,7 @@ pub unsafe extern "C" fn plasmid_news_wait_uninterrupted(
     news: *const plasmid_news,
     timeout_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let news = unsafe { Ref::new(news) };
+    from_c!(Ref(news));
     in_slices(timeout_ms, |time| news.call(|it| it.wait(|news| news.wait(Some(time)))))
 }
 
@@ -102,8 +94,7 @@ pub unsafe extern "C" fn plasmid_news_wait(
     news: *const plasmid_news,
     timeout_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let news = unsafe { Ref::new(news) };
+    from_c!(Ref(news));
     in_slices(timeout_ms, |time| news.call(|it| it.wait(|news| news.wait_or_signal(Some(time)))))
 }
 
@@ -113,8 +104,7 @@ pub unsafe extern "C" fn plasmid_news_wait(
 /// Any thread can call this during a wait. A signal handler can too, if it restores `errno`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_news_wake(news: *const plasmid_news) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let news = unsafe { Ref::new(news) };
+    from_c!(Ref(news));
     // Recording an error would take a lock, which a signal handler must not do.
     news.peek().map(|it| it.news.wake()).err().unwrap_or(PLASMID_OK)
 }
@@ -133,14 +123,11 @@ pub unsafe extern "C" fn plasmid_news_fd(
     news: *const plasmid_news,
     fd: *mut i32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (news, fd) = unsafe { (Ref::new(news), Out::new("fd", fd)) };
-    news.call(|it| {
-        let place = fd.required()?;
-        place.put(sys::descriptor(&it.news).ok_or_else(|| {
+    from_c!(Ref(news), Out(fd));
+    news.get(fd, |it| {
+        sys::descriptor(&it.news).ok_or_else(|| {
             Failure::not_found("this platform has no file descriptors: wait in a thread instead")
-        })?);
-        Ok(())
+        })
     })
 }
 

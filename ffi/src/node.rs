@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use plasmid::{Host, Node, NodeBuilder, OptionValue, Settings};
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::cancel::in_slices;
 use crate::config::{create_from_config, plasmid_config};
-use crate::handle::{Inner, Object, Ref, free, impl_handle};
+use crate::handle::{Concurrent, Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
 
@@ -20,13 +20,7 @@ pub struct plasmid_node {
 }
 impl_handle!(plasmid_node, Arc<Node>);
 
-impl Object for Arc<Node> {
-    type Guard<'a> = &'a Arc<Node>;
-
-    fn acquire(&self) -> Outcome<&Arc<Node>> {
-        Ok(self)
-    }
-}
+impl Concurrent for Arc<Node> {}
 
 fn keeps_events(config: Ref<'_, plasmid_config>) -> bool {
     config.try_call(|draft| Ok(draft.keeps_events)).unwrap_or(false)
@@ -73,9 +67,7 @@ pub unsafe extern "C" fn plasmid_node_new(
     config: *const plasmid_config,
     node: *mut *mut plasmid_node,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (id, config, node) =
-        unsafe { (Input::new("id", id, id_len), Ref::new(config), Out::new("node", node)) };
+    from_c!(Input(id, id_len), Ref(config), Out(node));
     let keeps_events = keeps_events(config);
     create_from_config(config, node, |mut settings| {
         if let id @ [_, ..] = id.bytes()? {
@@ -95,8 +87,7 @@ pub unsafe extern "C" fn plasmid_node_from_env(
     defaults: *const plasmid_config,
     node: *mut *mut plasmid_node,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (defaults, node) = unsafe { (Ref::new(defaults), Out::new("node", node)) };
+    from_c!(Ref(defaults), Out(node));
     let keeps_events = keeps_events(defaults);
     create_from_config(defaults, node, |mut settings| {
         settings.read_env()?;
@@ -121,8 +112,7 @@ pub unsafe extern "C" fn plasmid_node_error(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(node), Buffer(out, out_cap, out_len));
     node.copy_error(status, out)
 }
 
@@ -136,8 +126,7 @@ pub unsafe extern "C" fn plasmid_node_host(
     node: *const plasmid_node,
     host: *mut *mut plasmid_host,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, host) = unsafe { (Ref::new(node), Out::new("host", host)) };
+    from_c!(Ref(node), Out(host));
     node.create(host, |node| Ok(Host::clone(node.host())))
 }
 
@@ -153,8 +142,7 @@ pub unsafe extern "C" fn plasmid_node_owning_host(
     node: *const plasmid_node,
     host: *mut *mut plasmid_host,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, host) = unsafe { (Ref::new(node), Out::new("host", host)) };
+    from_c!(Ref(node), Out(host));
     node.create_owning(host, |node| Ok((Host::clone(node.host()), Some(node.clone()))))
 }
 
@@ -171,8 +159,7 @@ pub unsafe extern "C" fn plasmid_node_wait_joined(
     node: *mut plasmid_node,
     timeout_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let node = unsafe { Ref::new(node) };
+    from_c!(Ref(node));
     in_slices(timeout_ms, |time| node.call(|node| Ok(node.wait_joined(time)?)))
 }
 
@@ -192,8 +179,7 @@ pub unsafe extern "C" fn plasmid_node_wait_ready(
     timeout_ms: u64,
     has_state: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, has_state) = unsafe { (Ref::new(node), Out::new("has_state", has_state)) };
+    from_c!(Ref(node), Out(has_state));
     in_slices(timeout_ms, |time| {
         node.call(|node| {
             has_state.put_if_wanted(node.wait_ready(time)?.into());
@@ -213,16 +199,14 @@ pub unsafe extern "C" fn plasmid_node_wait_ready(
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_close(node: *mut plasmid_node) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let node = unsafe { Ref::new(node) };
+    from_c!(Ref(node));
     node.call(|node| Ok(node.close()?))
 }
 
 /// Start `plasmid_node_close`, without blocking. Later writes return `PLASMID_CLOSED`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_begin_close(node: *mut plasmid_node) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let node = unsafe { Ref::new(node) };
+    from_c!(Ref(node));
     node.call(|node| {
         node.begin_close();
         Ok(())
@@ -241,8 +225,7 @@ pub unsafe extern "C" fn plasmid_node_wait_closed(
     node: *mut plasmid_node,
     timeout_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let node = unsafe { Ref::new(node) };
+    from_c!(Ref(node));
     in_slices(timeout_ms, |time| node.call(|node| Ok(node.wait_closed(time)?)))
 }
 
@@ -259,8 +242,7 @@ pub unsafe extern "C" fn plasmid_node_leave(
     node: *mut plasmid_node,
     timeout_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let node = unsafe { Ref::new(node) };
+    from_c!(Ref(node));
     node.call(|node| Ok(node.leave(Duration::from_millis(timeout_ms))?))
 }
 
@@ -274,8 +256,7 @@ pub unsafe extern "C" fn plasmid_node_join(
     address: *const c_void,
     address_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (node, address) = unsafe { (Ref::new(node), Input::new("address", address, address_len)) };
+    from_c!(Ref(node), Input(address, address_len));
     node.call(|node| Ok(node.join(&[text(&address)?])?))
 }
 
@@ -295,9 +276,7 @@ pub unsafe extern "C" fn plasmid_config_add_seed(
     address: *const c_void,
     address_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, address) =
-        unsafe { (Ref::new(config), Input::new("address", address, address_len)) };
+    from_c!(Ref(config), Input(address, address_len));
     config.set(|settings| {
         let mut seeds = vec![text(&address)?];
         if let Some(OptionValue::List(earlier)) = settings.get("seeds") {
@@ -319,9 +298,7 @@ pub unsafe extern "C" fn plasmid_config_set_listen(
     address: *const c_void,
     address_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, address) =
-        unsafe { (Ref::new(config), Input::new("address", address, address_len)) };
+    from_c!(Ref(config), Input(address, address_len));
     config.set(|settings| Ok(settings.set("listen", text(&address)?)?))
 }
 
@@ -334,9 +311,7 @@ pub unsafe extern "C" fn plasmid_config_set_advertise(
     address: *const c_void,
     address_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, address) =
-        unsafe { (Ref::new(config), Input::new("address", address, address_len)) };
+    from_c!(Ref(config), Input(address, address_len));
     config.set(|settings| {
         match text(&address)?.as_str() {
             "" => settings.unset("advertise"),
@@ -350,8 +325,7 @@ pub unsafe extern "C" fn plasmid_config_set_advertise(
 /// them to standard error until the first call of that function. A host ignores this.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_keep_events(config: *mut plasmid_config) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let config = unsafe { Ref::new(config) };
+    from_c!(Ref(config));
     config.call(|mut draft| {
         draft.keeps_events = true;
         Ok(())

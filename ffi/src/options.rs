@@ -2,7 +2,7 @@
 
 use std::ffi::c_void;
 
-use crate::boundary::Input;
+use crate::boundary::{Input, from_c};
 use crate::config::plasmid_config;
 use crate::handle::Ref;
 use crate::status::plasmid_status;
@@ -19,8 +19,7 @@ pub unsafe extern "C" fn plasmid_config_set(
     name_len: usize,
     value: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, name) = unsafe { (Ref::new(config), Input::new("name", name, name_len)) };
+    from_c!(Ref(config), Input(name, name_len));
     config.set(|settings| Ok(settings.set(&String::from_utf8_lossy(name.bytes()?), value)?))
 }
 
@@ -42,10 +41,7 @@ pub unsafe extern "C" fn plasmid_config_set_text(
     text: *const c_void,
     text_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, name, text) = unsafe {
-        (Ref::new(config), Input::new("name", name, name_len), Input::new("text", text, text_len))
-    };
+    from_c!(Ref(config), Input(name, name_len), Input(text, text_len));
     config.set(|settings| {
         Ok(settings.set_text(&String::from_utf8_lossy(name.bytes()?), text.os_str()?)?)
     })
@@ -61,7 +57,6 @@ pub unsafe extern "C" fn plasmid_config_set_text(
 /// Returns `PLASMID_INVALID_ARGUMENT` if a variable is invalid. The error text names it.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_read_env(config: *mut plasmid_config) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let config = unsafe { Ref::new(config) };
+    from_c!(Ref(config));
     config.set(|settings| Ok(settings.read_env()?))
 }

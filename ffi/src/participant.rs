@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use plasmid::{Participant, Status};
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::read::{UNKNOWN_PARTICIPANT, or_not_found};
@@ -34,14 +34,7 @@ pub unsafe extern "C" fn plasmid_host_presence(
     participant_len: usize,
     presence: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, presence) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("presence", presence),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(presence));
     read(host, participant, presence, |participant| Ok(presence_of(participant)))
 }
 
@@ -77,14 +70,7 @@ pub unsafe extern "C" fn plasmid_host_generation_of(
     participant_len: usize,
     generation: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, generation) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("generation", generation),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(generation));
     read(host, participant, generation, |participant| Ok(participant.generation()))
 }
 
@@ -99,14 +85,7 @@ pub unsafe extern "C" fn plasmid_host_max_version(
     participant_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, version) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("version", version),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(version));
     read(host, participant, version, |participant| Ok(participant.max_version()))
 }
 
@@ -121,14 +100,7 @@ pub unsafe extern "C" fn plasmid_host_compacted_version(
     participant_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, version) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("version", version),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(version));
     read(host, participant, version, |participant| Ok(participant.compacted_version()))
 }
 
@@ -142,14 +114,7 @@ pub unsafe extern "C" fn plasmid_host_key_count(
     participant_len: usize,
     count: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, count) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("count", count),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(count));
     read(host, participant, count, |participant| Ok(participant.len()))
 }
 
@@ -169,14 +134,7 @@ pub unsafe extern "C" fn plasmid_host_last_heard(
     participant_len: usize,
     ms: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, ms) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("ms", ms),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(ms));
     read(host, participant, ms, |participant| {
         let heard = participant.last_heard().map(millis);
         or_not_found(heard, "there is no evidence that this participant is alive")
@@ -196,14 +154,7 @@ pub unsafe extern "C" fn plasmid_host_staleness(
     participant_len: usize,
     ms: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, ms) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("ms", ms),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(ms));
     read(host, participant, ms, |participant| {
         let staleness = participant.staleness().map(millis);
         or_not_found(staleness, "this copy was never known to be complete")
@@ -224,10 +175,7 @@ pub unsafe extern "C" fn plasmid_host_acked_version(
     peer_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, peer, version) = unsafe {
-        (Ref::new(host), Input::new("peer", peer, peer_len), Out::new("version", version))
-    };
+    from_c!(Ref(host), Input(peer, peer_len), Out(version));
     host.read(|host| {
         let version = version.required()?;
         let acked = host.acked_version(peer.bytes()?);

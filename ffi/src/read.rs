@@ -4,7 +4,7 @@ use std::ffi::c_void;
 
 use plasmid::core;
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::snapshot::plasmid_bytes;
@@ -22,10 +22,7 @@ pub unsafe extern "C" fn plasmid_host_get(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, out) = unsafe {
-        (Ref::new(host), Input::new("key", key, key_len), Buffer::new(out, out_cap, out_len))
-    };
+    from_c!(Ref(host), Input(key, key_len), Buffer(out, out_cap, out_len));
     host.read(|host| {
         let out = out.check()?;
         out.put(or_not_found(host.get(key.bytes()?), NO_VALUE)?)
@@ -48,15 +45,8 @@ pub unsafe extern "C" fn plasmid_host_get_from(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, key, out) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Input::new("key", key, key_len),
-            Buffer::new(out, out_cap, out_len),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Input(key, key_len));
+    from_c!(Buffer(out, out_cap, out_len));
     host.read(|host| {
         let (out, participant, key) = (out.check()?, participant.bytes()?, key.bytes()?);
         let participant = or_not_found(host.participant(participant), UNKNOWN_PARTICIPANT)?;
@@ -77,15 +67,7 @@ pub unsafe extern "C" fn plasmid_host_get_bytes_from(
     key_len: usize,
     value: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, key, value) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Input::new("key", key, key_len),
-            Out::new("value", value),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Input(key, key_len), Out(value));
     host.create(value, |host| {
         or_not_found(
             host.get_from(participant.bytes()?, key.bytes()?)?,
@@ -105,8 +87,7 @@ pub unsafe extern "C" fn plasmid_host_id(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, out) = unsafe { (Ref::new(host), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(host), Buffer(out, out_cap, out_len));
     host.read(|host| out.check()?.put(host.id()))
 }
 

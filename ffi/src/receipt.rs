@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use plasmid::{Host, Quorum, WaitSeen};
 
-use crate::boundary::Out;
+use crate::boundary::{Out, from_c};
 use crate::cancel::in_slices;
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
@@ -44,8 +44,7 @@ pub unsafe extern "C" fn plasmid_host_wait_seen(
     peers: u64,
     timeout_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let host = unsafe { Ref::new(host) };
+    from_c!(Ref(host));
     host.call(|host| {
         let waiting = begin(host, version, peers)?;
         if waiting.wait_or_signal(timeout(timeout_ms))? {
@@ -76,8 +75,7 @@ pub unsafe extern "C" fn plasmid_receipt_new(
     peers: u64,
     receipt: *mut *mut plasmid_receipt,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, receipt) = unsafe { (Ref::new(host), Out::new("receipt", receipt)) };
+    from_c!(Ref(host), Out(receipt));
     host.create(receipt, |host| Ok(Mutex::new(begin(host, version, peers)?)))
 }
 
@@ -100,8 +98,7 @@ pub unsafe extern "C" fn plasmid_receipt_new_by(
     machines: u64,
     receipt: *mut *mut plasmid_receipt,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, receipt) = unsafe { (Ref::new(host), Out::new("receipt", receipt)) };
+    from_c!(Ref(host), Out(receipt));
     let quorum = Quorum::default().machines(machines);
     let quorum = match peers {
         0 => quorum,
@@ -128,8 +125,7 @@ pub unsafe extern "C" fn plasmid_receipt_wait(
     receipt: *mut plasmid_receipt,
     timeout_ms: u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let receipt = unsafe { Ref::new(receipt) };
+    from_c!(Ref(receipt));
     in_slices(timeout_ms, |time| {
         receipt.call(|waiting| {
             let start = Instant::now();

@@ -4,7 +4,7 @@ use std::ffi::c_void;
 
 use plasmid::{OptionValue, Secret, Settings, core, new_secret};
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::config::{plasmid_config, set};
 use crate::handle::{Ref, catch, status_of};
 use crate::host::plasmid_host;
@@ -27,8 +27,7 @@ pub unsafe extern "C" fn plasmid_new_secret(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let out = unsafe { Buffer::new(out, out_cap, out_len) };
+    from_c!(Buffer(out, out_cap, out_len));
     status_of(&catch(|| out.check()?.put(new_secret()?.as_bytes())))
 }
 
@@ -47,8 +46,7 @@ pub unsafe extern "C" fn plasmid_config_add_secret(
     secret: *const c_void,
     secret_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, secret) = unsafe { (Ref::new(config), Input::new("secret", secret, secret_len)) };
+    from_c!(Ref(config), Input(secret, secret_len));
     config.set(|settings| {
         let mut secrets = vec![parse(secret.bytes()?)?];
         if let Some(OptionValue::Secrets(earlier)) = settings.get("secrets") {
@@ -104,8 +102,7 @@ pub unsafe extern "C" fn plasmid_host_set_secrets_text(
     text: *const c_void,
     text_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, text) = unsafe { (Ref::new(host), Input::new("text", text, text_len)) };
+    from_c!(Ref(host), Input(text, text_len));
     host.call(|host| {
         let mut settings = Settings::new();
         settings.set_text("secrets", text.os_str()?)?;
@@ -122,8 +119,7 @@ pub unsafe extern "C" fn plasmid_host_refused_messages(
     status: plasmid_status,
     count: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, count) = unsafe { (Ref::new(host), Out::new("count", count)) };
+    from_c!(Ref(host), Out(count));
     host.read(|host| {
         let count = count.required()?;
         count.put(refused(host, status)?);

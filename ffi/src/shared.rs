@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use plasmid::core;
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::iterate::{entry_rows, plasmid_entries};
@@ -42,8 +42,8 @@ pub unsafe extern "C" fn plasmid_shared_set(
     value_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { set(host, (key, key_len), (value, value_len), None, version) }
+    from_c!(Ref(host), Input(key, key_len), Input(value, value_len), Out(version));
+    change(host, version, |host| Ok(host.set_shared(key.bytes()?, value.bytes()?, None)?))
 }
 
 /// Set a key in the shared map that expires after `ttl_ms` milliseconds. Use this for short-lived
@@ -69,31 +69,7 @@ pub unsafe extern "C" fn plasmid_shared_set_expiring(
     version: *mut u64,
 ) -> plasmid_status {
     let ttl = Some(Duration::from_millis(ttl_ms));
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { set(host, (key, key_len), (value, value_len), ttl, version) }
-}
-
-/// Sets a shared key, with an optional TTL.
-///
-/// # Safety
-///
-/// The pointers must be valid arguments for `plasmid_shared_set`.
-unsafe fn set(
-    host: *mut plasmid_host,
-    (key, key_len): (*const c_void, usize),
-    (value, value_len): (*const c_void, usize),
-    ttl: Option<Duration>,
-    version: *mut u64,
-) -> plasmid_status {
-    // SAFETY: the caller guarantees that the pointers are valid.
-    let (host, key, value, version) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("key", key, key_len),
-            Input::new("value", value, value_len),
-            Out::new("version", version),
-        )
-    };
+    from_c!(Ref(host), Input(key, key_len), Input(value, value_len), Out(version));
     change(host, version, |host| Ok(host.set_shared(key.bytes()?, value.bytes()?, ttl)?))
 }
 
@@ -115,9 +91,7 @@ pub unsafe extern "C" fn plasmid_shared_delete(
     key_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, version) =
-        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("version", version)) };
+    from_c!(Ref(host), Input(key, key_len), Out(version));
     change(host, version, |host| Ok(host.delete_shared(key.bytes()?)?.unwrap_or(0)))
 }
 
@@ -133,10 +107,7 @@ pub unsafe extern "C" fn plasmid_shared_get(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, out) = unsafe {
-        (Ref::new(host), Input::new("key", key, key_len), Buffer::new(out, out_cap, out_len))
-    };
+    from_c!(Ref(host), Input(key, key_len), Buffer(out, out_cap, out_len));
     host.read(|host| {
         let out = out.check()?;
         out.put(or_not_found(host.view().get_shared(key.bytes()?), NO_SHARED_VALUE)?)
@@ -154,9 +125,7 @@ pub unsafe extern "C" fn plasmid_shared_ttl(
     key_len: usize,
     ttl_ms: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, ttl_ms) =
-        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("ttl_ms", ttl_ms)) };
+    from_c!(Ref(host), Input(key, key_len), Out(ttl_ms));
     host.read(|host| {
         let (ttl_ms, found) = (ttl_ms.required()?, host.view().shared_ttl_ms(key.bytes()?));
         ttl_ms.put(or_not_found(found, NO_SHARED_VALUE)?.unwrap_or(u64::MAX));
@@ -175,8 +144,7 @@ pub unsafe extern "C" fn plasmid_shared_entries(
     host: *const plasmid_host,
     entries: *mut *mut plasmid_entries,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, entries) = unsafe { (Ref::new(host), Out::new("entries", entries)) };
+    from_c!(Ref(host), Out(entries));
     // Copying can be slow, so read from a view instead of holding the host's lock.
     host.create(entries, |host| Ok(entry_rows(host.view()?.shared_entries())))
 }
@@ -187,13 +155,8 @@ pub unsafe extern "C" fn plasmid_shared_key_count(
     host: *const plasmid_host,
     count: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, count) = unsafe { (Ref::new(host), Out::new("count", count)) };
-    host.call(|host| {
-        let place = count.required()?;
-        place.put(host.shared().len()?);
-        Ok(())
-    })
+    from_c!(Ref(host), Out(count));
+    host.get(count, |host| Ok(host.shared().len()?))
 }
 
 /// Get the number of shared keys that this host has dropped from its gossip before they expired,
@@ -231,8 +194,7 @@ pub unsafe extern "C" fn plasmid_shared_last_refusal(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, out) = unsafe { (Ref::new(host), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(host), Buffer(out, out_cap, out_len));
     host.read(|host| out.check()?.put(last_refusal(host)?.as_bytes()))
 }
 

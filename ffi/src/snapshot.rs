@@ -2,12 +2,12 @@
 
 use std::ffi::c_void;
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::config::{create_from_config, plasmid_config, without_addresses};
-use crate::handle::{Inner, Object, Ref, free, impl_handle};
+use crate::handle::{Concurrent, Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::slice::plasmid_slice;
-use crate::status::{Outcome, plasmid_status};
+use crate::status::plasmid_status;
 
 /// An immutable byte buffer that the library has allocated. It is thread-safe.
 pub struct plasmid_bytes {
@@ -15,13 +15,7 @@ pub struct plasmid_bytes {
 }
 impl_handle!(plasmid_bytes, Vec<u8>);
 
-impl Object for Vec<u8> {
-    type Guard<'a> = &'a [u8];
-
-    fn acquire(&self) -> Outcome<&[u8]> {
-        Ok(self)
-    }
-}
+impl Concurrent for Vec<u8> {}
 
 /// Serialise the host's entire state for `plasmid_host_restore`: its own map, its copies of other
 /// maps, the shared map, expiry deadlines and the clock. This is for programs that manage their own
@@ -35,8 +29,7 @@ pub unsafe extern "C" fn plasmid_host_snapshot(
     host: *const plasmid_host,
     bytes: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, bytes) = unsafe { (Ref::new(host), Out::new("bytes", bytes)) };
+    from_c!(Ref(host), Out(bytes));
     host.create(bytes, |host| Ok(host.snapshot()?))
 }
 
@@ -61,9 +54,7 @@ pub unsafe extern "C" fn plasmid_host_restore(
     config: *const plasmid_config,
     host: *mut *mut plasmid_host,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (data, config, host) =
-        unsafe { (Input::new("data", data, data_len), Ref::new(config), Out::new("host", host)) };
+    from_c!(Input(data, data_len), Ref(config), Out(host));
     create_from_config(config, host, |settings| {
         Ok(without_addresses(settings).restore_host(data.bytes()?)?)
     })
@@ -75,12 +66,8 @@ pub unsafe extern "C" fn plasmid_bytes_data(
     bytes: *const plasmid_bytes,
     data: *mut plasmid_slice,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (bytes, data) = unsafe { (Ref::new(bytes), Out::new("data", data)) };
-    bytes.call(|bytes| {
-        data.required()?.put(plasmid_slice::lend(Some(bytes)));
-        Ok(())
-    })
+    from_c!(Ref(bytes), Out(data));
+    bytes.get(data, |bytes| Ok(plasmid_slice::lend(Some(bytes))))
 }
 
 /// Free a buffer. NULL is allowed.

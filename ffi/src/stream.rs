@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use plasmid::{Host, Mode, Rounds, Stream};
 
-use crate::boundary::{Buffer, Input, Out};
+use crate::boundary::{Buffer, Input, Out, from_c};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
@@ -68,8 +68,7 @@ pub unsafe extern "C" fn plasmid_stream_new(
     one_round: u32,
     stream: *mut *mut plasmid_stream,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, stream) = unsafe { (Ref::new(host), Out::new("stream", stream)) };
+    from_c!(Ref(host), Out(stream));
     host.create(stream, |host| {
         let rounds = rounds(one_round)?;
         let stream = host.create_stream(rounds, Mode::Pull)?;
@@ -94,8 +93,7 @@ pub unsafe extern "C" fn plasmid_stream_error(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (stream, out) = unsafe { (Ref::new(stream), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(stream), Buffer(out, out_cap, out_len));
     stream.copy_error(status, out)
 }
 
@@ -109,8 +107,7 @@ pub unsafe extern "C" fn plasmid_stream_set_mode(
     stream: *mut plasmid_stream,
     mode: u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let stream = unsafe { Ref::new(stream) };
+    from_c!(Ref(stream));
     stream.call(|mut state| {
         let mode = match mode {
             PLASMID_PULL => Mode::Pull,
@@ -150,8 +147,7 @@ pub unsafe extern "C" fn plasmid_stream_set_mode(
 /// - `PLASMID_CLOSED`: the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_enable_push(stream: *mut plasmid_stream) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let stream = unsafe { Ref::new(stream) };
+    from_c!(Ref(stream));
     stream.call(|mut state| {
         check_push(state.rounds)?;
         state.stream.enable_push()?;
@@ -164,8 +160,7 @@ pub unsafe extern "C" fn plasmid_stream_enable_push(stream: *mut plasmid_stream)
 /// one is in progress. A one-round stream does not need this call.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_gossip(stream: *mut plasmid_stream) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let stream = unsafe { Ref::new(stream) };
+    from_c!(Ref(stream));
     stream.call(|mut state| {
         state.is_started = true;
         state.stream.gossip();
@@ -187,8 +182,7 @@ pub unsafe extern "C" fn plasmid_stream_receive(
     data: *const c_void,
     data_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (stream, data) = unsafe { (Ref::new(stream), Input::new("data", data, data_len)) };
+    from_c!(Ref(stream), Input(data, data_len));
     stream.call(|mut state| {
         let bytes = data.bytes()?;
         state.is_started = true;
@@ -207,8 +201,7 @@ pub unsafe extern "C" fn plasmid_stream_transmit(
     out_cap: usize,
     out_len: *mut usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (stream, out) = unsafe { (Ref::new(stream), Buffer::new(out, out_cap, out_len)) };
+    from_c!(Ref(stream), Buffer(out, out_cap, out_len));
     stream.call(|mut state| {
         let out = out.check()?;
         state.is_started = true;
@@ -225,12 +218,8 @@ pub unsafe extern "C" fn plasmid_stream_is_finished(
     stream: *const plasmid_stream,
     flag: *mut u32,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (stream, flag) = unsafe { (Ref::new(stream), Out::new("flag", flag)) };
-    stream.call(|state| {
-        flag.required()?.put(state.stream.is_finished().into());
-        Ok(())
-    })
+    from_c!(Ref(stream), Out(flag));
+    stream.get(flag, |state| Ok(state.stream.is_finished().into()))
 }
 
 /// Get the number of rounds that the stream has completed.
@@ -239,10 +228,6 @@ pub unsafe extern "C" fn plasmid_stream_rounds(
     stream: *const plasmid_stream,
     rounds: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (stream, rounds) = unsafe { (Ref::new(stream), Out::new("rounds", rounds)) };
-    stream.call(|state| {
-        rounds.required()?.put(state.stream.rounds());
-        Ok(())
-    })
+    from_c!(Ref(stream), Out(rounds));
+    stream.get(rounds, |state| Ok(state.stream.rounds()))
 }

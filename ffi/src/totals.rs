@@ -3,7 +3,7 @@
 use std::ffi::c_void;
 use std::time::Duration;
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::live::{items_of_keys, plasmid_items};
@@ -28,15 +28,7 @@ pub unsafe extern "C" fn plasmid_total_add(
     ttl_ms: u64,
     total: *mut i64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix, name, total) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("prefix", prefix, prefix_len),
-            Input::new("name", name, name_len),
-            Out::new("total", total),
-        )
-    };
+    from_c!(Ref(host), Input(prefix, prefix_len), Input(name, name_len), Out(total));
     let ttl = Duration::from_millis(ttl_ms);
     host.call(|host| {
         total.put_if_wanted(host.add_to_total(prefix.bytes()?, name.bytes()?, amount, ttl)?);
@@ -58,16 +50,7 @@ pub unsafe extern "C" fn plasmid_total_get(
     total: *mut i64,
     ttl_ms: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix, name, total, ttl_ms) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("prefix", prefix, prefix_len),
-            Input::new("name", name, name_len),
-            Out::new("total", total),
-            Out::new("ttl_ms", ttl_ms),
-        )
-    };
+    from_c!(Ref(host), Input(prefix, prefix_len), Input(name, name_len), Out(total), Out(ttl_ms));
     host.call(|host| {
         let (prefix, name, total) = (prefix.bytes()?, name.bytes()?, total.required()?);
         let (value, ttl) = host.read(|it| (it.total(prefix, name), it.total_ttl(prefix, name)))?;
@@ -87,10 +70,7 @@ pub unsafe extern "C" fn plasmid_total_names(
     prefix_len: usize,
     items: *mut *mut plasmid_items,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix, items) = unsafe {
-        (Ref::new(host), Input::new("prefix", prefix, prefix_len), Out::new("items", items))
-    };
+    from_c!(Ref(host), Input(prefix, prefix_len), Out(items));
     host.create(items, |host| Ok(items_of_keys(host.totals(prefix.bytes()?).names()?)))
 }
 
@@ -106,14 +86,7 @@ pub unsafe extern "C" fn plasmid_total_clear(
     name: *const c_void,
     name_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix, name) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("prefix", prefix, prefix_len),
-            Input::new("name", name, name_len),
-        )
-    };
+    from_c!(Ref(host), Input(prefix, prefix_len), Input(name, name_len));
     host.call(|host| Ok(host.totals(prefix.bytes()?).clear(name.bytes()?)?))
 }
 
@@ -127,7 +100,6 @@ pub unsafe extern "C" fn plasmid_total_clear_all(
     prefix: *const c_void,
     prefix_len: usize,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, prefix) = unsafe { (Ref::new(host), Input::new("prefix", prefix, prefix_len)) };
+    from_c!(Ref(host), Input(prefix, prefix_len));
     host.call(|host| Ok(host.totals(prefix.bytes()?).clear_all()?))
 }

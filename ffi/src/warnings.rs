@@ -1,6 +1,6 @@
 //! Taking the warnings of a host without a node.
 
-use crate::boundary::Out;
+use crate::boundary::{Out, from_c};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::read::or_not_found;
@@ -12,8 +12,7 @@ use crate::status::plasmid_status;
 /// after you have created the host.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_keep_warnings(host: *mut plasmid_host) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let host = unsafe { Ref::new(host) };
+    from_c!(Ref(host));
     host.call(|host| {
         host.keep_warnings();
         Ok(())
@@ -36,8 +35,7 @@ pub unsafe extern "C" fn plasmid_host_take_warning(
     host: *mut plasmid_host,
     text: *mut *mut plasmid_bytes,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, text) = unsafe { (Ref::new(host), Out::new("text", text)) };
+    from_c!(Ref(host), Out(text));
     host.create(text, |host| {
         Ok(or_not_found(host.take_warning()?, "the host has no warning")?.into_bytes())
     })

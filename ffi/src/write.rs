@@ -5,7 +5,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use plasmid::{Host, core};
 
-use crate::boundary::{Input, Out};
+use crate::boundary::{Input, Out, from_c};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
@@ -39,15 +39,7 @@ pub unsafe extern "C" fn plasmid_host_set(
     value_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, value, version) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("key", key, key_len),
-            Input::new("value", value, value_len),
-            Out::new("version", version),
-        )
-    };
+    from_c!(Ref(host), Input(key, key_len), Input(value, value_len), Out(version));
     // This is the most frequent write, and it takes fewer instructions without `change`.
     host.call(|host| {
         version.put_if_wanted(host.set(key.bytes()?, value.bytes()?)?);
@@ -73,15 +65,7 @@ pub unsafe extern "C" fn plasmid_host_set_expiring(
     ttl_ms: u64,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, value, version) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("key", key, key_len),
-            Input::new("value", value, value_len),
-            Out::new("version", version),
-        )
-    };
+    from_c!(Ref(host), Input(key, key_len), Input(value, value_len), Out(version));
     let ttl = Duration::from_millis(ttl_ms);
     change(host, version, |host| Ok(host.set_expiring(key.bytes()?, value.bytes()?, ttl)?))
 }
@@ -101,9 +85,7 @@ pub unsafe extern "C" fn plasmid_host_delete(
     key_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, key, version) =
-        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("version", version)) };
+    from_c!(Ref(host), Input(key, key_len), Out(version));
     change(host, version, |host| Ok(host.delete(key.bytes()?)?))
 }
 
@@ -124,8 +106,7 @@ pub unsafe extern "C" fn plasmid_host_compact(
     up_to: u64,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, version) = unsafe { (Ref::new(host), Out::new("version", version)) };
+    from_c!(Ref(host), Out(version));
     let up_to = Some(up_to).filter(|up_to| *up_to != PLASMID_ALL);
     change(host, version, |host| Ok(host.compact(up_to)?))
 }
@@ -147,8 +128,7 @@ pub unsafe extern "C" fn plasmid_host_leave(
     host: *mut plasmid_host,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, version) = unsafe { (Ref::new(host), Out::new("version", version)) };
+    from_c!(Ref(host), Out(version));
     change(host, version, |host| Ok(host.leave()?))
 }
 
@@ -170,8 +150,7 @@ pub unsafe extern "C" fn plasmid_host_renew(
     host: *mut plasmid_host,
     generation: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, generation) = unsafe { (Ref::new(host), Out::new("generation", generation)) };
+    from_c!(Ref(host), Out(generation));
     change(host, generation, |host| Ok(host.renew()?))
 }
 
@@ -192,14 +171,7 @@ pub unsafe extern "C" fn plasmid_host_evict(
     participant_len: usize,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (host, participant, version) = unsafe {
-        (
-            Ref::new(host),
-            Input::new("participant", participant, participant_len),
-            Out::new("version", version),
-        )
-    };
+    from_c!(Ref(host), Input(participant, participant_len), Out(version));
     change(host, version, |host| Ok(host.evict(participant.bytes()?)?))
 }
 
@@ -223,8 +195,7 @@ pub unsafe extern "C" fn plasmid_host_evict(
 /// - `PLASMID_CLOSED`: the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_tick(host: *mut plasmid_host, now_ms: u64) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let host = unsafe { Ref::new(host) };
+    from_c!(Ref(host));
     host.call(|host| Ok(host.tick_at(checked_time(host, now_ms)?)?))
 }
 
