@@ -262,22 +262,35 @@ inline void check(plasmid_status status, const void* handle) {
   if (status != PLASMID_OK) fail(Error(status, error_text(status, handle)));
 }
 
-/// The text that `fill` writes to a buffer, or std::nullopt if it returns PLASMID_NOT_FOUND.
-template <typename Fill>
-std::optional<std::string> text(const void* handle, Fill fill) {
+/// Call `function(handle, arguments..., out, capacity, &length)`, and return the text in `out`.
+/// PLASMID_NOT_FOUND becomes std::nullopt.
+template <typename Function, typename Handle, typename... Arguments>
+std::optional<std::string> text(Function function, Handle* handle, Arguments... arguments) {
   std::string found;
-  const auto status = read(found, fill);
+  const auto status = read(found, [&](void* out, std::size_t capacity, std::size_t* length) {
+    return function(handle, arguments..., out, capacity, length);
+  });
   if (status == PLASMID_NOT_FOUND) return std::nullopt;
   check(status, handle);
   return found;
 }
 
-/// The number that `get` returns for `host`.
-inline std::uint64_t number(const plasmid_host* host,
-                            plasmid_status (*get)(const plasmid_host*, std::uint64_t*)) {
-  std::uint64_t found = 0;
-  check(get(host, &found), host);
+/// Call `function(handle, arguments..., &found)`, and return that number.
+template <typename T = std::uint64_t, typename Function, typename Handle, typename... Arguments>
+T number(Function function, Handle* handle, Arguments... arguments) {
+  T found = 0;
+  check(function(handle, arguments..., &found), handle);
   return found;
+}
+
+/// Call `function(handle, arguments..., &made)`, and return an owner of that new handle.
+template <typename Made, typename Function, typename Handle, typename... Arguments>
+auto create(void (*release)(Made*), Function function, Handle* handle, Arguments... arguments) {
+  Made* made = nullptr;
+  const auto status = function(handle, arguments..., &made);
+  std::unique_ptr<Made, void (*)(Made*)> owned(made, release);
+  check(status, handle);
+  return owned;
 }
 
 /// Convert a duration to milliseconds for plasmid.h. Negative durations become 0.
@@ -611,6 +624,16 @@ class Config {
   detail::Owned<plasmid_config, plasmid_config_free> handle_;
 };
 
+namespace detail {
+
+/// The handle of a config. That of a moved-from one is null, which would select the defaults.
+inline const plasmid_config* handle_of(const Config& config) {
+  if (!config.handle()) fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
+  return config.handle();
+}
+
+}  // namespace detail
+
 // ---- Arguments and results of hosts -------------------------------------------------------------
 //
 // The plain values that the functions of Host, Gossiper and Node take and return.
@@ -741,28 +764,26 @@ inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* mad
   return entries;
 }
 
-/// Drain and free a new iterator over the members of a node or a gossiper.
-inline std::vector<Member> collect(const void* owner, plasmid_members* made,
-                                   plasmid_status status) {
-  const Owned<plasmid_members, plasmid_members_free> iterator(made);
-  check(status, owner);
+/// The members that `function` lists for a node or a gossiper.
+template <typename Function, typename Owner>
+std::vector<Member> members(Function function, Owner* owner) {
+  const auto made = create(plasmid_members_free, function, owner);
   std::vector<Member> members;
   plasmid_member next;
-  while (plasmid_members_next(made, &next) == PLASMID_OK) {
+  while (plasmid_members_next(made.get(), &next) == PLASMID_OK) {
     members.push_back({string(next.id), static_cast<MemberState>(next.state), std::nullopt});
     if (next.address.data != nullptr) members.back().address = string(next.address);
   }
   return members;
 }
 
-/// Drain and free a new iterator over the counters of a node or a gossiper.
-inline std::map<std::string, std::uint64_t> collect(const void* owner, plasmid_counters* made,
-                                                    plasmid_status status) {
-  const Owned<plasmid_counters, plasmid_counters_free> iterator(made);
-  check(status, owner);
+/// The counters that `function` lists for a node or a gossiper.
+template <typename Function, typename Owner>
+std::map<std::string, std::uint64_t> counters(Function function, Owner* owner) {
+  const auto made = create(plasmid_counters_free, function, owner);
   std::map<std::string, std::uint64_t> counters;
   plasmid_counter next;
-  while (plasmid_counters_next(made, &next) == PLASMID_OK) {
+  while (plasmid_counters_next(made.get(), &next) == PLASMID_OK) {
     counters.emplace(string(next.name), next.value);
   }
   return counters;
@@ -831,41 +852,32 @@ class Host {
   /// - PLASMID_LEFT: the host has left the cluster.
   /// - PLASMID_CLOSED, PLASMID_STORE: the host is closed, or its file cannot be written.
   std::uint64_t set(View key, View value) {
-    std::uint64_t version = 0;
-    check(plasmid_host_set(handle(), key.data(), key.size(), value.data(), value.size(), &version));
-    return version;
+    return detail::number(plasmid_host_set, handle(), key.data(), key.size(), value.data(),
+                          value.size());
   }
 
   /// Like set(), but the first tick() after `ttl` deletes the key. Any later change to the key
   /// cancels the expiry.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
-    std::uint64_t version = 0;
-    check(plasmid_host_set_expiring(handle(), key.data(), key.size(), value.data(), value.size(),
-                                    detail::ms(ttl), &version));
-    return version;
+    return detail::number(plasmid_host_set_expiring, handle(), key.data(), key.size(), value.data(),
+                          value.size(), detail::ms(ttl));
   }
 
   /// Delete a key from the host's own map. Returns the version of the deletion. If the key has no
   /// value, nothing changes, and this returns the map's current version.
   std::uint64_t delete_key(View key) {
-    std::uint64_t version = 0;
-    check(plasmid_host_delete(handle(), key.data(), key.size(), &version));
-    return version;
+    return detail::number(plasmid_host_delete, handle(), key.data(), key.size());
   }
 
   /// The value of a key in the host's own map.
   [[nodiscard]] std::optional<std::string> get(View key) const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_host_get(handle(), key.data(), key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_host_get, handle(), key.data(), key.size());
   }
 
   /// The value of a participant's key in the host's local copy, which can lag behind the owner.
   [[nodiscard]] std::optional<std::string> get_from(View participant, View key) const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_host_get_from(handle(), participant.data(), participant.size(), key.data(),
-                                   key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_host_get_from, handle(), participant.data(), participant.size(),
+                        key.data(), key.size());
   }
 
   /// The value of `key` in every participant's map that contains it, indexed by participant id.
@@ -954,12 +966,9 @@ class Host {
 
   /// Serialise the host's entire state for restore().
   [[nodiscard]] Bytes snapshot() const {
-    plasmid_bytes* made = nullptr;
-    const auto status = plasmid_host_snapshot(handle(), &made);
-    const detail::Owned<plasmid_bytes, plasmid_bytes_free> bytes(made);
-    check(status);
+    const auto made = detail::create(plasmid_bytes_free, plasmid_host_snapshot, handle());
     plasmid_slice all;
-    detail::check(plasmid_bytes_data(made, &all), made);
+    detail::check(plasmid_bytes_data(made.get(), &all), made.get());
     return Bytes(all.data, all.data + all.len);
   }
 
@@ -977,9 +986,7 @@ class Host {
   ///
   /// Throws PLASMID_LIMIT if `up_to` exceeds the map's current version.
   std::uint64_t compact(std::optional<std::uint64_t> up_to = std::nullopt) {
-    std::uint64_t version = 0;
-    check(plasmid_host_compact(handle(), up_to.value_or(PLASMID_ALL), &version));
-    return version;
+    return detail::number(plasmid_host_compact, handle(), up_to.value_or(PLASMID_ALL));
   }
 
   /// Replace all secrets of a running host. From then on, the host refuses unsealed messages.
@@ -997,17 +1004,13 @@ class Host {
   /// Returns the version of the departure, also on repeated calls. Keep gossiping for a few
   /// seconds, until `acked_by(version) > 0` shows that a peer has received the departure.
   std::uint64_t leave() {
-    std::uint64_t version = 0;
-    check(plasmid_host_leave(handle(), &version));
-    return version;
+    return detail::number(plasmid_host_leave, handle());
   }
 
   /// Start a new generation, and return it. This clears PLASMID_CONFLICT and PLASMID_LEFT, so the
   /// host accepts writes again. After a conflict, call this once the other process has stopped.
   std::uint64_t renew() {
-    std::uint64_t generation = 0;
-    check(plasmid_host_renew(handle(), &generation));
-    return generation;
+    return detail::number(plasmid_host_renew, handle());
   }
 
   /// Evict a participant that is permanently gone. All hosts drop its map within a minute. An
@@ -1017,9 +1020,7 @@ class Host {
   /// - PLASMID_NOT_FOUND: the participant is unknown.
   /// - PLASMID_INVALID_ARGUMENT: `participant` is the host's own id.
   std::uint64_t evict(View participant) {
-    std::uint64_t version = 0;
-    check(plasmid_host_evict(handle(), participant.data(), participant.size(), &version));
-    return version;
+    return detail::number(plasmid_host_evict, handle(), participant.data(), participant.size());
   }
 
   /// Set the state of another member, for programs with a failure detector of their own. Live views
@@ -1046,14 +1047,12 @@ class Host {
   /// write.
   [[nodiscard]] std::vector<Participant> participants(
       std::optional<Presence> presence = Presence::present) const {
-    plasmid_participants* made = nullptr;
     const auto wanted = presence ? static_cast<std::uint32_t>(*presence) : PLASMID_PARTICIPANT_ANY;
-    const auto status = plasmid_host_participants(handle(), wanted, &made);
-    const detail::Owned<plasmid_participants, plasmid_participants_free> iterator(made);
-    check(status);
+    const auto made = detail::create(plasmid_participants_free, plasmid_host_participants, handle(),
+                                     wanted);
     std::vector<Participant> participants;
     plasmid_participant next;
-    while (plasmid_participants_next(made, &next) == PLASMID_OK) {
+    while (plasmid_participants_next(made.get(), &next) == PLASMID_OK) {
       participants.push_back(
           {detail::string(next.id), static_cast<Presence>(next.presence), std::nullopt});
       if (next.last_heard_ms != UINT64_MAX) {
@@ -1184,30 +1183,24 @@ class Host {
   /// Like wait_seen, but signals neither shorten nor extend the wait.
   void wait_seen_uninterrupted(std::chrono::milliseconds timeout, std::uint64_t version = 0,
                                std::uint64_t peers = 0) const {
-    plasmid_receipt* receipt = nullptr;
-    const auto status = plasmid_receipt_new(handle(), version, peers, &receipt);
-    const detail::Owned<plasmid_receipt, plasmid_receipt_free> owned(receipt);
-    check(status);
-    detail::check(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
+    const auto receipt = detail::create(plasmid_receipt_free, plasmid_receipt_new, handle(),
+                                        version, peers);
+    detail::check(plasmid_receipt_wait(receipt.get(), detail::ms(timeout)), receipt.get());
   }
 
   /// Like wait_seen_uninterrupted, but nodes on `machines` other machines must confirm too. A
   /// `peers` of UINT64_MAX means all live members, so a ready node that is alone returns at once.
   void wait_seen_by(std::chrono::milliseconds timeout, std::uint64_t version, std::uint64_t peers,
                     std::uint64_t machines) const {
-    plasmid_receipt* receipt = nullptr;
-    const auto status = plasmid_receipt_new_by(handle(), version, peers, machines, &receipt);
-    const detail::Owned<plasmid_receipt, plasmid_receipt_free> owned(receipt);
-    check(status);
-    detail::check(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
+    const auto receipt = detail::create(plasmid_receipt_free, plasmid_receipt_new_by, handle(),
+                                        version, peers, machines);
+    detail::check(plasmid_receipt_wait(receipt.get(), detail::ms(timeout)), receipt.get());
   }
 
   /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers
   /// that have left or were evicted do not count.
   [[nodiscard]] std::uint64_t acked_by(std::uint64_t version) const {
-    std::uint64_t count = 0;
-    check(plasmid_host_acked_by(handle(), version, &count));
-    return count;
+    return detail::number(plasmid_host_acked_by, handle(), version);
   }
 
   /// The number of keys in a participant's map, or 0 if the participant is unknown.
@@ -1217,13 +1210,7 @@ class Host {
 
   /// The id of the host's own participant. A node's default id can gain a suffix until
   /// Node::wait_ready returns. See plasmid_host_id.
-  [[nodiscard]] std::string id() const {
-    std::string id;
-    check(detail::read(id, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_host_id(handle(), out, capacity, length);
-    }));
-    return id;
-  }
+  [[nodiscard]] std::string id() const { return *detail::text(plasmid_host_id, handle()); }
 
   /// The generation of the host's own participant.
   [[nodiscard]] std::uint64_t generation() const { return number(plasmid_host_generation); }
@@ -1250,9 +1237,7 @@ class Host {
   /// The number of messages that the host has refused with `status`, which must be
   /// PLASMID_MALFORMED, PLASMID_FOREIGN, PLASMID_LIMIT, PLASMID_UNSEALED or PLASMID_UNKNOWN_SECRET.
   [[nodiscard]] std::uint64_t refused_messages(plasmid_status status) const {
-    std::uint64_t count = 0;
-    check(plasmid_host_refused_messages(handle(), status, &count));
-    return count;
+    return detail::number(plasmid_host_refused_messages, handle(), status);
   }
 
   /// The number of times that the host could not apply received updates, because earlier updates
@@ -1271,9 +1256,7 @@ class Host {
   /// The budget that the host's latest answer would have needed to carry its largest update whole,
   /// or 0 if no update exceeded the budget.
   [[nodiscard]] std::size_t room_needed() const {
-    std::size_t bytes = 0;
-    check(plasmid_host_room_needed(handle(), &bytes));
-    return bytes;
+    return detail::number<std::size_t>(plasmid_host_room_needed, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -1305,13 +1288,10 @@ class Host {
   /// Collect the values of the iterator that `create` makes for `key`.
   template <typename Create>
   std::map<std::string, std::string> values_of(Create create, View key) const {
-    plasmid_values* made = nullptr;
-    const auto status = create(handle(), key.data(), key.size(), &made);
-    const detail::Owned<plasmid_values, plasmid_values_free> iterator(made);
-    check(status);
+    const auto made = detail::create(plasmid_values_free, create, handle(), key.data(), key.size());
     std::map<std::string, std::string> values;
     plasmid_value next;
-    while (plasmid_values_next(made, &next) == PLASMID_OK) {
+    while (plasmid_values_next(made.get(), &next) == PLASMID_OK) {
       values.emplace(detail::string(next.participant), detail::string(next.value));
     }
     return values;
@@ -1322,12 +1302,8 @@ class Host {
   template <typename Input>
   Host(plasmid_status (*make)(const void*, std::size_t, const plasmid_config*, plasmid_host**),
        Input bytes, const Config& config) {
-    // A moved-from config has a null handle, which the C API would accept as the default options.
-    if (config.handle() == nullptr) {
-      detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
-    }
     plasmid_host* host = nullptr;
-    const auto status = make(bytes.data(), bytes.size(), config.handle(), &host);
+    const auto status = make(bytes.data(), bytes.size(), detail::handle_of(config), &host);
     handle_.reset(host);
     check(status);
   }
@@ -1335,7 +1311,7 @@ class Host {
   void check(plasmid_status status) const { detail::check(status, handle()); }
 
   std::uint64_t number(plasmid_status (*read)(const plasmid_host*, std::uint64_t*)) const {
-    return detail::number(handle(), read);
+    return detail::number(read, handle());
   }
 
   template <typename Number = std::uint64_t>
@@ -1434,11 +1410,9 @@ class Gossiper {
         options.budget, detail::ms(options.interval), options.bytes_per_second,
         detail::ms(options.failure_timeout),
         options.evict_after.count() < 0 ? UINT64_MAX : detail::ms(options.evict_after)};
-    plasmid_gossiper* made = nullptr;
-    const auto status =
-        plasmid_gossiper_new(host.handle(), address.data(), address.size(), &numbers, &made);
-    handle_.reset(made);
-    detail::check(status, host.handle());
+    auto made = detail::create(plasmid_gossiper_free, plasmid_gossiper_new, host.handle(),
+                               address.data(), address.size(), &numbers);
+    handle_.reset(made.release());
     for (const auto& seed : options.seeds) add_seed(seed);
   }
 
@@ -1478,38 +1452,28 @@ class Gossiper {
   /// The time from the last call until transmit() has work, if nothing arrives and nothing is
   /// written. It is at most a second.
   [[nodiscard]] std::chrono::milliseconds timeout() const {
-    std::uint64_t ms = 0;
-    check(plasmid_gossiper_timeout(handle(), &ms));
-    return std::chrono::milliseconds(ms);
+    return std::chrono::milliseconds(detail::number(plasmid_gossiper_timeout, handle()));
   }
 
   /// Whether the host has the members and the keys of its cluster. See plasmid_gossiper_is_ready.
   [[nodiscard]] bool is_ready() const {
-    std::uint32_t flag = 0;
-    check(plasmid_gossiper_is_ready(handle(), &flag));
-    return flag != 0;
+    return detail::number<std::uint32_t>(plasmid_gossiper_is_ready, handle()) != 0;
   }
 
   /// All members that have not left or been evicted, including this host, sorted by id.
   [[nodiscard]] std::vector<Member> members() const {
-    plasmid_members* made = nullptr;
-    const auto status = plasmid_gossiper_members(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::members(plasmid_gossiper_members, handle());
   }
 
   /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
   [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
-    plasmid_counters* made = nullptr;
-    const auto status = plasmid_gossiper_counters(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::counters(plasmid_gossiper_counters, handle());
   }
 
   /// Whether the program can stop after Host::leave, or after Host::close of a host with a file.
   /// See plasmid_gossiper_has_left.
   [[nodiscard]] bool has_left() const {
-    std::uint32_t flag = 0;
-    check(plasmid_gossiper_has_left(handle(), &flag));
-    return flag != 0;
+    return detail::number<std::uint32_t>(plasmid_gossiper_has_left, handle()) != 0;
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -1559,16 +1523,12 @@ class End {
   /// Whether a one-round connection has completed its round and has nothing left to transmit.
   /// Always false if `one_round` was false: use rounds() instead.
   [[nodiscard]] bool finished() const {
-    std::uint32_t flag = 0;
-    check(is_finished_(handle(), &flag));
-    return flag != 0;
+    return detail::number<std::uint32_t>(is_finished_, handle()) != 0;
   }
 
   /// The number of completed rounds.
   [[nodiscard]] std::uint64_t rounds() const {
-    std::uint64_t rounds = 0;
-    check(rounds_(handle(), &rounds));
-    return rounds;
+    return detail::number(rounds_, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -1626,30 +1586,23 @@ class Exchange : public detail::ExchangeEnd {
 
 /// Create the initiator's end.
 inline Stream Host::create_stream(bool one_round, Mode mode) {
-  plasmid_stream* made = nullptr;
-  const auto status = plasmid_stream_new(handle(), one_round ? 1 : 0, &made);
-  Stream stream(made);
-  check(status);
-  stream.check(plasmid_stream_set_mode(made, static_cast<std::uint32_t>(mode)));
+  auto made = detail::create(plasmid_stream_free, plasmid_stream_new, handle(), one_round);
+  Stream stream(made.release());
+  stream.check(plasmid_stream_set_mode(stream.handle(), static_cast<std::uint32_t>(mode)));
   return stream;
 }
 
 /// Create the responder's end.
 inline Exchange Host::exchange(bool one_round) {
-  plasmid_exchange* made = nullptr;
-  const auto status = plasmid_exchange_new(handle(), one_round ? 1 : 0, &made);
-  Exchange exchange(made);
-  check(status);
-  return exchange;
+  auto made = detail::create(plasmid_exchange_free, plasmid_exchange_new, handle(), one_round);
+  return Exchange(made.release());
 }
 
 /// Create a responder's end that changes nothing.
 inline Exchange Host::read_only_exchange(bool one_round) {
-  plasmid_exchange* made = nullptr;
-  const auto status = plasmid_exchange_new_read_only(handle(), one_round ? 1 : 0, &made);
-  Exchange exchange(made);
-  check(status);
-  return exchange;
+  auto made = detail::create(plasmid_exchange_free, plasmid_exchange_new_read_only, handle(),
+                             one_round);
+  return Exchange(made.release());
 }
 
 // ---- Batches ------------------------------------------------------------------------------------
@@ -1681,9 +1634,7 @@ class Batch {
   ///
   /// Throws like Host::set, leaving the batch unchanged.
   std::uint64_t commit() {
-    std::uint64_t version = 0;
-    check(plasmid_batch_commit(handle(), &version));
-    return version;
+    return detail::number(plasmid_batch_commit, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -1700,11 +1651,8 @@ class Batch {
 
 /// Create an empty batch.
 inline Batch Host::batch() {
-  plasmid_batch* made = nullptr;
-  const auto status = plasmid_batch_new(handle(), &made);
-  Batch batch(made);
-  check(status);
-  return batch;
+  auto made = detail::create(plasmid_batch_free, plasmid_batch_new, handle());
+  return Batch(made.release());
 }
 
 // ---- Following changes --------------------------------------------------------------------------
@@ -1895,9 +1843,7 @@ class News {
   /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
   /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
   [[nodiscard]] int fd() const {
-    std::int32_t fd = -1;
-    detail::check(plasmid_news_fd(handle(), &fd), handle());
-    return fd;
+    return detail::number<std::int32_t>(plasmid_news_fd, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -1995,20 +1941,14 @@ inline Changes Host::changes(View prefix, View participant) const {
   plasmid_changes_options options{};
   options.prefix = {static_cast<const char*>(prefix.data()), prefix.size()};
   options.participant = {static_cast<const char*>(participant.data()), participant.size()};
-  plasmid_changes* made = nullptr;
-  const auto status = plasmid_host_changes(handle(), &options, &made);
-  Changes changes(made);
-  check(status);
-  return changes;
+  auto made = detail::create(plasmid_changes_free, plasmid_host_changes, handle(), &options);
+  return Changes(made.release());
 }
 
 /// Create a notifier.
 inline News Host::news() const {
-  plasmid_news* made = nullptr;
-  const auto status = plasmid_news_new(handle(), &made);
-  News news(made);
-  check(status);
-  return news;
+  auto made = detail::create(plasmid_news_free, plasmid_news_new, handle());
+  return News(made.release());
 }
 
 /// Create a range that waits for changes.
@@ -2101,9 +2041,7 @@ class Live {
 
   /// The member that owns `key`, which is any name. This is no lock: see plasmid_live_owner.
   [[nodiscard]] std::optional<std::string> owner(View key) const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_live_owner(handle(), key.data(), key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_live_owner, handle(), key.data(), key.size());
   }
 
   /// Up to `count` members, with the owner first.
@@ -2117,11 +2055,8 @@ class Live {
 
   /// Create a reader of the differences. Its first one adds all keys.
   [[nodiscard]] Diffs diffs() const {
-    plasmid_diffs* made = nullptr;
-    const auto status = plasmid_live_diffs(handle(), &made);
-    Diffs reader(made);
-    detail::check(status, handle());
-    return reader;
+    auto made = detail::create(plasmid_diffs_free, plasmid_live_diffs, handle());
+    return Diffs(made.release());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -2131,10 +2066,8 @@ class Live {
   friend class Host;
   friend class Shared;
   Live(decltype(&plasmid_host_live) create, const plasmid_host* host, View prefix) {
-    plasmid_live* made = nullptr;
-    const auto status = create(host, prefix.data(), prefix.size(), &made);
-    handle_.reset(made);
-    detail::check(status, host);
+    auto made = detail::create(plasmid_live_free, create, host, prefix.data(), prefix.size());
+    handle_.reset(made.release());
   }
 
   detail::Owned<plasmid_live, plasmid_live_free> handle_;
@@ -2164,9 +2097,8 @@ class Shared {
   /// - PLASMID_LIMIT: the key is empty, or a limit would be exceeded.
   /// - PLASMID_CLOSED, PLASMID_STORE: the host is closed, or its file cannot be written.
   std::uint64_t set(View key, View value) {
-    std::uint64_t version = 0;
-    check(plasmid_shared_set(host_, key.data(), key.size(), value.data(), value.size(), &version));
-    return version;
+    return detail::number(plasmid_shared_set, host_, key.data(), key.size(), value.data(),
+                          value.size());
   }
 
   /// Create a view of the shared keys with a prefix.
@@ -2178,10 +2110,8 @@ class Shared {
   ///
   /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See dropped().
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
-    std::uint64_t version = 0;
-    check(plasmid_shared_set_expiring(host_, key.data(), key.size(), value.data(), value.size(),
-                                      detail::ms(ttl), &version));
-    return version;
+    return detail::number(plasmid_shared_set_expiring, host_, key.data(), key.size(), value.data(),
+                          value.size(), detail::ms(ttl));
   }
 
   /// Delete a key at all hosts. Returns the version of the deletion, or std::nullopt if the key had
@@ -2194,9 +2124,7 @@ class Shared {
 
   /// The value of a key.
   [[nodiscard]] std::optional<std::string> get(View key) const {
-    return detail::text(host_, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_shared_get(host_, key.data(), key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_shared_get, host_, key.data(), key.size());
   }
 
   /// The time until the value of a key expires, or std::nullopt if the key has no value or no TTL.
@@ -2222,29 +2150,25 @@ class Shared {
 
   /// The number of keys, not counting deleted or expired keys.
   [[nodiscard]] std::size_t key_count() const {
-    std::size_t count = 0;
-    check(plasmid_shared_key_count(host_, &count));
-    return count;
+    return detail::number<std::size_t>(plasmid_shared_key_count, host_);
   }
 
   /// The number of keys that this host has dropped from its gossip before they expired, because
   /// 65,536 newer keys with a TTL expire after them.
   [[nodiscard]] std::uint64_t dropped() const {
-    return detail::number(host_, plasmid_shared_dropped);
+    return detail::number(plasmid_shared_dropped, host_);
   }
 
   /// The number of times that a write was refused because the writer's clock was too far ahead.
   /// This counts both writes that this host refused and writes of this host that a peer refused.
   [[nodiscard]] std::uint64_t refusals() const {
-    return detail::number(host_, plasmid_shared_refusals);
+    return detail::number(plasmid_shared_refusals, host_);
   }
 
   /// A description of the latest refused write, or std::nullopt if there is none. It names the
   /// writer whose clock is wrong, and explains how to fix the problem.
   [[nodiscard]] std::optional<std::string> last_refusal() const {
-    return detail::text(host_, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_shared_last_refusal(host_, out, capacity, length);
-    });
+    return detail::text(plasmid_shared_last_refusal, host_);
   }
 
  private:
@@ -2297,11 +2221,9 @@ class Messages {
 
 /// Create a reader of messages.
 inline Messages Host::messages(View prefix) const {
-  plasmid_messages* made = nullptr;
-  const auto status = plasmid_host_messages(handle(), prefix.data(), prefix.size(), &made);
-  Messages reader(made);
-  check(status);
-  return reader;
+  auto made = detail::create(plasmid_messages_free, plasmid_host_messages, handle(), prefix.data(),
+                             prefix.size());
+  return Messages(made.release());
 }
 
 // ---- Totals -------------------------------------------------------------------------------------
@@ -2319,11 +2241,8 @@ class Totals {
   ///
   /// Throws PLASMID_LIMIT for an overflow, and for a new total that finds no room.
   std::int64_t add(View name, std::int64_t amount, std::chrono::milliseconds ttl) {
-    std::int64_t total = 0;
-    detail::check(plasmid_total_add(host_, prefix_.data(), prefix_.size(), name.data(), name.size(),
-                                    amount, detail::ms(ttl), &total),
-                  host_);
-    return total;
+    return detail::number<std::int64_t>(plasmid_total_add, host_, prefix_.data(), prefix_.size(),
+                                        name.data(), name.size(), amount, detail::ms(ttl));
   }
 
   /// A total, or 0 if there is none.
@@ -2338,13 +2257,13 @@ class Totals {
 
   /// The names of all totals, sorted, and without the prefix.
   [[nodiscard]] std::vector<std::string> names() const {
-    plasmid_items* made = nullptr;
-    const auto status = plasmid_total_names(host_, prefix_.data(), prefix_.size(), &made);
-    const detail::Owned<plasmid_items, plasmid_items_free> iterator(made);
-    detail::check(status, host_);
+    const auto made = detail::create(plasmid_items_free, plasmid_total_names, host_, prefix_.data(),
+                                     prefix_.size());
     std::vector<std::string> all;
     plasmid_item next;
-    while (plasmid_items_next(made, &next) == PLASMID_OK) all.push_back(detail::string(next.key));
+    while (plasmid_items_next(made.get(), &next) == PLASMID_OK) {
+      all.push_back(detail::string(next.key));
+    }
     return all;
   }
 
@@ -2447,7 +2366,7 @@ class Node {
   /// constructor.
   [[nodiscard]] static Node from_env(const Config& defaults = Config()) {
     plasmid_node* made = nullptr;
-    const auto status = plasmid_node_from_env(handle_of(defaults), &made);
+    const auto status = plasmid_node_from_env(detail::handle_of(defaults), &made);
     return Node(own(status, made));
   }
 
@@ -2462,9 +2381,7 @@ class Node {
   ///
   /// Throws PLASMID_TIMED_OUT if `timeout` expires. The error text gives the reason.
   bool wait_ready(std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
-    uint32_t has_state = 0;
-    check(plasmid_node_wait_ready(handle(), detail::ms(timeout), &has_state));
-    return has_state != 0;
+    return detail::number<uint32_t>(plasmid_node_wait_ready, handle(), detail::ms(timeout)) != 0;
   }
 
   /// Block until the node has found another node and received that node's entire state. By default,
@@ -2515,26 +2432,18 @@ class Node {
   /// The address at which this node accepts connections, such as "10.0.0.7:7527". Returns
   /// std::nullopt if the node does not listen, or has yet to learn its address from a connection.
   [[nodiscard]] std::optional<std::string> address() const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_node_address(handle(), out, capacity, length);
-    });
+    return detail::text(plasmid_node_address, handle());
   }
 
   /// All members that have not left or been evicted, including this node.
   [[nodiscard]] std::vector<Member> members() const {
-    plasmid_members* made = nullptr;
-    const auto status = plasmid_node_members(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::members(plasmid_node_members, handle());
   }
 
   /// The machine and the zone of a member. An unknown member has neither.
   [[nodiscard]] Place place(View member) const {
-    const auto read = [&](auto copy) {
-      return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-        return copy(handle(), member.data(), member.size(), out, capacity, length);
-      });
-    };
-    return {read(plasmid_node_machine_of), read(plasmid_node_zone_of)};
+    return {detail::text(plasmid_node_machine_of, handle(), member.data(), member.size()),
+            detail::text(plasmid_node_zone_of, handle(), member.data(), member.size())};
   }
 
   /// Wait for the first event whose number is greater than `after`. Returns std::nullopt if
@@ -2554,17 +2463,17 @@ class Node {
 
   /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
   [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
-    plasmid_counters* made = nullptr;
-    const auto status = plasmid_node_counters(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::counters(plasmid_node_counters, handle());
   }
 
   /// The counters in the text format of Prometheus.
-  [[nodiscard]] std::string metrics() const { return text(plasmid_node_metrics); }
+  [[nodiscard]] std::string metrics() const {
+    return *detail::text(plasmid_node_metrics, handle());
+  }
 
   /// A message for each current problem. See plasmid_node_problems.
   [[nodiscard]] std::vector<std::string> problems() const {
-    const std::string lines = text(plasmid_node_problems);
+    const std::string lines = *detail::text(plasmid_node_problems, handle());
     std::vector<std::string> problems;
     for (std::size_t at = 0; at < lines.size(); at += problems.back().size() + 1) {
       problems.push_back(lines.substr(at, lines.find('\n', at) - at));
@@ -2580,7 +2489,7 @@ class Node {
   }
 
   /// A diagnostic report about the node, as JSON. See plasmid_node_report.
-  [[nodiscard]] std::string report() const { return text(plasmid_node_report); }
+  [[nodiscard]] std::string report() const { return *detail::text(plasmid_node_report, handle()); }
 
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_node* handle() const noexcept { return node_.get(); }
@@ -2590,14 +2499,6 @@ class Node {
 
   explicit Node(Handle node) : node_(std::move(node)), host_(make_host(node_.get())) {}
 
-  static const plasmid_config* handle_of(const Config& config) {
-    // A moved-from config has a null handle, which the C API would treat as the default options.
-    if (config.handle() == nullptr) {
-      detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
-    }
-    return config.handle();
-  }
-
   static Handle own(plasmid_status status, plasmid_node* made) {
     Handle node(made);
     detail::check(status, made);
@@ -2606,26 +2507,12 @@ class Node {
 
   static Handle make(const Config& config, View id) {
     plasmid_node* made = nullptr;
-    const auto status = plasmid_node_new(id.data(), id.size(), handle_of(config), &made);
+    const auto status = plasmid_node_new(id.data(), id.size(), detail::handle_of(config), &made);
     return own(status, made);
   }
 
-  /// Return the text that `copy` writes to a buffer.
-  template <typename Copy>
-  std::string text(Copy copy) const {
-    std::string text;
-    check(detail::read(text, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return copy(handle(), out, capacity, length);
-    }));
-    return text;
-  }
-
   static Host make_host(const plasmid_node* node) {
-    plasmid_host* made = nullptr;
-    const auto status = plasmid_node_host(node, &made);
-    Host host = Host::adopt(made);
-    detail::check(status, node);
-    return host;
+    return Host::adopt(detail::create(plasmid_host_free, plasmid_node_host, node).release());
   }
 
   void check(plasmid_status status) const { detail::check(status, handle()); }
@@ -2758,10 +2645,8 @@ inline void Host::tick(std::uint64_t now_ms) { check(plasmid_host_tick(handle(),
 
 /// Takes the TTL in milliseconds.
 inline std::uint64_t Host::set_expiring(View key, View value, std::uint64_t ttl_ms) {
-  std::uint64_t version = 0;
-  check(plasmid_host_set_expiring(handle(), key.data(), key.size(), value.data(), value.size(),
-                                  ttl_ms, &version));
-  return version;
+  return detail::number(plasmid_host_set_expiring, handle(), key.data(), key.size(), value.data(),
+                        value.size(), ttl_ms);
 }
 
 /// Returns about `limit` changes since `cursor`, or from the start if `cursor` is empty. Throws

@@ -31,9 +31,7 @@ class Batch {
   ///
   /// Throws like Host::set, leaving the batch unchanged.
   std::uint64_t commit() {
-    std::uint64_t version = 0;
-    check(plasmid_batch_commit(handle(), &version));
-    return version;
+    return detail::number(plasmid_batch_commit, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -50,11 +48,8 @@ class Batch {
 
 /// Create an empty batch.
 inline Batch Host::batch() {
-  plasmid_batch* made = nullptr;
-  const auto status = plasmid_batch_new(handle(), &made);
-  Batch batch(made);
-  check(status);
-  return batch;
+  auto made = detail::create(plasmid_batch_free, plasmid_batch_new, handle());
+  return Batch(made.release());
 }
 
 }  // namespace plasmid

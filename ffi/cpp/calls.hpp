@@ -81,22 +81,35 @@ inline void check(plasmid_status status, const void* handle) {
   if (status != PLASMID_OK) fail(Error(status, error_text(status, handle)));
 }
 
-/// The text that `fill` writes to a buffer, or std::nullopt if it returns PLASMID_NOT_FOUND.
-template <typename Fill>
-std::optional<std::string> text(const void* handle, Fill fill) {
+/// Call `function(handle, arguments..., out, capacity, &length)`, and return the text in `out`.
+/// PLASMID_NOT_FOUND becomes std::nullopt.
+template <typename Function, typename Handle, typename... Arguments>
+std::optional<std::string> text(Function function, Handle* handle, Arguments... arguments) {
   std::string found;
-  const auto status = read(found, fill);
+  const auto status = read(found, [&](void* out, std::size_t capacity, std::size_t* length) {
+    return function(handle, arguments..., out, capacity, length);
+  });
   if (status == PLASMID_NOT_FOUND) return std::nullopt;
   check(status, handle);
   return found;
 }
 
-/// The number that `get` returns for `host`.
-inline std::uint64_t number(const plasmid_host* host,
-                            plasmid_status (*get)(const plasmid_host*, std::uint64_t*)) {
-  std::uint64_t found = 0;
-  check(get(host, &found), host);
+/// Call `function(handle, arguments..., &found)`, and return that number.
+template <typename T = std::uint64_t, typename Function, typename Handle, typename... Arguments>
+T number(Function function, Handle* handle, Arguments... arguments) {
+  T found = 0;
+  check(function(handle, arguments..., &found), handle);
   return found;
+}
+
+/// Call `function(handle, arguments..., &made)`, and return an owner of that new handle.
+template <typename Made, typename Function, typename Handle, typename... Arguments>
+auto create(void (*release)(Made*), Function function, Handle* handle, Arguments... arguments) {
+  Made* made = nullptr;
+  const auto status = function(handle, arguments..., &made);
+  std::unique_ptr<Made, void (*)(Made*)> owned(made, release);
+  check(status, handle);
+  return owned;
 }
 
 /// Convert a duration to milliseconds for plasmid.h. Negative durations become 0.

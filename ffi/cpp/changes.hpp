@@ -190,9 +190,7 @@ class News {
   /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
   /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
   [[nodiscard]] int fd() const {
-    std::int32_t fd = -1;
-    detail::check(plasmid_news_fd(handle(), &fd), handle());
-    return fd;
+    return detail::number<std::int32_t>(plasmid_news_fd, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -290,20 +288,14 @@ inline Changes Host::changes(View prefix, View participant) const {
   plasmid_changes_options options{};
   options.prefix = {static_cast<const char*>(prefix.data()), prefix.size()};
   options.participant = {static_cast<const char*>(participant.data()), participant.size()};
-  plasmid_changes* made = nullptr;
-  const auto status = plasmid_host_changes(handle(), &options, &made);
-  Changes changes(made);
-  check(status);
-  return changes;
+  auto made = detail::create(plasmid_changes_free, plasmid_host_changes, handle(), &options);
+  return Changes(made.release());
 }
 
 /// Create a notifier.
 inline News Host::news() const {
-  plasmid_news* made = nullptr;
-  const auto status = plasmid_news_new(handle(), &made);
-  News news(made);
-  check(status);
-  return news;
+  auto made = detail::create(plasmid_news_free, plasmid_news_new, handle());
+  return News(made.release());
 }
 
 /// Create a range that waits for changes.

@@ -317,4 +317,14 @@ class Config {
   detail::Owned<plasmid_config, plasmid_config_free> handle_;
 };
 
+namespace detail {
+
+/// The handle of a config. That of a moved-from one is null, which would select the defaults.
+inline const plasmid_config* handle_of(const Config& config) {
+  if (!config.handle()) fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
+  return config.handle();
+}
+
+}  // namespace detail
+
 }  // namespace plasmid

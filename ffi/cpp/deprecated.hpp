@@ -127,10 +127,8 @@ inline void Host::tick(std::uint64_t now_ms) { check(plasmid_host_tick(handle(),
 
 /// Takes the TTL in milliseconds.
 inline std::uint64_t Host::set_expiring(View key, View value, std::uint64_t ttl_ms) {
-  std::uint64_t version = 0;
-  check(plasmid_host_set_expiring(handle(), key.data(), key.size(), value.data(), value.size(),
-                                  ttl_ms, &version));
-  return version;
+  return detail::number(plasmid_host_set_expiring, handle(), key.data(), key.size(), value.data(),
+                        value.size(), ttl_ms);
 }
 
 /// Returns about `limit` changes since `cursor`, or from the start if `cursor` is empty. Throws

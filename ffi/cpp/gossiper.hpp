@@ -54,11 +54,9 @@ class Gossiper {
         options.budget, detail::ms(options.interval), options.bytes_per_second,
         detail::ms(options.failure_timeout),
         options.evict_after.count() < 0 ? UINT64_MAX : detail::ms(options.evict_after)};
-    plasmid_gossiper* made = nullptr;
-    const auto status =
-        plasmid_gossiper_new(host.handle(), address.data(), address.size(), &numbers, &made);
-    handle_.reset(made);
-    detail::check(status, host.handle());
+    auto made = detail::create(plasmid_gossiper_free, plasmid_gossiper_new, host.handle(),
+                               address.data(), address.size(), &numbers);
+    handle_.reset(made.release());
     for (const auto& seed : options.seeds) add_seed(seed);
   }
 
@@ -98,38 +96,28 @@ class Gossiper {
   /// The time from the last call until transmit() has work, if nothing arrives and nothing is
   /// written. It is at most a second.
   [[nodiscard]] std::chrono::milliseconds timeout() const {
-    std::uint64_t ms = 0;
-    check(plasmid_gossiper_timeout(handle(), &ms));
-    return std::chrono::milliseconds(ms);
+    return std::chrono::milliseconds(detail::number(plasmid_gossiper_timeout, handle()));
   }
 
   /// Whether the host has the members and the keys of its cluster. See plasmid_gossiper_is_ready.
   [[nodiscard]] bool is_ready() const {
-    std::uint32_t flag = 0;
-    check(plasmid_gossiper_is_ready(handle(), &flag));
-    return flag != 0;
+    return detail::number<std::uint32_t>(plasmid_gossiper_is_ready, handle()) != 0;
   }
 
   /// All members that have not left or been evicted, including this host, sorted by id.
   [[nodiscard]] std::vector<Member> members() const {
-    plasmid_members* made = nullptr;
-    const auto status = plasmid_gossiper_members(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::members(plasmid_gossiper_members, handle());
   }
 
   /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
   [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
-    plasmid_counters* made = nullptr;
-    const auto status = plasmid_gossiper_counters(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::counters(plasmid_gossiper_counters, handle());
   }
 
   /// Whether the program can stop after Host::leave, or after Host::close of a host with a file.
   /// See plasmid_gossiper_has_left.
   [[nodiscard]] bool has_left() const {
-    std::uint32_t flag = 0;
-    check(plasmid_gossiper_has_left(handle(), &flag));
-    return flag != 0;
+    return detail::number<std::uint32_t>(plasmid_gossiper_has_left, handle()) != 0;
   }
 
   /// The underlying C handle. This object keeps ownership.

@@ -64,41 +64,32 @@ class Host {
   /// - PLASMID_LEFT: the host has left the cluster.
   /// - PLASMID_CLOSED, PLASMID_STORE: the host is closed, or its file cannot be written.
   std::uint64_t set(View key, View value) {
-    std::uint64_t version = 0;
-    check(plasmid_host_set(handle(), key.data(), key.size(), value.data(), value.size(), &version));
-    return version;
+    return detail::number(plasmid_host_set, handle(), key.data(), key.size(), value.data(),
+                          value.size());
   }
 
   /// Like set(), but the first tick() after `ttl` deletes the key. Any later change to the key
   /// cancels the expiry.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
-    std::uint64_t version = 0;
-    check(plasmid_host_set_expiring(handle(), key.data(), key.size(), value.data(), value.size(),
-                                    detail::ms(ttl), &version));
-    return version;
+    return detail::number(plasmid_host_set_expiring, handle(), key.data(), key.size(), value.data(),
+                          value.size(), detail::ms(ttl));
   }
 
   /// Delete a key from the host's own map. Returns the version of the deletion. If the key has no
   /// value, nothing changes, and this returns the map's current version.
   std::uint64_t delete_key(View key) {
-    std::uint64_t version = 0;
-    check(plasmid_host_delete(handle(), key.data(), key.size(), &version));
-    return version;
+    return detail::number(plasmid_host_delete, handle(), key.data(), key.size());
   }
 
   /// The value of a key in the host's own map.
   [[nodiscard]] std::optional<std::string> get(View key) const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_host_get(handle(), key.data(), key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_host_get, handle(), key.data(), key.size());
   }
 
   /// The value of a participant's key in the host's local copy, which can lag behind the owner.
   [[nodiscard]] std::optional<std::string> get_from(View participant, View key) const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_host_get_from(handle(), participant.data(), participant.size(), key.data(),
-                                   key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_host_get_from, handle(), participant.data(), participant.size(),
+                        key.data(), key.size());
   }
 
   /// The value of `key` in every participant's map that contains it, indexed by participant id.
@@ -187,12 +178,9 @@ class Host {
 
   /// Serialise the host's entire state for restore().
   [[nodiscard]] Bytes snapshot() const {
-    plasmid_bytes* made = nullptr;
-    const auto status = plasmid_host_snapshot(handle(), &made);
-    const detail::Owned<plasmid_bytes, plasmid_bytes_free> bytes(made);
-    check(status);
+    const auto made = detail::create(plasmid_bytes_free, plasmid_host_snapshot, handle());
     plasmid_slice all;
-    detail::check(plasmid_bytes_data(made, &all), made);
+    detail::check(plasmid_bytes_data(made.get(), &all), made.get());
     return Bytes(all.data, all.data + all.len);
   }
 
@@ -210,9 +198,7 @@ class Host {
   ///
   /// Throws PLASMID_LIMIT if `up_to` exceeds the map's current version.
   std::uint64_t compact(std::optional<std::uint64_t> up_to = std::nullopt) {
-    std::uint64_t version = 0;
-    check(plasmid_host_compact(handle(), up_to.value_or(PLASMID_ALL), &version));
-    return version;
+    return detail::number(plasmid_host_compact, handle(), up_to.value_or(PLASMID_ALL));
   }
 
   /// Replace all secrets of a running host. From then on, the host refuses unsealed messages.
@@ -230,17 +216,13 @@ class Host {
   /// Returns the version of the departure, also on repeated calls. Keep gossiping for a few
   /// seconds, until `acked_by(version) > 0` shows that a peer has received the departure.
   std::uint64_t leave() {
-    std::uint64_t version = 0;
-    check(plasmid_host_leave(handle(), &version));
-    return version;
+    return detail::number(plasmid_host_leave, handle());
   }
 
   /// Start a new generation, and return it. This clears PLASMID_CONFLICT and PLASMID_LEFT, so the
   /// host accepts writes again. After a conflict, call this once the other process has stopped.
   std::uint64_t renew() {
-    std::uint64_t generation = 0;
-    check(plasmid_host_renew(handle(), &generation));
-    return generation;
+    return detail::number(plasmid_host_renew, handle());
   }
 
   /// Evict a participant that is permanently gone. All hosts drop its map within a minute. An
@@ -250,9 +232,7 @@ class Host {
   /// - PLASMID_NOT_FOUND: the participant is unknown.
   /// - PLASMID_INVALID_ARGUMENT: `participant` is the host's own id.
   std::uint64_t evict(View participant) {
-    std::uint64_t version = 0;
-    check(plasmid_host_evict(handle(), participant.data(), participant.size(), &version));
-    return version;
+    return detail::number(plasmid_host_evict, handle(), participant.data(), participant.size());
   }
 
   /// Set the state of another member, for programs with a failure detector of their own. Live views
@@ -279,14 +259,12 @@ class Host {
   /// write.
   [[nodiscard]] std::vector<Participant> participants(
       std::optional<Presence> presence = Presence::present) const {
-    plasmid_participants* made = nullptr;
     const auto wanted = presence ? static_cast<std::uint32_t>(*presence) : PLASMID_PARTICIPANT_ANY;
-    const auto status = plasmid_host_participants(handle(), wanted, &made);
-    const detail::Owned<plasmid_participants, plasmid_participants_free> iterator(made);
-    check(status);
+    const auto made = detail::create(plasmid_participants_free, plasmid_host_participants, handle(),
+                                     wanted);
     std::vector<Participant> participants;
     plasmid_participant next;
-    while (plasmid_participants_next(made, &next) == PLASMID_OK) {
+    while (plasmid_participants_next(made.get(), &next) == PLASMID_OK) {
       participants.push_back(
           {detail::string(next.id), static_cast<Presence>(next.presence), std::nullopt});
       if (next.last_heard_ms != UINT64_MAX) {
@@ -417,30 +395,24 @@ class Host {
   /// Like wait_seen, but signals neither shorten nor extend the wait.
   void wait_seen_uninterrupted(std::chrono::milliseconds timeout, std::uint64_t version = 0,
                                std::uint64_t peers = 0) const {
-    plasmid_receipt* receipt = nullptr;
-    const auto status = plasmid_receipt_new(handle(), version, peers, &receipt);
-    const detail::Owned<plasmid_receipt, plasmid_receipt_free> owned(receipt);
-    check(status);
-    detail::check(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
+    const auto receipt = detail::create(plasmid_receipt_free, plasmid_receipt_new, handle(),
+                                        version, peers);
+    detail::check(plasmid_receipt_wait(receipt.get(), detail::ms(timeout)), receipt.get());
   }
 
   /// Like wait_seen_uninterrupted, but nodes on `machines` other machines must confirm too. A
   /// `peers` of UINT64_MAX means all live members, so a ready node that is alone returns at once.
   void wait_seen_by(std::chrono::milliseconds timeout, std::uint64_t version, std::uint64_t peers,
                     std::uint64_t machines) const {
-    plasmid_receipt* receipt = nullptr;
-    const auto status = plasmid_receipt_new_by(handle(), version, peers, machines, &receipt);
-    const detail::Owned<plasmid_receipt, plasmid_receipt_free> owned(receipt);
-    check(status);
-    detail::check(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
+    const auto receipt = detail::create(plasmid_receipt_free, plasmid_receipt_new_by, handle(),
+                                        version, peers, machines);
+    detail::check(plasmid_receipt_wait(receipt.get(), detail::ms(timeout)), receipt.get());
   }
 
   /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers
   /// that have left or were evicted do not count.
   [[nodiscard]] std::uint64_t acked_by(std::uint64_t version) const {
-    std::uint64_t count = 0;
-    check(plasmid_host_acked_by(handle(), version, &count));
-    return count;
+    return detail::number(plasmid_host_acked_by, handle(), version);
   }
 
   /// The number of keys in a participant's map, or 0 if the participant is unknown.
@@ -450,13 +422,7 @@ class Host {
 
   /// The id of the host's own participant. A node's default id can gain a suffix until
   /// Node::wait_ready returns. See plasmid_host_id.
-  [[nodiscard]] std::string id() const {
-    std::string id;
-    check(detail::read(id, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_host_id(handle(), out, capacity, length);
-    }));
-    return id;
-  }
+  [[nodiscard]] std::string id() const { return *detail::text(plasmid_host_id, handle()); }
 
   /// The generation of the host's own participant.
   [[nodiscard]] std::uint64_t generation() const { return number(plasmid_host_generation); }
@@ -483,9 +449,7 @@ class Host {
   /// The number of messages that the host has refused with `status`, which must be
   /// PLASMID_MALFORMED, PLASMID_FOREIGN, PLASMID_LIMIT, PLASMID_UNSEALED or PLASMID_UNKNOWN_SECRET.
   [[nodiscard]] std::uint64_t refused_messages(plasmid_status status) const {
-    std::uint64_t count = 0;
-    check(plasmid_host_refused_messages(handle(), status, &count));
-    return count;
+    return detail::number(plasmid_host_refused_messages, handle(), status);
   }
 
   /// The number of times that the host could not apply received updates, because earlier updates
@@ -504,9 +468,7 @@ class Host {
   /// The budget that the host's latest answer would have needed to carry its largest update whole,
   /// or 0 if no update exceeded the budget.
   [[nodiscard]] std::size_t room_needed() const {
-    std::size_t bytes = 0;
-    check(plasmid_host_room_needed(handle(), &bytes));
-    return bytes;
+    return detail::number<std::size_t>(plasmid_host_room_needed, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -538,13 +500,10 @@ class Host {
   /// Collect the values of the iterator that `create` makes for `key`.
   template <typename Create>
   std::map<std::string, std::string> values_of(Create create, View key) const {
-    plasmid_values* made = nullptr;
-    const auto status = create(handle(), key.data(), key.size(), &made);
-    const detail::Owned<plasmid_values, plasmid_values_free> iterator(made);
-    check(status);
+    const auto made = detail::create(plasmid_values_free, create, handle(), key.data(), key.size());
     std::map<std::string, std::string> values;
     plasmid_value next;
-    while (plasmid_values_next(made, &next) == PLASMID_OK) {
+    while (plasmid_values_next(made.get(), &next) == PLASMID_OK) {
       values.emplace(detail::string(next.participant), detail::string(next.value));
     }
     return values;
@@ -555,12 +514,8 @@ class Host {
   template <typename Input>
   Host(plasmid_status (*make)(const void*, std::size_t, const plasmid_config*, plasmid_host**),
        Input bytes, const Config& config) {
-    // A moved-from config has a null handle, which the C API would accept as the default options.
-    if (config.handle() == nullptr) {
-      detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
-    }
     plasmid_host* host = nullptr;
-    const auto status = make(bytes.data(), bytes.size(), config.handle(), &host);
+    const auto status = make(bytes.data(), bytes.size(), detail::handle_of(config), &host);
     handle_.reset(host);
     check(status);
   }
@@ -568,7 +523,7 @@ class Host {
   void check(plasmid_status status) const { detail::check(status, handle()); }
 
   std::uint64_t number(plasmid_status (*read)(const plasmid_host*, std::uint64_t*)) const {
-    return detail::number(handle(), read);
+    return detail::number(read, handle());
   }
 
   template <typename Number = std::uint64_t>

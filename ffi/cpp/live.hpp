@@ -77,9 +77,7 @@ class Live {
 
   /// The member that owns `key`, which is any name. This is no lock: see plasmid_live_owner.
   [[nodiscard]] std::optional<std::string> owner(View key) const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_live_owner(handle(), key.data(), key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_live_owner, handle(), key.data(), key.size());
   }
 
   /// Up to `count` members, with the owner first.
@@ -93,11 +91,8 @@ class Live {
 
   /// Create a reader of the differences. Its first one adds all keys.
   [[nodiscard]] Diffs diffs() const {
-    plasmid_diffs* made = nullptr;
-    const auto status = plasmid_live_diffs(handle(), &made);
-    Diffs reader(made);
-    detail::check(status, handle());
-    return reader;
+    auto made = detail::create(plasmid_diffs_free, plasmid_live_diffs, handle());
+    return Diffs(made.release());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -107,10 +102,8 @@ class Live {
   friend class Host;
   friend class Shared;
   Live(decltype(&plasmid_host_live) create, const plasmid_host* host, View prefix) {
-    plasmid_live* made = nullptr;
-    const auto status = create(host, prefix.data(), prefix.size(), &made);
-    handle_.reset(made);
-    detail::check(status, host);
+    auto made = detail::create(plasmid_live_free, create, host, prefix.data(), prefix.size());
+    handle_.reset(made.release());
   }
 
   detail::Owned<plasmid_live, plasmid_live_free> handle_;

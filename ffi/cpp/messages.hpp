@@ -38,11 +38,9 @@ class Messages {
 
 /// Create a reader of messages.
 inline Messages Host::messages(View prefix) const {
-  plasmid_messages* made = nullptr;
-  const auto status = plasmid_host_messages(handle(), prefix.data(), prefix.size(), &made);
-  Messages reader(made);
-  check(status);
-  return reader;
+  auto made = detail::create(plasmid_messages_free, plasmid_host_messages, handle(), prefix.data(),
+                             prefix.size());
+  return Messages(made.release());
 }
 
 }  // namespace plasmid

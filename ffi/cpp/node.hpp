@@ -46,7 +46,7 @@ class Node {
   /// constructor.
   [[nodiscard]] static Node from_env(const Config& defaults = Config()) {
     plasmid_node* made = nullptr;
-    const auto status = plasmid_node_from_env(handle_of(defaults), &made);
+    const auto status = plasmid_node_from_env(detail::handle_of(defaults), &made);
     return Node(own(status, made));
   }
 
@@ -61,9 +61,7 @@ class Node {
   ///
   /// Throws PLASMID_TIMED_OUT if `timeout` expires. The error text gives the reason.
   bool wait_ready(std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
-    uint32_t has_state = 0;
-    check(plasmid_node_wait_ready(handle(), detail::ms(timeout), &has_state));
-    return has_state != 0;
+    return detail::number<uint32_t>(plasmid_node_wait_ready, handle(), detail::ms(timeout)) != 0;
   }
 
   /// Block until the node has found another node and received that node's entire state. By default,
@@ -114,26 +112,18 @@ class Node {
   /// The address at which this node accepts connections, such as "10.0.0.7:7527". Returns
   /// std::nullopt if the node does not listen, or has yet to learn its address from a connection.
   [[nodiscard]] std::optional<std::string> address() const {
-    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_node_address(handle(), out, capacity, length);
-    });
+    return detail::text(plasmid_node_address, handle());
   }
 
   /// All members that have not left or been evicted, including this node.
   [[nodiscard]] std::vector<Member> members() const {
-    plasmid_members* made = nullptr;
-    const auto status = plasmid_node_members(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::members(plasmid_node_members, handle());
   }
 
   /// The machine and the zone of a member. An unknown member has neither.
   [[nodiscard]] Place place(View member) const {
-    const auto read = [&](auto copy) {
-      return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
-        return copy(handle(), member.data(), member.size(), out, capacity, length);
-      });
-    };
-    return {read(plasmid_node_machine_of), read(plasmid_node_zone_of)};
+    return {detail::text(plasmid_node_machine_of, handle(), member.data(), member.size()),
+            detail::text(plasmid_node_zone_of, handle(), member.data(), member.size())};
   }
 
   /// Wait for the first event whose number is greater than `after`. Returns std::nullopt if
@@ -153,17 +143,17 @@ class Node {
 
   /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
   [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
-    plasmid_counters* made = nullptr;
-    const auto status = plasmid_node_counters(handle(), &made);
-    return detail::collect(handle(), made, status);
+    return detail::counters(plasmid_node_counters, handle());
   }
 
   /// The counters in the text format of Prometheus.
-  [[nodiscard]] std::string metrics() const { return text(plasmid_node_metrics); }
+  [[nodiscard]] std::string metrics() const {
+    return *detail::text(plasmid_node_metrics, handle());
+  }
 
   /// A message for each current problem. See plasmid_node_problems.
   [[nodiscard]] std::vector<std::string> problems() const {
-    const std::string lines = text(plasmid_node_problems);
+    const std::string lines = *detail::text(plasmid_node_problems, handle());
     std::vector<std::string> problems;
     for (std::size_t at = 0; at < lines.size(); at += problems.back().size() + 1) {
       problems.push_back(lines.substr(at, lines.find('\n', at) - at));
@@ -179,7 +169,7 @@ class Node {
   }
 
   /// A diagnostic report about the node, as JSON. See plasmid_node_report.
-  [[nodiscard]] std::string report() const { return text(plasmid_node_report); }
+  [[nodiscard]] std::string report() const { return *detail::text(plasmid_node_report, handle()); }
 
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_node* handle() const noexcept { return node_.get(); }
@@ -189,14 +179,6 @@ class Node {
 
   explicit Node(Handle node) : node_(std::move(node)), host_(make_host(node_.get())) {}
 
-  static const plasmid_config* handle_of(const Config& config) {
-    // A moved-from config has a null handle, which the C API would treat as the default options.
-    if (config.handle() == nullptr) {
-      detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
-    }
-    return config.handle();
-  }
-
   static Handle own(plasmid_status status, plasmid_node* made) {
     Handle node(made);
     detail::check(status, made);
@@ -205,26 +187,12 @@ class Node {
 
   static Handle make(const Config& config, View id) {
     plasmid_node* made = nullptr;
-    const auto status = plasmid_node_new(id.data(), id.size(), handle_of(config), &made);
+    const auto status = plasmid_node_new(id.data(), id.size(), detail::handle_of(config), &made);
     return own(status, made);
   }
 
-  /// Return the text that `copy` writes to a buffer.
-  template <typename Copy>
-  std::string text(Copy copy) const {
-    std::string text;
-    check(detail::read(text, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return copy(handle(), out, capacity, length);
-    }));
-    return text;
-  }
-
   static Host make_host(const plasmid_node* node) {
-    plasmid_host* made = nullptr;
-    const auto status = plasmid_node_host(node, &made);
-    Host host = Host::adopt(made);
-    detail::check(status, node);
-    return host;
+    return Host::adopt(detail::create(plasmid_host_free, plasmid_node_host, node).release());
   }
 
   void check(plasmid_status status) const { detail::check(status, handle()); }

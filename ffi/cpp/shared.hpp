@@ -24,9 +24,8 @@ class Shared {
   /// - PLASMID_LIMIT: the key is empty, or a limit would be exceeded.
   /// - PLASMID_CLOSED, PLASMID_STORE: the host is closed, or its file cannot be written.
   std::uint64_t set(View key, View value) {
-    std::uint64_t version = 0;
-    check(plasmid_shared_set(host_, key.data(), key.size(), value.data(), value.size(), &version));
-    return version;
+    return detail::number(plasmid_shared_set, host_, key.data(), key.size(), value.data(),
+                          value.size());
   }
 
   /// Create a view of the shared keys with a prefix.
@@ -38,10 +37,8 @@ class Shared {
   ///
   /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See dropped().
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
-    std::uint64_t version = 0;
-    check(plasmid_shared_set_expiring(host_, key.data(), key.size(), value.data(), value.size(),
-                                      detail::ms(ttl), &version));
-    return version;
+    return detail::number(plasmid_shared_set_expiring, host_, key.data(), key.size(), value.data(),
+                          value.size(), detail::ms(ttl));
   }
 
   /// Delete a key at all hosts. Returns the version of the deletion, or std::nullopt if the key had
@@ -54,9 +51,7 @@ class Shared {
 
   /// The value of a key.
   [[nodiscard]] std::optional<std::string> get(View key) const {
-    return detail::text(host_, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_shared_get(host_, key.data(), key.size(), out, capacity, length);
-    });
+    return detail::text(plasmid_shared_get, host_, key.data(), key.size());
   }
 
   /// The time until the value of a key expires, or std::nullopt if the key has no value or no TTL.
@@ -82,29 +77,25 @@ class Shared {
 
   /// The number of keys, not counting deleted or expired keys.
   [[nodiscard]] std::size_t key_count() const {
-    std::size_t count = 0;
-    check(plasmid_shared_key_count(host_, &count));
-    return count;
+    return detail::number<std::size_t>(plasmid_shared_key_count, host_);
   }
 
   /// The number of keys that this host has dropped from its gossip before they expired, because
   /// 65,536 newer keys with a TTL expire after them.
   [[nodiscard]] std::uint64_t dropped() const {
-    return detail::number(host_, plasmid_shared_dropped);
+    return detail::number(plasmid_shared_dropped, host_);
   }
 
   /// The number of times that a write was refused because the writer's clock was too far ahead.
   /// This counts both writes that this host refused and writes of this host that a peer refused.
   [[nodiscard]] std::uint64_t refusals() const {
-    return detail::number(host_, plasmid_shared_refusals);
+    return detail::number(plasmid_shared_refusals, host_);
   }
 
   /// A description of the latest refused write, or std::nullopt if there is none. It names the
   /// writer whose clock is wrong, and explains how to fix the problem.
   [[nodiscard]] std::optional<std::string> last_refusal() const {
-    return detail::text(host_, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_shared_last_refusal(host_, out, capacity, length);
-    });
+    return detail::text(plasmid_shared_last_refusal, host_);
   }
 
  private:

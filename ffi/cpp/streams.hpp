@@ -40,16 +40,12 @@ class End {
   /// Whether a one-round connection has completed its round and has nothing left to transmit.
   /// Always false if `one_round` was false: use rounds() instead.
   [[nodiscard]] bool finished() const {
-    std::uint32_t flag = 0;
-    check(is_finished_(handle(), &flag));
-    return flag != 0;
+    return detail::number<std::uint32_t>(is_finished_, handle()) != 0;
   }
 
   /// The number of completed rounds.
   [[nodiscard]] std::uint64_t rounds() const {
-    std::uint64_t rounds = 0;
-    check(rounds_(handle(), &rounds));
-    return rounds;
+    return detail::number(rounds_, handle());
   }
 
   /// The underlying C handle. This object keeps ownership.
@@ -107,30 +103,23 @@ class Exchange : public detail::ExchangeEnd {
 
 /// Create the initiator's end.
 inline Stream Host::create_stream(bool one_round, Mode mode) {
-  plasmid_stream* made = nullptr;
-  const auto status = plasmid_stream_new(handle(), one_round ? 1 : 0, &made);
-  Stream stream(made);
-  check(status);
-  stream.check(plasmid_stream_set_mode(made, static_cast<std::uint32_t>(mode)));
+  auto made = detail::create(plasmid_stream_free, plasmid_stream_new, handle(), one_round);
+  Stream stream(made.release());
+  stream.check(plasmid_stream_set_mode(stream.handle(), static_cast<std::uint32_t>(mode)));
   return stream;
 }
 
 /// Create the responder's end.
 inline Exchange Host::exchange(bool one_round) {
-  plasmid_exchange* made = nullptr;
-  const auto status = plasmid_exchange_new(handle(), one_round ? 1 : 0, &made);
-  Exchange exchange(made);
-  check(status);
-  return exchange;
+  auto made = detail::create(plasmid_exchange_free, plasmid_exchange_new, handle(), one_round);
+  return Exchange(made.release());
 }
 
 /// Create a responder's end that changes nothing.
 inline Exchange Host::read_only_exchange(bool one_round) {
-  plasmid_exchange* made = nullptr;
-  const auto status = plasmid_exchange_new_read_only(handle(), one_round ? 1 : 0, &made);
-  Exchange exchange(made);
-  check(status);
-  return exchange;
+  auto made = detail::create(plasmid_exchange_free, plasmid_exchange_new_read_only, handle(),
+                             one_round);
+  return Exchange(made.release());
 }
 
 }  // namespace plasmid

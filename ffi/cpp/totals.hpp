@@ -17,11 +17,8 @@ class Totals {
   ///
   /// Throws PLASMID_LIMIT for an overflow, and for a new total that finds no room.
   std::int64_t add(View name, std::int64_t amount, std::chrono::milliseconds ttl) {
-    std::int64_t total = 0;
-    detail::check(plasmid_total_add(host_, prefix_.data(), prefix_.size(), name.data(), name.size(),
-                                    amount, detail::ms(ttl), &total),
-                  host_);
-    return total;
+    return detail::number<std::int64_t>(plasmid_total_add, host_, prefix_.data(), prefix_.size(),
+                                        name.data(), name.size(), amount, detail::ms(ttl));
   }
 
   /// A total, or 0 if there is none.
@@ -36,13 +33,13 @@ class Totals {
 
   /// The names of all totals, sorted, and without the prefix.
   [[nodiscard]] std::vector<std::string> names() const {
-    plasmid_items* made = nullptr;
-    const auto status = plasmid_total_names(host_, prefix_.data(), prefix_.size(), &made);
-    const detail::Owned<plasmid_items, plasmid_items_free> iterator(made);
-    detail::check(status, host_);
+    const auto made = detail::create(plasmid_items_free, plasmid_total_names, host_, prefix_.data(),
+                                     prefix_.size());
     std::vector<std::string> all;
     plasmid_item next;
-    while (plasmid_items_next(made, &next) == PLASMID_OK) all.push_back(detail::string(next.key));
+    while (plasmid_items_next(made.get(), &next) == PLASMID_OK) {
+      all.push_back(detail::string(next.key));
+    }
     return all;
   }
 

@@ -133,28 +133,26 @@ inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* mad
   return entries;
 }
 
-/// Drain and free a new iterator over the members of a node or a gossiper.
-inline std::vector<Member> collect(const void* owner, plasmid_members* made,
-                                   plasmid_status status) {
-  const Owned<plasmid_members, plasmid_members_free> iterator(made);
-  check(status, owner);
+/// The members that `function` lists for a node or a gossiper.
+template <typename Function, typename Owner>
+std::vector<Member> members(Function function, Owner* owner) {
+  const auto made = create(plasmid_members_free, function, owner);
   std::vector<Member> members;
   plasmid_member next;
-  while (plasmid_members_next(made, &next) == PLASMID_OK) {
+  while (plasmid_members_next(made.get(), &next) == PLASMID_OK) {
     members.push_back({string(next.id), static_cast<MemberState>(next.state), std::nullopt});
     if (next.address.data != nullptr) members.back().address = string(next.address);
   }
   return members;
 }
 
-/// Drain and free a new iterator over the counters of a node or a gossiper.
-inline std::map<std::string, std::uint64_t> collect(const void* owner, plasmid_counters* made,
-                                                    plasmid_status status) {
-  const Owned<plasmid_counters, plasmid_counters_free> iterator(made);
-  check(status, owner);
+/// The counters that `function` lists for a node or a gossiper.
+template <typename Function, typename Owner>
+std::map<std::string, std::uint64_t> counters(Function function, Owner* owner) {
+  const auto made = create(plasmid_counters_free, function, owner);
   std::map<std::string, std::uint64_t> counters;
   plasmid_counter next;
-  while (plasmid_counters_next(made, &next) == PLASMID_OK) {
+  while (plasmid_counters_next(made.get(), &next) == PLASMID_OK) {
     counters.emplace(string(next.name), next.value);
   }
   return counters;
