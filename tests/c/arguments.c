@@ -23,34 +23,26 @@ static void versions_and_names(void) {
   CHECK(plasmid_abi_version() == PLASMID_ABI_VERSION);
 
   // These numbers are a part of the ABI, so they must never change.
-  CHECK(PLASMID_OK == 0 && PLASMID_NOT_FOUND == 1 && PLASMID_BUFFER_TOO_SHORT == 2);
-  CHECK(PLASMID_INVALID_ARGUMENT == 3 && PLASMID_MALFORMED == 4 && PLASMID_LIMIT == 5);
-  CHECK(PLASMID_BUSY == 6 && PLASMID_FOREIGN == 7 && PLASMID_CONFLICT == 8);
-  CHECK(PLASMID_INTERNAL == 9 && PLASMID_STORE == 10 && PLASMID_LEFT == 11);
-  CHECK(PLASMID_CLOSED == 12 && PLASMID_IN_USE == 13);
-  CHECK(PLASMID_UNSEALED == 14 && PLASMID_UNKNOWN_SECRET == 15 && PLASMID_TIMED_OUT == 16);
-  CHECK(PLASMID_ADDRESS == 17);
-  const char *const names[] = {"PLASMID_OK",
-                               "PLASMID_NOT_FOUND",
-                               "PLASMID_BUFFER_TOO_SHORT",
-                               "PLASMID_INVALID_ARGUMENT",
-                               "PLASMID_MALFORMED",
-                               "PLASMID_LIMIT",
-                               "PLASMID_BUSY",
-                               "PLASMID_FOREIGN",
-                               "PLASMID_CONFLICT",
-                               "PLASMID_INTERNAL",
-                               "PLASMID_STORE",
-                               "PLASMID_LEFT",
-                               "PLASMID_CLOSED",
-                               "PLASMID_IN_USE",
-                               "PLASMID_UNSEALED",
-                               "PLASMID_UNKNOWN_SECRET",
-                               "PLASMID_TIMED_OUT",
-                               "PLASMID_ADDRESS",
-                               "unknown status"};
-  for (int32_t status = 0; status < 19; status++)
-    CHECK(strcmp(plasmid_status_name(status), names[status]) == 0);
+#define HAS_NUMBER(name, n) CHECK(name == n && strcmp(plasmid_status_name(n), #name) == 0)
+  HAS_NUMBER(PLASMID_OK, 0);
+  HAS_NUMBER(PLASMID_NOT_FOUND, 1);
+  HAS_NUMBER(PLASMID_BUFFER_TOO_SHORT, 2);
+  HAS_NUMBER(PLASMID_INVALID_ARGUMENT, 3);
+  HAS_NUMBER(PLASMID_MALFORMED, 4);
+  HAS_NUMBER(PLASMID_LIMIT, 5);
+  HAS_NUMBER(PLASMID_BUSY, 6);
+  HAS_NUMBER(PLASMID_FOREIGN, 7);
+  HAS_NUMBER(PLASMID_CONFLICT, 8);
+  HAS_NUMBER(PLASMID_INTERNAL, 9);
+  HAS_NUMBER(PLASMID_STORE, 10);
+  HAS_NUMBER(PLASMID_LEFT, 11);
+  HAS_NUMBER(PLASMID_CLOSED, 12);
+  HAS_NUMBER(PLASMID_IN_USE, 13);
+  HAS_NUMBER(PLASMID_UNSEALED, 14);
+  HAS_NUMBER(PLASMID_UNKNOWN_SECRET, 15);
+  HAS_NUMBER(PLASMID_TIMED_OUT, 16);
+  HAS_NUMBER(PLASMID_ADDRESS, 17);
+  CHECK(strcmp(plasmid_status_name(18), "unknown status") == 0);
   CHECK(strcmp(plasmid_status_name(-1), "unknown status") == 0);
   CHECK(strcmp(plasmid_status_name(INT32_MAX), "unknown status") == 0);
 }
@@ -98,8 +90,7 @@ static void check_configs(void) {
   INVALID(plasmid_config_set(config, BYTES("history"), 2));
 
   INVALID(plasmid_config_error(NULL, PLASMID_LIMIT, out, sizeof out, &len));
-#define ERROR_OF_CONFIG(o, cap, l) plasmid_config_error(config, PLASMID_LIMIT, o, cap, l)
-  WRONG_BUFFERS(ERROR_OF_CONFIG);
+  WRONG_BUFFERS(plasmid_config_error, config, PLASMID_LIMIT);
 }
 
 static void check_secrets(void) {
@@ -118,8 +109,9 @@ static void check_secrets(void) {
   INVALID(plasmid_host_refused_messages(NULL, PLASMID_MALFORMED, &number));
   INVALID(plasmid_host_refused_messages(host, PLASMID_OK, &number));
   INVALID(plasmid_host_refused_messages(host, PLASMID_MALFORMED, NULL));
-#define NEW_SECRET(o, cap, l) plasmid_new_secret(o, cap, l)
-  WRONG_BUFFERS(NEW_SECRET);
+  INVALID(plasmid_new_secret(NULL, 1, &len));
+  INVALID(plasmid_new_secret(out, TOO_LONG, &len));
+  INVALID(plasmid_new_secret(out, sizeof out, NULL));
 }
 
 // Limits are validated when a host is created, not by the setter. The error text names the limit.
@@ -164,8 +156,7 @@ static void check_hosts(void) {
   plasmid_host_free(NULL);
 
   INVALID(plasmid_host_error(NULL, PLASMID_LIMIT, out, sizeof out, &len));
-#define ERROR_OF_HOST(o, cap, l) plasmid_host_error(host, PLASMID_LIMIT, o, cap, l)
-  WRONG_BUFFERS(ERROR_OF_HOST);
+  WRONG_BUFFERS(plasmid_host_error, host, PLASMID_LIMIT);
 
   INVALID(plasmid_host_set(NULL, BYTES("k"), BYTES("v"), &number));
   INVALID(plasmid_host_set(host, NULL, 1, BYTES("v"), &number));
@@ -177,14 +168,12 @@ static void check_hosts(void) {
   INVALID(plasmid_host_get(NULL, BYTES("k"), out, sizeof out, &len));
   INVALID(plasmid_host_get(host, NULL, 1, out, sizeof out, &len));
   INVALID(plasmid_host_get(host, "k", TOO_LONG, out, sizeof out, &len));
-#define GET(o, cap, l) plasmid_host_get(host, BYTES("k"), o, cap, l)
-  WRONG_BUFFERS(GET);
+  WRONG_BUFFERS(plasmid_host_get, host, BYTES("k"));
 
   INVALID(plasmid_host_get_from(NULL, BYTES("p"), BYTES("k"), out, sizeof out, &len));
   INVALID(plasmid_host_get_from(host, NULL, 1, BYTES("k"), out, sizeof out, &len));
   INVALID(plasmid_host_get_from(host, BYTES("p"), NULL, 1, out, sizeof out, &len));
-#define GET_FROM(o, cap, l) plasmid_host_get_from(host, BYTES("host"), BYTES("k"), o, cap, l)
-  WRONG_BUFFERS(GET_FROM);
+  WRONG_BUFFERS(plasmid_host_get_from, host, BYTES("host"), BYTES("k"));
 
   INVALID(plasmid_host_max_version(NULL, BYTES("p"), &number));
   INVALID(plasmid_host_max_version(host, NULL, 1, &number));
@@ -193,8 +182,7 @@ static void check_hosts(void) {
   INVALID(plasmid_host_key_count(host, NULL, 1, &len));
   INVALID(plasmid_host_key_count(host, BYTES("host"), NULL));
   INVALID(plasmid_host_id(NULL, out, sizeof out, &len));
-#define ID(o, cap, l) plasmid_host_id(host, o, cap, l)
-  WRONG_BUFFERS(ID);
+  WRONG_BUFFERS(plasmid_host_id, host);
   INVALID(plasmid_host_generation(NULL, &number));
   INVALID(plasmid_host_generation(host, NULL));
   INVALID(plasmid_host_max_message_bytes(NULL, &number));
@@ -212,14 +200,13 @@ static void check_hosts(void) {
 
   uint32_t flag = 77;
   INVALID(plasmid_host_initiate(NULL, out, sizeof out, &len));
-#define INITIATE(o, cap, l) plasmid_host_initiate(host, o, cap, l)
-  WRONG_BUFFERS(INITIATE);
+  WRONG_BUFFERS(plasmid_host_initiate, host);
   INVALID(plasmid_host_receive(NULL, BYTES("m"), out, sizeof out, &len, NULL));
   INVALID(plasmid_host_receive(host, NULL, 1, out, sizeof out, &len, NULL));
   INVALID(plasmid_host_receive(host, "m", TOO_LONG, out, sizeof out, &len, NULL));
-#define RECEIVE(o, cap, l) plasmid_host_receive(host, BYTES("m"), o, cap, l, &flag)
-  WRONG_BUFFERS(RECEIVE);
-  CHECK_STATUS(PLASMID_MALFORMED, RECEIVE(out, sizeof out, &len));
+#define RECEIVE(...) plasmid_host_receive(__VA_ARGS__, &flag)
+  WRONG_BUFFERS(RECEIVE, host, BYTES("m"));
+  CHECK_STATUS(PLASMID_MALFORMED, RECEIVE(host, BYTES("m"), out, sizeof out, &len));
   CHECK(flag == 77);
 }
 
@@ -279,15 +266,13 @@ static void check_streams(void) {
   INVALID(plasmid_stream_receive(stream, NULL, 1));
   INVALID(plasmid_stream_receive(stream, "m", TOO_LONG));
   INVALID(plasmid_stream_transmit(NULL, out, sizeof out, &len));
-#define STREAM_TRANSMIT(o, cap, l) plasmid_stream_transmit(stream, o, cap, l)
-  WRONG_BUFFERS(STREAM_TRANSMIT);
+  WRONG_BUFFERS(plasmid_stream_transmit, stream);
   INVALID(plasmid_stream_is_finished(NULL, &flag));
   INVALID(plasmid_stream_is_finished(stream, NULL));
   INVALID(plasmid_stream_rounds(NULL, &number));
   INVALID(plasmid_stream_rounds(stream, NULL));
   INVALID(plasmid_stream_error(NULL, PLASMID_BUSY, out, sizeof out, &len));
-#define STREAM_ERROR(o, cap, l) plasmid_stream_error(stream, PLASMID_BUSY, o, cap, l)
-  WRONG_BUFFERS(STREAM_ERROR);
+  WRONG_BUFFERS(plasmid_stream_error, stream, PLASMID_BUSY);
 
   FAILS(exchange, plasmid_exchange_new(NULL, 1, &created));
   FAILS(exchange, plasmid_exchange_new(host, 2, &created));
@@ -302,15 +287,13 @@ static void check_streams(void) {
   INVALID(plasmid_exchange_receive(exchange, NULL, 1));
   INVALID(plasmid_exchange_receive(exchange, "m", TOO_LONG));
   INVALID(plasmid_exchange_transmit(NULL, out, sizeof out, &len));
-#define EXCHANGE_TRANSMIT(o, cap, l) plasmid_exchange_transmit(exchange, o, cap, l)
-  WRONG_BUFFERS(EXCHANGE_TRANSMIT);
+  WRONG_BUFFERS(plasmid_exchange_transmit, exchange);
   INVALID(plasmid_exchange_is_finished(NULL, &flag));
   INVALID(plasmid_exchange_is_finished(exchange, NULL));
   INVALID(plasmid_exchange_rounds(NULL, &number));
   INVALID(plasmid_exchange_rounds(exchange, NULL));
   INVALID(plasmid_exchange_error(NULL, PLASMID_BUSY, out, sizeof out, &len));
-#define EXCHANGE_ERROR(o, cap, l) plasmid_exchange_error(exchange, PLASMID_BUSY, o, cap, l)
-  WRONG_BUFFERS(EXCHANGE_ERROR);
+  WRONG_BUFFERS(plasmid_exchange_error, exchange, PLASMID_BUSY);
   CHECK(flag == 77);
 }
 

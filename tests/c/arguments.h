@@ -22,11 +22,11 @@
 // A length that exceeds the maximum size of an object.
 static const size_t TOO_LONG = (size_t)PTRDIFF_MAX + 1;
 
-// Check that `call_with(out, out_cap, out_len)` rejects each kind of invalid output buffer. The
+// Check that `function(..., out, out_cap, out_len)` rejects each kind of invalid output buffer. The
 // caller must define the variables `out` and `len`.
-#define WRONG_BUFFERS(call_with)           \
-  INVALID(call_with(NULL, 1, &len));       \
-  INVALID(call_with(out, TOO_LONG, &len)); \
-  INVALID(call_with(out, sizeof out, NULL))
+#define WRONG_BUFFERS(function, ...)                   \
+  INVALID(function(__VA_ARGS__, NULL, 1, &len));       \
+  INVALID(function(__VA_ARGS__, out, TOO_LONG, &len)); \
+  INVALID(function(__VA_ARGS__, out, sizeof out, NULL))
 
 #endif

@@ -61,8 +61,7 @@ static void check_nodes(void) {
   plasmid_node_free(NULL);
 
   INVALID(plasmid_node_error(NULL, PLASMID_LIMIT, out, sizeof out, &len));
-#define ERROR_OF_NODE(o, cap, l) plasmid_node_error(node, PLASMID_LIMIT, o, cap, l)
-  WRONG_BUFFERS(ERROR_OF_NODE);
+  WRONG_BUFFERS(plasmid_node_error, node, PLASMID_LIMIT);
   FAILS(host, plasmid_node_host(NULL, &created));
   INVALID(plasmid_node_host(node, NULL));
   INVALID(plasmid_node_wait_joined(NULL, 0));
@@ -79,15 +78,13 @@ static void check_nodes(void) {
 
 static void check_monitoring(void) {
   INVALID(plasmid_node_address(NULL, out, sizeof out, &len));
-#define ADDRESS(o, cap, l) plasmid_node_address(node, o, cap, l)
-  WRONG_BUFFERS(ADDRESS);
+  WRONG_BUFFERS(plasmid_node_address, node);
   INVALID(plasmid_node_report(NULL, out, sizeof out, &len));
-#define REPORT(o, cap, l) plasmid_node_report(node, o, cap, l)
-  WRONG_BUFFERS(REPORT);
+  WRONG_BUFFERS(plasmid_node_report, node);
   INVALID(plasmid_node_event(NULL, 0, 0, out, sizeof out, &len, &number));
   INVALID(plasmid_node_event(node, 0, 0, out, sizeof out, &len, NULL));
-#define EVENT(o, cap, l) plasmid_node_event(node, 0, 0, o, cap, l, &number)
-  WRONG_BUFFERS(EVENT);
+#define EVENT(...) plasmid_node_event(__VA_ARGS__, &number)
+  WRONG_BUFFERS(EVENT, node, 0, 0);
 
   plasmid_stats stats;
   memset(&stats, 77, sizeof stats);
@@ -98,12 +95,10 @@ static void check_monitoring(void) {
 
   INVALID(plasmid_node_machine_of(NULL, BYTES("a"), out, sizeof out, &len));
   INVALID(plasmid_node_machine_of(node, NULL, 1, out, sizeof out, &len));
-#define MACHINE(o, cap, l) plasmid_node_machine_of(node, BYTES("a"), o, cap, l)
-  WRONG_BUFFERS(MACHINE);
+  WRONG_BUFFERS(plasmid_node_machine_of, node, BYTES("a"));
   INVALID(plasmid_node_zone_of(NULL, BYTES("a"), out, sizeof out, &len));
   INVALID(plasmid_node_zone_of(node, NULL, 1, out, sizeof out, &len));
-#define ZONE(o, cap, l) plasmid_node_zone_of(node, BYTES("a"), o, cap, l)
-  WRONG_BUFFERS(ZONE);
+  WRONG_BUFFERS(plasmid_node_zone_of, node, BYTES("a"));
 
   FAILS(members, plasmid_node_members(NULL, &created));
   INVALID(plasmid_node_members(node, NULL));
@@ -118,11 +113,9 @@ static void check_monitoring(void) {
 
 static void check_counters(void) {
   INVALID(plasmid_node_metrics(NULL, out, sizeof out, &len));
-#define METRICS(o, cap, l) plasmid_node_metrics(node, o, cap, l)
-  WRONG_BUFFERS(METRICS);
+  WRONG_BUFFERS(plasmid_node_metrics, node);
   INVALID(plasmid_node_problems(NULL, out, sizeof out, &len));
-#define PROBLEMS(o, cap, l) plasmid_node_problems(node, o, cap, l)
-  WRONG_BUFFERS(PROBLEMS);
+  WRONG_BUFFERS(plasmid_node_problems, node);
   INVALID(plasmid_node_counter(NULL, BYTES("peers"), &number));
   INVALID(plasmid_node_counter(node, NULL, 1, &number));
   INVALID(plasmid_node_counter(node, BYTES("peers"), NULL));

@@ -74,9 +74,7 @@ static void check_batches(void) {
   INVALID(plasmid_batch_delete(batch, "k", TOO_LONG));
   INVALID(plasmid_batch_commit(NULL, &number));
   INVALID(plasmid_batch_error(NULL, PLASMID_LIMIT, out, sizeof out, &len));
-  INVALID(plasmid_batch_error(batch, PLASMID_LIMIT, NULL, 1, &len));
-  INVALID(plasmid_batch_error(batch, PLASMID_LIMIT, out, TOO_LONG, &len));
-  INVALID(plasmid_batch_error(batch, PLASMID_LIMIT, out, sizeof out, NULL));
+  WRONG_BUFFERS(plasmid_batch_error, batch, PLASMID_LIMIT);
 
   // The failed calls have added nothing to the batch.
   uint64_t version = 77;
@@ -106,14 +104,10 @@ static void check_shared_map(void) {
   INVALID(plasmid_shared_get(NULL, BYTES("k"), out, sizeof out, &len));
   INVALID(plasmid_shared_get(host, NULL, 1, out, sizeof out, &len));
   INVALID(plasmid_shared_get(host, "k", TOO_LONG, out, sizeof out, &len));
-  INVALID(plasmid_shared_get(host, BYTES("k"), NULL, 1, &len));
-  INVALID(plasmid_shared_get(host, BYTES("k"), out, TOO_LONG, &len));
-  INVALID(plasmid_shared_get(host, BYTES("k"), out, sizeof out, NULL));
+  WRONG_BUFFERS(plasmid_shared_get, host, BYTES("k"));
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_shared_get(host, NULL, 0, out, sizeof out, &len));
   INVALID(plasmid_shared_last_refusal(NULL, out, sizeof out, &len));
-  INVALID(plasmid_shared_last_refusal(host, NULL, 1, &len));
-  INVALID(plasmid_shared_last_refusal(host, out, TOO_LONG, &len));
-  INVALID(plasmid_shared_last_refusal(host, out, sizeof out, NULL));
+  WRONG_BUFFERS(plasmid_shared_last_refusal, host);
   FAILS(entries, plasmid_shared_entries(NULL, &created));
   INVALID(plasmid_shared_entries(host, NULL));
   INVALID(plasmid_shared_key_count(NULL, &len));
@@ -147,9 +141,7 @@ static void check_changes(void) {
   INVALID(plasmid_changes_next(NULL, &change));
   INVALID(plasmid_changes_next(changes, NULL));
   INVALID(plasmid_changes_cursor(NULL, out, sizeof out, &len));
-  INVALID(plasmid_changes_cursor(changes, NULL, 1, &len));
-  INVALID(plasmid_changes_cursor(changes, out, TOO_LONG, &len));
-  INVALID(plasmid_changes_cursor(changes, out, sizeof out, NULL));
+  WRONG_BUFFERS(plasmid_changes_cursor, changes);
   plasmid_changes_free(changes);
 }
 

@@ -16,12 +16,12 @@ static char to[PLASMID_MAX_ADDRESS_BYTES];
 static size_t to_len;
 static plasmid_gossiper *gossiper;
 
-static plasmid_status into_out(void *start, size_t cap, size_t *length) {
-  return plasmid_gossiper_transmit(gossiper, start, cap, length, to, sizeof to, &to_len, now);
+static plasmid_status into_out(uint64_t at, void *start, size_t cap, size_t *length) {
+  return plasmid_gossiper_transmit(gossiper, start, cap, length, to, sizeof to, &to_len, at);
 }
 
-static plasmid_status into_address(void *start, size_t cap, size_t *length) {
-  return plasmid_gossiper_transmit(gossiper, out, sizeof out, &len, start, cap, length, now);
+static plasmid_status into_address(uint64_t at, void *start, size_t cap, size_t *length) {
+  return plasmid_gossiper_transmit(gossiper, out, sizeof out, &len, start, cap, length, at);
 }
 
 static void wrong_arguments(plasmid_host *host) {
@@ -36,8 +36,8 @@ static void wrong_arguments(plasmid_host *host) {
   INVALID(plasmid_gossiper_receive(gossiper, NULL, 1, BYTES("b"), now));
   INVALID(plasmid_gossiper_receive(gossiper, BYTES("x"), NULL, 1, now));
   INVALID(plasmid_gossiper_receive(gossiper, BYTES("x"), BYTES("b"), now / 1000));
-  WRONG_BUFFERS(into_out);
-  WRONG_BUFFERS(into_address);
+  WRONG_BUFFERS(into_out, now);
+  WRONG_BUFFERS(into_address, now);
   INVALID(plasmid_gossiper_timeout(gossiper, NULL));
   INVALID(plasmid_gossiper_has_left(gossiper, NULL));
   INVALID(plasmid_gossiper_remove_seed(gossiper, NULL, 1));
@@ -53,15 +53,15 @@ static void wrong_arguments(plasmid_host *host) {
 
 static void a_short_buffer_loses_nothing(void) {
   OK(plasmid_gossiper_add_seed(gossiper, BYTES("there")));
-  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, into_out(out, 1, &len));
+  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, into_out(now, out, 1, &len));
   const size_t needed = len;
   CHECK(needed > 1 && to_len == 5);
-  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, into_address(to, 4, &to_len));
+  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, into_address(now, to, 4, &to_len));
   OK(plasmid_gossiper_timeout(gossiper, &ms));
   CHECK(ms == 0 && len == needed && to_len == 5);
-  OK(into_out(out, needed, &len));
+  OK(into_out(now, out, needed, &len));
   CHECK(len == needed && IS("there", to, to_len));
-  while (len > 0) OK(into_out(out, sizeof out, &len));
+  while (len > 0) OK(into_out(now, out, sizeof out, &len));
   CHECK(to_len == 0);
 }
 
@@ -88,7 +88,7 @@ static void threads_do_not_speed_up_the_clock(plasmid_host *host) {
 
 static void a_child_cannot_gossip(void) {
   int status;
-  if (fork() == 0) _exit(into_out(out, sizeof out, &len) != PLASMID_CONFLICT);
+  if (fork() == 0) _exit(into_out(now, out, sizeof out, &len) != PLASMID_CONFLICT);
   CHECK(wait(&status) > 0 && status == 0);
 }
 
@@ -116,7 +116,7 @@ int main(void) {
   OK(plasmid_host_close(host));
   CHECK_STATUS(PLASMID_CLOSED, plasmid_host_mark(host, BYTES("b"), PLASMID_MEMBER_FAILED));
   plasmid_host_free(host);
-  CHECK_STATUS(PLASMID_CLOSED, into_out(out, sizeof out, &len));
+  CHECK_STATUS(PLASMID_CLOSED, into_out(now, out, sizeof out, &len));
   OK(plasmid_gossiper_has_left(gossiper, &flag));
   CHECK(flag == 0);
   members_outlive_their_gossiper();

@@ -17,8 +17,7 @@ static void wrong_arguments(plasmid_host *host, plasmid_live *live, plasmid_diff
   FAILS(items, plasmid_live_entries(NULL, &created));
   FAILS(items, plasmid_live_owners(live, "k", TOO_LONG, 1, &created));
   FAILS(diffs, plasmid_live_diffs(NULL, &created));
-#define OWNER(out, cap, len) plasmid_live_owner(live, BYTES("k"), out, cap, len)
-  WRONG_BUFFERS(OWNER);
+  WRONG_BUFFERS(plasmid_live_owner, live, BYTES("k"));
   INVALID(plasmid_diffs_next(diffs, 0, NULL));
   INVALID(plasmid_items_next(NULL, &item));
 }

@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::toolchain::{
-    C99, build_with, compiler, error_of, install, make, output_of, prefix, read, repository, run,
-    scratch,
+    C99, build_with, compiler, error_of, make, output_of, prefix, read, repository, run, scratch,
 };
 
 /// Runs pkg-config for the library in the test prefix.
