@@ -5,8 +5,10 @@ import "C"
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"runtime"
+	"strconv"
 )
 
 // A Kind says what has changed. Ignore changes of a kind that you do not know.
@@ -142,6 +144,10 @@ func (h *Host) ReadChanges(cursor Cursor, limit int, filter Filter) ([]Change, C
 			return nil, cursor, err
 		} else if ok {
 			changes = append(changes, change)
+		}
+		// A real cursor is binary.
+		if change.Kind == Reset && cursor != "" && strconv.CanBackquote(string(cursor)) {
+			h.warn(fmt.Sprintf("%q is no cursor: pass a prefix in Filter.Prefix", cursor))
 		}
 		// The cursor moves at the end of a page.
 		if next := feed.cursor(); !ok || next != cursor {

@@ -98,6 +98,7 @@ func (h *Host) Close() error {
 }
 
 func (r *resources) close(isForgotten bool) (err error) {
+	var lastEvents []string
 	r.closeOnce.Do(func() {
 		if r.node != nil {
 			if isForgotten {
@@ -107,13 +108,17 @@ func (r *resources) close(isForgotten bool) (err error) {
 			err = r.node.close()
 		} else {
 			err = check(&r.host, C.plasmid_host_close(r.host))
-			r.logKeptWarnings()
 		}
 		r.watcher.stop()
 		if r.node != nil {
-			r.node.free(r.warn)
+			lastEvents = r.node.free()
 		}
 	})
+	// The logger's handler may call Close too, so it runs outside closeOnce.
+	for _, text := range lastEvents {
+		r.warn(text)
+	}
+	r.logKeptWarnings()
 	return err
 }
 
@@ -121,6 +126,9 @@ func (r *resources) close(isForgotten bool) (err error) {
 func (r *resources) free() {
 	if err := r.close(true); err != nil {
 		r.warn("the garbage collector could not close a host: " + err.Error())
+	}
+	if r.node != nil {
+		<-r.node.logEnded // The log reads the id of the host.
 	}
 	C.plasmid_host_free(r.host)
 }

@@ -66,8 +66,8 @@ type Options struct {
 	// fields above. An unknown name is an error.
 	More map[string]string
 
-	// Logger receives the warnings of a node or a host. Its handler must not close that node or
-	// host. Without one, a node uses [slog.Default], and a host prints to standard error.
+	// Logger receives the warnings of a node or a host. Without one, a node uses [slog.Default],
+	// and a host prints to standard error.
 	Logger *slog.Logger
 }
 

@@ -56,3 +56,45 @@ func TestAHostWithoutALoggerPrintsItsWarnings(t *testing.T) {
 	child.Env = append(os.Environ(), "IS_CHILD=1")
 	equal(t, strings.Count(string(must(child.CombinedOutput())), "before its first tick"), 1)
 }
+
+// A closer is a log that closes its host at the first line.
+type closer struct {
+	host chan *plasmid.Host
+	done chan error
+}
+
+func (c closer) Write(line []byte) (int, error) {
+	select {
+	case host := <-c.host:
+		c.done <- host.Close()
+	default:
+	}
+	return len(line), nil
+}
+
+func TestALoggerCanCloseItsHost(t *testing.T) {
+	log := closer{make(chan *plasmid.Host, 1), make(chan error, 1)}
+	options := plasmid.Options{ID: "a", Cluster: newCluster()}
+	options.Logger = slog.New(slog.NewTextHandler(log, nil))
+
+	// Both of these warn while they close.
+	for _, host := range []*plasmid.Host{must(plasmid.NewHost(options)), newNode(t, options).Host} {
+		must(host.Shared().SetTTL("sale", nil, time.Hour))
+		log.host <- host
+		succeeds(t, host.Close())
+		succeeds(t, <-log.done)
+	}
+
+	running := newNode(t, options)
+	log.host <- running.Host
+	succeeds(t, running.Join("file:/dev/null/missing"))
+	succeeds(t, <-log.done)
+}
+
+func TestAPrefixInPlaceOfACursorGetsAWarning(t *testing.T) {
+	var log journal
+	host := must(plasmid.NewHost(plasmid.Options{ID: "a", Logger: log.logger()}))
+	_, _, err := host.ReadChanges("flags/", 0, plasmid.Filter{})
+	succeeds(t, err)
+	equal(t, log.count("Filter.Prefix"), 1)
+}
