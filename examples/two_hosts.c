@@ -3,7 +3,7 @@
 
 int main(void) {
   plasmid_host *a, *b;
-  char message[PLASMID_DATAGRAM_BYTES], text[64];
+  char to_a[PLASMID_DATAGRAM_BYTES], to_b[PLASMID_DATAGRAM_BYTES], text[64];
   size_t len = 0;
 
   // If a host cannot be created, the next call on it returns the same error.
@@ -13,10 +13,12 @@ int main(void) {
   if (!status) status = plasmid_host_set(b, PLASMID_TEXT("shape"), PLASMID_TEXT("round"), NULL);
 
   // One round: a starts, and the hosts answer each other until there is no answer. In a real
-  // program, the messages cross a network.
-  if (!status) status = plasmid_host_initiate(a, message, sizeof message, &len);
-  for (plasmid_host *to = b; !status && len > 0; to = to == b ? a : b)
-    status = plasmid_host_receive(to, message, len, message, sizeof message, &len, NULL);
+  // program, these bytes cross a network.
+  if (!status) status = plasmid_host_initiate(a, to_b, sizeof to_b, &len);
+  while (!status && len > 0) {
+    status = plasmid_host_receive(b, to_b, len, to_a, sizeof to_a, &len, NULL);
+    if (!status) status = plasmid_host_receive(a, to_a, len, to_b, sizeof to_b, &len, NULL);
+  }
 
   if (!status)
     status = plasmid_host_get_from(a, PLASMID_TEXT("b"), PLASMID_TEXT("shape"), text, sizeof text,

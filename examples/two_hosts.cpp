@@ -7,10 +7,12 @@ int main() {
   b.set("shape", "round");
 
   // One round: a starts, and the hosts answer each other until there is no answer. In a real
-  // program, the messages cross a network.
-  auto message = a.initiate();
-  for (auto* to = &b; !message.empty(); to = to == &b ? &a : &b)
-    message = to->receive(message).message;
+  // program, these bytes cross a network.
+  auto to_b = a.initiate();
+  while (!to_b.empty()) {
+    const auto to_a = b.receive(to_b).message;
+    to_b = a.receive(to_a).message;
+  }
 
   std::cout << "a knows that b's shape is " << a.get_from("b", "shape").value() << '\n'
             << "b knows that a's color is " << b.get_from("a", "color").value() << '\n';

@@ -8,6 +8,7 @@ int main(void) {
   plasmid_host *host;
   plasmid_messages *reader;
   plasmid_node_from_env(NULL, &node);
+  plasmid_node_wait_ready(node, UINT64_MAX, NULL);
   plasmid_node_host(node, &host);
   plasmid_host_messages(host, PLASMID_TEXT("chat"), &reader);
   plasmid_status status = plasmid_host_broadcast(host, PLASMID_TEXT("chat"), PLASMID_TEXT("hello"));

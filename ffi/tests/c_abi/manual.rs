@@ -84,7 +84,8 @@ fn the_routing_table_follows_a_backend() {
 fn the_example_for_messages_sends_and_receives() {
     let (node, mut command) = beside_a_node(&example("c/messages.c", &[]), "messages");
     let mut reader = node.host().messages("chat").expect("a reader");
-    let member = Member::start(&mut command);
+    node.wait_ready(TIMEOUT).expect("a node");
+    let member = Member::start(command.env("PLASMID_SEEDS", node.addresses()[0].to_string()));
     let greeting = reader.next_timeout(TIMEOUT).expect("a host").expect("a message");
     assert_eq!(greeting.value(), b"hello");
     node.host().broadcast("chat", "welcome").expect("a write");
