@@ -1,4 +1,5 @@
-// Joins a cluster, and sets the shared key "sale". Usage: PLASMID_CLUSTER=shop dotnet Flag.cs on
+// Joins a cluster, and sets the shared key "sale".
+// Usage: PLASMID_CLUSTER=shop dotnet run Flag.cs -- on
 
 // With this setting, the build needs no packages.
 #:property PublishAot=false
