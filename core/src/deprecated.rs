@@ -1,7 +1,6 @@
 //! The names of earlier releases, as aliases and thin wrappers over the current interface.
 //!
-//! `docs/reference/first-release.md` lists those of the first, and the changes that no alias can
-//! save a program.
+//! `docs/reference/upgrading.md` lists the changes that a program still needs.
 
 #![allow(deprecated)]
 

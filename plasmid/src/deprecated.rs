@@ -1,6 +1,6 @@
 //! The names of the first release, as aliases and thin wrappers over the current interface.
 //!
-//! `docs/reference/first-release.md` lists them, and the changes that no alias can save a program.
+//! `docs/reference/upgrading.md` lists the changes that a program still needs.
 //! The crates `plasmid-store` and `plasmid-shared` only re-export [`store`] and [`shared`].
 
 #![allow(deprecated)]

@@ -71,6 +71,7 @@ nav:
       - docs/contributing/decisions.md
       - docs/contributing/glossary.md
       - Contributing: CONTRIBUTING.md
+      - docs/contributing/publishing.md
       - Tests: tests/README.md
       - Compatibility tests: tests/compat/README.md
       - The chaos test: tests/chaos/README.md

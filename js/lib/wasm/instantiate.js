@@ -2,7 +2,7 @@
 // Starts the WebAssembly build of the addon.
 //
 // The addon is the same in both builds, and uses Node-API. The files in this folder implement the
-// part of Node-API that it needs. docs/reference/decisions.md says why emnapi does not do this.
+// part of Node-API that it needs. docs/contributing/decisions.md says why emnapi does not do this.
 
 const { runtimeFunctions } = require('./api-runtime.js')
 const { valueFunctions } = require('./api-values.js')
