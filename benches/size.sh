@@ -17,7 +17,7 @@ report() {
 
 # program SOURCE EXPECTED, where EXPECTED is "some" or "no" code of the node
 program() {
-    ${CC:-cc} -O2 "$1" $flags -o "$file"
+    ${CC:-cc} -O2 "$1" $flags -Wl,--gc-sections -o "$file"
     found=no
     # The compiler merges equal destructors, and keeps any one of their names.
     if nm -C "$file" | grep -v 'drop_in_place<' | grep -q plasmid::node::; then
