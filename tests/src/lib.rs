@@ -5,6 +5,7 @@
 //! The tests themselves are in `tests/`. All of them use public interfaces only.
 
 pub mod checksum;
+pub mod child;
 pub mod contents;
 pub mod craft;
 pub mod datagrams;

@@ -54,6 +54,12 @@ pub fn hex(digits: &str) -> Result<Vec<u8>, String> {
         .collect()
 }
 
+/// Formats bytes as pairs of hex digits.
+pub fn digits(bytes: &[u8]) -> String {
+    let halves = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
+    halves.map(|half| char::from(b"0123456789abcdef"[usize::from(half)])).collect()
+}
+
 fn print_byte(byte: u8) -> String {
     match byte {
         b'"' | b'$' | b'\\' => format!("\\x{byte:02x}"),

@@ -34,7 +34,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::{Answer, Error, Host, Message, ReaderId, View};
 
-pub use call::{Call, Map, map_of};
+pub use call::{Call, Map, Op, map_of};
 pub use host::AnyHost;
 pub use machine::{Machine, Source, Spec, Storage};
 pub use network::Packet;

@@ -14,52 +14,43 @@ mod ledger;
 mod moment;
 #[cfg(target_os = "linux")]
 mod power;
-mod process;
 mod scenario;
-mod stats;
 mod writer;
 
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
-use std::time::Instant;
 
-use plasmid_tests::seeds::number;
+use plasmid_tests::seeds::{Coverage, number};
 use plasmid_tests::writer::faulty_disk::Fault;
 
 use crate::crash::scenario::{Mode, Scenario, directory};
-use crate::crash::stats::Stats;
 
 /// The number of scenarios that run in parallel, each with its own file.
 const PARALLELISM: usize = 4;
 
 /// Calls `run` for each index below `scenarios`, in parallel. Prints and returns the total.
-fn run_all(what: &str, scenarios: u64, run: impl Fn(u64) -> Result<Stats, String> + Sync) -> Stats {
-    let started = Instant::now();
-    let (next, sum) = (AtomicU64::new(0), Mutex::new(Stats::default()));
-    let (next, sum, run) = (&next, &sum, &run);
+fn run_all(scenarios: u64, run: impl Fn(u64) -> Result<Coverage, String> + Sync) -> Coverage {
+    let sum = Mutex::new(Coverage::new());
+    let work = |first| {
+        for at in (first as u64..scenarios).step_by(PARALLELISM) {
+            for (situation, count) in run(at).unwrap_or_else(|error| panic!("file {at}: {error}")) {
+                *sum.lock().expect("no thread has panicked").entry(situation).or_default() += count;
+            }
+        }
+    };
     thread::scope(|scope| {
-        for _ in 0..PARALLELISM {
-            scope.spawn(move || {
-                loop {
-                    let at = next.fetch_add(1, Ordering::Relaxed);
-                    if at >= scenarios {
-                        return;
-                    }
-                    let stats = run(at).unwrap_or_else(|error| panic!("file {at}: {error}"));
-                    sum.lock().expect("no thread has panicked").add(stats);
-                }
-            });
+        for first in 0..PARALLELISM {
+            scope.spawn(move || work(first));
         }
     });
-    let (sum, seconds) = (*sum.lock().expect("no thread has panicked"), started.elapsed());
-    println!("{what} in {:.1} s: {sum:?}", seconds.as_secs_f64());
+    let sum = sum.into_inner().expect("no thread has panicked");
+    println!("{sum:?}");
     sum
 }
 
 /// Runs one process after another until `kills` of them have been killed.
 fn run_with_kills(scenario: &mut Scenario, kills: u64) -> Result<(), String> {
-    while scenario.stats.kills < kills {
+    while scenario.coverage.get("kills") < Some(&kills) {
         scenario.run_process()?;
     }
     Ok(())
@@ -80,17 +71,18 @@ fn check_kills(kills: u64) {
     let seed = number("SEED", 1);
     let directory = directory(&format!("kills-{kills}"));
     let scenarios = kills.div_ceil(50).max(12);
-    let sum = run_all("kills", scenarios, |at| {
+    let sum = run_all(scenarios, |at| {
         let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];
         let path = directory.join(at.to_string());
         let mut scenario = Scenario::new(&path, seed << 32 | at, mode, Fault::None);
         run_with_kills(&mut scenario, kills.div_ceil(scenarios))?;
         scenario.end()
     });
-    assert!(sum.kills >= kills && sum.acknowledged > kills && sum.sent > kills, "{sum:?}");
+    assert!(sum["kills"] >= kills);
+    assert!(sum["acknowledged changes"] > kills && sum["sent entries"] > kills);
     // A few hundred processes are enough to hit each of the rare moments.
-    let is_short = kills < 400;
-    assert!(is_short || (sum.opening > 0 && sum.replacing > 0 && sum.closing > 0), "{sum:?}");
+    let moments = ["kills while opening", "kills while replacing", "kills while closing"];
+    assert!(kills < 400 || moments.iter().all(|moment| sum[moment] > 0));
 }
 
 /// Checks the test itself: it must detect a disk that delays writes.

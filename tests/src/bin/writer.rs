@@ -25,14 +25,12 @@ use plasmid_tests::writer::{BUDGET, ID};
 const TICK: Duration = Duration::from_millis(5);
 
 fn main() -> ExitCode {
-    let Some(args) = Args::parse(env::args_os().skip(1)) else {
-        print(&Line::Failed("wrong arguments".to_owned()));
-        return ExitCode::FAILURE;
-    };
+    let args = env::args().nth(1).expect("one argument");
+    let args: Args = serde_json::from_str(&args).expect("valid arguments");
     let writer = match open(&args) {
         Ok(host) => Arc::new(Writer { host, args, is_closing: AtomicBool::new(false) }),
         Err(error) => {
-            print(&Line::Refused(format!("{error:?}")));
+            fail(&format!("{error:?}"));
             return ExitCode::FAILURE;
         }
     };
@@ -125,7 +123,7 @@ impl Writer {
             return fail("the message is not valid hex");
         };
         if let Some(answer) = self.check(self.host.receive(&message, BUDGET)) {
-            print(&Line::Answer(answer.message.unwrap_or_default()));
+            print(&Line::Answer(words::digits(&answer.message.unwrap_or_default())));
         }
     }
 
@@ -147,7 +145,7 @@ fn fail(text: &str) {
 
 /// Prints and flushes a line. Exits if stdout is closed.
 fn print(line: &Line) {
-    let text = format!("{line}\n");
+    let text = serde_json::to_string(line).expect("JSON") + "\n";
     let mut out = io::stdout().lock();
     if out.write_all(text.as_bytes()).and_then(|()| out.flush()).is_err() {
         std::process::exit(0);

@@ -52,9 +52,7 @@ pub fn pack(directory: &Path) -> io::Result<()> {
         let mut inputs: Vec<Vec<u8>> =
             files.map(|file| fs::read(file?.path())).collect::<io::Result<_>>()?;
         inputs.sort_by_key(|input| (input.len(), input.clone()));
-        let line = |input: &Vec<u8>| {
-            input.iter().map(|byte| format!("{byte:02x}")).chain(["\n".into()]).collect::<String>()
-        };
+        let line = |input: &Vec<u8>| words::digits(input) + "\n";
         fs::write(path(target), inputs.iter().map(line).collect::<String>())?;
     }
     Ok(())

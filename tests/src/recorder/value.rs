@@ -60,11 +60,7 @@ impl fmt::Display for Value {
 
 /// Formats bytes as `x` followed by hex digits.
 fn hex(bytes: &[u8]) -> String {
-    let digit = |half: u8| char::from(b"0123456789abcdef"[usize::from(half)]);
-    let mut text = String::with_capacity(1 + 2 * bytes.len());
-    text.push('x');
-    text.extend(bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]));
-    text
+    format!("x{}", crate::words::digits(bytes))
 }
 
 impl From<bool> for Value {

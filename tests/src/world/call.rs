@@ -9,7 +9,7 @@ use plasmid_core::{Batch, Error, Host, MemberState, View};
 pub type Map = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// A change of one key: a new value, or `None` for a delete.
-pub(super) type Op = (Vec<u8>, Option<Vec<u8>>);
+pub type Op = (Vec<u8>, Option<Vec<u8>>);
 
 /// The prefix of all totals.
 pub(super) const TOTALS: &[u8] = b"hits/";
@@ -59,7 +59,7 @@ pub enum Call {
 
 impl Call {
     /// Makes the call. Returns its version or generation, or 0 if the method returns neither.
-    pub(super) fn apply(&self, host: &mut Host) -> Result<u64, Error> {
+    pub fn apply(&self, host: &mut Host) -> Result<u64, Error> {
         match self {
             Call::Set(key, value, None) => host.set(key, value),
             Call::Set(key, value, Some(ttl)) => host.set_expiring(key, value, *ttl),
@@ -105,7 +105,7 @@ impl Call {
     }
 
     /// The changes of keys that a single write requests.
-    pub(super) fn ops(&self) -> Vec<Op> {
+    pub fn ops(&self) -> Vec<Op> {
         match self {
             Call::Set(key, value, _) => vec![(key.clone(), Some(value.clone()))],
             Call::Delete(key) => vec![(key.clone(), None)],

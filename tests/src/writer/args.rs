@@ -1,13 +1,14 @@
-//! Formats and parses the command line of the writer process.
+//! The arguments of the writer process, which it gets as JSON.
 
-use std::ffi::OsString;
 use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
 
 use super::faulty_disk::Fault;
 use super::writes::{Load, Writes};
 
 /// The arguments of the writer process.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Args {
     /// The path of the file.
     pub path: PathBuf,
@@ -32,42 +33,5 @@ impl Args {
     /// Returns the sequence of writes that `thread` performs.
     pub fn writes(&self, thread: u64) -> Writes {
         Writes::new(self.load, self.run, thread)
-    }
-
-    /// Formats the command-line arguments.
-    pub fn arguments(&self) -> Vec<OsString> {
-        let numbers = [
-            self.run,
-            self.threads,
-            u64::from(self.is_relaxed),
-            u64::from(self.has_history),
-            u64::from(self.load.keys),
-            self.load.value as u64,
-            self.pause_us,
-            self.fault as u64,
-        ];
-        let path = std::iter::once(self.path.clone().into_os_string());
-        path.chain(numbers.iter().map(|number| number.to_string().into())).collect()
-    }
-
-    /// Parses the output of [`Args::arguments`].
-    pub fn parse(mut arguments: impl Iterator<Item = OsString>) -> Option<Self> {
-        let path = PathBuf::from(arguments.next()?);
-        let numbers = arguments.map(|argument| argument.to_str()?.parse().ok());
-        let numbers: Option<Vec<u64>> = numbers.collect();
-        let [run, threads, is_relaxed, has_history, keys, value, pause_us, fault] = numbers?[..]
-        else {
-            return None;
-        };
-        Some(Args {
-            path,
-            run,
-            threads,
-            is_relaxed: is_relaxed > 0,
-            has_history: has_history > 0,
-            load: Load { keys: u8::try_from(keys).ok()?, value: usize::try_from(value).ok()? },
-            pause_us,
-            fault: *Fault::ALL.get(usize::try_from(fault).ok()?)?,
-        })
     }
 }

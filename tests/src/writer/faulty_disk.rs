@@ -3,9 +3,10 @@
 use std::io;
 
 use plasmid::Disk;
+use serde::{Deserialize, Serialize};
 
 /// The defect of a disk.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fault {
     /// The disk has no defect.
     None,
@@ -15,11 +16,6 @@ pub enum Fault {
     NoSync,
     /// The directory is not synced after the file is replaced.
     NoDirectorySync,
-}
-
-impl Fault {
-    /// All variants, indexed by their discriminant.
-    pub const ALL: [Fault; 4] = [Fault::None, Fault::Late, Fault::NoSync, Fault::NoDirectorySync];
 }
 
 /// A disk with a defect.

@@ -1,18 +1,13 @@
 //! The output of the writer process, from which a test learns which changes were acknowledged
 //! before the kill.
 
-use std::fmt::{self, Display, Write as _};
-use std::str::FromStr;
+use serde::{Deserialize, Serialize};
 
-use crate::words;
-
-/// One line of the writer's output.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// One line of the writer's output, which is JSON.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Line {
     /// The file is open. The process does not write until it receives the command `go`.
     Open(Opened),
-    /// The file could not be opened.
-    Refused(String),
     /// A write has returned. Unless the host is relaxed, its change must survive a crash.
     Acknowledged {
         /// The number of the thread.
@@ -24,16 +19,16 @@ pub enum Line {
     },
     /// All changes up to that version are on the disk, even if the host is relaxed.
     Stored(u64),
-    /// The answer to a message. It is empty if there is none.
-    Answer(Vec<u8>),
+    /// The answer to a message, in hex. It is empty if there is none.
+    Answer(String),
     /// The host was closed.
     Closed,
-    /// An unexpected error.
+    /// An error.
     Failed(String),
 }
 
 /// The state of the writer's own map, as recovered from the file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Opened {
     /// The generation.
     pub generation: u64,
@@ -41,62 +36,4 @@ pub struct Opened {
     pub max_version: u64,
     /// The [`fingerprint`](crate::dump::Copy::fingerprint) of the map.
     pub fingerprint: u64,
-}
-
-impl Display for Line {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Line::Open(Opened { generation, max_version, fingerprint }) => {
-                write!(f, "open {generation} {max_version} {fingerprint}")
-            }
-            Line::Refused(text) => write!(f, "refused {text}"),
-            Line::Acknowledged { thread, version, is_change } => {
-                write!(f, "acknowledged {thread} {version} {}", u8::from(*is_change))
-            }
-            Line::Stored(version) => write!(f, "stored {version}"),
-            Line::Answer(message) => write!(f, "answer {}", digits(message)),
-            Line::Closed => f.write_str("closed"),
-            Line::Failed(text) => write!(f, "failed {text}"),
-        }
-    }
-}
-
-impl FromStr for Line {
-    type Err = String;
-
-    fn from_str(line: &str) -> Result<Self, String> {
-        let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
-        let fault = || format!("invalid output line: {line}");
-        let numbers = || -> Result<Vec<u64>, String> {
-            rest.split(' ').map(|word| word.parse().map_err(|_| fault())).collect()
-        };
-        Ok(match verb {
-            "open" => match numbers()?[..] {
-                [generation, max_version, fingerprint] => {
-                    Line::Open(Opened { generation, max_version, fingerprint })
-                }
-                _ => return Err(fault()),
-            },
-            "acknowledged" => match numbers()?[..] {
-                [thread, version, is_change] => {
-                    Line::Acknowledged { thread, version, is_change: is_change > 0 }
-                }
-                _ => return Err(fault()),
-            },
-            "stored" => Line::Stored(rest.parse().map_err(|_| fault())?),
-            "answer" => Line::Answer(words::hex(rest)?),
-            "closed" => Line::Closed,
-            "refused" => Line::Refused(rest.to_owned()),
-            "failed" => Line::Failed(rest.to_owned()),
-            _ => return Err(fault()),
-        })
-    }
-}
-
-/// Formats bytes as hex digits.
-pub fn digits(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut out, byte| {
-        let _ = write!(out, "{byte:02x}");
-        out
-    })
 }

@@ -2,49 +2,12 @@
 //! both the completed writes and the one that a kill may have interrupted.
 
 use fastrand::Rng;
-use plasmid_core::{Batch, Error, Host};
+use serde::{Deserialize, Serialize};
 
-/// A key and its new value. `None`: the key is deleted.
-pub type Op = (Vec<u8>, Option<Vec<u8>>);
-
-/// One call on the host.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Write {
-    /// Sets or deletes keys, in ascending order. Several keys form a batch.
-    Ops(Vec<Op>),
-    /// Compacts the map.
-    Compact,
-}
-
-impl Write {
-    /// Performs the write. Returns its version, or the new `gc_version` for a compaction.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the host refuses the write.
-    pub fn apply(&self, host: &mut Host) -> Result<u64, Error> {
-        match self {
-            Write::Compact => host.compact(None),
-            Write::Ops(ops) => match &ops[..] {
-                [(key, Some(value))] => host.set(key, value),
-                [(key, None)] => host.delete(key),
-                ops => {
-                    let mut batch = Batch::new();
-                    for (key, value) in ops {
-                        match value {
-                            Some(value) => batch.set(key, value),
-                            None => batch.delete(key),
-                        };
-                    }
-                    host.commit(&batch)
-                }
-            },
-        }
-    }
-}
+use crate::world::{Call, Op};
 
 /// The parameters of a workload.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Load {
     /// The number of keys. All threads write the same keys.
     pub keys: u8,
@@ -82,12 +45,12 @@ impl Writes {
 }
 
 impl Iterator for Writes {
-    type Item = Write;
+    type Item = Call;
 
-    fn next(&mut self) -> Option<Write> {
+    fn next(&mut self) -> Option<Call> {
         self.number += 1;
         if self.rng.u8(..64) == 0 {
-            return Some(Write::Compact);
+            return Some(Call::Compact(None));
         }
         let count = if self.rng.u8(..5) == 0 { self.rng.usize(2..5) } else { 1 };
         let mut keys: Vec<u8> = (0..self.load.keys).collect();
@@ -98,6 +61,11 @@ impl Iterator for Writes {
             let is_set = self.rng.u8(..5) > 0;
             (vec![b'a' + key], is_set.then(|| self.value(at)))
         };
-        Some(Write::Ops(keys.iter().enumerate().map(op).collect()))
+        let ops: Vec<Op> = keys.iter().enumerate().map(op).collect();
+        Some(match &ops[..] {
+            [(key, Some(value))] => Call::Set(key.clone(), value.clone(), None),
+            [(key, None)] => Call::Delete(key.clone()),
+            _ => Call::Commit(ops),
+        })
     }
 }

@@ -3,17 +3,19 @@
 use std::path::Path;
 
 use plasmid::{Config, DurableState, Error, FileError, Host};
+use plasmid_tests::child::TIMEOUT;
+use plasmid_tests::seeds::catch;
 use plasmid_tests::writer::ID;
 use plasmid_tests::writer::args::Args;
 use plasmid_tests::writer::faulty_disk::Fault;
 use plasmid_tests::writer::writes::Load;
 
-use crate::crash::process::Process;
 use crate::crash::scenario::directory;
-use crate::crash::writer::{Output, Writer};
+use crate::crash::writer::Writer;
 
-fn start(path: &Path, run: u64) -> Writer {
-    Writer::start(Args {
+/// Starts a process, and waits until it has opened the file.
+fn open(path: &Path, run: u64) -> Writer {
+    let mut writer = Writer::start(Args {
         path: path.to_owned(),
         run,
         threads: 2,
@@ -22,13 +24,9 @@ fn start(path: &Path, run: u64) -> Writer {
         load: Load { keys: 4, value: 100 },
         pause_us: 0,
         fault: Fault::None,
-    })
-}
-
-fn open(path: &Path, run: u64) -> Writer {
-    let mut writer = start(path, run);
-    let output = writer.listen(Process::deadline()).expect("the file opens");
-    assert!(matches!(output, Output::Line(None)) && writer.opened.is_some());
+    });
+    writer.listen(TIMEOUT);
+    assert!(writer.opened.is_some());
     writer
 }
 
@@ -37,18 +35,17 @@ fn open(path: &Path, run: u64) -> Writer {
 fn a_second_process_is_refused_while_the_first_one_lives() {
     let path = directory("in_use").join("state");
     let mut first = open(&path, 1);
-    let mut second = start(&path, 2);
-    let refused = second.listen(Process::deadline()).map(drop);
+    let refused = catch(|| open(&path, 2));
     assert!(refused.is_err_and(|error| error.contains("error: InUse")));
     let refused = Host::open(ID, Config::default(), DurableState::new(&path));
     let refused = refused.map(drop);
     assert!(matches!(refused, Err(Error::File { error: FileError::InUse, .. })), "{refused:?}");
 
-    first.send("go");
+    first.process.send("go");
     while first.acknowledged.len() < 20 {
-        first.listen(Process::deadline()).expect("the first process continues");
+        first.listen(TIMEOUT).expect("the first process continues");
     }
-    first.kill().expect("nothing has failed");
+    first.kill();
     let opened = open(&path, 3).opened.expect("the file is free");
     let acknowledged = first.acknowledged.iter().map(|(version, _)| *version).max();
     assert!(opened.generation == 1 && Some(opened.max_version) >= acknowledged);

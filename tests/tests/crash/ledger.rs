@@ -1,18 +1,19 @@
 //! The oracle of the crash tests. It tracks, across processes, which changes the file must contain
-//! and which it may contain.
+//! and which it may contain. Its checks panic.
 
 use std::collections::BTreeMap;
 
 use plasmid_tests::dump::Copy;
+use plasmid_tests::world::Op;
 use plasmid_tests::writer::line::Opened;
-use plasmid_tests::writer::writes::Op;
 
 use crate::crash::writer::Writer;
 
 /// The generation that the next process is expected to start with.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum NextGeneration {
     /// No visible change can have been lost.
+    #[default]
     Same,
     /// A relaxed process was killed, so visible changes may have been lost.
     New,
@@ -22,7 +23,7 @@ enum NextGeneration {
 }
 
 /// The expected contents of one file.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Ledger {
     has_history: bool,
     generation: Option<u64>,
@@ -46,58 +47,42 @@ pub(crate) struct Ledger {
 
 impl Ledger {
     pub(crate) fn new(has_history: bool) -> Ledger {
-        Ledger {
-            has_history,
-            generation: None,
-            next: NextGeneration::Same,
-            known: BTreeMap::new(),
-            attempts: Vec::new(),
-            durable_version: 0,
-            compacted: 0,
-            sent: BTreeMap::new(),
-            generations: 0,
-            lost: 0,
-        }
+        Ledger { has_history, ..Ledger::default() }
     }
 
     /// Checks the generation and version that a process found when it opened the file.
-    pub(crate) fn open(&mut self, opened: Opened) -> Result<(), String> {
+    pub(crate) fn open(&mut self, opened: Opened) {
         let Opened { generation, max_version, .. } = opened;
         if let Some(before) = self.generation {
-            let is_new = generation != before;
-            if generation < before || (is_new && self.next == NextGeneration::Same) {
-                return Err(format!("generation {generation} follows {before}"));
-            }
-            if !is_new && self.next == NextGeneration::New {
-                return Err(format!("changes may be lost, but generation {generation} continues"));
-            }
-            self.generations += u64::from(is_new);
+            let is_expected = match self.next {
+                NextGeneration::Same => generation == before,
+                NextGeneration::New => generation > before,
+                NextGeneration::Either => generation >= before,
+            };
+            assert!(is_expected, "generation {generation} follows {before}, not {:?}", self.next);
+            self.generations += u64::from(generation != before);
         }
-        if max_version < self.durable_version {
-            return Err(format!("lost: version {max_version} follows {}", self.durable_version));
-        }
+        let durable = self.durable_version;
+        assert!(max_version >= durable, "lost: version {max_version} follows {durable}");
         self.lost += self.known.split_off(&(max_version + 1)).len() as u64;
         self.generation = Some(generation);
         (self.next, self.durable_version) = (NextGeneration::Same, max_version);
-        Ok(())
     }
 
     /// Checks the map recovered from the file. `copy` is `None` if nothing was ever stored.
-    pub(crate) fn check(&mut self, copy: Option<&Copy>) -> Result<(), String> {
+    pub(crate) fn check(&mut self, copy: Option<&Copy>) {
         let updates = copy.map_or(&[][..], |copy| &copy.updates);
         let mut found: BTreeMap<u64, Vec<Op>> = BTreeMap::new();
         for (version, key, value) in updates {
             found.entry(*version).or_default().push((key.clone(), value.clone()));
         }
         for (version, ops) in &found {
-            self.attribute(*version, ops)?;
+            self.attribute(*version, ops);
         }
         let gc_version = copy.map_or(0, |copy| copy.gc_version);
-        if gc_version < self.compacted {
-            return Err(format!("lost: compacted to {gc_version} after {}", self.compacted));
-        }
+        assert!(gc_version >= self.compacted, "lost: the compaction to {}", self.compacted);
         if self.has_history {
-            self.check_history(&found, gc_version)?;
+            self.check_history(&found, gc_version);
         }
         let mut newest: BTreeMap<&[u8], (u64, Option<&[u8]>)> = BTreeMap::new();
         for (version, key, value) in updates {
@@ -108,16 +93,13 @@ impl Ledger {
             let is_there = held == value && (value.is_none() || at == version);
             // An unacknowledged delete may have succeeded, and its tombstone been compacted away.
             let is_deleted = held.is_none() && version < gc_version && self.attempts_delete(key);
-            if at <= version && !is_there && !is_deleted {
-                let key = key.escape_ascii();
-                return Err(format!("lost: key {key} has version {at}, not {version}"));
-            }
+            let is_kept = at > version || is_there || is_deleted;
+            assert!(is_kept, "lost: key {} has version {at}, not {version}", key.escape_ascii());
         }
         // The recovered map is the baseline for the next process.
         self.known = found.into_iter().map(|(version, ops)| (version, (ops, true))).collect();
         self.attempts.clear();
         self.compacted = gc_version;
-        Ok(())
     }
 
     /// Returns whether a delete of `key` may have been in progress at a kill.
@@ -126,46 +108,39 @@ impl Ledger {
     }
 
     /// Checks that `found` contains every known change after the version `from`.
-    fn check_history(&self, found: &BTreeMap<u64, Vec<Op>>, from: u64) -> Result<(), String> {
+    fn check_history(&self, found: &BTreeMap<u64, Vec<Op>>, from: u64) {
         for (version, (ops, is_complete)) in self.known.range(from + 1..) {
             let held = found.get(version).map_or(&[][..], |ops| ops);
             let is_sure = |op: &&Op| *is_complete || op.1.is_some();
-            if ops.iter().filter(is_sure).any(|op| !held.contains(op)) {
-                return Err(format!("lost: version {version}"));
-            }
+            let is_held = ops.iter().filter(is_sure).all(|op| held.contains(op));
+            assert!(is_held, "lost: version {version}");
         }
-        Ok(())
     }
 
     /// Records the writes and messages of a process that has exited, and checks their consistency.
-    pub(crate) fn end(&mut self, mut writer: Writer) -> Result<(), String> {
+    pub(crate) fn end(&mut self, mut writer: Writer) {
         let is_relaxed = writer.args.is_relaxed;
         let Some(opened) = writer.opened else {
             if is_relaxed && self.next == NextGeneration::Same {
                 self.next = NextGeneration::Either;
             }
-            return Ok(());
+            return;
         };
         for (version, ops) in std::mem::take(&mut writer.acknowledged) {
             let is_complete = ops.len() == 1;
             let is_new = self.known.insert(version, (ops, is_complete)).is_none();
-            if !is_new || version <= opened.max_version {
-                return Err(format!("version {version} was acknowledged twice"));
-            }
+            assert!(is_new && version > opened.max_version, "{version} was acknowledged twice");
         }
         self.attempts.extend(writer.attempts());
         writer.sent.sort_by_key(|sent| sent.version);
         for sent in &writer.sent {
             let name = (sent.generation, sent.version);
             let checksum = crc32c::crc32c(&sent.bytes);
-            if *self.sent.entry(name).or_insert(checksum) != checksum {
-                return Err(format!("two updates have the generation and version {name:?}"));
-            }
-            if sent.generation != opened.generation {
-                return Err(format!("a process that started as {opened:?} has sent {name:?}"));
-            }
+            let first = *self.sent.entry(name).or_insert(checksum);
+            assert_eq!(first, checksum, "two updates have the generation and version {name:?}");
+            assert_eq!(sent.generation, opened.generation, "the generation has changed");
             if !sent.is_compaction {
-                self.attribute(sent.version, &sent.ops)?;
+                self.attribute(sent.version, &sent.ops);
             }
         }
         let is_safe = writer.is_closed || !is_relaxed;
@@ -182,17 +157,14 @@ impl Ledger {
             (false, true) => NextGeneration::Either,
             (false, false) => NextGeneration::New,
         };
-        Ok(())
     }
 
     /// Checks that an observed entry comes from an acknowledged write, an interrupted write or a
     /// compaction, and adds it to `known`.
-    fn attribute(&mut self, version: u64, ops: &[Op]) -> Result<(), String> {
+    fn attribute(&mut self, version: u64, ops: &[Op]) {
         if let Some((known, _)) = self.known.get(&version) {
-            if ops.iter().all(|op| known.contains(op)) {
-                return Ok(());
-            }
-            return Err(format!("version {version} is not the change that was acknowledged"));
+            let is_same = ops.iter().all(|op| known.contains(op));
+            return assert!(is_same, "version {version} is not the change that was acknowledged");
         }
         let is_this = |attempt: &Vec<Op>| {
             let is_part = ops.iter().all(|op| attempt.contains(op));
@@ -212,13 +184,12 @@ impl Ledger {
                 let value = newest.get(&op.0[..]).and_then(|(_, value)| *value);
                 value == op.1.as_deref() || attempted(op)
             };
-            if !ops.iter().all(|op| op.1.is_some() && is_repeated(op)) {
-                let keys: Vec<_> = ops.iter().map(|op| String::from_utf8_lossy(&op.0)).collect();
-                return Err(format!("no thread wrote version {version} with {keys:?}"));
+            for op in ops {
+                let key = op.0.escape_ascii();
+                assert!(op.1.is_some() && is_repeated(op), "no thread wrote {key} at {version}");
             }
         }
         self.known.insert(version, (ops.to_vec(), true));
-        Ok(())
     }
 }
 

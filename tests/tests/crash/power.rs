@@ -4,15 +4,13 @@ mod directory;
 mod fuse;
 
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use fastrand::Rng;
-use plasmid_tests::seeds::number;
+use plasmid_tests::seeds::{Coverage, number};
 use plasmid_tests::writer::faulty_disk::Fault;
 
 use crate::crash::run_all;
 use crate::crash::scenario::{Mode, Scenario};
-use crate::crash::stats::Stats;
 
 use self::fuse::Mounted;
 
@@ -20,8 +18,7 @@ fn mount_point(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("plasmid-killed-{}-{name}", std::process::id()))
 }
 
-/// Runs processes on one file until `cuts` power cuts have happened. Returns the statistics, and
-/// the number of cuts that lost data.
+/// Runs processes on one file until `cuts` power cuts have happened.
 ///
 /// One in three processes ends without a power cut. The next process then reads bytes that may not
 /// be durable, and must sync them before it shows them to readers or peers.
@@ -31,7 +28,7 @@ fn run_with_cuts(
     seed: u64,
     mode: Mode,
     fault: Fault,
-) -> Result<(Stats, u64), String> {
+) -> Result<Coverage, String> {
     let text = |error: std::io::Error| format!("the file system: {error}");
     let at = mount_point(name);
     let mut mounted = Mounted::new(&at).expect("this test needs the right to mount FUSE");
@@ -47,7 +44,8 @@ fn run_with_cuts(
         left -= 1;
         losses += u64::from(mounted.cut_power(&mut rng).map_err(text)?);
     }
-    Ok((scenario.end()?, losses))
+    scenario.coverage.insert("cuts that lost data", losses);
+    scenario.end()
 }
 
 #[test]
@@ -55,19 +53,13 @@ fn run_with_cuts(
 fn no_acknowledged_change_is_lost_when_the_power_fails() {
     let (cuts, seed) = (300_u64, number("SEED", 1));
     let scenarios = cuts.div_ceil(50);
-    let losses = AtomicU64::new(0);
-    let sum = run_all("power cuts", scenarios, |at| {
+    let sum = run_all(scenarios, |at| {
         let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];
         let cuts = cuts.div_ceil(scenarios);
-        let (stats, lost) =
-            run_with_cuts(&at.to_string(), cuts, seed << 32 | at, mode, Fault::None)?;
-        losses.fetch_add(lost, Ordering::Relaxed);
-        Ok(stats)
+        run_with_cuts(&at.to_string(), cuts, seed << 32 | at, mode, Fault::None)
     });
-    let losses = losses.into_inner();
-    println!("{losses} of {cuts} power cuts lost something that was not synced");
-    assert!(sum.processes >= cuts && sum.acknowledged > cuts, "{sum:?}");
-    assert!(losses > 0, "no power cut has lost anything");
+    assert!(sum["processes"] >= cuts && sum["acknowledged changes"] > cuts);
+    assert!(sum["cuts that lost data"] > 0, "no power cut has lost anything");
 }
 
 /// Checks the test itself: it must detect a missing fsync of the file or of the directory.

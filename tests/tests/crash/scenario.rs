@@ -7,7 +7,10 @@ use std::time::{Duration, Instant};
 
 use fastrand::Rng;
 use plasmid_core::{Config, Host, LocalState};
+use plasmid_tests::child::TIMEOUT;
 use plasmid_tests::dump::Copy;
+use plasmid_tests::kit;
+use plasmid_tests::seeds::{Coverage, catch};
 use plasmid_tests::writer::ID;
 use plasmid_tests::writer::args::Args;
 use plasmid_tests::writer::faulty_disk::Fault;
@@ -16,9 +19,7 @@ use plasmid_tests::writer::writes::Load;
 
 use crate::crash::ledger::Ledger;
 use crate::crash::moment::Moment;
-use crate::crash::process::Process;
-use crate::crash::stats::Stats;
-use crate::crash::writer::{Output, Writer, text};
+use crate::crash::writer::Writer;
 
 /// The interval between the peer's rounds.
 const ROUND_INTERVAL: Duration = Duration::from_millis(3);
@@ -52,12 +53,12 @@ pub(crate) struct Scenario {
     opening: Duration,
     /// The number of processes so far.
     processes: u64,
-    pub(crate) stats: Stats,
+    pub(crate) coverage: Coverage,
 }
 
-fn host(id: &[u8], config: &Config) -> Result<Host, String> {
+fn host(id: &[u8], config: &Config) -> Host {
     let process = plasmid_core::Process { generation: 0, nonce: u64::MAX, seed: 0 };
-    Host::new(id, process, config.clone()).map_err(text)
+    kit::start(id, process, config.clone())
 }
 
 impl Scenario {
@@ -75,11 +76,11 @@ impl Scenario {
             path: path.to_owned(),
             load,
             ledger: Ledger::new(config.state.history),
-            peer: host(b"peer", &config).expect("a host"),
+            peer: host(b"peer", &config),
             config,
             opening: Duration::from_millis(10),
             processes: 0,
-            stats: Stats::default(),
+            coverage: Coverage::new(),
             rng,
         }
     }
@@ -110,67 +111,66 @@ impl Scenario {
         };
         let context = format!("process {} of {}, {moment:?}", self.processes, self.path.display());
         let mut writer = Writer::start(args);
-        let result = self.watch(&mut writer, moment);
-        let result = result.and_then(|()| {
-            self.stats.acknowledged += writer.acknowledged.len() as u64;
-            self.stats.sent += writer.sent.len() as u64;
-            self.ledger.end(writer)
+        let result = catch(|| {
+            self.watch(&mut writer, moment);
+            self.count("acknowledged changes", writer.acknowledged.len() as u64);
+            self.count("sent entries", writer.sent.len() as u64);
+            self.ledger.end(writer);
         });
-        self.stats.processes += 1;
-        self.stats.generations = self.ledger.generations;
-        self.stats.lost = self.ledger.lost;
         result.map_err(|error| format!("{context}: {error}"))
     }
 
-    fn watch(&mut self, writer: &mut Writer, moment: Moment) -> Result<(), String> {
+    fn count(&mut self, situation: &'static str, times: u64) {
+        *self.coverage.entry(situation).or_default() += times;
+    }
+
+    fn watch(&mut self, writer: &mut Writer, moment: Moment) {
         let started = Instant::now();
         if let Moment::Opening(time) = moment {
             // The process may or may not open the file within this time.
-            while let Output::Line(_) = writer.listen(started + time)? {}
+            while writer.listen(time.saturating_sub(started.elapsed())).is_some() {}
             return self.kill(writer);
         }
-        let output = writer.listen(Process::deadline())?;
-        let (Output::Line(_), Some(opened)) = (output, writer.opened) else {
-            return Err("the process does not open the file".to_owned());
-        };
+        writer.listen(TIMEOUT);
+        let opened = writer.opened.expect("the process opens the file");
         self.opening = started.elapsed();
-        self.check(writer, opened)?;
+        self.check(writer, opened);
         if let Moment::Open = moment {
             return self.kill(writer);
         }
-        writer.send("go");
-        self.await_moment(writer, moment)?;
+        writer.process.send("go");
+        self.await_moment(writer, moment);
         match moment {
             Moment::Never => return writer.close(),
             Moment::Receiving(time) => {
-                writer.send_syn(&mut self.peer)?;
+                writer.send_syn(&mut self.peer);
                 thread::sleep(time);
             }
             Moment::Replacing(time) => thread::sleep(time),
             Moment::Closing(time) => {
                 writer.is_closing = true;
-                writer.send("close");
+                writer.process.send("close");
                 thread::sleep(time);
             }
             _ => {}
         }
-        self.kill(writer)
+        self.kill(writer);
     }
 
     /// Copies the recovered map to a new host and checks it against the ledger. Also checks that
     /// the long-lived peer gets in sync.
-    fn check(&mut self, writer: &mut Writer, opened: Opened) -> Result<(), String> {
-        self.ledger.open(opened)?;
+    fn check(&mut self, writer: &mut Writer, opened: Opened) {
+        self.ledger.open(opened);
         writer.is_checked = true;
-        let mut newcomer = host(b"newcomer", &self.config)?;
-        writer.sync_peer(&mut newcomer, opened)?;
-        self.ledger.check(newcomer.participant(ID).map(Copy::of).as_ref())?;
-        self.peer.set(b"met", &self.processes.to_le_bytes()).map_err(text)?;
-        writer.sync_peer(&mut self.peer, opened)
+        let mut newcomer = host(b"newcomer", &self.config);
+        writer.sync_peer(&mut newcomer, opened);
+        self.ledger.check(newcomer.participant(ID).map(Copy::of).as_ref());
+        self.peer.set(b"met", &self.processes.to_le_bytes()).expect("a small value");
+        writer.sync_peer(&mut self.peer, opened);
     }
 
     /// Gossips with the writing process until `moment` has come.
-    fn await_moment(&mut self, writer: &mut Writer, moment: Moment) -> Result<(), String> {
+    fn await_moment(&mut self, writer: &mut Writer, moment: Moment) {
         let started = Instant::now();
         let mut last_round = started;
         loop {
@@ -183,13 +183,13 @@ impl Scenario {
             };
             // The moment may never come.
             if is_time || now > started + MAX_WRITE_TIME {
-                return Ok(());
+                return;
             }
             if now >= last_round + ROUND_INTERVAL && !matches!(moment, Moment::Replacing(_)) {
                 last_round = now;
-                writer.gossip(&mut self.peer)?;
+                writer.gossip(&mut self.peer);
             }
-            writer.listen(now + Duration::from_micros(50))?;
+            writer.listen(Duration::from_micros(50).saturating_sub(now.elapsed()));
         }
     }
 
@@ -200,27 +200,28 @@ impl Scenario {
         Path::new(&name).exists()
     }
 
-    fn kill(&mut self, writer: &mut Writer) -> Result<(), String> {
-        writer.kill()?;
+    fn kill(&mut self, writer: &mut Writer) {
+        writer.kill();
         if let (Some(opened), false) = (writer.opened, writer.is_checked) {
-            self.ledger.open(opened)?;
+            self.ledger.open(opened);
         }
-        self.stats.kills += 1;
-        self.stats.opening += u64::from(writer.opened.is_none());
-        self.stats.replacing += u64::from(self.is_replacing());
-        self.stats.closing += u64::from(writer.is_closing && !writer.is_closed);
-        Ok(())
+        self.count("kills", 1);
+        self.count("kills while opening", u64::from(writer.opened.is_none()));
+        self.count("kills while replacing", u64::from(self.is_replacing()));
+        self.count("kills while closing", u64::from(writer.is_closing && !writer.is_closed));
     }
 
     /// Runs two more processes to a clean shutdown. The first checks recovery from the last kill,
     /// and the second recovery from a clean shutdown.
-    pub(crate) fn end(mut self) -> Result<Stats, String> {
+    pub(crate) fn end(mut self) -> Result<Coverage, String> {
         self.mode = Mode::Full;
         for _ in 0..2 {
             self.run_process_until(Moment::Never)?;
         }
-        self.stats.processes -= 2;
-        Ok(self.stats)
+        self.count("processes", self.processes - 2);
+        self.count("new generations", self.ledger.generations);
+        self.count("changes that relaxed hosts lost", self.ledger.lost);
+        Ok(self.coverage)
     }
 }
 

@@ -1,17 +1,19 @@
 //! Controls one writer process, and records its acknowledged changes and the entries that it sends.
 
-use std::fmt::Debug;
-use std::time::Instant;
+use std::process::Command;
+use std::sync::mpsc::RecvTimeoutError;
+use std::time::Duration;
 
 use plasmid_core::Host;
 use plasmid_core::wire::{self, Body, Message};
+use plasmid_tests::child::{Child, TIMEOUT};
 use plasmid_tests::dump::Copy;
+use plasmid_tests::words;
+use plasmid_tests::world::{Call, Op};
 use plasmid_tests::writer::args::Args;
 use plasmid_tests::writer::line::{Line, Opened};
-use plasmid_tests::writer::writes::{Op, Write, Writes};
-use plasmid_tests::writer::{BUDGET, ID, line};
-
-use crate::crash::process::{Next, Process};
+use plasmid_tests::writer::writes::Writes;
+use plasmid_tests::writer::{BUDGET, ID};
 
 /// The number of rounds within which a peer must get in sync with an idle writer.
 const MAX_ROUNDS: usize = 10;
@@ -19,7 +21,7 @@ const MAX_ROUNDS: usize = 10;
 /// A writer process, and the events that it has reported.
 #[derive(Debug)]
 pub(crate) struct Writer {
-    process: Process,
+    pub(crate) process: Child<Line>,
     pub(crate) args: Args,
     pub(crate) opened: Option<Opened>,
     /// A duplicate of each thread's generator of writes, advanced at each acknowledgement.
@@ -51,8 +53,12 @@ pub(crate) struct SentEntry {
 
 impl Writer {
     pub(crate) fn start(args: Args) -> Writer {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_writer"));
+        command.arg(serde_json::to_string(&args).expect("JSON"));
+        let parse =
+            |text: &str| serde_json::from_str(text).unwrap_or_else(|_| Line::Failed(text.into()));
         Writer {
-            process: Process::start(&args),
+            process: Child::start(&mut command, parse),
             writes: (0..args.threads).map(|thread| args.writes(thread)).collect(),
             args,
             opened: None,
@@ -66,34 +72,29 @@ impl Writer {
         }
     }
 
-    /// Records an output line. Returns the message if the line is an answer.
-    fn record(&mut self, line: Line) -> Result<Option<Vec<u8>>, String> {
-        match line {
+    /// Records an output line.
+    fn record(&mut self, line: &Line) {
+        match *line {
             Line::Open(opened) => self.opened = Some(opened),
             Line::Acknowledged { thread, version, is_change } => {
-                let writes = self.writes.get_mut(thread as usize).ok_or("an unknown thread")?;
-                match writes.next() {
-                    Some(Write::Ops(ops)) if is_change => self.acknowledged.push((version, ops)),
-                    Some(Write::Compact) => self.compacted = self.compacted.max(version),
+                match self.writes[thread as usize].next() {
+                    Some(Call::Compact(_)) => self.compacted = self.compacted.max(version),
+                    Some(call) if is_change => self.acknowledged.push((version, call.ops())),
                     _ => {}
                 }
             }
             Line::Stored(version) => self.stored = version,
-            Line::Answer(message) => {
-                self.record_sent(&message)?;
-                return Ok(Some(message));
-            }
+            Line::Answer(ref hex) => self.record_sent(&words::hex(hex).expect("hex")),
             Line::Closed => self.is_closed = true,
-            Line::Refused(text) | Line::Failed(text) => return Err(text),
+            Line::Failed(ref text) => panic!("{text}"),
         }
-        Ok(None)
     }
 
-    fn record_sent(&mut self, message: &[u8]) -> Result<(), String> {
+    fn record_sent(&mut self, message: &[u8]) {
         if message.is_empty() {
-            return Ok(());
+            return;
         }
-        let message = Message::decode(message).map_err(text)?;
+        let message = Message::decode(message).expect("a valid message");
         let sections = message.delta.iter().flat_map(|delta| delta.participants());
         for section in sections.filter(|section| section.id == ID) {
             let op = |op: wire::Op<'_>| (op.key.to_vec(), op.value.map(<[u8]>::to_vec));
@@ -105,95 +106,74 @@ impl Writer {
                 is_compaction: matches!(entry.body, Body::Compact { .. }),
             }));
         }
-        Ok(())
     }
 
     /// Returns each thread's first unacknowledged write, which may or may not have taken effect.
     pub(crate) fn attempts(&mut self) -> impl Iterator<Item = Vec<Op>> {
-        self.writes.iter_mut().filter_map(|writes| match writes.next() {
-            Some(Write::Ops(ops)) => Some(ops),
-            _ => None,
-        })
-    }
-
-    /// Sends a command. Does nothing if the process has exited.
-    pub(crate) fn send(&mut self, command: &str) {
-        self.process.send(command);
+        let calls = self.writes.iter_mut().filter_map(Iterator::next);
+        calls.map(|call| call.ops()).filter(|ops| !ops.is_empty())
     }
 
     /// Sends the process a Syn from `peer`.
-    pub(crate) fn send_syn(&mut self, peer: &mut Host) -> Result<(), String> {
-        let message = peer.initiate(BUDGET).map_err(text)?;
-        self.send(&format!("receive {}", line::digits(&message)));
-        Ok(())
+    pub(crate) fn send_syn(&mut self, peer: &mut Host) {
+        let message = peer.initiate(BUDGET).expect("a valid budget");
+        self.process.send(&format!("receive {}", words::digits(&message)));
     }
 
-    /// Waits for the next output line, until the deadline `until`.
-    pub(crate) fn listen(&mut self, until: Instant) -> Result<Output, String> {
-        match self.process.next(until) {
-            Next::Line(line) => self.record(line).map(Output::Line),
-            Next::Timeout => Ok(Output::Timeout),
-            Next::Exited => Err("the process exited unexpectedly".to_owned()),
-        }
+    /// Waits for the next output line, and records it. Returns `None` after the timeout.
+    pub(crate) fn listen(&mut self, timeout: Duration) -> Option<Line> {
+        let line = self.process.lines.recv_timeout(timeout);
+        assert!(line != Err(RecvTimeoutError::Disconnected), "the process exited unexpectedly");
+        line.ok().inspect(|line| self.record(line))
     }
 
     /// Runs a round between `peer`, as the initiator, and the process.
-    pub(crate) fn gossip(&mut self, peer: &mut Host) -> Result<(), String> {
-        self.send_syn(peer)?;
+    pub(crate) fn gossip(&mut self, peer: &mut Host) {
+        self.send_syn(peer);
         loop {
-            let answer = match self.listen(Process::deadline())? {
-                Output::Line(None) => continue,
-                Output::Line(Some(answer)) => answer,
-                Output::Timeout => return Err("the process does not answer".to_owned()),
-            };
-            if answer.is_empty() {
-                return Ok(());
+            let Line::Answer(hex) = self.listen(TIMEOUT).expect("an answer") else { continue };
+            if hex.is_empty() {
+                return;
             }
-            let Some(message) = peer.receive(&answer, BUDGET).map_err(text)?.message else {
-                return Ok(());
-            };
-            self.send(&format!("receive {}", line::digits(&message)));
+            let answer = peer.receive(&words::hex(&hex).expect("hex"), BUDGET);
+            let Some(message) = answer.expect("a valid message").message else { return };
+            self.process.send(&format!("receive {}", words::digits(&message)));
         }
     }
 
     /// Runs rounds until the copy at `peer` matches the map that the process recovered.
-    pub(crate) fn sync_peer(&mut self, peer: &mut Host, opened: Opened) -> Result<(), String> {
+    pub(crate) fn sync_peer(&mut self, peer: &mut Host, opened: Opened) {
         let copy = |peer: &Host| peer.participant(ID).map(Copy::of);
         for _ in 0..MAX_ROUNDS {
             // A participant that has not written anything is not gossiped.
             let is_unknown = opened.max_version == 0;
             let is_equal = |copy: Copy| copy.fingerprint() == opened.fingerprint;
             if is_unknown || copy(peer).is_some_and(is_equal) {
-                return Ok(());
+                return;
             }
-            self.gossip(peer)?;
+            self.gossip(peer);
         }
         let (id, reached) = (peer.id().escape_ascii(), copy(peer).map(|copy| copy.max_version));
-        Err(format!("{id} holds a copy at version {reached:?} that differs from {opened:?}"))
+        panic!("{id} holds a copy at version {reached:?} that differs from {opened:?}");
     }
 
     /// Tells the process to close its host, and waits for it to exit.
-    pub(crate) fn close(&mut self) -> Result<(), String> {
+    pub(crate) fn close(&mut self) {
         self.is_closing = true;
-        self.send("close");
-        self.process.rest().into_iter().try_for_each(|line| self.record(line).map(drop))?;
-        if self.is_closed { Ok(()) } else { Err("the process does not close its host".to_owned()) }
+        self.process.send("close");
+        self.record_rest();
+        assert!(self.is_closed, "the process does not close its host");
     }
 
     /// Kills the process, and records its remaining output.
-    pub(crate) fn kill(&mut self) -> Result<(), String> {
-        self.process.kill().into_iter().try_for_each(|line| self.record(line).map(drop))
+    pub(crate) fn kill(&mut self) {
+        self.process.kill();
+        self.record_rest();
     }
-}
 
-/// The result of waiting for output.
-pub(crate) enum Output {
-    /// A line arrived. The field is the message, if the line is an answer.
-    Line(Option<Vec<u8>>),
-    Timeout,
-}
-
-/// Converts an error to a string.
-pub(crate) fn text(error: impl Debug) -> String {
-    format!("{error:?}")
+    fn record_rest(&mut self) {
+        while let Ok(line) = self.process.lines.recv() {
+            self.record(&line);
+        }
+    }
 }

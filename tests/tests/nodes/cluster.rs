@@ -21,34 +21,22 @@ const PAUSE: Duration = Duration::from_millis(200);
 #[derive(Debug)]
 pub(crate) struct Cluster {
     /// The cluster name, which is unique to the test.
-    name: String,
+    pub(crate) name: String,
     pub(crate) processes: Vec<Process>,
     /// The number of values that the processes have written.
     written: usize,
 }
 
 impl Cluster {
-    pub(crate) fn new(test: &str) -> Cluster {
+    /// Starts four nodes on this machine.
+    pub(crate) fn start(test: &str, arguments: &[&str]) -> Cluster {
         let name = format!("{test}-{}", process::id());
-        Cluster { name, processes: Vec::new(), written: 0 }
+        let processes = ["a", "b", "c", "d"].map(|id| Process::start(&name, id, arguments)).into();
+        Cluster { name, processes, written: 0 }
     }
 
-    /// Starts a node on this machine.
-    pub(crate) fn start(&mut self, id: &str, arguments: &[&str]) {
-        self.processes.push(Process::start(&self.name, id, arguments));
-    }
-
-    pub(crate) fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// Makes every process write one new key to its own map and one to the shared map.
-    pub(crate) fn write(&mut self) {
-        self.write_large(1);
-    }
-
-    /// Like [`write`](Cluster::write), but with values of `length` bytes.
-    pub(crate) fn write_large(&mut self, length: usize) {
+    /// Makes every process write a new own key and a new shared key, with values of `length` bytes.
+    pub(crate) fn write(&mut self, length: usize) {
         for process in &mut self.processes {
             let command = format!("write {}-{} {length}", process.id, self.written);
             let answer = process.ask(&command);
@@ -61,7 +49,7 @@ impl Cluster {
     #[track_caller]
     pub(crate) fn wait_converged(&mut self) {
         let alive = self.processes.iter().map(|one| (one.id.clone(), "alive".to_owned())).collect();
-        self.wait(CONVERGE_WITHIN, |process| {
+        self.wait(|process| {
             let states = states(process);
             if states == alive { Ok(()) } else { Err(format!("sees {states:?}")) }
         });
@@ -72,26 +60,21 @@ impl Cluster {
     #[track_caller]
     pub(crate) fn wait_values(&mut self) {
         let written = self.written.to_string();
-        self.wait(CONVERGE_WITHIN, |process| {
+        self.wait(|process| {
             let held = process.ask("held");
             if held == written { Ok(()) } else { Err(format!("holds {held} of {written} values")) }
         });
     }
 
-    /// Polls each process until `check` succeeds. Panics if that takes longer than `within` in
-    /// total.
+    /// Polls each process until `check` succeeds. Panics if the cluster takes too long.
     #[track_caller]
-    pub(crate) fn wait(
-        &mut self,
-        within: Duration,
-        mut check: impl FnMut(&mut Process) -> Result<(), String>,
-    ) {
-        let end = Instant::now() + within;
+    pub(crate) fn wait(&mut self, mut check: impl FnMut(&mut Process) -> Result<(), String>) {
+        let end = Instant::now() + CONVERGE_WITHIN;
         for process in &mut self.processes {
             while let Err(problem) = check(process) {
                 if Instant::now() > end {
                     let (id, report) = (process.id.clone(), process.report());
-                    panic!("after {within:?}, {id} {problem}: {report:#}");
+                    panic!("after {CONVERGE_WITHIN:?}, {id} {problem}: {report:#}");
                 }
                 thread::sleep(PAUSE);
             }

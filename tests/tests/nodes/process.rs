@@ -1,52 +1,32 @@
 //! A child process that runs a node, controlled through its standard input and output.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::SocketAddr;
-use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::mpsc::{self, Receiver};
-use std::thread;
-use std::time::Duration;
+use std::process::Command;
 
+use plasmid_tests::child::{Child, TIMEOUT};
 use serde_json::Value;
-
-/// The time limit for a process to answer a command.
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-/// The program that runs a node.
-const PROGRAM: &str = env!("CARGO_BIN_EXE_node");
 
 /// A running node process, which is killed when dropped.
 #[derive(Debug)]
 pub(crate) struct Process {
     pub(crate) id: String,
-    child: Child,
-    commands: ChildStdin,
-    answers: Receiver<String>,
+    child: Child<String>,
 }
 
 impl Process {
     pub(crate) fn start(cluster: &str, id: &str, arguments: &[&str]) -> Process {
-        let mut command = Command::new(PROGRAM);
+        let mut command = Command::new(env!("CARGO_BIN_EXE_node"));
         command.args([cluster, id]).args(arguments);
-        let mut child =
-            command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("a process");
-        let commands = child.stdin.take().expect("a pipe");
-        let output = BufReader::new(child.stdout.take().expect("a pipe"));
-        let (sender, answers) = mpsc::channel();
-        thread::spawn(move || {
-            output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line))
-        });
-        Process { id: id.to_owned(), child, commands, answers }
+        Process { id: id.to_owned(), child: Child::start(&mut command, str::to_owned) }
     }
 
     /// Sends a command, and waits for the answer.
     #[track_caller]
     pub(crate) fn ask(&mut self, command: &str) -> String {
         let id = &self.id;
-        let told = writeln!(self.commands, "{command}");
-        told.unwrap_or_else(|error| panic!("{id} has ended: {error}"));
-        let answer = self.answers.recv_timeout(TIMEOUT);
+        self.child.send(command);
+        let answer = self.child.lines.recv_timeout(TIMEOUT);
         answer.unwrap_or_else(|error| panic!("{id} does not answer {command:?}: {error}"))
     }
 
@@ -83,12 +63,5 @@ impl Process {
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
         let number = line.and_then(|line| line.split_whitespace().next()?.parse().ok());
         number.expect("a number")
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

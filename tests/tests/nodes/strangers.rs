@@ -74,7 +74,7 @@ fn run(attack: &Attack, address: SocketAddr, end: &Receiver<()>) {
 fn deliver_writes(cluster: &mut Cluster) -> u64 {
     let before = cluster.processes[0].rounds();
     for _ in 0..WRITES {
-        cluster.write();
+        cluster.write(1);
         thread::sleep(PAUSE);
         cluster.wait_values();
     }
@@ -84,17 +84,14 @@ fn deliver_writes(cluster: &mut Cluster) -> u64 {
 /// Waits until the first node completes one more round.
 fn wait_for_round(cluster: &mut Cluster) {
     let (id, before) = (cluster.processes[0].id.clone(), cluster.processes[0].rounds());
-    cluster.wait(Duration::from_secs(30), |node| {
+    cluster.wait(|node| {
         if node.id != id || node.rounds() > before { Ok(()) } else { Err("has no round".into()) }
     });
 }
 
 fn attack(test: &str, arguments: &[&str]) {
-    let mut cluster = Cluster::new(test);
-    for id in ["a", "b", "c", "d"] {
-        cluster.start(id, arguments);
-    }
-    cluster.write_large(100 << 10);
+    let mut cluster = Cluster::start(test, arguments);
+    cluster.write(100 << 10);
     cluster.wait_converged();
     let port = cluster.processes[0].port();
     let address = SocketAddr::from(([127, 0, 0, 1], port));
@@ -103,7 +100,7 @@ fn attack(test: &str, arguments: &[&str]) {
         (node.descriptors(), node.memory())
     };
     let (descriptors, memory) = usage(&cluster);
-    for attack in &attacks(cluster.name()) {
+    for attack in &attacks(&cluster.name) {
         thread::scope(|scope| {
             let (_running, end) = mpsc::channel();
             scope.spawn(move || run(attack, address, &end));
