@@ -4,7 +4,7 @@
 //! To try other runs: `RUNS=10000 SEED=50000 cargo test -p plasmid-tests durable::`.
 
 mod bugs;
-mod common;
+pub(crate) mod common;
 mod copies;
 mod corruption;
 mod failures;

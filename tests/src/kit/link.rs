@@ -2,7 +2,7 @@
 
 use std::borrow::BorrowMut;
 
-use plasmid_core::{Config, Exchange, Host, Mode, Rounds, Stream};
+use plasmid_core::{Config, Error, Exchange, Host, Mode, Pusher, Rounds, Stream};
 
 use super::hosts::{host, host_with, set};
 use crate::craft::frames;
@@ -46,6 +46,27 @@ impl<H: BorrowMut<Host>> Link<H> {
         }
     }
 
+    /// Enables pushes at both ends.
+    pub fn with_pushes(mut self) -> Self {
+        self.enable(A);
+        self.enable(B);
+        self
+    }
+
+    /// Enables pushes and receipts at both ends.
+    pub fn with_receipts(self) -> Self {
+        let mut link = self.with_pushes();
+        link.pusher(A).offer_receipts(false);
+        link.pusher(B).offer_receipts(false);
+        link
+    }
+
+    /// The pusher of an end that has enabled pushes.
+    pub fn pusher(&mut self, end: usize) -> &mut Pusher {
+        let pusher = if end == A { self.stream.pusher() } else { self.exchange.pusher() };
+        pusher.expect("pushes are enabled")
+    }
+
     /// Lets an end push, and returns up to `max` of its bytes.
     pub fn transmit(&mut self, from: usize, max: usize) -> Vec<u8> {
         let host = self.hosts[from].borrow_mut();
@@ -60,11 +81,15 @@ impl<H: BorrowMut<Host>> Link<H> {
 
     /// Delivers bytes to an end.
     pub fn receive(&mut self, to: usize, bytes: &[u8]) {
-        let result = match to {
+        self.try_receive(to, bytes).expect("valid bytes");
+    }
+
+    /// Like [`receive`](Link::receive), but returns an error.
+    pub fn try_receive(&mut self, to: usize, bytes: &[u8]) -> Result<(), Error> {
+        match to {
             A => self.stream.receive(self.hosts[A].borrow_mut(), bytes),
             _ => self.exchange.receive(self.hosts[B].borrow_mut(), bytes),
-        };
-        result.expect("valid bytes");
+        }
     }
 
     /// Transmits once from an end, delivers the bytes, and returns their frames.
@@ -135,10 +160,8 @@ impl Link {
 
     /// Like [`agreed`](Link::agreed), with options for each host.
     pub fn agreed_with([a, b]: [Config; 2]) -> Link {
-        let mut link =
-            Link::new([host_with("a", a), host_with("b", b)], Rounds::Many, Mode::PushPull);
-        link.enable(A);
-        link.enable(B);
+        let hosts = [host_with("a", a), host_with("b", b)];
+        let mut link = Link::new(hosts, Rounds::Many, Mode::PushPull).with_pushes();
         link.round();
         link
     }

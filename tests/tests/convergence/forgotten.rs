@@ -80,9 +80,7 @@ fn the_members_can_be_replaced_before_and_after_they_forget() {
 fn a_new_process_asks_for_a_second_round_to_get_the_ledger() {
     let time = Time::new();
     let (member, next) = (missed_delete(&time).0, time.start("next"));
-    let mut link = Link::new([next, member], Rounds::Many, Mode::PushPull);
-    link.enable(A);
-    link.enable(B);
+    let mut link = Link::new([next, member], Rounds::Many, Mode::PushPull).with_pushes();
     for is_needed in [true, false] {
         link.stream.gossip();
         link.send(A);

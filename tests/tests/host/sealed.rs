@@ -197,19 +197,10 @@ fn streams_are_compressed_and_then_sealed() {
         let config = || Config { secrets: secrets(&[SECRET]), compression, ..answering() };
         let [mut a, mut b] = ["alice", "bob"].map(|id| host_with(id, config()));
         fill(&mut b, 20_000, 50);
-        let mut stream = a.create_stream(Rounds::One, Mode::Pull);
-        let mut exchange = b.exchange(Rounds::One);
-        let mut sent = 0;
-        while !stream.is_finished() {
-            let request = stream.transmit(&mut a, 1000);
-            exchange.receive(&mut b, &request).expect("both have the secret");
-            let answer = exchange.transmit(100_000);
-            assert!(!reveals(&request) && !reveals(&answer));
-            sent += answer.len();
-            stream.receive(&mut a, &answer).expect("both have the secret");
-        }
-        assert_eq!(a.participant(b"bob").map(|copy| copy.len()), Some(20_001));
-        sent
+        let [requests, answers] = kit::stream_round(&mut a, &mut b, Mode::Pull);
+        assert!(!requests.iter().chain(&answers).any(|frame| reveals(frame)));
+        assert_eq!(kit::len(&a, b"bob"), 20_001);
+        answers.concat().len()
     });
     assert!(sizes[0] > 20_000 * 50 && sizes[1] < sizes[0] / 5, "{sizes:?}");
 }

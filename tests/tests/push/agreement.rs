@@ -12,9 +12,7 @@ fn announcements(frames: &[Vec<u8>]) -> usize {
 
 #[test]
 fn both_ends_announce_pushes_once() {
-    let mut link = Link::plain(Rounds::Many, Mode::PushPull);
-    link.enable(A);
-    link.enable(B);
+    let mut link = Link::plain(Rounds::Many, Mode::PushPull).with_pushes();
     link.assert_silent(A);
     link.assert_silent(B);
     assert_eq!(announcements(&link.round()), 2);
@@ -62,9 +60,7 @@ fn an_end_can_enable_pushes_at_any_time() {
 #[test]
 fn a_write_during_the_first_round_follows_it() {
     for (from, messages) in [(A, 1), (A, 2), (B, 1), (B, 2)] {
-        let mut link = Link::plain(Rounds::Many, Mode::PushPull);
-        link.enable(A);
-        link.enable(B);
+        let mut link = Link::plain(Rounds::Many, Mode::PushPull).with_pushes();
         link.stream.gossip();
         [A, B].into_iter().take(messages).for_each(|from| drop(link.send(from)));
         set(&mut link.hosts[from], "k", "v");
@@ -76,9 +72,7 @@ fn a_write_during_the_first_round_follows_it() {
 
 #[test]
 fn an_initiator_that_pulls_only_receives_pushes() {
-    let mut link = Link::plain(Rounds::Many, Mode::Pull);
-    link.enable(A);
-    link.enable(B);
+    let mut link = Link::plain(Rounds::Many, Mode::Pull).with_pushes();
     link.round();
     link.assert_pushes(B);
     link.assert_silent(A);
@@ -89,9 +83,7 @@ fn an_initiator_that_pulls_only_receives_pushes() {
 
 #[test]
 fn a_stream_with_one_round_has_no_pushes() {
-    let mut link = Link::plain(Rounds::One, Mode::PushPull);
-    link.enable(A);
-    link.enable(B);
+    let mut link = Link::plain(Rounds::One, Mode::PushPull).with_pushes();
     let frames = link.settle();
     assert!(announcements(&frames) == 0 && !frames.iter().any(|frame| is_push(frame)));
     link.assert_silent(A);

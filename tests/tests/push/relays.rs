@@ -8,14 +8,8 @@ use plasmid_tests::kit::{
 };
 use plasmid_tests::world::map_of;
 
-fn request(link: &mut Link, from: usize, direct: Option<Vec<u64>>) {
-    let pusher = if from == A { link.stream.pusher() } else { link.exchange.pusher() };
-    pusher.expect("enabled").set_relay(direct);
-}
-
 fn requested(link: &mut Link, at: usize) -> Option<Vec<u64>> {
-    let pusher = if at == A { link.stream.pusher() } else { link.exchange.pusher() };
-    pusher.expect("enabled").peer_relay().map(Vec::from)
+    link.pusher(at).peer_relay().map(Vec::from)
 }
 
 #[test]
@@ -28,9 +22,9 @@ fn a_request_to_relay_is_sent_once_and_stays_until_it_changes() {
             (Some((0..2_000).collect()), Some((0..1_024).collect())),
             (None, None),
         ] {
-            request(&mut link, from, direct.clone());
+            link.pusher(from).set_relay(direct.clone());
             assert_eq!(link.settle().len(), 1);
-            request(&mut link, from, direct);
+            link.pusher(from).set_relay(direct);
             assert_eq!(link.settle().len(), 0);
             link.assert_pushes(from);
             assert_eq!((requested(&mut link, to), requested(&mut link, from)), (expected, None));
@@ -42,7 +36,7 @@ fn a_request_to_relay_is_sent_once_and_stays_until_it_changes() {
 fn a_request_to_relay_waits_for_the_agreement() {
     let mut link = Link::plain(Rounds::Many, Mode::Pull);
     link.enable(A);
-    request(&mut link, A, Some(vec![16]));
+    link.pusher(A).set_relay(Some(vec![16]));
     link.round();
     link.enable(B);
     link.round();
@@ -158,17 +152,13 @@ fn push_from_leaves_the_need_for_a_round_to_the_initiator() {
     link.hosts[A].renew().expect("a new generation");
     link.stream.push_from(&mut link.hosts[A], |_| true);
     assert_eq!(link.stream.transmit(&mut link.hosts[A], usize::MAX), b"");
-    let pusher = link.stream.pusher().expect("enabled");
+    let pusher = link.pusher(A);
     assert!(pusher.take_need_for_round() && !pusher.take_need_for_round());
 }
 
 #[test]
 fn a_notice_is_sent_once_with_all_its_flags() {
-    let mut link = Link::plain(Rounds::Many, Mode::PushPull);
-    [A, B].into_iter().for_each(|end| link.enable(end));
-    for pusher in [link.stream.pusher(), link.exchange.pusher()] {
-        pusher.expect("enabled").offer_receipts(false);
-    }
+    let mut link = Link::plain(Rounds::Many, Mode::PushPull).with_receipts();
     link.round();
     for bit in 0..4 {
         let mut notice = plasmid_core::Notice::default();
@@ -176,24 +166,20 @@ fn a_notice_is_sent_once_with_all_its_flags() {
             [0, 1, 2, 3].map(|flag| flag == bit);
         notice.path = (0..20 * bit).rev().collect();
         for pushes in [1, 0] {
-            link.stream.pusher().expect("enabled").notify(notice.clone());
+            link.pusher(A).notify(notice.clone());
             assert_eq!(link.settle().len(), pushes);
         }
         notice.path.truncate(32);
-        assert_eq!(link.exchange.pusher().expect("enabled").take_notice(), Some(notice));
+        assert_eq!(link.pusher(B).take_notice(), Some(notice));
     }
 }
 
 #[test]
 #[allow(deprecated)]
 fn a_slip_gathers_the_control_messages() {
-    let mut link = Link::plain(Rounds::Many, Mode::PushPull);
-    [A, B].into_iter().for_each(|end| link.enable(end));
-    for pusher in [link.stream.pusher(), link.exchange.pusher()] {
-        pusher.expect("enabled").offer_receipts(false);
-    }
+    let mut link = Link::plain(Rounds::Many, Mode::PushPull).with_receipts();
     link.round();
-    let sender = link.stream.pusher().expect("enabled");
+    let sender = link.pusher(A);
     sender.ask(plasmid_core::Question::default());
     sender.give(plasmid_core::Receipt::default());
     sender.hand_over(vec![(7, 100)]);
@@ -201,7 +187,7 @@ fn a_slip_gathers_the_control_messages() {
     sender.notify(plasmid_core::Notice::default());
     assert!(sender.has_news());
     link.settle();
-    let slip = link.exchange.pusher().expect("enabled").take_slip();
+    let slip = link.pusher(B).take_slip();
     assert!(slip.question.is_some() && slip.receipt.is_some() && slip.notice.is_some());
     assert_eq!(slip.doubts, [(7, 100)]);
 }

@@ -1,6 +1,7 @@
 //! The extension points of the wire format: input from a later version that a host must tolerate.
 
 use plasmid_core::{Host, Mode, Rounds};
+use plasmid_tests::kit::stream_round;
 
 use super::files::{bytes, named, text, vectors};
 use super::hosts::{host, receiver};
@@ -30,9 +31,6 @@ fn hosts_tolerate_these_extensions() {
 fn a_card_is_forwarded_with_its_unknown_lines() {
     let (mut relay, _) = feed(&bytes(&named("extensions.json", "unknown_card_lines"), "hex"));
     let mut third = host(b"third", 3);
-    let mut stream = third.create_stream(Rounds::One, Mode::Pull);
-    let mut exchange = relay.exchange(Rounds::One);
-    exchange.receive(&mut relay, &stream.transmit(&mut third, usize::MAX)).expect("a Syn");
-    stream.receive(&mut third, &exchange.transmit(usize::MAX)).expect("a SynAck");
+    stream_round(&mut third, &mut relay, Mode::Pull);
     assert_eq!(third.participant(b"p").and_then(|copy| copy.card()), Some(CARD));
 }

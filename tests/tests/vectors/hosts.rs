@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Digests, Host, Process, wire};
 use plasmid_tests::craft::{Craft, tag};
+use plasmid_tests::kit::gossip;
 
 /// The time of the vectors of messages between members and of totals.
 pub(crate) const NOW_MS: u64 = 1_000_000;
@@ -54,14 +55,7 @@ pub(crate) fn answer_within(host: &mut Host, message: &[u8], budget: usize) -> V
 
 /// Runs a complete round, with `a` as the initiator.
 pub(crate) fn run_round(a: &mut Host, b: &mut Host) {
-    let mut message = Some(initiate(a));
-    let mut turns = 0;
-    while let Some(bytes) = message {
-        let receiver = if turns % 2 == 0 { &mut *b } else { &mut *a };
-        message = receiver.receive(&bytes, BUDGET).expect("a valid message").message;
-        turns += 1;
-    }
-    assert!(turns <= 4, "a round has at most four messages");
+    gossip(a, b, BUDGET);
 }
 
 /// Creates a host whose time is [`NOW_MS`].

@@ -8,15 +8,16 @@ use plasmid_core::wire::{
 use plasmid_core::{Error, Host};
 use plasmid_tests::craft;
 use plasmid_tests::dump::{Copy, Dump};
+pub(crate) use plasmid_tests::words::digits as hex;
 use serde_json::{Value, json};
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
 
 /// Formats a short id, a cluster hash or a nonce as sixteen hex digits.
 pub(crate) fn u64_hex(value: u64) -> String {
     format!("{value:016x}")
+}
+
+pub(crate) fn hex_list(shorts: &[u64]) -> Vec<String> {
+    shorts.iter().copied().map(u64_hex).collect()
 }
 
 fn list<T>(items: impl Iterator<Item = T>, item: impl Fn(T) -> Value) -> Value {

@@ -1,66 +1,43 @@
 //! Streams with pushes: conversations of two hosts, and input that an end must accept or refuse.
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Error, Exchange, Host, Mode, Rounds, Stream};
+use plasmid_core::{Error, Host, Mode, Rounds};
 use plasmid_tests::craft::{frames, prefixed};
 use plasmid_tests::dump::Dump;
+use plasmid_tests::kit::{A, B, Link};
 use serde_json::{Value, json};
 
 use super::files::{bytes, named, text, vectors};
 use super::hosts::{host, set_all};
-use super::json::{error_name, hex, message, rule, u64_hex};
+use super::json::{error_name, hex, hex_list, message, rule};
 
-const INITIATOR: usize = 0;
-const RESPONDER: usize = 1;
 const NAMES: [&str; 2] = ["initiator", "responder"];
 
 /// Two hosts with one key each, the ends of their stream, and the turns so far.
 struct Pair {
-    hosts: [Host; 2],
-    stream: Stream,
-    exchange: Exchange,
+    link: Link,
     turns: Vec<Value>,
 }
 
 impl Pair {
-    fn new(mode: Mode, enables: [bool; 2]) -> Pair {
+    fn new(mode: Mode, pushing: &[usize]) -> Pair {
         let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
         set_all(&mut a, &[(b"color", b"red")]);
         set_all(&mut b, &[(b"shape", b"round")]);
-        let (mut stream, mut exchange) =
-            (a.create_stream(Rounds::Many, mode), b.exchange(Rounds::Many));
-        if enables[INITIATOR] {
-            stream.enable_push(&mut a);
-        }
-        if enables[RESPONDER] {
-            exchange.enable_push(&mut b);
-        }
-        stream.gossip();
-        Pair { hosts: [a, b], stream, exchange, turns: Vec::new() }
-    }
-
-    fn transmit(&mut self, from: usize) -> Vec<u8> {
-        let host = &mut self.hosts[from];
-        if from == INITIATOR {
-            self.stream.push(host);
-            self.stream.transmit(host, usize::MAX)
-        } else {
-            self.exchange.push(host);
-            self.exchange.transmit(usize::MAX)
-        }
+        let mut link = Link::new([a, b], Rounds::Many, mode);
+        pushing.iter().for_each(|end| link.enable(*end));
+        link.stream.gossip();
+        Pair { link, turns: Vec::new() }
     }
 
     /// Delivers bytes one at a time.
     fn receive(&mut self, to: usize, bytes: &[u8]) -> Result<(), Error> {
-        bytes.chunks(1).try_for_each(|byte| match to {
-            INITIATOR => self.stream.receive(&mut self.hosts[to], byte),
-            _ => self.exchange.receive(&mut self.hosts[to], byte),
-        })
+        bytes.chunks(1).try_for_each(|byte| self.link.try_receive(to, byte))
     }
 
     /// Moves and records the bytes that an end has ready. Returns whether there were any.
     fn turn(&mut self, from: usize, cause: &str) -> bool {
-        let bytes = self.transmit(from);
+        let bytes = self.link.transmit(from, usize::MAX);
         if bytes.is_empty() {
             return false;
         }
@@ -75,64 +52,57 @@ impl Pair {
     }
 
     fn settle(&mut self, cause: &str) {
-        while self.turn(INITIATOR, cause) | self.turn(RESPONDER, cause) {}
+        while self.turn(A, cause) | self.turn(B, cause) {}
     }
 
     fn change<R>(&mut self, at: usize, cause: &str, change: fn(&mut Host) -> Result<R, Error>) {
-        change(&mut self.hosts[at]).expect("a valid change");
+        change(&mut self.link.hosts[at]).expect("a valid change");
         self.settle(cause);
-    }
-
-    /// The request to relay that an end has received.
-    fn relay(&mut self, at: usize) -> Value {
-        let pusher = if at == INITIATOR { self.stream.pusher() } else { self.exchange.pusher() };
-        let direct = pusher.and_then(|pusher| pusher.peer_relay());
-        json!(direct.map(|direct| direct.iter().copied().map(u64_hex).collect::<Vec<_>>()))
     }
 }
 
 /// Asserts that the first round and `script` cause the turns of a vector.
-fn assert_conversation(name: &str, mode: Mode, enables: [bool; 2], script: fn(&mut Pair)) {
-    let mut pair = Pair::new(mode, enables);
+fn assert_conversation(name: &str, mode: Mode, pushing: &[usize], script: fn(&mut Pair)) {
+    let mut pair = Pair::new(mode, pushing);
     pair.settle("The first round.");
     script(&mut pair);
     let (turns, vector) = (json!(pair.turns), named("pushes.json", name));
     assert!(turns == vector["turns"], "{name} has other turns: {turns:#}");
-    assert_eq!(pair.stream.rounds(), vector["rounds"], "{name}");
+    assert_eq!(pair.link.stream.rounds(), vector["rounds"], "{name}");
 }
 
 #[test]
 fn hosts_have_these_conversations() {
     let writes = |pair: &mut Pair| {
-        pair.change(INITIATOR, "a sets color to blue.", |a| a.set(b"color", b"blue"));
-        pair.change(RESPONDER, "b deletes shape.", |b| b.delete(b"shape"));
-        pair.change(RESPONDER, "b sets a shared key.", |b| b.set_shared(b"flag", b"on", None));
-        pair.stream.gossip();
+        pair.change(A, "a sets color to blue.", |a| a.set(b"color", b"blue"));
+        pair.change(B, "b deletes shape.", |b| b.delete(b"shape"));
+        pair.change(B, "b sets a shared key.", |b| b.set_shared(b"flag", b"on", None));
+        pair.link.stream.gossip();
         pair.settle("The second round.");
     };
-    assert_conversation("writes", Mode::PushPull, [true; 2], writes);
-    assert_conversation("pull", Mode::Pull, [true; 2], writes);
-    assert_conversation("only_the_initiator", Mode::PushPull, [true, false], writes);
-    assert_conversation("only_the_responder", Mode::PushPull, [false, true], writes);
-    assert_conversation("during_a_round", Mode::PushPull, [true; 2], |pair| {
-        pair.stream.gossip();
-        pair.turn(INITIATOR, "The second round starts.");
-        set_all(&mut pair.hosts[INITIATOR], &[(b"color", b"blue")]);
+    assert_conversation("writes", Mode::PushPull, &[A, B], writes);
+    assert_conversation("pull", Mode::Pull, &[A, B], writes);
+    assert_conversation("only_the_initiator", Mode::PushPull, &[A], writes);
+    assert_conversation("only_the_responder", Mode::PushPull, &[B], writes);
+    assert_conversation("during_a_round", Mode::PushPull, &[A, B], |pair| {
+        pair.link.stream.gossip();
+        pair.turn(A, "The second round starts.");
+        set_all(&mut pair.link.hosts[A], &[(b"color", b"blue")]);
         pair.settle("a sets color to blue before the SynAck arrives.");
     });
-    assert_conversation("new_generation", Mode::PushPull, [true; 2], |pair| {
-        pair.change(RESPONDER, "b starts a new generation.", Host::renew);
-        pair.change(RESPONDER, "b deletes shape.", |b| b.delete(b"shape"));
+    assert_conversation("new_generation", Mode::PushPull, &[A, B], |pair| {
+        pair.change(B, "b starts a new generation.", Host::renew);
+        pair.change(B, "b deletes shape.", |b| b.delete(b"shape"));
     });
-    assert_conversation("ping", Mode::PushPull, [true; 2], |pair| {
-        pair.stream.pusher().expect("pushes are enabled").ping();
-        pair.turn(INITIATOR, "a asks for a sign of life.");
-        pair.turn(RESPONDER, "b answers.");
-        assert!(pair.transmit(INITIATOR).is_empty(), "the answer is not a ping");
+    assert_conversation("ping", Mode::PushPull, &[A, B], |pair| {
+        pair.link.pusher(A).ping();
+        pair.turn(A, "a asks for a sign of life.");
+        pair.turn(B, "b answers.");
+        assert!(pair.link.transmit(A, usize::MAX).is_empty(), "the answer is not a ping");
     });
-    assert_conversation("relay", Mode::PushPull, [true; 2], |pair| {
+    assert_conversation("relay", Mode::PushPull, &[A, B], |pair| {
         for (direct, cause) in [(Some(vec![16, 48]), "a asks."), (None, "a withdraws.")] {
-            pair.stream.pusher().expect("pushes are enabled").set_relay(direct);
+            pair.link.pusher(A).set_relay(direct);
             pair.settle(cause);
         }
     });
@@ -148,23 +118,24 @@ fn split(vector: &Value) -> (Vec<u8>, Vec<u8>) {
 /// Asserts that a new end accepts or refuses `last` after `round`, as the vector says.
 fn check_input(vector: &Value, to: usize, round: &[u8], last: &[u8]) {
     let name = format!("{} to the {}", text(vector, "name"), NAMES[to]);
-    let mut pair = Pair::new(Mode::PushPull, [true; 2]);
-    pair.transmit(to);
+    let mut pair = Pair::new(Mode::PushPull, &[A, B]);
+    pair.link.transmit(to, usize::MAX);
     pair.receive(to, round).expect("a valid round");
-    pair.transmit(to);
-    let before = Dump::of(&pair.hosts[to]);
+    pair.link.transmit(to, usize::MAX);
+    let before = Dump::of(&pair.link.hosts[to]);
     match pair.receive(to, last) {
         Ok(()) => {
             assert!(vector["error"].is_null(), "{name} is not refused");
-            assert!(pair.hosts[to].participant(b"p").is_some(), "{name} is not applied");
-            assert_eq!(pair.relay(to), vector["relay"], "{name}");
-            let starts_round = to == INITIATOR && !pair.transmit(to).is_empty();
+            assert!(pair.link.hosts[to].participant(b"p").is_some(), "{name} is not applied");
+            let relay = pair.link.pusher(to).peer_relay().map(hex_list);
+            assert_eq!(json!(relay), vector["relay"], "{name}");
+            let starts_round = to == A && !pair.link.transmit(to, usize::MAX).is_empty();
             assert_eq!(starts_round, vector["starts_round"], "{name}");
         }
         Err(error) => {
             assert_eq!(error_name(error), vector["error"], "{name}");
             assert_eq!(rule(error), vector["rule"], "{name}");
-            assert_eq!(Dump::of(&pair.hosts[to]), before, "{name}");
+            assert_eq!(Dump::of(&pair.link.hosts[to]), before, "{name}");
         }
     }
 }
@@ -173,7 +144,7 @@ fn check_input(vector: &Value, to: usize, round: &[u8], last: &[u8]) {
 fn an_end_accepts_or_refuses_these_inputs() {
     for vector in vectors("pushes.json") {
         if vector["turns"].is_null() {
-            let to = if text(&vector, "to") == "initiator" { INITIATOR } else { RESPONDER };
+            let to = if text(&vector, "to") == "initiator" { A } else { B };
             let (round, last) = split(&vector);
             check_input(&vector, to, &round, &last);
         }
@@ -188,6 +159,6 @@ fn the_responder_has_the_same_limit_of_direct_peers() {
     for name in ["most_direct_peers", "too_many_direct_peers"] {
         let vector = named("pushes.json", name);
         let (_, last) = split(&vector);
-        check_input(&vector, RESPONDER, &round, &last);
+        check_input(&vector, B, &round, &last);
     }
 }

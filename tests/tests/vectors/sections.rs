@@ -10,22 +10,19 @@ use plasmid_core::{
 };
 use plasmid_tests::craft::{self, frames, tag};
 use plasmid_tests::fuzz::connection::{Connection, Role};
+use plasmid_tests::kit::{A, B, Link};
 use serde_json::{Value, json};
 
 use super::files::{assert_written, bytes, named, number, text, vectors};
 use super::hosts::{
     NOW_MS, answer, host, host_with, host_with_clock, initiate, process, run_round,
 };
-use super::json::{hex, u64_hex};
+use super::json::{hex, hex_list, u64_hex};
 
 const VISITOR: &[u8] = b"plasmid-visitor:v";
 
 fn shared(key: &[u8]) -> u64 {
     shared_short_id(cluster_hash(b""), key)
-}
-
-fn hex_list(shorts: &[u64]) -> Vec<String> {
-    shorts.iter().copied().map(u64_hex).collect()
 }
 
 /// Returns the host `a`, which has a clock and remembers one deleted shared key.
@@ -45,25 +42,12 @@ fn reader() -> Host {
 }
 
 /// Returns the Syn and the SynAck of a round with receipts, and the push that `act` then causes.
-fn talk(mut a: Host, act: impl FnOnce(&mut Pusher)) -> [Vec<u8>; 3] {
-    let mut b = reader();
-    let mut stream = a.create_stream(Rounds::Many, Mode::PushPull);
-    let mut exchange = b.exchange(Rounds::Many);
-    stream.enable_push(&mut a);
-    exchange.enable_push(&mut b);
-    [stream.pusher(), exchange.pusher()]
-        .into_iter()
-        .flatten()
-        .for_each(|it| it.offer_receipts(false));
-    stream.gossip();
-    let syn = stream.transmit(&mut a, usize::MAX);
-    exchange.receive(&mut b, &syn).expect("a Syn");
-    let syn_ack = exchange.transmit(usize::MAX);
-    stream.receive(&mut a, &syn_ack).expect("a SynAck");
-    act(stream.pusher().expect("pushes are enabled"));
-    stream.push(&mut a);
-    let push = stream.transmit(&mut a, usize::MAX);
-    [syn, syn_ack, push].map(|bytes| frames(&bytes).last().expect("a message").to_vec())
+fn talk(a: Host, act: impl FnOnce(&mut Pusher)) -> [Vec<u8>; 3] {
+    let mut link = Link::new([a, reader()], Rounds::Many, Mode::PushPull).with_receipts();
+    link.stream.gossip();
+    let (syn, syn_ack) = (link.send(A), link.send(B));
+    act(link.pusher(A));
+    [syn, syn_ack, link.send(A)].map(|mut frames| frames.pop().expect("a message"))
 }
 
 fn pushed(act: impl FnOnce(&mut Pusher)) -> Vec<u8> {
@@ -166,23 +150,30 @@ fn hosts_write_ledgers_and_objections() {
     assert_section("objection", &answer(&mut a, &answer(&mut b, &syn_ack)));
 }
 
-fn receipt_fields(number: u64, flags: [bool; 2], lines: &[(u64, u8, u64)]) -> Value {
-    let line = |(member, verdict, subject): &(u64, u8, u64)| {
-        let subject = (*verdict == 1).then(|| u64_hex(*subject));
-        json!({ "member": u64_hex(*member), "verdict": verdict, "subject": subject })
+fn receipt_fields(Receipt { number, is_same, cannot_store, members, .. }: Receipt) -> Value {
+    let line = |(member, objection)| {
+        let (verdict, subject) = match objection {
+            None => (0, None),
+            Some(Objection::Refuses(subject)) => (1, Some(u64_hex(subject))),
+            Some(_) => (2, None),
+        };
+        json!({ "member": u64_hex(member), "verdict": verdict, "subject": subject })
     };
-    let members = Vec::from_iter(lines.iter().map(line));
-    json!({ "number": number, "is_same": flags[0], "cannot_store": flags[1], "members": members })
+    let lines = Vec::from_iter(members.into_iter().map(line));
+    json!({ "number": number, "is_same": is_same, "cannot_store": cannot_store, "members": lines })
 }
 
 fn doubt_fields(lines: &[(u64, u64)]) -> Value {
     lines.iter().map(|(life, left)| json!({ "life": life, "left": left })).collect()
 }
 
-fn notice_fields([guard, warning, full, spare]: [bool; 4], path: &[u64]) -> Value {
+fn notice_fields(notice: Notice) -> Value {
     json!({
-        "wants_guard": guard, "is_warning": warning, "is_full": full, "is_spare": spare,
-        "path": hex_list(path),
+        "wants_guard": notice.wants_guard,
+        "is_warning": notice.is_warning,
+        "is_full": notice.is_full,
+        "is_spare": notice.is_spare,
+        "path": hex_list(&notice.path),
     })
 }
 
@@ -232,25 +223,9 @@ fn check(vector: &Value) {
             });
             (json!(read), fields.clone())
         }
-        tag::RECEIPT => {
-            let line = |(member, objection): (u64, Option<Objection>)| match objection {
-                None => (member, 0, 0),
-                Some(Objection::Refuses(subject)) => (member, 1, subject),
-                Some(_) => (member, 2, 0),
-            };
-            let read = receipt.map(|it| {
-                let lines = Vec::from_iter(it.members.into_iter().map(line));
-                receipt_fields(it.number, [it.is_same, it.cannot_store], &lines)
-            });
-            (json!(read), fields.clone())
-        }
+        tag::RECEIPT => (json!(receipt.map(receipt_fields)), fields.clone()),
         tag::DOUBTS => (doubt_fields(&doubts), fields.clone()),
-        tag::NOTICE => {
-            let read = notice.map(|it| {
-                notice_fields([it.wants_guard, it.is_warning, it.is_full, it.is_spare], &it.path)
-            });
-            (json!(read), fields.clone())
-        }
+        tag::NOTICE => (json!(notice.map(notice_fields)), fields.clone()),
         tag::INVITATION => {
             (json!(notice.and_then(|it| it.invitation).map(invitation_fields)), fields.clone())
         }

@@ -10,18 +10,11 @@ use plasmid_tests::disk::SimDisk;
 
 use super::files::directory;
 use super::hosts::process;
+use crate::durable::common::meet;
 
 fn open(disk: &SimDisk, nonce: u64) -> Host {
     let state = DurableState::on(disk.clone()).with_process(process(nonce));
     Host::open("a", Config::default(), state).expect("the file opens")
-}
-
-fn run_round(a: &Host, b: &Host) {
-    let mut message = Some(a.initiate(4096).expect("a valid budget"));
-    for host in [b, a].into_iter().cycle() {
-        let Some(bytes) = message else { return };
-        message = host.receive(&bytes, 4096).expect("a valid message").message;
-    }
 }
 
 /// Returns the file and the snapshot of a host that has set, expired and deleted keys, stored a
@@ -36,11 +29,11 @@ fn states() -> [Vec<u8>; 2] {
     host.delete("color").expect("within the limits");
     let peer: Host = super::hosts::host(b"b", 50).into();
     peer.set("shape", "round").expect("within the limits");
-    run_round(&host, &peer);
+    meet(&host, &peer, 4096);
     // The host stores its copies of other participants every five seconds.
     tick(1_006);
     peer.set("shape", "square").expect("within the limits");
-    run_round(&host, &peer);
+    meet(&host, &peer, 4096);
     host.evict("b").expect("a known participant");
     host.leave().expect("within the limits");
     host.change(|host| host.renew()).expect("a working disk").expect("a generation");
