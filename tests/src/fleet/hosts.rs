@@ -1,10 +1,9 @@
 //! A fleet of real hosts.
 
-use plasmid_core::wire::Message;
 use plasmid_core::{Config, Digests, LocalState};
 
 use super::{Delivery, Fleet, Traffic};
-use crate::craft::{answering, prefixed, varint};
+use crate::craft::{answering, sections, tag, varint};
 use crate::kit::version;
 use crate::world::checkers::in_sync;
 use crate::world::{Spec, World};
@@ -91,8 +90,9 @@ impl Fleet for Hosts {
         self.0.round_with(initiator, responder, BUDGET, |world, packet| {
             traffic.bytes += packet.bytes.len() as u64;
             let (message, to) = (packet.message(), &world[packet.to]);
-            if message.delta.is_some() {
-                traffic.delta += delta_len(&message);
+            if let Some(body) = sections(&packet.bytes).get(&tag::DELTA) {
+                // The section also has its tag and its length.
+                traffic.delta += (1 + varint(body.len() as u64).len() + body.len()) as u64;
             }
             for delta in message.delta.iter().flat_map(|delta| delta.participants()) {
                 let versions = delta.to.saturating_sub(version(to, delta.id).unwrap_or(0));
@@ -104,16 +104,4 @@ impl Fleet for Hosts {
         });
         traffic
     }
-}
-
-/// Returns the size of the delta section of a message.
-fn delta_len(message: &Message<'_>) -> u64 {
-    let parts = message.delta.iter().flat_map(|delta| delta.participants()).map(|delta| {
-        let numbers = [delta.generation, delta.from, delta.to].map(|number| varint(number).len());
-        let entries = prefixed(delta.entries.bytes()).len();
-        // There are no optional parts, because no host compacts its map.
-        (prefixed(delta.id).len() + numbers.iter().sum::<usize>() + 1 + entries) as u64
-    });
-    let body = parts.sum::<u64>();
-    1 + varint(body).len() as u64 + body
 }
