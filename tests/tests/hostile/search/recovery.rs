@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 
 use plasmid_core::{Error, Host, Participant, Update};
-use plasmid_tests::craft::tag;
-use plasmid_tests::fuzz::checks;
 use plasmid_tests::world::{Call, Checker, Map, World};
 
 /// The maximum number of periods for a recovery: half an hour. Hosts without a clock measure time
@@ -82,17 +80,8 @@ pub(super) fn run_period(world: &mut World, ms: u64) {
     let budget = world.random_budget();
     let members = world.members();
     for at in members.clone() {
-        let (peer, mut count) = (world.random_peer(at), 0);
-        world.round_with(at, peer, budget, |world, packet| {
-            count += 1;
-            if count == 5 {
-                // Only a dead value in the fourth message causes another.
-                assert!(checks::has(&packet.bytes, tag::OBJECTIONS), "a round has five messages");
-                let answer = world[packet.to].receive(&packet.bytes, budget);
-                assert_eq!(answer.map(|answer| answer.message), Ok(None), "a round does not end");
-            }
-            count < 5 && members.contains(&peer)
-        });
+        let peer = world.random_peer(at);
+        world.round_with(at, peer, budget, |_, _| members.contains(&peer));
     }
 }
 
