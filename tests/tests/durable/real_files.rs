@@ -190,29 +190,6 @@ fn an_unknown_format_is_refused_and_not_changed() {
     }
 }
 
-/// A file can contain a snapshot. The host replaces it by a file of its own, and takes a new
-/// generation.
-#[test]
-fn a_snapshot_can_be_opened_as_a_file() {
-    let dir = TempDir::new("snapshot");
-    let path = dir.file();
-    let host = open(&path).expect("the file opens");
-    host.set("color", "red").expect("within the limits");
-    let snapshot = host.snapshot().expect("a usable host");
-    drop(host);
-    fs::write(&path, &snapshot).expect("a file");
-    assert_eq!(refusal(open_as("b", Config::default(), &path)), FileError::Foreign);
-    assert_eq!(fs::read(&path).expect("a file"), snapshot);
-    let host = open(&path).expect("the file opens");
-    assert_eq!(host.get("color"), Ok(Some(b"red".to_vec())));
-    let generation = host.view().expect("a usable host").generation();
-    assert!(generation > 1);
-    drop(host);
-    assert!(fs::read(&path).expect("a file").starts_with(b"plasmid state\n"));
-    let host = open(&path).expect("the file opens");
-    assert_eq!(host.view().expect("a usable host").generation(), generation);
-}
-
 /// An error contains the path and explains the problem.
 #[test]
 fn errors_name_the_file() {

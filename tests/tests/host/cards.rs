@@ -21,21 +21,6 @@ const fn text(card: &[u8]) -> Option<&[u8]> {
 }
 
 #[test]
-fn all_hosts_learn_the_newest_card() {
-    let (mut a, mut b, mut c) = (host("a"), host("b"), host("c"));
-    assert_eq!(a.set_card(b"old"), Ok(1));
-    gossip(&mut a, &mut b, BUDGET);
-    gossip(&mut b, &mut c, BUDGET);
-    assert_eq!(card_of(&c, b"a"), text(b"old"));
-    assert_eq!(a.set_card(b"new"), Ok(2));
-    assert_eq!(a.set_card(b"new"), Ok(3), "the same card again is a change too");
-    gossip(&mut b, &mut a, BUDGET);
-    gossip(&mut b, &mut c, BUDGET);
-    assert_eq!(card_of(&c, b"a"), text(b"new"));
-    assert_eq!(c.participant(b"a").map(|a| a.max_version()), Some(3));
-}
-
-#[test]
 fn a_host_with_an_empty_card_becomes_known() {
     let (mut a, mut b) = (host("a"), host("b"));
     gossip(&mut a, &mut b, BUDGET);

@@ -72,21 +72,6 @@ fn a_stranger_gets_no_answer() {
 }
 
 #[test]
-fn a_sealed_message_cannot_be_changed() {
-    let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, &[SECRET]));
-    let syn = a.initiate(1200).expect("a valid budget");
-    let before = Dump::of(&b);
-    for at in 0..syn.len() {
-        let mut changed = syn.clone();
-        changed[at] ^= 1 << (at % 8);
-        assert!(b.receive(&changed, 1200).is_err(), "byte {at}");
-        assert!(b.receive(&syn[..at], 1200).is_err(), "truncated at {at}");
-    }
-    assert_eq!(Dump::of(&b), before);
-    assert!(b.receive(&syn, 1200).is_ok());
-}
-
-#[test]
 fn equal_messages_look_different() {
     let mut a = host("alice", &[SECRET]);
     let [first, second] = [0; 2].map(|_| a.initiate(1200).expect("a valid budget"));

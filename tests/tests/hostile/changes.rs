@@ -1,20 +1,9 @@
 //! Regression tests for changes that the change feed once omitted.
 
-use plasmid_core::{Change, Config, Filter, Limits};
-use plasmid_tests::craft::{ParticipantDelta, answering, batch, compact, keep_list, set, updates};
-use plasmid_tests::kit::{answering_host, host_with, inject};
+use plasmid_core::Filter;
+use plasmid_tests::craft::{ParticipantDelta, batch, compact, keep_list, set, updates};
+use plasmid_tests::kit::{answering_host, inject};
 use plasmid_tests::reader::Reader;
-
-#[test]
-fn a_reader_sees_an_eviction_that_is_forgotten_at_once() {
-    let limits = Limits { departed: 0, ..Limits::default() };
-    let mut host = host_with(b"me", Config { limits, ..answering() });
-    inject(&mut host, &updates(b"p", 1, 0, 1, &set(1, b"k", b"v")));
-    let cursor = host.changes(None, 100, Filter::default()).cursor;
-    host.evict(b"p").expect("a known participant");
-    let changes = host.changes(Some(&cursor), 100, Filter::default());
-    assert!(changes.list.iter().any(|change| matches!(change, Change::Evict(_))));
-}
 
 #[test]
 fn more_is_set_if_changes_arrive_between_pages() {

@@ -1,4 +1,4 @@
-//! Compressed messages that are corrupt, declare a false length, or were not negotiated.
+//! Compressed messages that are corrupt, or declare a false length.
 
 use plasmid::ZSTD;
 use plasmid_core::{Config, Error, Host, Mode, Rounds, Stream};
@@ -9,18 +9,18 @@ use plasmid_tests::kit::host_with;
 /// The maximum size of a message on a stream.
 const MAX_MESSAGE: u64 = 256 << 10;
 
-fn host(id: &[u8], compresses: bool) -> Host {
-    host_with(id, Config { compression: compresses.then_some(ZSTD), ..Config::default() })
+fn host(id: &[u8]) -> Host {
+    host_with(id, Config { compression: Some(ZSTD), ..Config::default() })
 }
 
 /// Starts a pull from a peer with compressible updates. Returns the initiator, its stream, and the
 /// peer's undelivered hello and answer.
-fn pull(compresses: bool) -> (Host, Stream, [Vec<u8>; 2]) {
-    let mut sender = host(b"sender", true);
+fn pull() -> (Host, Stream, [Vec<u8>; 2]) {
+    let mut sender = host(b"sender");
     for number in 0..100 {
         sender.set(format!("key-{number}").as_bytes(), &[b'v'; 60]).expect("a small value");
     }
-    let mut receiver = host(b"receiver", compresses);
+    let mut receiver = host(b"receiver");
     let mut stream = receiver.create_stream(Rounds::One, Mode::Pull);
     let mut exchange = sender.exchange(Rounds::One);
     let syn = stream.transmit(&mut receiver, usize::MAX);
@@ -33,8 +33,8 @@ fn pull(compresses: bool) -> (Host, Stream, [Vec<u8>; 2]) {
 }
 
 /// Delivers `frame` instead of the real answer. Asserts that a refused frame changes nothing.
-fn receive(frame: &[u8], compresses: bool) -> Result<(), Error> {
-    let (mut receiver, mut stream, [hello, _]) = pull(compresses);
+fn receive(frame: &[u8]) -> Result<(), Error> {
+    let (mut receiver, mut stream, [hello, _]) = pull();
     let before = Dump::of(&receiver);
     stream.receive(&mut receiver, &prefixed(&hello)).expect("an honest hello");
     let result = stream.receive(&mut receiver, &prefixed(frame));
@@ -47,7 +47,7 @@ fn receive(frame: &[u8], compresses: bool) -> Result<(), Error> {
 
 /// Returns the frame of a valid compressed message.
 fn compressed() -> Vec<u8> {
-    let (_, _, [_, frame]) = pull(true);
+    let (_, _, [_, frame]) = pull();
     assert_eq!(frame[0], 0, "the answer is compressed");
     assert!(frame.len() < 1_000, "{} bytes", frame.len());
     frame
@@ -56,18 +56,18 @@ fn compressed() -> Vec<u8> {
 #[test]
 fn a_damaged_compressed_message_is_refused() {
     let frame = compressed();
-    assert_eq!(receive(&frame, true), Ok(()));
+    assert_eq!(receive(&frame), Ok(()));
     for at in 0..frame.len() {
         for bit in 0..8 {
             let mut damaged = frame.clone();
             damaged[at] ^= 1 << bit;
             // The decompressor ignores some bits, so not every flip causes an error.
-            let _ = receive(&damaged, true);
+            let _ = receive(&damaged);
         }
-        assert!(receive(&frame[..at], true).is_err(), "truncated at {at}");
+        assert!(receive(&frame[..at]).is_err(), "truncated at {at}");
     }
-    assert!(receive(&[&frame[..], b"\0"].concat(), true).is_err(), "something follows it");
-    assert!(receive(&[&frame[..], &frame[3..]].concat(), true).is_err(), "another one follows it");
+    assert!(receive(&[&frame[..], b"\0"].concat()).is_err(), "something follows it");
+    assert!(receive(&[&frame[..], &frame[3..]].concat()).is_err(), "another one follows it");
 }
 
 #[test]
@@ -76,19 +76,9 @@ fn a_peer_cannot_lie_about_the_length_of_a_message() {
     for claimed in [0, 1, MAX_MESSAGE, MAX_MESSAGE + 1, (1 << 63) - 1] {
         // The marker and the length take three bytes.
         let lie = [&b"\0"[..], &varint(claimed), &frame[3..]].concat();
-        assert!(receive(&lie, true).is_err(), "{claimed}");
+        assert!(receive(&lie).is_err(), "{claimed}");
     }
     for short in [&b"\0"[..], b"\0\0", b"\0\x01", b"\0\x80", b"\0\x80\0"] {
-        assert!(receive(short, true).is_err(), "{short:?}");
+        assert!(receive(short).is_err(), "{short:?}");
     }
-}
-
-#[test]
-fn a_host_without_compression_receives_no_compressed_messages() {
-    assert!(matches!(receive(&compressed(), false), Err(Error::Malformed(_))));
-    let (mut receiver, mut stream, [hello, answer]) = pull(false);
-    assert!(answer.len() > 6_000, "{} bytes", answer.len());
-    let bytes = [prefixed(&hello), prefixed(&answer)].concat();
-    assert_eq!(stream.receive(&mut receiver, &bytes), Ok(()));
-    assert_eq!(receiver.participant(b"sender").map(|sender| sender.len()), Some(100));
 }

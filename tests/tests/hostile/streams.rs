@@ -36,57 +36,6 @@ fn victim(rounds: Rounds) -> (Host, Exchange) {
     (victim, exchange)
 }
 
-/// A sequence of frames from a peer, and the expected result of the last one.
-struct Case {
-    name: &'static str,
-    /// The valid frames before `last`. The peer reads the answer to each.
-    before: Vec<Vec<u8>>,
-    last: Vec<u8>,
-    expected: Result<(), Error>,
-}
-
-#[test]
-fn a_message_out_of_turn_ends_the_stream() {
-    let out_of_turn = Err(Error::Malformed("a message arrived out of turn"));
-    let unexpected = Err(Error::Malformed("another kind of message was expected"));
-    let no_hello = Err(Error::Malformed("the stream does not start with a hello"));
-    let hello = HELLO.to_vec();
-    // This Syn lists a participant that the host does not know. So the host asks for it, and waits
-    // for an Ack.
-    let asks = digest(&[(short(b"new"), 1, 1)]);
-    let asks = prefixed(&from(b"x", 1).section(tag::DIGEST, &asks).finish());
-    let syn_ack = prefixed(&from(b"x", 2).finish());
-    let case = |name, before: &[&Vec<u8>], last: &Vec<u8>, expected| Case {
-        name,
-        before: before.iter().copied().cloned().collect(),
-        last: last.clone(),
-        expected,
-    };
-    for Case { name, before, last, expected } in [
-        case("no hello", &[], &syn(), no_hello),
-        case("an empty hello", &[], &vec![0], no_hello),
-        case("an Ack first", &[&hello], &ack(&[]), unexpected),
-        case("a SynAck first", &[&hello], &syn_ack, unexpected),
-        case("a second Syn", &[&hello, &asks], &syn(), unexpected),
-        case("a SynAck after the Syn", &[&hello, &asks], &syn_ack, unexpected),
-        case("an Ack after the Syn", &[&hello, &asks], &ack(&[]), Ok(())),
-        case("a Syn after the only round", &[&hello, &asks, &ack(&[])], &syn(), out_of_turn),
-    ] {
-        let (mut victim, mut exchange) = victim(Rounds::One);
-        for bytes in before {
-            exchange.receive(&mut victim, &bytes).expect("the peer follows the rules");
-            exchange.transmit(usize::MAX);
-        }
-        let dump = Dump::of(&victim);
-        assert_eq!(exchange.receive(&mut victim, &last), expected, "{name}");
-        assert_eq!(Dump::of(&victim), dump, "{name}");
-        if expected.is_err() {
-            assert_eq!(exchange.receive(&mut victim, b""), expected, "{name}: it is final");
-            assert_eq!(exchange.transmit(usize::MAX), b"", "{name}: nothing more is sent");
-        }
-    }
-}
-
 /// A host refuses any Syn with its own id, but counts a conflict only if another process sent it.
 #[test]
 fn a_syn_with_the_id_of_the_host_ends_the_stream() {
@@ -246,6 +195,8 @@ fn a_host_does_not_ask_twice_for_what_it_does_not_get() {
     exchange.receive(&mut victim, &ack(&[])).expect("an empty Ack");
     assert_eq!(exchange.transmit(usize::MAX), b"");
     assert!(exchange.is_finished());
+    let refusal = exchange.receive(&mut victim, &prefixed(&syn));
+    assert_eq!(refusal, Err(Error::Malformed("a message arrived out of turn")));
 
     // An unrequested update is applied, and also ends the round.
     let mut exchange = victim.exchange(Rounds::One);

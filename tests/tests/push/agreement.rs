@@ -11,31 +11,6 @@ fn announcements(frames: &[Vec<u8>]) -> usize {
 }
 
 #[test]
-fn both_ends_announce_pushes_once() {
-    let mut link = Link::plain(Rounds::Many, Mode::PushPull).with_pushes();
-    link.assert_silent(A);
-    link.assert_silent(B);
-    assert_eq!(announcements(&link.round()), 2);
-    assert_eq!(announcements(&link.round()), 0);
-    link.assert_pushes(A);
-    link.assert_pushes(B);
-}
-
-#[test]
-fn one_end_alone_does_not_push() {
-    for end in [A, B] {
-        let mut link = Link::plain(Rounds::Many, Mode::PushPull);
-        link.enable(end);
-        for _ in 0..2 {
-            assert_eq!(announcements(&link.round()), usize::from(end == A));
-            assert!(link.has_arrived(A) && link.has_arrived(B));
-            link.assert_silent(A);
-            link.assert_silent(B);
-        }
-    }
-}
-
-#[test]
 fn an_end_can_enable_pushes_at_any_time() {
     for ((early, late), messages) in DIRECTIONS.into_iter().flat_map(|d| [0, 1, 2].map(|n| (d, n)))
     {
@@ -89,15 +64,4 @@ fn a_stream_with_one_round_has_no_pushes() {
     link.assert_silent(A);
     link.assert_silent(B);
     assert!(link.stream.is_finished() && link.exchange.is_finished());
-}
-
-#[test]
-fn an_end_that_has_failed_does_not_push() {
-    let mut link = Link::agreed();
-    link.stream.receive(&mut link.hosts[A], b"\x01x").expect_err("no message");
-    link.exchange.receive(&mut link.hosts[B], b"\x01x").expect_err("no message");
-    for from in [A, B] {
-        set(&mut link.hosts[from], "k", "v");
-        assert_eq!(link.drain(from), b"");
-    }
 }

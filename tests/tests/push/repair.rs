@@ -69,16 +69,6 @@ fn a_gap_takes_a_round() {
     });
 }
 
-#[test]
-fn a_lost_push_arrives_with_the_next_round() {
-    assert_one_round(|link, from| {
-        set(&mut link.hosts[from], "lost", "v");
-        set_shared(&mut link.hosts[from], "lost", "v");
-        assert!(!link.drain(from).is_empty());
-        link.stream.gossip();
-    });
-}
-
 fn limited_at(end: usize) -> Link {
     let mut configs = [Config::default(), Config::default()];
     configs[end].limits = Limits { value_bytes: 10, ..Limits::default() };

@@ -8,7 +8,7 @@ use plasmid_core::{
     Config, Control, Host, Invitation, Mode, Notice, Objection, Pusher, Question, Receipt, Rounds,
     Scope,
 };
-use plasmid_tests::craft::{self, frames, tag};
+use plasmid_tests::craft::{self, tag};
 use plasmid_tests::fuzz::connection::{Connection, Role};
 use plasmid_tests::kit::{A, B, Link};
 use serde_json::{Value, json};
