@@ -4,7 +4,6 @@ mod cards;
 mod expired;
 mod feed;
 mod flow;
-mod marks;
 mod messages;
 mod node_time;
 mod rename;

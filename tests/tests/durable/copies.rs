@@ -7,7 +7,7 @@ use plasmid::{Config, Host, Limits, Status};
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::kit::process;
 
-use crate::durable::common::{entries, in_memory, kill, meet, open_with, reached, status};
+use crate::durable::common::{in_memory, kill, meet, open_with, status};
 
 /// A budget that is large enough for all updates of these tests.
 const LARGE: usize = 1 << 16;
@@ -31,24 +31,6 @@ fn tick(host: &Host, ms: u64) {
 
 fn acked(host: &Host, peer: &[u8]) -> Option<u64> {
     host.read(|host| host.acked_version(peer)).expect("a usable host")
-}
-
-/// The host forgets one of the participants that have left, because there are too many.
-#[test]
-fn a_forgotten_participant_stays_forgotten() {
-    let disk = SimDisk::default();
-    let host = open(&disk, 1, 2);
-    let peers = [peer("p", 10), peer("q", 20), peer("r", 30)];
-    peers.iter().for_each(|peer| meet(peer, &host, LARGE));
-    tick(&host, 1 << 40);
-    for id in ["q", "r"] {
-        host.evict(id).expect("a known participant");
-    }
-    peers[0].leave().expect("within the limits");
-    meet(&peers[0], &host, LARGE);
-    assert_eq!((status(&host, b"p"), host.view().expect("a usable host").forgotten()), (None, 1));
-    host.close().expect("the disk works");
-    assert_eq!(status(&open(&disk, 2, 2), b"p"), None);
 }
 
 /// One participant comes back and another one leaves, so there are never too many that have left.
@@ -78,54 +60,6 @@ fn no_remembered_participant_is_forgotten() {
         host.close().expect("the disk works");
         assert_eq!(all(&open(&disk, 2, 2)), before);
     }
-}
-
-/// A participant is evicted, forgotten and met again between two writes of the copies. So the file
-/// contains new entries of a copy that the eviction has removed.
-#[test]
-fn entries_of_a_forgotten_copy_are_left_out() {
-    let disk = SimDisk::default();
-    let host = open(&disk, 1, 0);
-    let (x, z) = (peer("x", 9), peer("z", 19));
-    meet(&x, &host, LARGE);
-    tick(&host, 1 << 40);
-    host.evict("x").expect("a known participant");
-    assert_eq!(status(&host, b"x"), None);
-    // Neither x nor z has received the eviction.
-    x.set("k", "w").expect("within the limits");
-    meet(&x, &z, LARGE);
-    let syn = host.initiate(LARGE).expect("a valid budget");
-    let answer = z.receive(&syn, LARGE).expect("a valid message").message.expect("an answer");
-    host.receive(&answer, 0).expect("a valid message");
-    assert_eq!((status(&host, b"x"), reached(&host, b"x").1), (Some(Status::Present), 2));
-    host.close().expect("the disk works");
-    let host = open(&disk, 2, 0);
-    assert_eq!(status(&host, b"x"), None);
-    // Now x receives the eviction, and comes back in a new generation.
-    for _ in 0..2 {
-        meet(&x, &host, LARGE);
-    }
-    assert_eq!(entries(&host, b"x"), entries(&x, b"x"));
-    assert!(!entries(&x, b"x").is_empty());
-}
-
-/// The file does not contain the acknowledged versions. The peers repeat their acknowledgements.
-#[test]
-fn acknowledged_versions_are_known_again_after_a_restart() {
-    let disk = SimDisk::default();
-    let host = open(&disk, 1, 9);
-    let other = peer("o", 50);
-    host.set("k", "v").expect("within the limits");
-    for _ in 0..3 {
-        meet(&host, &other, LARGE);
-    }
-    assert_eq!(acked(&host, b"o"), Some(1));
-    host.close().expect("the disk works");
-    let host = open(&disk, 2, 9);
-    for _ in 0..3 {
-        meet(&host, &other, LARGE);
-    }
-    assert_eq!(acked(&host, b"o"), Some(1));
 }
 
 /// A process was killed before it stored a copy. The copy's owner must therefore discard the old

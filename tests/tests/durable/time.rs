@@ -7,7 +7,7 @@ use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies
 use plasmid_tests::disk::{Faults, SimDisk};
 use plasmid_tests::kit::process;
 
-use crate::durable::common::{entries, kill, open};
+use crate::durable::common::{kill, open};
 
 const MS: Duration = Duration::from_millis(1);
 const HOUR: Duration = Duration::from_secs(3600);
@@ -29,27 +29,6 @@ fn has(host: &Host, key: &str) -> bool {
 fn restore(snapshot: &[u8]) -> Host {
     let restored = plasmid_core::Host::restore(snapshot, process(1, 99), Config::default());
     restored.expect("a snapshot").into()
-}
-
-/// The system clock is set back. The host's clock continues from where it was, also in the
-/// next process.
-#[test]
-fn time_does_not_go_back() {
-    let disk = SimDisk::default();
-    let host = open(&disk, 1);
-    for at in [Duration::ZERO, 10 * HOUR, 5 * HOUR, 5 * HOUR + MS] {
-        tick(&host, at);
-    }
-    host.set_expiring("lease", "mine", HOUR).expect("within the limits");
-    host.close().expect("the disk works");
-    let before = now(&host);
-    assert_eq!(before, Some(START + 10 * HOUR + MS));
-    let host = open(&disk, 2);
-    assert_eq!(now(&host), before);
-    tick(&host, 6 * HOUR);
-    assert!(has(&host, "lease"));
-    tick(&host, 6 * HOUR + MS);
-    assert!(!has(&host, "lease"));
 }
 
 /// The system clock is wrong for a while. When it is right again, the host's clock is about
@@ -122,28 +101,6 @@ fn a_failed_first_tick_starts_no_deadline() {
     let restored = restore(&host.snapshot().expect("a usable host"));
     restored.tick_at(START + MS).expect("a usable host");
     assert!(has(&restored, "lease"));
-}
-
-/// A deadline that was set before the first tick of a process counts from this tick. Older
-/// deadlines continue.
-#[test]
-fn new_deadlines_count_from_the_first_tick_of_a_process() {
-    let disk = SimDisk::default();
-    let host = open(&disk, 1);
-    tick(&host, Duration::ZERO);
-    host.set_expiring("old", "mine", 3 * HOUR).expect("within the limits");
-    host.close().expect("the disk works");
-    let restored = restore(&host.snapshot().expect("a usable host"));
-    let opened = open(&disk, 2);
-    for host in [restored, opened] {
-        host.set_expiring("new", "mine", HOUR).expect("within the limits");
-        for (at, keys) in [(2 * HOUR, "new old"), (3 * HOUR - MS, "new old"), (3 * HOUR, "")] {
-            tick(&host, at);
-            let found: Vec<_> = entries(&host, b"a").into_iter().map(|entry| entry.1).collect();
-            assert_eq!(String::from_utf8_lossy(&found.join(&b' ')), keys, "{at:?}");
-        }
-    }
-    assert_eq!(entries(&open(&disk, 3), b"a"), []);
 }
 
 /// One thread closes a relaxed host while another ticks it for the first time. The file then has

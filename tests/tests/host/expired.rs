@@ -75,16 +75,6 @@ fn a_new_host_gets_a_live_key_however_many_have_expired_since() {
 }
 
 #[test]
-fn a_jump_of_the_clock_frees_no_value() {
-    let mut a = host(b'a', 0);
-    cache(&mut a, "session", HOUR);
-    (0..10).for_each(|second| tick(&mut a, 24 * HOUR + second));
-    assert!(!shows(&a, "session"));
-    tick(&mut a, 10);
-    assert!(shows(&a, "session"));
-}
-
-#[test]
 fn a_new_host_trusts_its_clock_as_far_as_the_writes_of_others_confirm_it() {
     let mut a = host(b'a', 0);
     cache(&mut a, "session", 2 * HOUR);
@@ -125,34 +115,6 @@ fn a_host_whose_clock_is_ahead_keeps_a_value_from_nobody() {
     tick(&mut ahead, 1);
     sync(&mut ahead, &mut a, BUDGET);
     assert!(shows(&ahead, "session"), "its clock is corrected");
-}
-
-#[test]
-fn a_freed_value_keeps_an_older_one_away_while_the_clock_is_set_back() {
-    let (mut a, mut away) = (host(b'a', 10), host(b'b', 0));
-    away.set_shared(b"page", b"old", None).expect("a small value");
-    cache(&mut a, "page", 5);
-    tick(&mut a, 20);
-    tick(&mut a, 0);
-    sync(&mut a, &mut away, BUDGET);
-    assert!(!shows(&a, "page") && !shows(&away, "page"));
-}
-
-#[test]
-fn a_host_whose_clock_is_behind_passes_a_stub_on() {
-    let (mut a, mut away) = (host(b'a', 100), host(b'w', 100));
-    a.set_shared(b"page", b"old", None).expect("a small value");
-    sync(&mut a, &mut away, BUDGET);
-    cache(&mut a, "page", 10);
-    tick(&mut a, 120);
-    // Each host replaces the one before it.
-    for (id, seconds) in [(b'b', 90), (b'c', 80), (b'd', 121)] {
-        let mut next = host(id, seconds);
-        sync(&mut next, &mut a, BUDGET);
-        a = next;
-    }
-    sync(&mut a, &mut away, BUDGET);
-    assert!(!shows(&a, "page") && !shows(&away, "page"));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plasmid_core::{Change, Filter, Host};
+use plasmid_core::{Change, Filter, Host, MemberState};
 use plasmid_tests::kit::{gossip, host};
 
 /// Reads a page. Returns the key of each write in it, and whether more pages follow.
@@ -66,4 +66,15 @@ fn a_key_that_changes_between_all_pages_is_still_reported() {
         });
         assert!(pages.any(|writes| writes.iter().any(|key| key == b"hot")), "{burst}");
     }
+}
+
+#[test]
+fn repeating_a_mark_is_not_a_change() {
+    let (mut a, mut b) = (host("a"), host("b"));
+    b.set(b"k", b"v").expect("a short value");
+    gossip(&mut a, &mut b, 1400);
+    a.mark(b"b", MemberState::Failed);
+    let count = a.change_count();
+    a.mark(b"b", MemberState::Failed);
+    assert_eq!(a.change_count(), count);
 }

@@ -135,41 +135,6 @@ fn newcomer(id: &str, second: u64, skew: i64) -> (Host, ReaderId) {
 }
 
 #[test]
-fn a_newcomer_gets_only_new_messages_whatever_its_clock_shows() {
-    for (skew, expected) in [(0, &["new"][..]), (500, &["gap a", "new"]), (-500, &["gap a", "new"])]
-    {
-        let (mut a, mut b, _) = pair();
-        post(&mut a, &["old"]);
-        wait(&mut a, 0..2);
-        sync(&mut a, &mut b, ALL);
-        let (mut c, reader) = newcomer("c", 2, skew);
-        post(&mut a, &["new"]);
-        sync(&mut c, &mut b, ALL);
-        sync(&mut c, &mut a, ALL);
-        assert_eq!(read(&mut c, reader), expected, "{skew}");
-    }
-}
-
-#[test]
-fn a_clock_that_is_corrected_after_a_message_hides_no_loss() {
-    let ((mut a, _), (mut b, reader)) = (newcomer("a", 0, -15), newcomer("b", 0, 0));
-    post(&mut a, &["new"]);
-    [&mut a, &mut b].into_iter().for_each(|host| wait(host, 0..1));
-    sync(&mut a, &mut b, ALL);
-    assert_eq!(read(&mut b, reader), ["gap a"]);
-}
-
-#[test]
-fn a_reader_that_never_ticks_gets_late_messages() {
-    let (mut a, mut b, reader) = pair();
-    wait(&mut a, 0..100);
-    post(&mut a, &["late"]);
-    wait(&mut a, 100..110);
-    sync(&mut a, &mut b, ALL);
-    assert_eq!(read(&mut b, reader), ["late"]);
-}
-
-#[test]
 fn a_host_waits_briefly_for_the_messages_that_a_newcomer_has_skipped() {
     for (seconds, expected) in [(4, "oldold"), (5, "gap a")] {
         let (mut a, mut b, reader) = pair();
@@ -259,16 +224,6 @@ fn a_host_learns_of_a_sender_that_has_come_and_gone_behind_a_partition() {
     }
     sync(&mut b, &mut witness, ALL);
     assert_eq!(read(&mut b, reader), ["gap job"]);
-}
-
-#[test]
-fn a_device_that_gets_the_time_after_its_start_gets_no_old_message() {
-    let (mut a, (mut device, reader)) = (host("a"), newcomer("device", 0, -900));
-    post(&mut a, &["reboot"]);
-    wait(&mut a, 0..15);
-    wait(&mut device, 14..15);
-    sync(&mut a, &mut device, ALL);
-    assert_eq!(read(&mut device, reader), ["gap a"]);
 }
 
 #[test]

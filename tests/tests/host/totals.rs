@@ -55,10 +55,6 @@ fn get(host: &Host) -> i64 {
     host.total(b"hits/", b"alice").expect("no overflow")
 }
 
-fn ttl(host: &Host) -> Option<u64> {
-    host.total_ttl(b"hits/", b"alice").map(|ttl| ttl.as_secs())
-}
-
 /// Starts a process, and runs its first round with `peer`.
 fn newcomer(id: &str, peer: &mut Host, second: u64) -> Host {
     let mut host = start(id, 2 + second, second, Limits::default());
@@ -376,37 +372,6 @@ fn an_old_snapshot_takes_no_add_back_and_counts_none_twice() {
     assert_eq!(add(&mut a, 100), 101);
     sync(&mut a, &mut b);
     assert_eq!((get(&a), get(&b)), (111, 111));
-}
-
-#[test]
-fn a_wrong_clock_neither_ends_nor_prolongs_the_next_total() {
-    let [mut a, mut slow, mut fast] = ["a", "b", "c"].map(host);
-    add(&mut slow, 1);
-    tick(&mut a, 61);
-    add(&mut a, 10);
-    sync(&mut a, &mut slow);
-    tick(&mut slow, 59);
-    sync(&mut a, &mut slow);
-    assert_eq!((get(&a), ttl(&a)), (10, Some(60)));
-
-    tick(&mut fast, 3_600);
-    add(&mut fast, 100);
-    sync(&mut a, &mut fast);
-    tick(&mut a, 200);
-    assert_eq!((add(&mut a, 10), ttl(&a)), (10, Some(60)));
-    tick(&mut fast, 300);
-    assert_eq!((add(&mut fast, 1), add(&mut fast, 1), ttl(&fast)), (1, 2, Some(60)));
-}
-
-#[test]
-fn the_shares_of_others_return_when_a_clock_is_corrected() {
-    let (mut a, mut b) = (host("a"), host("b"));
-    add(&mut a, 7);
-    sync(&mut a, &mut b);
-    tick(&mut b, 3_600);
-    assert_eq!(get(&b), 0);
-    tick(&mut b, 1);
-    assert_eq!(get(&b), 7);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Batch, Config, Filter, Host, Limits, LocalState, Ordering, Status};
+use plasmid_core::{Batch, Config, Filter, Limits, LocalState, Ordering, Status};
 use plasmid_tests::craft::{
     self, Craft, EVICTED, ParticipantDelta, answering, catch_up_line, compact, digest, entry,
     heard_line, keep_list, leave, prefixed, set, tag, updates,
@@ -139,20 +139,6 @@ fn a_participant_can_leave_while_its_copy_is_catching_up() {
     assert_eq!(b.participant(b"a").map(|a| a.status()), Some(Status::Left));
 }
 
-#[test]
-fn a_late_message_does_not_undo_an_acknowledgement() {
-    let (mut a, mut b) = (answering_host("a"), answering_host("b"));
-    a.set(b"k", b"v").expect("a small value");
-    gossip(&mut a, &mut b, 4096);
-    let late = b.initiate(4096).expect("a valid budget");
-    a.renew().expect("there are generations left");
-    gossip(&mut a, &mut b, 4096);
-    gossip(&mut b, &mut a, 4096);
-    assert_eq!(a.acked_version(b"b"), Some(1));
-    a.receive(&late, 0).expect("a valid message");
-    assert_eq!(a.acked_version(b"b"), Some(1));
-}
-
 /// A host tracks a limited number of peers. Forged senders must not permanently crowd out real
 /// peers.
 #[test]
@@ -228,48 +214,6 @@ fn a_keep_list_that_does_not_fit_causes_no_invalid_message() {
             assert_eq!(Message::decode(&answer).map(drop), Ok(()), "{ordering:?}");
         }
     }
-}
-
-/// A keep list takes effect only after all later updates have arrived. Until then, a batch awaiting
-/// removal must not expose a key that was deleted after the batch.
-#[test]
-fn a_deleted_key_of_a_batch_stays_deleted_while_its_copy_is_catching_up() {
-    let (mut a, mut b) = owner_of_a_batch();
-    a.compact(None).expect("there is something to remove");
-    a.set(b"large", &[1; 250]).expect("a small value");
-    a.set(b"here", &[2; 250]).expect("a small value");
-    for budget in [512, 512, 1 << 16] {
-        gossip(&mut b, &mut a, budget);
-        assert_eq!(value(&b, b"a", b"gone"), None, "at {:?}", version(&b, b"a"));
-    }
-    assert_eq!(value(&b, b"a", b"here"), Some(&[2; 250][..]));
-}
-
-/// An owner without history may have dropped a batch that a peer's copy still contains. Compacting
-/// a later tombstone must not resurrect the batch's value at that peer.
-#[test]
-fn a_deleted_key_of_a_batch_stays_deleted_after_a_compaction() {
-    let (mut a, mut b) = owner_of_a_batch();
-    a.set(b"here", b"2").expect("a small value");
-    assert_eq!(a.compact(Some(2)), Ok(2));
-    a.set(b"here", b"3").expect("a small value");
-    gossip(&mut b, &mut a, 1 << 16);
-    assert_eq!(value(&b, b"a", b"here"), Some(&b"3"[..]));
-    assert_eq!(value(&b, b"a", b"gone"), None);
-}
-
-/// Returns an owner without history and a peer in sync with it. The owner has set `gone` and `here`
-/// in one batch, and then deleted `gone`.
-fn owner_of_a_batch() -> (Host, Host) {
-    let state = LocalState { history: false };
-    let mut a = host_with(b"a", Config { auto_compact: false, state, ..answering() });
-    let mut b = answering_host("b");
-    a.commit(Batch::new().set(b"gone", b"1").set(b"here", b"1"))
-        .expect("a batch within the limits");
-    a.delete(b"gone").expect("the key exists");
-    gossip(&mut b, &mut a, 1 << 16);
-    assert_eq!((value(&b, b"a", b"gone"), version(&b, b"a")), (None, Some(2)));
-    (a, b)
 }
 
 /// The section `ages` makes the owner look like a sender of messages, whose checksum may differ.
