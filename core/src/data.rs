@@ -181,19 +181,3 @@ impl SharedSink for Sinks {
         }
     }
 }
-
-#[cfg(test)]
-impl Data {
-    /// Returns the data of a new host whose clock shows one second.
-    pub(crate) fn of(id: &[u8]) -> Self {
-        let mut state = State::new(Replica::new(id, 1), 1, Default::default(), 1);
-        state.view.env.set_clock(1000);
-        Data::new(state)
-    }
-
-    /// Returns the event at a host whose copy of this map has advanced from the version `from`.
-    pub(crate) fn advanced(&self, from: u64) -> crate::maps::event::Event {
-        let (short, copy) = (self.state.own_short(), self.own().clone().into());
-        crate::maps::event::Event::Advanced { short, copy, from }
-    }
-}

@@ -381,25 +381,3 @@ impl Messages {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn events_alone_give_a_reader_its_messages_and_gaps() {
-        let (a, b) = (&mut Data::of(b"a"), &mut Data::of(b"b"));
-        let (mut sender, mut receiver) = (Messages::default(), Messages::default());
-        let reader = receiver.subscribe(&b.state, b"");
-        sender.broadcast(a, b"topic", b"one").expect("a small message");
-        let (short, id) = (a.state.own_short(), a.own().id.clone());
-        for event in
-            [a.advanced(0), a.advanced(0), Event::BrokenOff { short, id, was: MemberState::Alive }]
-        {
-            receiver.on_event(b, &event, (None, None), false);
-        }
-        let taken = receiver.take(reader, 10);
-        let taken = Vec::from_iter(taken.iter().map(|it| (it.kind().name(), it.value())));
-        assert_eq!(taken, [("message", &b"one"[..]), ("gap", b"")]);
-    }
-}

@@ -240,38 +240,6 @@ pub(crate) fn round_up_size(min_cells: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::short::short_id;
-
-    /// Builds a sketch with `size` cells without folding, as an oracle.
-    fn direct(salt: &Salt, size: usize, copies: &[(ShortId, Numbers)]) -> Vec<Cell> {
-        let mut cells = vec![Cell::default(); size];
-        for (short, numbers) in copies {
-            for (placement, value) in changes(salt, *short, (0, 0), *numbers) {
-                let whole = if size == 1 { vec![0] } else { placement.cells(size / ROWS).to_vec() };
-                let more = Cell::of(value, &placement);
-                whole.iter().for_each(|at| cells[*at] = cells[*at].plus(&more));
-            }
-        }
-        cells
-    }
-
-    #[test]
-    fn folding_gives_the_same_as_building_directly() {
-        let copies: Vec<(ShortId, Numbers)> =
-            (0..500u64).map(|at| (short_id(3, &at.to_be_bytes()), (at << 40, at * at))).collect();
-        let mut full = FullSketch::new(3);
-        for (short, numbers) in &copies[1..] {
-            full.change(*short, (0, 0), (1, 1));
-            full.change(*short, (1, 1), *numbers);
-        }
-        let (own, numbers) = copies[0];
-        for size in ROW_LENGTHS.map(|row| ROWS * row).into_iter().chain([1]) {
-            let sketch = full.sketch(size, own, numbers);
-            assert_eq!(sketch, direct(&full.salt, size, &copies), "{size}");
-            let same = difference(sketch.iter().copied(), &sketch);
-            assert!(same.iter().all(|cell| *cell == Cell::default()));
-        }
-    }
 
     #[test]
     fn a_size_is_rounded_up_to_a_valid_one() {

@@ -135,28 +135,3 @@ impl Cursor {
         reader.is_empty().then_some(Cursor { instance_id, from, to, progress, ahead })
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_an_intact_cursor_decodes() {
-        for from in [Start::Nothing, Start::Position(7), Start::Stale(7)] {
-            for progress in
-                [None, Some(Progress { short: 3, generation: 4, version: 9, is_whole: true })]
-            {
-                let cursor = Cursor { instance_id: 5, from, to: 8, progress, ahead: [1, 2] };
-                let bytes = cursor.encode();
-                assert!(bytes.len() <= MAX_CURSOR_BYTES);
-                assert_eq!(Cursor::decode(&bytes), Some(cursor));
-                for len in 0..bytes.len() {
-                    assert_eq!(Cursor::decode(&bytes[..len]), None);
-                }
-                let mut longer = bytes.clone();
-                longer.push(0);
-                assert_eq!(Cursor::decode(&longer), None);
-            }
-        }
-    }
-}

@@ -89,17 +89,3 @@ impl Clone for TimeSource {
         TimeSource::Stopped(self.wall())
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_clock_never_goes_back() {
-        let mut clock = None;
-        for (wall, now) in [(100, 100), (150, 150), (50, 150), (60, 160), (170, 180), (180, 190)] {
-            clock = Some(Clock::advance(clock, wall));
-            assert_eq!(clock.map(|clock| clock.now_ms), Some(now), "wall clock at {wall}");
-        }
-    }
-}

@@ -199,23 +199,4 @@ mod tests {
         assert_eq!(put(&fragment(5, 0, b"AB")), Reassembly::Added);
         assert_eq!(partial.map(|partial| partial.version()), Some(5));
     }
-
-    #[test]
-    fn a_refused_fragment_changes_nothing() {
-        let mut partial = None;
-        assert_eq!(
-            add(&mut partial, &fragment(3, 0, b"abc"), 0, Capacity { free_bytes: 2, ..CAPACITY }),
-            Reassembly::Full
-        );
-        assert_eq!(
-            add(
-                &mut partial,
-                &fragment(3, 0, b"abc"),
-                0,
-                Capacity { max_update_bytes: 5, ..CAPACITY }
-            ),
-            Reassembly::TooLarge
-        );
-        assert!(partial.is_none());
-    }
 }

@@ -369,17 +369,4 @@ mod tests {
             }
         }
     }
-
-    #[test]
-    fn a_full_journal_drops_its_oldest_record() {
-        let mut journal = Journal::new(3);
-        let cursor = journal.issue();
-        for short in 0..3 {
-            journal.note(short, 0, CopyState::UNKNOWN);
-        }
-        assert!(journal.reaches(cursor) && since(&journal, cursor).len() == 3);
-        journal.note(3, 0, CopyState::UNKNOWN);
-        assert!(!journal.reaches(cursor));
-        assert!(journal.reaches(cursor + 1) && since(&journal, cursor + 1).len() == 3);
-    }
 }

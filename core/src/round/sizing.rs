@@ -145,12 +145,4 @@ mod tests {
         sizing.note_differences(Some(usize::MAX));
         assert_eq!(cells(&mut sizing) - EXTRA_CELLS as usize, 2 * before);
     }
-
-    #[test]
-    fn digests_are_sent_periodically() {
-        let mut sizing = Sizing::new(0);
-        let is_digest = |request: &Request| matches!(request, Request::Digest(DIGEST_LEN));
-        let digests = (0..10 * DIGEST_EVERY).map(|_| open(&mut sizing)).filter(is_digest).count();
-        assert_eq!(digests, 10);
-    }
 }

@@ -394,18 +394,6 @@ mod tests {
         assert_eq!(all.take_surplus(), Some((21, 2)));
     }
 
-    #[test]
-    fn a_value_is_visible_until_it_expires() {
-        let mut all = Remembered::new(1);
-        let count = |all: &Remembered, one, other| all.expiring_between(one, other).count();
-        all.change(1, None, Some(retention(10, 500, true)));
-        assert_eq!(count(&all, 499, 500), 1);
-        assert_eq!(count(&all, 500, 499), 1, "the clock was set back");
-        assert_eq!((count(&all, 500, 900), count(&all, 0, 499)), (0, 0));
-        all.change(1, Some(retention(10, 500, true)), None);
-        assert_eq!(count(&all, 0, 900), 0);
-    }
-
     /// Two hosts can delete a key at the same time. Then the versions of the deletes can be equal.
     #[test]
     fn the_oldest_delete_can_be_replaced_by_one_of_the_same_version() {

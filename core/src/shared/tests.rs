@@ -29,14 +29,6 @@ fn write(state: &mut State, key: &[u8], time_ms: u64, value: Option<&[u8]>) -> O
 }
 
 #[test]
-fn an_older_write_changes_nothing() {
-    let state = &mut empty(Limits::default());
-    assert_eq!(write(state, KEY, 5, Some(b"new")), Outcome::Complete);
-    assert_eq!(write(state, KEY, 4, Some(b"old")), Outcome::Complete);
-    assert_eq!(state.get_shared(KEY), Some(&b"new"[..]));
-}
-
-#[test]
 fn a_host_with_many_keys_has_its_sketch_before_a_peer_asks() {
     let state = &mut empty(Limits::default());
     for key in 0..20_000_u32 {

@@ -14,11 +14,3 @@ pub(crate) fn crc32c(bytes: &[u8]) -> u32 {
     const TABLE: crc::Crc<u32> = crc::Crc::<u32>::new(&crc::CRC_32_ISCSI);
     TABLE.checksum(bytes)
 }
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn the_checksum_is_crc_32c() {
-        assert_eq!(super::crc32c(b"123456789"), 0xe306_9283);
-    }
-}

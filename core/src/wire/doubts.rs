@@ -46,9 +46,4 @@ mod tests {
         assert!(body.len() < MAX_STREAM_MESSAGE - 2000);
         assert_eq!(read(Reader::new(&body)).as_deref(), Some(&lines[..MAX_LINES]));
     }
-
-    #[test]
-    fn a_truncated_line_is_ignored() {
-        assert_eq!(read(Reader::new(&[7, 0, 8, 0x80])), Some(vec![(7, 0)]));
-    }
 }

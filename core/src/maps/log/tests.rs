@@ -208,20 +208,6 @@ fn without_history_overwriting_takes_no_more_memory() {
 }
 
 #[test]
-fn a_compaction_replaces_the_one_before() {
-    let hasher = KeyHasher::with_seed(1);
-    let mut log = Log::default();
-    let mut bytes = Vec::new();
-    for version in 2..40 {
-        bytes.clear();
-        entry::put_compact(&mut bytes, version, version - 1);
-        let entry = Entry::read(&mut Reader::new(&bytes)).expect("it was just written");
-        log.append(&entry, true, &hasher);
-    }
-    assert_eq!((log.after(0).remaining(), log.len(), log.dead()), (1, bytes.len(), 0));
-}
-
-#[test]
 fn only_the_newest_entry_about_a_key_is_current() {
     let hasher = KeyHasher::with_seed(1);
     for (history, keys) in [(false, 3), (true, 3), (false, 30), (true, 30)] {

@@ -31,7 +31,6 @@ fn state(id: &[u8]) -> State {
     State::new(Replica::new(id, 1), 1, Arc::default(), 1)
 }
 
-const NEWS: (bool, bool) = (true, true);
 const NO_NEWS: (bool, bool) = (false, true);
 const SKIPPED: (bool, bool) = (false, false);
 
@@ -61,11 +60,4 @@ fn updates_of_the_host_itself_are_ignored() {
     let mut state = state(b"me");
     assert_eq!(receive(&mut state, b"me"), NO_NEWS);
     assert_eq!((state.count(), state.own().max_version), (1, 0));
-}
-
-#[test]
-fn an_update_is_news_once() {
-    let mut state = state(b"me");
-    assert_eq!(receive(&mut state, b"other"), NEWS);
-    assert_eq!(receive(&mut state, b"other"), NO_NEWS);
 }

@@ -19,40 +19,6 @@ fn a_set_round_trips() {
     }
 }
 
-#[test]
-fn sets_deletes_and_batches_round_trip() {
-    let set = |key| Op { key, value: Some(&b"value"[..]) };
-    let delete = |key| Op { key, value: None };
-    let [a, b, c]: [&[u8]; 3] = [b"a", b"bb", b"ccc"];
-    for ops in [&[set(a)][..], &[delete(b)], &[set(a), delete(b)], &[delete(a), set(b), set(c)]] {
-        let mut bytes = Vec::new();
-        put_ops(&mut bytes, 300, ops);
-        assert!(read(&bytes).ops().eq(ops.iter().copied()));
-        if let Body::Batch(batch) = read(&bytes).body {
-            let offsets = batch.offsets_in(&bytes);
-            assert!(
-                offsets.map(|at| Op::at(&bytes, at as usize)).eq(ops.iter().copied().map(Some))
-            );
-        }
-    }
-}
-
-#[test]
-fn entries_that_change_no_key_round_trip() {
-    let id = [7; 128];
-    let mut bytes = Vec::new();
-    put_compact(&mut bytes, 300, 299);
-    assert_eq!(read(&bytes).body, Body::Compact { up_to: 299 });
-    bytes.clear();
-    put_leave(&mut bytes, 300);
-    assert_eq!(read(&bytes).body, Body::Leave);
-    bytes.clear();
-    put_evict(&mut bytes, (1 << 60) - 1, &id, (1 << 63) - 1);
-    let evict = Body::Evict { participant: &id, generation: (1 << 63) - 1 };
-    assert_eq!(read(&bytes).body, evict);
-    assert_eq!(read(&bytes).ops().count(), 0);
-}
-
 /// Encodes a random `Set`, truncates or extends it, and corrupts up to two of its first bytes.
 fn mutated_entry(rng: &mut fastrand::Rng) -> Vec<u8> {
     let (bits, key) = (rng.u8(1..25), rng.usize(1..4));

@@ -4,43 +4,9 @@ use super::*;
 use crate::wire::ledger::{Outline, Page};
 use crate::wire::message::{Kind, Sender};
 use crate::wire::rates::MAX_RATE;
-use crate::wire::receipt;
 
 fn writer(budget: usize) -> Writer {
     Writer::new(Kind::Ack, 1, Sender { id: b"a", short: 0, generation: 1, nonce: 1 }, budget)
-}
-
-#[test]
-fn a_question_arrives_with_the_result_of_the_comparison() {
-    let objections =
-        [None, Some(receipt::Objection::Refuses(48)), Some(receipt::Objection::CannotStore)];
-    let members = [16, 32, 64].into_iter().zip(objections).collect();
-    let receipt = Receipt { number: 300, is_same: false, cannot_store: true, members };
-    let members = Vec::from([16, 32]);
-    let question =
-        Question { number: 7, wants_round: false, wants_store: true, members, is_same: true };
-    let [same, other] =
-        [0, 1].map(|byte| Cell::read(&mut Reader::new(&[byte; 64])).expect("a cell"));
-    let mut out = writer(1000);
-    Extensions { question: Some((&question, same)), receipt: Some(&receipt), ..Default::default() }
-        .put(&mut out);
-
-    let bytes = out.finish();
-    let message = Message::decode(&bytes).expect("a message");
-    assert_eq!(Extensions::receipt(&message), Some(receipt));
-    assert_eq!(Extensions::question(&message, || Some(same)), Some(question));
-    assert_eq!(Extensions::question(&message, || Some(other)).map(|it| it.is_same), Some(false));
-}
-
-#[test]
-fn a_truncated_section_is_skipped() {
-    let bytes = writer(1000).finish();
-    let mut message = Message::decode(&bytes).expect("a message");
-    for body in [&[7][..], &[7, 0, 1, 2, 3]] {
-        message.skipped = vec![(tag::QUESTION, body), (tag::RECEIPT, body)];
-        assert_eq!(Extensions::question(&message, || None), None);
-        assert_eq!(Extensions::receipt(&message), None);
-    }
 }
 
 #[test]
