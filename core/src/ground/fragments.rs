@@ -17,7 +17,7 @@ const MAX_UNRELATED_FRAGMENTS: u8 = 8;
 pub(crate) const PARTIAL_UPDATE_COST: usize = 200;
 
 /// The bytes received so far of a participant's next update.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct PartialUpdate {
     version: u64,
     whole_len: u64,
@@ -84,6 +84,13 @@ impl PartialUpdate {
     pub(crate) fn whole(&self) -> Option<&[u8]> {
         (self.bytes.len() as u64 == self.whole_len).then_some(&self.bytes)
     }
+
+    /// Decodes the whole update. `None` unless it is exactly one entry with the announced version.
+    pub(crate) fn entry(&self) -> Option<Entry<'_>> {
+        let mut reader = Reader::new(self.whole()?);
+        let entry = Entry::read(&mut reader).ok()?;
+        (reader.is_empty() && entry.version == self.version).then_some(entry)
+    }
 }
 
 /// The memory limits that apply when a fragment is added.
@@ -131,14 +138,7 @@ pub(crate) fn add(
         return Reassembly::Full;
     }
     let partial = partial.get_or_insert_with(|| {
-        Arc::new(PartialUpdate {
-            version,
-            whole_len,
-            bytes: Vec::new(),
-            sender,
-            unrelated: 0,
-            touched: 0,
-        })
+        Arc::new(PartialUpdate { version, whole_len, sender, ..PartialUpdate::default() })
     });
     let known = partial.bytes.len() as u64;
     let Some(skip) = known.checked_sub(offset).and_then(|skip| usize::try_from(skip).ok()) else {
@@ -153,14 +153,6 @@ pub(crate) fn add(
     (partial.sender, partial.unrelated) = (sender, 0);
     partial.touched = capacity.refusals;
     Reassembly::Added
-}
-
-/// Decodes a reassembled update. Returns `None` unless `bytes` are exactly one entry with the given
-/// version.
-pub(crate) fn entry(version: u64, bytes: &[u8]) -> Option<Entry<'_>> {
-    let mut reader = Reader::new(bytes);
-    let entry = Entry::read(&mut reader).ok()?;
-    (reader.is_empty() && entry.version == version).then_some(entry)
 }
 
 #[cfg(test)]

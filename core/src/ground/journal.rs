@@ -79,7 +79,7 @@ impl JournalRow {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Journal {
     records: VecDeque<JournalRow>,
     /// The position of the oldest record that is still stored. Positions start at 1.
@@ -124,17 +124,7 @@ pub(crate) enum ForgottenKind {
 impl Journal {
     pub(crate) fn new(max: u64) -> Self {
         let max = usize::try_from(max).unwrap_or(usize::MAX);
-        Journal {
-            records: VecDeque::new(),
-            first: 1,
-            issued: 0,
-            changes: 0,
-            max,
-            conflict: 0,
-            forgotten: VecDeque::new(),
-            forgotten_before: 0,
-            forgotten_shared: 0,
-        }
+        Journal { first: 1, max, ..Journal::default() }
     }
 
     /// The position of the newest record.
@@ -155,46 +145,31 @@ impl Journal {
         if changed_at > self.issued {
             return changed_at;
         }
-        self.push(short, before);
-        let position = self.end();
-        self.trim();
-        position
+        self.push(short, before)
     }
 
-    /// Records an id conflict as a change of the host's own copy. Arguments and result are as for
-    /// [`note`](Journal::note).
-    pub(crate) fn note_conflict(
-        &mut self,
-        own: ShortId,
-        changed_at: u64,
-        before: CopyState,
-    ) -> u64 {
-        let position = self.note(own, changed_at, before);
+    /// Marks the record of the host's own copy at `position` as an id conflict.
+    pub(crate) const fn note_conflict(&mut self, position: u64) {
         self.conflict = position;
-        position
     }
 
     /// Records that the host forgets a participant or shared key, so that readers still learn of
     /// its removal.
     pub(crate) fn note_forgotten(&mut self, id: &[u8], generation: u64, kind: ForgottenKind) {
         self.changes += 1;
-        let position = self.end() + 1;
         // Push a placeholder record to get a position that is after all issued cursors.
-        self.push(0, CopyState::UNKNOWN);
+        let position = self.push(0, CopyState::UNKNOWN);
         self.forgotten.push_back((position, Forgotten { id: id.into(), generation, kind }));
         if self.forgotten.len() > self.max
             && let Some((position, _)) = self.forgotten.pop_front()
         {
             self.forgotten_before = position;
         }
-        self.trim();
     }
 
     /// Invalidates all cursors, so that every reader gets a `Reset`.
     pub(crate) fn restart(&mut self) {
-        self.push(0, CopyState::UNKNOWN);
-        self.forgotten_before = self.end();
-        self.trim();
+        self.forgotten_before = self.push(0, CopyState::UNKNOWN);
     }
 
     /// Like [`restart`](Journal::restart), but also counts as a change, which wakes the readers.
@@ -226,19 +201,18 @@ impl Journal {
             .then(|| since.map(|(_, forgotten)| forgotten))
     }
 
-    fn push(&mut self, short: ShortId, before: CopyState) {
+    /// Adds a record, and returns its position. A full journal drops its oldest record.
+    fn push(&mut self, short: ShortId, before: CopyState) -> u64 {
         if self.records.len() == self.records.capacity() {
             // Grow by a quarter instead of doubling.
             self.records.reserve_exact(self.records.len() / 4 + 1);
         }
         self.records.push_back(JournalRow::new(short, before));
-    }
-
-    fn trim(&mut self) {
         if self.records.len() > self.max {
             self.records.pop_front();
             self.first += 1;
         }
+        self.end()
     }
 
     /// Returns whether there was a conflict after `position`.

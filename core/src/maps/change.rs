@@ -6,7 +6,6 @@ use alloc::sync::Arc;
 use crate::ground::membership::Status;
 use crate::maps::copy::{Replica, Settings};
 use crate::maps::expiry::Expiry;
-use crate::maps::log::index::KeyHasher;
 use crate::wire::entry::{Body, Entry};
 
 /// One change of the host's own participant.
@@ -51,15 +50,23 @@ impl OwnChange<'_> {
         }
     }
 
-    /// Applies the change to `own`. Call [`apply_to_expiry`](OwnChange::apply_to_expiry) first,
-    /// because it needs the state before the change.
-    pub(crate) fn apply(&self, own: &mut Replica, settings: Settings<'_>) {
+    /// Applies the change to `own`, and to the deadlines of its values.
+    pub(crate) fn apply(
+        &self,
+        own: &mut Replica,
+        expiry: &mut Arc<Expiry>,
+        settings: Settings<'_>,
+    ) {
         match self {
-            OwnChange::Entry(entry) => append(own, entry, settings),
+            OwnChange::Entry(entry) => append(own, expiry, entry, settings),
+            OwnChange::Deadline { version, deadline } => {
+                Arc::make_mut(expiry).insert(*version, *deadline);
+            }
             OwnChange::Membership { generation, status, leave_entry } => {
                 let first = own.first_generation().min(*generation);
                 own.generation = *generation;
                 if own.status != *status {
+                    *expiry = Arc::default();
                     own.depart(*status, settings.hasher);
                 } else {
                     own.extras.change(|extras| extras.first_generation = Some(first));
@@ -72,63 +79,30 @@ impl OwnChange<'_> {
             OwnChange::Rename { id, generation } => {
                 (own.id, own.generation) = ((*id).into(), *generation);
             }
-            OwnChange::Deadline { .. } | OwnChange::Start { .. } => {}
-        }
-    }
-
-    /// Applies the change to the deadlines of the participant's values.
-    pub(crate) fn apply_to_expiry(
-        &self,
-        expiry: &mut Arc<Expiry>,
-        own: &Replica,
-        hasher: &KeyHasher,
-    ) {
-        match self {
-            OwnChange::Entry(entry) => cancel_deadlines(expiry, own, entry, hasher),
-            OwnChange::Deadline { version, deadline } => {
-                Arc::make_mut(expiry).insert(*version, *deadline);
-            }
-            OwnChange::Membership { status, .. } => {
-                if *status != own.status && !expiry.is_empty() {
-                    *expiry = Arc::default();
-                }
-            }
-            OwnChange::Start { now_ms, .. } => {
-                if !expiry.is_empty() {
-                    Arc::make_mut(expiry).start(*now_ms);
-                }
-            }
-            OwnChange::Rename { .. } => {}
+            OwnChange::Start { now_ms, .. } => Arc::make_mut(expiry).start(*now_ms),
         }
     }
 }
 
-/// Appends an entry to the participant's map.
+/// Appends an entry to the participant's map, and cancels the deadlines of the replaced values.
 #[inline(always)]
-pub(crate) fn append(own: &mut Replica, entry: &Entry<'_>, settings: Settings<'_>) {
+pub(crate) fn append(
+    own: &mut Replica,
+    expiry: &mut Arc<Expiry>,
+    entry: &Entry<'_>,
+    settings: Settings<'_>,
+) {
+    if !expiry.is_empty() {
+        for older in entry.ops().filter_map(|op| own.log.get(op.key, settings.hasher)) {
+            if expiry.has(older.version) {
+                Arc::make_mut(expiry).cancel(older.version);
+            }
+        }
+    }
     own.log.append(entry, settings.config.state.history, settings.hasher);
     own.max_version = entry.version;
     own.horizon = entry.version;
     if let Body::Compact { up_to } = entry.body {
         own.compact(up_to, settings.hasher);
-    }
-}
-
-/// Cancels the deadlines of the values that a new entry replaces.
-#[inline(always)]
-pub(crate) fn cancel_deadlines(
-    expiry: &mut Arc<Expiry>,
-    own: &Replica,
-    entry: &Entry<'_>,
-    hasher: &KeyHasher,
-) {
-    if expiry.is_empty() {
-        return;
-    }
-    for op in entry.ops() {
-        let older = own.log.get(op.key, hasher).map(|older| older.version);
-        if let Some(older) = older.filter(|older| expiry.has(*older)) {
-            Arc::make_mut(expiry).cancel(older);
-        }
     }
 }

@@ -42,7 +42,7 @@ pub(crate) struct Copies {
     own_short: ShortId,
     /// The deadlines of the host's own values.
     pub(crate) expiry: Arc<Expiry>,
-    others: Table<Arc<Replica>>,
+    others: Table,
     /// The former copies of recently evicted participants, each with the end of its grace period.
     former: Arc<BTreeMap<ShortId, (u64, Replica)>>,
     /// The other participants that left or were evicted, sorted by generation.
@@ -132,8 +132,8 @@ impl Copies {
     ) -> impl Iterator<Item = (ShortId, &Replica)> {
         let own = self.own_short;
         let has_own = first <= own && own <= last;
-        let below = self.others.range(first, last.min(own)).map(|(short, copy)| (short, &**copy));
-        let above = self.others.range(first.max(own), last).map(|(short, copy)| (short, &**copy));
+        let below = self.others.range(first, last.min(own));
+        let above = self.others.range(first.max(own), last);
         below.chain(has_own.then_some((own, &self.own))).chain(above)
     }
 
@@ -144,7 +144,7 @@ impl Copies {
 
     /// The copies of all other participants, sorted by short id.
     pub(crate) fn others(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
-        self.others.range(0, ShortId::MAX).map(|(short, copy)| (short, &**copy))
+        self.others.range(0, ShortId::MAX)
     }
 
     /// Returns the record of a participant whose program has broadcast or sent messages.
@@ -264,7 +264,7 @@ impl<'a> CopiesMut<'a> {
         change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
         let CopiesMut { copies, events, ground } = self;
-        let copy = Arc::make_mut(copies.others.get_mut(short)?);
+        let copy = copies.others.get_mut(short)?;
         if is_reported {
             let shown = copies.former.get(&short).map_or(&*copy, |(_, former)| former);
             copy.changed_at = ground.journal.note(short, copy.changed_at, shown.journal_state());
@@ -309,7 +309,7 @@ impl<'a> CopiesMut<'a> {
         let copy = Replica { changed_at, ..empty };
         self.ground.usage.cost += copy.cost();
         self.copies.member_changes += 1;
-        self.copies.others.get_or_insert(short, || Arc::new(copy));
+        self.copies.others.insert(short, copy);
     }
 
     /// Removes another participant, without a record in the journal.
@@ -440,17 +440,24 @@ impl CopiesMut<'_> {
     /// Sets the evidence that a participant is alive. This does not appear in the change feed.
     pub(super) fn set_evidence(&mut self, short: ShortId, evidence: Evidence) {
         if let Some(copy) = self.copies.others.get_mut(short) {
-            Arc::make_mut(copy).extras.change(|extras| extras.evidence = Some(evidence));
+            copy.extras.change(|extras| extras.evidence = Some(evidence));
         }
     }
 }
 
 // The copy of the host's own participant.
 impl CopiesMut<'_> {
+    /// Records in the journal that the host's own copy is about to change.
+    #[inline]
+    fn note_own_change(&mut self) {
+        let Copies { own, own_short, .. } = self.copies;
+        own.changed_at = self.ground.journal.note(*own_short, own.changed_at, own.journal_state());
+    }
+
     /// Calls `change` on the host's own copy, and records the change in the journal.
     pub(crate) fn change_own(&mut self, change: impl FnOnce(&mut Replica, Settings<'_>)) {
-        let Copies { own, own_short, hasher, .. } = self.copies;
-        own.changed_at = self.ground.journal.note(*own_short, own.changed_at, own.journal_state());
+        self.note_own_change();
+        let Copies { own, hasher, .. } = self.copies;
         change(own, Settings { config: &self.ground.env.config, hasher });
     }
 
@@ -465,17 +472,17 @@ impl CopiesMut<'_> {
         if !matches!(change, OwnChange::Deadline { .. }) {
             self.copies.own_member_changes += 1;
         }
+        self.note_own_change();
         let Copies { own, expiry, hasher, .. } = self.copies;
-        change.apply_to_expiry(expiry, own, hasher);
-        self.change_own(|own, settings| change.apply(own, settings));
+        change.apply(own, expiry, Settings { config: &self.ground.env.config, hasher });
     }
 
     /// Appends an entry to the host's own map.
     #[inline(always)]
     pub(super) fn append(&mut self, entry: &Entry<'_>) {
+        self.note_own_change();
         let Copies { own, expiry, hasher, .. } = self.copies;
-        change::cancel_deadlines(expiry, own, entry, hasher);
-        self.change_own(|own, settings| change::append(own, entry, settings));
+        change::append(own, expiry, entry, Settings { config: &self.ground.env.config, hasher });
         if let Body::Evict { participant, generation } = entry.body {
             self.evict(participant, generation);
         } else if let Body::Card(_) = entry.body {
@@ -500,9 +507,8 @@ impl CopiesMut<'_> {
 
     /// Reports in the change feed that another process has written under the host's id.
     pub(super) fn note_conflict(&mut self) {
-        let Copies { own, own_short, .. } = self.copies;
-        let before = own.journal_state();
-        own.changed_at = self.ground.journal.note_conflict(*own_short, own.changed_at, before);
+        self.note_own_change();
+        self.ground.journal.note_conflict(self.copies.own.changed_at);
     }
 
     /// Returns the generation in which a peer has evicted this host, if one has since the last

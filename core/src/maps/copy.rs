@@ -127,8 +127,7 @@ impl Replica {
 
     /// Resets the copy to an empty map in a newer generation.
     pub(crate) fn restart(&mut self, generation: u64) {
-        let id = core::mem::take(&mut self.id);
-        *self = Replica { id, changed_at: self.changed_at, ..Replica::new(&[], generation) };
+        *self = Replica { changed_at: self.changed_at, ..Replica::new(&self.id, generation) };
     }
 
     /// Sets `max_version`, and drops a partly received update that this makes obsolete.
@@ -241,7 +240,7 @@ impl Replica {
     ) -> Result<(), Error> {
         let limits = &config.limits;
         let (mut keys, mut freed) = (self.log.keys() as u64, Size::default());
-        let mut shrinks = matches!(entry.body, Body::Leave | Body::Compact { .. }) || values == 0;
+        let mut shrinks = values == 0;
         for op in entry.ops() {
             let older = self.log.get(op.key, hasher);
             let had_value = older.is_some_and(|older| older.value.is_some());

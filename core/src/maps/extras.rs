@@ -80,19 +80,18 @@ impl LazyExtras {
 
 impl Extras {
     fn is_empty(&self) -> bool {
-        let Extras {
-            missed,
-            compact_to,
-            forgotten_deletes,
-            partial,
-            evidence,
-            first_generation,
-            member_state,
-        } = self;
-        let has_numbers = *compact_to > 0 || *forgotten_deletes > 0 || first_generation.is_some();
-        let is_marked = *member_state != MemberState::Alive;
-        let has_more = missed.is_some() || partial.is_some() || evidence.is_some();
-        !has_numbers && !is_marked && !has_more
+        matches!(
+            self,
+            Extras {
+                missed: None,
+                compact_to: 0,
+                forgotten_deletes: 0,
+                partial: None,
+                evidence: None,
+                first_generation: None,
+                member_state: MemberState::Alive,
+            }
+        )
     }
 }
 

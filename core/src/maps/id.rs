@@ -13,12 +13,6 @@ pub(crate) enum Id {
     Heap(Box<[u8]>),
 }
 
-impl Default for Id {
-    fn default() -> Self {
-        Id::Inline { len: 0, bytes: [0; MAX_INLINE_LEN] }
-    }
-}
-
 impl From<&[u8]> for Id {
     fn from(id: &[u8]) -> Self {
         let mut bytes = [0; MAX_INLINE_LEN];
@@ -51,7 +45,6 @@ mod tests {
         for len in 0..=all.len() {
             assert_eq!(*Id::from(&all[..len]), all[..len]);
         }
-        assert!(Id::default().is_empty());
         assert_eq!(size_of::<Id>(), 8 + size_of::<Box<[u8]>>());
     }
 }

@@ -45,18 +45,6 @@ const BAD_COPIES_BACKOFF_MS: u64 = SILENCE_MS / 2;
 /// even earlier process looks like an id conflict, and causes a new generation.
 const MAX_EARLIER_NONCES: usize = 16;
 
-/// The problem, if any, that a message reveals about the host's own participant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Finding {
-    Nothing,
-    /// Another host has evicted this host in the given generation.
-    Evicted(u64),
-    /// Another process writes, or wrote, under the participant's id.
-    AnotherProcess,
-    /// The sender's copy of this host's map is wrong, and only a new generation can repair it.
-    BadCopy,
-}
-
 /// The reason why a host must start a new generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RenewalReason {
@@ -131,17 +119,47 @@ impl Identity {
 impl Identity {
     /// Reacts to what a message shows about this host's own participant. `own` is the generation
     /// and version of the sender's copy of this host's map.
+    ///
+    /// The message can reveal an eviction, a twin or a wrong copy. It never changes the map's keys.
     pub(crate) fn on_message(
         &mut self,
         writer: &mut OwnWriter<'_, impl OwnSink>,
         message: &Message<'_>,
         own: Option<(u64, u64)>,
     ) {
-        match self.look_for_conflict(writer, message, own) {
-            Finding::Nothing => {}
-            Finding::Evicted(generation) => self.handle_own_eviction(writer, generation),
-            Finding::AnotherProcess => self.conflict(writer),
-            Finding::BadCopy => self.request_renewal(),
+        let made = (writer.own().generation, writer.own().max_version);
+        let evicted = writer.copies.take_own_eviction().filter(|generation| *generation >= made.0);
+        let shown = shown_in(&writer.copies, message)
+            .max(own)
+            .filter(|shown| !writer.env().is_too_far_ahead(shown.0));
+        let (shown, seen) = (shown.unwrap_or_default(), self.seen);
+        let evicted_at = evicted.map_or((0, 0), |generation| (generation, EVICTED));
+        self.seen = seen.max(shown).max(evicted_at);
+        // A twin with an older generation is ignored here. It detects the conflict itself when it
+        // sees this host's generation.
+        let is_own_id = *message.sender.id == *writer.copies.own().id;
+        let nonce = message.sender.nonce;
+        // Whether this process, or an earlier one with the same file, has sent the message.
+        let has_come_back =
+            is_own_id && (nonce == writer.env().nonce || self.earlier_nonces.contains(&nonce));
+        let is_twin = is_own_id && !has_come_back && shown.0 >= made.0;
+        // Check whether a peer holds updates that were missing from this host's file. An echo of
+        // the host's own message is no evidence of that.
+        let is_forgotten = !has_come_back && self.is_forgotten(writer, shown)
+            || acked_in(&writer.copies, message)
+                .is_some_and(|acked| self.is_forgotten(writer, acked));
+        // A (generation, version) that was seen before is not a new conflict: peers keep reporting
+        // it until this host starts a newer generation.
+        let is_overtaken = shown > made.max(seen);
+
+        if shown.1 == EVICTED && shown.0 >= made.0 {
+            self.handle_own_eviction(writer, shown.0.max(evicted.unwrap_or_default()));
+        } else if is_twin || is_overtaken || is_forgotten {
+            self.conflict(writer);
+        } else if let Some(generation) = evicted {
+            self.handle_own_eviction(writer, generation);
+        } else if !is_own_id && has_bad_copy(writer, message) {
+            self.request_renewal();
         }
         self.renew_if_due(writer);
     }
@@ -159,55 +177,6 @@ impl Identity {
             let at = writer.env().elapsed_ms.saturating_sub(age_ms);
             self.twin_at = self.twin_at.max(at);
         }
-    }
-
-    /// Determines whether another process uses this host's id, or whether the host was evicted.
-    /// `own` is the generation and version of the sender's copy of this host's map.
-    ///
-    /// A message never changes the host's own map.
-    fn look_for_conflict(
-        &mut self,
-        writer: &mut OwnWriter<'_, impl OwnSink>,
-        message: &Message<'_>,
-        own: Option<(u64, u64)>,
-    ) -> Finding {
-        let made = (writer.own().generation, writer.own().max_version);
-        let evicted = writer.copies.take_own_eviction().filter(|generation| *generation >= made.0);
-        let shown = shown_in(&writer.copies, message)
-            .max(own)
-            .filter(|shown| !writer.env().is_too_far_ahead(shown.0));
-        let (shown, seen) = (shown.unwrap_or_default(), self.seen);
-        let evicted_at = evicted.map_or((0, 0), |generation| (generation, EVICTED));
-        self.seen = seen.max(shown).max(evicted_at);
-        if shown.1 == EVICTED && shown.0 >= made.0 {
-            return Finding::Evicted(shown.0.max(evicted.unwrap_or_default()));
-        }
-        // A twin with an older generation is ignored here. It detects the conflict itself when it
-        // sees this host's generation.
-        let is_own_id = *message.sender.id == *writer.copies.own().id;
-        let has_come_back = is_own_id && self.is_own_nonce(writer, message);
-        let is_twin = is_own_id && !has_come_back && shown.0 >= made.0;
-        // Check whether a peer holds updates that were missing from this host's file. An echo of
-        // the host's own message is no evidence of that.
-        let is_forgotten = !has_come_back && self.is_forgotten(writer, shown)
-            || acked_in(&writer.copies, message)
-                .is_some_and(|acked| self.is_forgotten(writer, acked));
-        // A (generation, version) that was seen before is not a new conflict: peers keep reporting
-        // it until this host starts a newer generation.
-        if is_twin || shown > made.max(seen) || is_forgotten {
-            return Finding::AnotherProcess;
-        }
-        match evicted {
-            Some(generation) => Finding::Evicted(generation),
-            None if !is_own_id && has_bad_copy(writer, message) => Finding::BadCopy,
-            None => Finding::Nothing,
-        }
-    }
-
-    /// Returns whether this process, or an earlier one with the same file, has sent the message.
-    fn is_own_nonce(&self, writer: &OwnWriter<'_, impl OwnSink>, message: &Message<'_>) -> bool {
-        let nonce = message.sender.nonce;
-        nonce == writer.env().nonce || self.earlier_nonces.contains(&nonce)
     }
 
     /// Returns whether a peer's (generation, version) of this host's map is above both the
@@ -425,11 +394,10 @@ fn has_wrong_checksum(writer: &OwnWriter<'_, impl OwnSink>, copy: Acked) -> bool
 
 /// Returns the highest (generation, version) that the message contains for this host's id.
 fn shown_in(copies: &CopiesMut<'_>, message: &Message<'_>) -> Option<(u64, u64)> {
-    let Message { sender, delta, digest, .. } = message;
+    let Message { sender, digest, .. } = message;
     let (id, short) = (&*copies.own().id, copies.own_short());
     let sent = (*sender.id == *id).then_some((sender.generation, 0));
-    let sections = delta.iter().flat_map(|delta| delta.participants());
-    let sections = sections.filter(|section| !section.is_shared && *section.id == *id);
+    let sections = message.updates().filter(|section| !section.is_shared && *section.id == *id);
     let lines = digest.iter().flat_map(|digest| digest.lines());
     let lines = lines.filter(|line| line.short == short);
     let lines = lines.map(|line| (line.generation, line.max_version));

@@ -11,7 +11,6 @@ mod compaction;
 mod counts;
 pub(crate) mod index;
 pub(crate) mod scan;
-mod store;
 pub(crate) mod subject;
 
 use alloc::sync::Arc;
@@ -19,11 +18,11 @@ use alloc::vec::Vec;
 
 use crate::ground::memory::{MAX_SMALL_ENTRIES, MAX_SMALL_LEN, Size};
 pub(crate) use crate::maps::log::after::After;
+use crate::maps::log::batches::Batches;
 use crate::maps::log::checksum::Checksum;
 use crate::maps::log::counts::Counts;
 use crate::maps::log::index::{Index, KeyHasher};
-use crate::maps::log::scan::Scan;
-use crate::maps::log::store::{EntryStore, find_in};
+use crate::maps::log::scan::{Scan, entry_at};
 use crate::maps::log::subject::{Subject, Update};
 use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reserved::is_reserved;
@@ -33,6 +32,21 @@ use crate::wire::reserved::is_reserved;
 pub(crate) struct Log {
     store: EntryStore,
     counts: Counts,
+}
+
+/// The entries of a log.
+#[derive(Clone, Debug)]
+enum EntryStore {
+    /// The concatenated entries in wire format. Lookups scan them linearly.
+    Small(Vec<u8>),
+    /// The entries with an index, copy-on-write.
+    Large(Arc<Index>),
+}
+
+impl Default for EntryStore {
+    fn default() -> Self {
+        EntryStore::Small(Vec::new())
+    }
 }
 
 impl Log {
@@ -51,17 +65,14 @@ impl Log {
 
     /// The memory use of the log as the limits count it, in bytes.
     pub(crate) fn memory(&self) -> usize {
+        let (len, batches) = (self.len(), self.counts.batches.count());
         match &self.store {
             // Each write needs this, and calling `size` would make it 3 % slower.
             EntryStore::Large(index) => {
-                let (len, batches) = (index.len(), self.counts.batches.count());
                 Size { len, entries: index.entries(), keys: index.subjects(), batches }.memory()
             }
             // A small log has no index, so its entries and keys need not be counted.
-            EntryStore::Small(_) => {
-                let batches = self.counts.batches.count();
-                Size { len: self.len(), batches, ..Size::default() }.memory()
-            }
+            EntryStore::Small(_) => Size { len, batches, ..Size::default() }.memory(),
         }
     }
 
@@ -162,20 +173,17 @@ impl Log {
         let EntryStore::Small(small) = &self.store else {
             return;
         };
-        let mut index = Index::with_capacity(Scan::new(small).count() + entries, small.len() + len);
-        for (_, held) in Scan::new(small) {
-            index.adopt(&held, &self.counts.batches, hasher);
-        }
-        index.count_superseded();
+        let index = Index::new(small, entries, len, &self.counts.batches, hasher);
         self.store = EntryStore::Large(Arc::new(index));
     }
 
-    pub(crate) fn find(
-        &self,
-        subject: Subject<'_>,
-        hasher: &KeyHasher,
-    ) -> Option<(usize, Entry<'_>)> {
-        self.store.find(subject, &self.counts.batches, hasher)
+    /// Returns the newest entry about `subject`.
+    pub(crate) fn find(&self, subject: Subject<'_>, hasher: &KeyHasher) -> Option<Entry<'_>> {
+        let batches = &self.counts.batches;
+        match &self.store {
+            EntryStore::Small(small) => find_in(small, subject, batches).map(|(_, entry)| entry),
+            EntryStore::Large(index) => Some(index.entry(index.find(batches, subject, hasher)?)),
+        }
     }
 
     /// Keeps only the entries for which `keep` returns `true`.
@@ -193,7 +201,7 @@ impl Log {
 
     /// Returns the size that a new entry about `subject` would free in a log without history.
     pub(crate) fn freed_by(&self, subject: Subject<'_>, hasher: &KeyHasher) -> Size {
-        self.find(subject, hasher).map_or(Size::default(), |(_, older)| {
+        self.find(subject, hasher).map_or(Size::default(), |older| {
             let is_last = self.counts.batches.get(older.version).is_none_or(|batch| batch.ops == 1);
             // Count one key only: the other keys of a batch may no longer be in the index.
             if is_last { Size { keys: 1, ..Size::of(&older) } } else { Size::default() }
@@ -202,7 +210,7 @@ impl Log {
 
     /// Returns whether the entry with `version` is the newest about `subject`.
     pub(crate) fn is_newest(&self, subject: Subject<'_>, version: u64, hasher: &KeyHasher) -> bool {
-        self.find(subject, hasher).is_some_and(|(_, newest)| newest.version == version)
+        self.find(subject, hasher).is_some_and(|newest| newest.version == version)
     }
 
     /// Returns whether `entry`, which is in this log, is the newest one about `key`.
@@ -218,7 +226,7 @@ impl Log {
 
     /// Returns the newest change of `key`, which can be a deletion.
     pub(crate) fn get<'a>(&'a self, key: &[u8], hasher: &KeyHasher) -> Option<Update<'a>> {
-        let (_, entry) = self.find(Subject::Key(key), hasher)?;
+        let entry = self.find(Subject::Key(key), hasher)?;
         Some(Update::new(entry.version, self.counts.batches.op(&entry, key)?))
     }
 
@@ -263,7 +271,7 @@ impl Log {
 
     /// Returns the card of the owner. `None` if the owner has never written one.
     pub(crate) fn card(&self, hasher: &KeyHasher) -> Option<&[u8]> {
-        match self.find(Subject::Card, hasher)?.1.body {
+        match self.find(Subject::Card, hasher)?.body {
             Body::Card(card) => Some(card),
             _ => None,
         }
@@ -271,8 +279,28 @@ impl Log {
 
     /// Returns the entries above `version`, in version order.
     pub(crate) fn after(&self, version: u64) -> After<'_> {
-        After::new(&self.store, self.store.position(version))
+        let mut after = match &self.store {
+            EntryStore::Small(small) => After::of(small),
+            EntryStore::Large(index) => After::indexed(index),
+        };
+        if version > 0 {
+            after.skip_to(version);
+        }
+        after
     }
+}
+
+/// Returns the newest entry about `subject` in the bytes of a small log, and its offset.
+fn find_in<'a>(
+    small: &'a [u8],
+    subject: Subject<'_>,
+    batches: &Batches,
+) -> Option<(usize, Entry<'a>)> {
+    let mut newest = None;
+    for (at, held) in Scan::new(small) {
+        newest = if subject.is_in(&held, batches) { Some(at) } else { newest };
+    }
+    newest.map(|at| (at, entry_at(small, at)))
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::{Error, Limit};
-use crate::ground::fragments;
 use crate::ground::membership::Status;
 use crate::ground::memory::{COPY_COST, Size};
 use crate::ground::outcome::Outcome;
@@ -320,12 +319,9 @@ impl Target<'_> {
         let replaced = log.dead() + log.freed_by(Subject::Key(key), hasher).len;
         let kept = if self.copy.is_plain() { log.len().saturating_sub(replaced) } else { 0 };
         let room = log.memory() as u64 + self.others.free_bytes(self.copy.cost(), config);
-        Limit::ParticipantBytes.check(kept as u64 + len, 0, config.limits.participant_bytes)?;
-        Limit::StateBytes.check(
-            kept as u64 + len,
-            0,
-            if is_message_key(key) { u64::MAX } else { room },
-        )
+        let needed = kept as u64 + len;
+        Limit::ParticipantBytes.check(needed, 0, config.limits.participant_bytes)?;
+        Limit::StateBytes.check(needed, 0, if is_message_key(key) { u64::MAX } else { room })
     }
 
     /// Adds a fragment of the next update, and appends the update once it is complete.
@@ -346,9 +342,7 @@ impl Target<'_> {
             Ok(None) => return Outcome::Complete,
             Err(outcome) => return outcome,
         };
-        let whole = partial.whole();
-        let entry = whole.and_then(|bytes| fragments::entry(fragment.version, bytes));
-        let Some(entry) = entry else { return Outcome::Skipped };
+        let Some(entry) = partial.entry() else { return Outcome::Skipped };
         self.append(&entry).map_or_else(Outcome::from, |()| Outcome::Complete)
     }
 }

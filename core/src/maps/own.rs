@@ -8,7 +8,6 @@
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::mem;
 use core::time::Duration;
 
 use fastrand::Rng;
@@ -169,30 +168,28 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         if ops.is_empty() {
             return Ok(self.own().max_version);
         }
-        let version = self.encode(ops)?;
-        let version = match self.append(version, ops) {
-            Ok(()) => version,
+        let version = match self.write_alone(ops) {
             Err(Error::Limit { limit: Limit::ParticipantBytes, .. })
                 if self.compact_to_fit(ops.len()) =>
             {
                 self.write_alone(ops)?
             }
-            Err(error) => return Err(error),
+            result => result?,
         };
         self.compact_if_worthwhile();
         Ok(version)
     }
 
     /// Like [`write_all`](OwnWriter::write_all), but no compaction precedes or follows the entry.
+    #[inline]
     pub(crate) fn write_alone(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
-        let version = self.encode(ops)?;
-        self.append(version, ops).map(|()| version)
+        self.append_next(ops, |out, version| entry::put_ops(out, version, ops))
     }
 
     pub(crate) fn set_card(&mut self, card: &[u8]) -> Result<u64, Error> {
         self.check_writable()?;
         Limit::CardBytes.check(card.len() as u64, 0, MAX_CARD_BYTES as u64)?;
-        self.append_control(|out, version| entry::put_card(out, version, card))
+        self.append_next(&[], |out, version| entry::put_card(out, version, card))
     }
 
     pub(crate) fn leave(&mut self) -> Result<u64, Error> {
@@ -222,8 +219,8 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         }
         let generation = self.copies.remembered_generation(generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
-        self.append_control(|out, version| {
-            entry::put_evict(out, version, participant, generation);
+        self.append_next(&[], |out, version| {
+            entry::put_evict(out, version, participant, generation)
         })
     }
 
@@ -233,21 +230,18 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         Ok(version)
     }
 
-    /// Encodes changes with the next version into `scratch`. Returns the version.
-    fn encode(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
-        let version = self.next_version()?;
-        self.map.scratch.clear();
-        entry::put_ops(&mut self.map.scratch, version, ops);
-        Ok(version)
-    }
-
-    /// Appends an entry that changes no key, such as a compaction or an eviction. `put` receives
-    /// the buffer and the next version, and encodes the entry. Returns that version.
-    fn append_control(&mut self, put: impl FnOnce(&mut Vec<u8>, u64)) -> Result<u64, Error> {
+    /// Appends an entry with the next version, and returns that version. `put` encodes the entry
+    /// into `scratch`. `ops` are its changes of keys, of which a compaction has none, for example.
+    #[inline]
+    fn append_next(
+        &mut self,
+        ops: &[Op<'_>],
+        put: impl FnOnce(&mut Vec<u8>, u64),
+    ) -> Result<u64, Error> {
         let version = self.next_version()?;
         self.map.scratch.clear();
         put(&mut self.map.scratch, version);
-        self.append(version, &[])?;
+        self.append(version, ops)?;
         Ok(version)
     }
 
@@ -295,25 +289,18 @@ impl<S: OwnSink> OwnWriter<'_, S> {
     /// `before` is the outdated clock of a restored host.
     pub(crate) fn start_deadlines(&mut self, before: Option<Clock>, clock: Clock) {
         let Clock { now_ms, wall_ms, .. } = clock;
-        match (before, self.env().untimed_above) {
-            (None, _) => self.change(&OwnChange::Start { now_ms, wall_ms }),
-            (Some(before), Some(version)) => {
-                self.postpone_deadlines(version, now_ms - before.now_ms, clock)
+        let Some(before) = before else {
+            return self.change(&OwnChange::Start { now_ms, wall_ms });
+        };
+        // Postpone the deadlines that were computed from the outdated clock.
+        if let Some(version) = self.env().untimed_above
+            && !self.is_read_only()
+        {
+            self.sink.on_clock_jump(clock);
+            for (version, deadline) in self.expiry().above(version) {
+                let deadline = deadline.saturating_add(now_ms - before.now_ms);
+                self.change(&OwnChange::Deadline { version, deadline });
             }
-            (Some(_), None) => {}
-        }
-    }
-
-    /// Postpones the deadlines of own values above `version` by `by` milliseconds. They were
-    /// computed from the outdated clock of a restored host, before its first tick.
-    fn postpone_deadlines(&mut self, version: u64, by: u64, clock: Clock) {
-        if self.is_read_only() {
-            return;
-        }
-        self.sink.on_clock_jump(clock);
-        for (version, deadline) in self.expiry().above(version) {
-            let deadline = deadline.saturating_add(by);
-            self.change(&OwnChange::Deadline { version, deadline });
         }
     }
 
@@ -358,10 +345,10 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         let gc_version = own.gc_version;
         let up_to = up_to.unwrap_or(own.max_version);
         let (up_to, _) = own.log.compactable(up_to, &self.copies.hasher);
-        if up_to <= gc_version || !own.log.has_removable(up_to, &self.copies.hasher) {
+        if up_to <= gc_version || own.log.removable(up_to, &self.copies.hasher).next().is_none() {
             return Ok(gc_version);
         }
-        self.append_control(|out, version| entry::put_compact(out, version, up_to))?;
+        self.append_next(&[], |out, version| entry::put_compact(out, version, up_to))?;
         Ok(up_to)
     }
 
@@ -374,7 +361,7 @@ impl<S: OwnSink> OwnWriter<'_, S> {
         }
         // Estimate the log afterwards: the surviving entries with one key each, plus the compaction
         // entry and the new entry.
-        let kept = log.size().entries - log.removable_count(&self.copies.hasher);
+        let kept = log.size().entries - log.removable(u64::MAX, &self.copies.hasher).count();
         let needed = Size {
             len: log.len() - log.dead() + self.map.scratch.len() + COMPACTION_LEN,
             entries: kept + 2,
@@ -391,7 +378,7 @@ impl<S: OwnSink> OwnWriter<'_, S> {
     fn rewrite_blocking_batches(&mut self, up_to: u64) {
         let (_, blocking) = self.own().log.compactable(up_to, &self.copies.hasher);
         for batch in blocking {
-            let mut scratch = mem::take(&mut self.map.scratch);
+            let Ok(version) = self.next_version() else { return };
             let own = self.own();
             let held = own.log.after(batch - 1).next().filter(|held| held.version == batch);
             let is_live = |op: &Op<'_>| {
@@ -400,18 +387,14 @@ impl<S: OwnSink> OwnWriter<'_, S> {
             };
             let ops: Vec<Op<'_>> =
                 held.iter().flat_map(|held| held.ops()).filter(is_live).collect();
-            let version = self.next_version();
-            scratch.clear();
-            if let Ok(version) = version
-                && !ops.is_empty()
-            {
-                entry::put_ops(&mut scratch, version, &ops);
+            if ops.is_empty() {
+                return;
             }
-            self.map.scratch = scratch;
+            let mut rewritten = Vec::new();
+            entry::put_ops(&mut rewritten, version, &ops);
+            self.map.scratch = rewritten;
             // If the rewrite exceeds a limit, the batch stays, and the compaction stops early.
-            let is_written = !self.map.scratch.is_empty()
-                && version.and_then(|version| self.append(version, &[])).is_ok();
-            if !is_written {
+            if self.append(version, &[]).is_err() {
                 return;
             }
         }
@@ -486,9 +469,6 @@ fn apply(
     sink.on_own_change(change);
     match written.as_deref_mut() {
         None => copies.apply_own(change),
-        Some(Written { own, expiry }) => {
-            change.apply_to_expiry(expiry, own, &copies.hasher);
-            change.apply(own, copies.settings());
-        }
+        Some(Written { own, expiry }) => change.apply(own, expiry, copies.settings()),
     }
 }

@@ -31,8 +31,7 @@ impl Suspects {
     /// Adds an inclusive range, replacing the ranges that start inside it. Those must also end
     /// inside it.
     pub(crate) fn add(&mut self, (first, last): (u64, u64)) {
-        while let Some((inner, _)) = self.ranges.range(first..=last).next() {
-            let inner = *inner;
+        while let Some((&inner, _)) = self.ranges.range(first..=last).next() {
             self.ranges.remove(&inner);
         }
         self.ranges.insert(first, last);

@@ -8,6 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::slice;
 
+use crate::maps::copy::Replica;
 use crate::read_count;
 use crate::wire::short::ShortId;
 
@@ -15,45 +16,40 @@ use crate::wire::short::ShortId;
 /// With larger ones, the first write after a clone takes longer.
 const MAX_CHUNK: usize = 128;
 
-type Row<T> = (ShortId, T);
+type Row = (ShortId, Arc<Replica>);
 
 /// A run of consecutive rows of the table.
 #[derive(Clone, Debug)]
-struct Chunk<T> {
+struct Chunk {
     /// The short id of the first row, cached so that a search for a chunk need not dereference
     /// `rows`.
     first: ShortId,
     /// The copies, sorted by short id. There is at least one.
-    rows: Arc<Vec<Row<T>>>,
+    rows: Arc<Vec<Row>>,
 }
 
 /// A sorted map from short id to copy that is cheap to clone.
-#[derive(Clone, Debug)]
-pub(crate) struct Table<T> {
-    chunks: Vec<Chunk<T>>,
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Table {
+    chunks: Vec<Chunk>,
     len: usize,
 }
 
-impl<T> Default for Table<T> {
-    fn default() -> Self {
-        Table { chunks: Vec::new(), len: 0 }
-    }
-}
-
-impl<T: Clone> Table<T> {
+impl Table {
     pub(crate) const fn len(&self) -> usize {
         self.len
     }
 
-    pub(crate) fn get(&self, short: ShortId) -> Option<&T> {
+    pub(crate) fn get(&self, short: ShortId) -> Option<&Arc<Replica>> {
         read_count::add(1);
         let (chunk, row) = self.locate(short)?;
         Some(&self.chunks[chunk].rows[row].1)
     }
 
-    pub(crate) fn get_mut(&mut self, short: ShortId) -> Option<&mut T> {
+    pub(crate) fn get_mut(&mut self, short: ShortId) -> Option<&mut Replica> {
         let (chunk, row) = self.locate(short)?;
-        Some(&mut Arc::make_mut(&mut self.chunks[chunk].rows)[row].1)
+        let rows = Arc::make_mut(&mut self.chunks[chunk].rows);
+        Some(Arc::make_mut(&mut rows[row].1))
     }
 
     /// Returns the indices of the chunk and the row of `short`.
@@ -87,18 +83,13 @@ impl<T: Clone> Table<T> {
         Some((chunk, row))
     }
 
-    /// Returns the row of `short`, and whether `new` has just created it.
-    pub(crate) fn get_or_insert(
-        &mut self,
-        short: ShortId,
-        new: impl FnOnce() -> T,
-    ) -> (&mut T, bool) {
+    /// Adds a copy. Its short id must be free.
+    pub(crate) fn insert(&mut self, short: ShortId, copy: Replica) {
         let (mut at, mut row) = self.search(short).unwrap_or_else(|| {
             self.chunks.push(Chunk { first: short, rows: Arc::new(Vec::with_capacity(1)) });
             (0, 0)
         });
-        let is_new = self.chunks[at].rows.get(row).is_none_or(|row| row.0 != short);
-        if is_new && self.chunks[at].rows.len() == MAX_CHUNK {
+        if self.chunks[at].rows.len() == MAX_CHUNK {
             self.split(at);
             if row > MAX_CHUNK / 2 {
                 (at, row) = (at + 1, row - MAX_CHUNK / 2);
@@ -106,16 +97,12 @@ impl<T: Clone> Table<T> {
         }
         let Chunk { first, rows } = &mut self.chunks[at];
         let rows = Arc::make_mut(rows);
-        if is_new {
-            if rows.len() == rows.capacity() {
-                // Grow in small steps instead of doubling, because spare capacity adds up over very
-                // many copies.
-                rows.reserve_exact(MAX_CHUNK / 8);
-            }
-            rows.insert(row, (short, new()));
-            (*first, self.len) = (short.min(*first), self.len + 1);
+        if rows.len() == rows.capacity() {
+            // Grow in small steps, because spare capacity adds up over very many copies.
+            rows.reserve_exact(MAX_CHUNK / 8);
         }
-        (&mut rows[row].1, is_new)
+        rows.insert(row, (short, Arc::new(copy)));
+        (*first, self.len) = (short.min(*first), self.len + 1);
     }
 
     fn split(&mut self, at: usize) {
@@ -125,9 +112,8 @@ impl<T: Clone> Table<T> {
         self.chunks.insert(at + 1, Chunk { first: upper[0].0, rows: Arc::new(upper) });
     }
 
-    pub(crate) fn remove(&mut self, short: ShortId) -> Option<T> {
-        let at = self.chunk(short);
-        let position = find(&self.chunks.get(at)?.rows, short).ok()?;
+    pub(crate) fn remove(&mut self, short: ShortId) -> Option<Arc<Replica>> {
+        let (at, position) = self.locate(short)?;
         let rows = Arc::make_mut(&mut self.chunks[at].rows);
         let (_, copy) = rows.remove(position);
         self.len -= 1;
@@ -177,7 +163,7 @@ impl<T: Clone> Table<T> {
 
     /// Returns the copies from `first` to `last`, both included. If `first` is above `last`, there
     /// are none.
-    pub(crate) fn range(&self, first: ShortId, last: ShortId) -> Rows<'_, T> {
+    pub(crate) fn range(&self, first: ShortId, last: ShortId) -> Rows<'_> {
         let at = self.chunk(first);
         let mut chunks = self.chunks.get(at..).unwrap_or_default().iter();
         let rows =
@@ -186,25 +172,21 @@ impl<T: Clone> Table<T> {
     }
 }
 
-fn find<T>(rows: &[Row<T>], short: ShortId) -> Result<usize, usize> {
-    rows.binary_search_by_key(&short, |(short, _)| *short)
-}
-
 /// Returns the index of `short` in `rows`, or the index at which it would be inserted.
-fn position<T>(rows: &[Row<T>], short: ShortId) -> usize {
-    find(rows, short).unwrap_or_else(|position| position)
+fn position(rows: &[Row], short: ShortId) -> usize {
+    rows.partition_point(|row| row.0 < short)
 }
 
 /// Iterator over the copies in a range.
 #[derive(Clone, Debug)]
-pub(crate) struct Rows<'a, T> {
-    rows: slice::Iter<'a, Row<T>>,
-    chunks: slice::Iter<'a, Chunk<T>>,
+pub(crate) struct Rows<'a> {
+    rows: slice::Iter<'a, Row>,
+    chunks: slice::Iter<'a, Chunk>,
     last: ShortId,
 }
 
-impl<'a, T> Iterator for Rows<'a, T> {
-    type Item = (ShortId, &'a T);
+impl<'a> Iterator for Rows<'a> {
+    type Item = (ShortId, &'a Replica);
 
     fn next(&mut self) -> Option<Self::Item> {
         read_count::add(1);
@@ -226,13 +208,13 @@ mod tests {
     use fastrand::Rng;
 
     use super::*;
-    use crate::maps::copy::Replica;
-
-    type Table = super::Table<Replica>;
 
     impl Table {
-        fn insert(&mut self, short: ShortId, new: Replica) {
-            *self.get_or_insert(short, || copy(0)).0 = new;
+        fn set(&mut self, short: ShortId, new: Replica) {
+            match self.get_mut(short) {
+                Some(held) => *held = new,
+                None => self.insert(short, new),
+            }
         }
     }
 
@@ -263,7 +245,7 @@ mod tests {
         assert!(chunks.iter().all(|chunk| chunk.rows.len() <= MAX_CHUNK));
         // Adjacent small chunks must have been merged.
         let is_large_enough =
-            |pair: &[Chunk<_>]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
+            |pair: &[Chunk]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
         assert!(chunks.windows(2).all(is_large_enough), "{}", chunks.len());
     }
 
@@ -277,7 +259,7 @@ mod tests {
                 // Alternate between phases in which the table grows and shrinks.
                 let grows = step / 4_000 % 2 == 0;
                 if rng.u32(..10) < if grows { 8 } else { 2 } {
-                    table.insert(short, copy(step));
+                    table.set(short, copy(step));
                     oracle.insert(short, step);
                 } else {
                     let next = oracle.range(short..).next().map_or(short, |(next, _)| *next);
@@ -310,7 +292,7 @@ mod tests {
             match rng.u32(..4) {
                 0 => drop(table.remove(short)),
                 1 => table.get_mut(short).into_iter().for_each(|copy| copy.generation = step),
-                _ => table.insert(short, copy(step)),
+                _ => table.set(short, copy(step)),
             }
             if step % 500 == 0 {
                 clones.push((table.clone(), contents(&table)));
@@ -321,15 +303,15 @@ mod tests {
 
     #[test]
     fn a_write_after_a_clone_duplicates_one_row_and_its_chunk() {
-        let mut table = super::Table::default();
-        (0..1_000).for_each(|short| _ = table.get_or_insert(short, || Arc::new(copy(1))));
+        let mut table = Table::default();
+        (0..1_000).for_each(|short| table.insert(short, copy(1)));
         let clone = table.clone();
-        Arc::make_mut(table.get_mut(500).expect("the copy was inserted")).generation = 2;
+        table.get_mut(500).expect("the copy was inserted").generation = 2;
         let shared = table.chunks.iter().zip(&clone.chunks);
         let others = shared.filter(|(ours, theirs)| !Arc::ptr_eq(&ours.rows, &theirs.rows));
         assert_eq!(others.count(), 1);
         let pairs = table.range(0, ShortId::MAX).zip(clone.range(0, ShortId::MAX));
-        let copied = pairs.filter(|((_, ours), (_, theirs))| !Arc::ptr_eq(ours, theirs));
+        let copied = pairs.filter(|((_, ours), (_, theirs))| !core::ptr::eq(*ours, *theirs));
         assert_eq!(copied.map(|((short, _), _)| short).collect::<Vec<_>>(), [500]);
     }
 }

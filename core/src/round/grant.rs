@@ -96,7 +96,7 @@ fn excerpt(missing: &Missing<'_>, view: &View, scope: &Scope, budget: usize) -> 
         }
         Scope::Key(key) => {
             let mut newest = [Subject::Card, Subject::Key(key)].map(|subject| {
-                let version = copy.log.find(subject, &view.copies.hasher)?.1.version;
+                let version = copy.log.find(subject, &view.copies.hasher)?.version;
                 copy.sendable_after(version.max(first) - 1)
                     .next()
                     .filter(|it| it.version == version)

@@ -6,7 +6,6 @@
 //! [fragments](apply_fragment) gets it when it is whole, unless it is given up before.
 
 use crate::error::{Error, Limit};
-use crate::ground::fragments;
 use crate::ground::outcome::Outcome;
 use crate::shared::admission::{self, Contest, Place, Rank, Source, Trust, Verdict};
 use crate::shared::key::{SharedKey, Withheld};
@@ -297,8 +296,7 @@ fn apply_fragment(
         Ok(None) => Outcome::Complete,
         Ok(Some(partial)) => {
             // Validate the reassembled write. Peers would refuse a message with an invalid one.
-            if let Some(bytes) = partial.whole()
-                && let Some(entry) = fragments::entry(fragment.version, bytes)
+            if let Some(entry) = partial.entry()
                 && SharedValue::of(&entry).is_some()
             {
                 admit_freeing_expired(keys, short, &SharedKey::of(key, &entry), peer)

@@ -4,8 +4,7 @@
 use alloc::vec::Vec;
 
 use crate::maps::log::index::Index;
-use crate::maps::log::scan::{Prefix, Quota, entry_at};
-use crate::maps::log::store::{EntryStore, position_in};
+use crate::maps::log::scan::{Prefix, Quota, Scan, entry_at};
 use crate::wire::entry::Entry;
 
 #[derive(Clone, Copy, Debug)]
@@ -25,12 +24,9 @@ pub(crate) struct After<'a> {
 }
 
 impl<'a> After<'a> {
-    pub(super) fn new(store: &'a EntryStore, at: usize) -> Self {
-        let store = match store {
-            EntryStore::Small(small) => Store::Small(small),
-            EntryStore::Large(index) => Store::Large(index),
-        };
-        After { store, at }
+    /// Iterates over all entries of a large log.
+    pub(super) const fn indexed(index: &'a Index) -> Self {
+        After { store: Store::Large(index), at: 0 }
     }
 
     /// Iterates over valid entries that belong to no log.
@@ -47,7 +43,10 @@ impl<'a> After<'a> {
     pub(crate) fn skip_to(&mut self, version: u64) {
         self.at = match self.store {
             Store::Large(index) => index.position(version),
-            Store::Small(small) | Store::One(small, _) => position_in(small, version),
+            Store::Small(small) | Store::One(small, _) => {
+                let first = Scan::new(small).find(|(_, held)| held.version > version);
+                first.map_or(small.len(), |(at, _)| at)
+            }
         };
     }
 

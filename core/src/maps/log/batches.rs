@@ -18,17 +18,6 @@ pub(crate) struct BatchInfo {
     offsets: Box<[u32]>,
 }
 
-/// The effect on a batch when a newer entry changes one of its keys.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Superseded {
-    /// The batch had set the key to a value.
-    pub(crate) had_value: bool,
-    /// The replaced value was the last current value of the batch.
-    pub(crate) was_last_value: bool,
-    /// The batch is still the newest entry about another key.
-    pub(crate) is_needed: bool,
-}
-
 /// The batches of a log, by version. Most logs have none. The map is copy-on-write.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Batches {
@@ -53,16 +42,14 @@ impl Batches {
         }
     }
 
-    /// Records that a newer entry replaces the change of `key` in `entry`, which is a batch.
-    pub(crate) fn supersede(&mut self, entry: &Entry<'_>, key: &[u8]) -> Superseded {
-        let had_value = self.op(entry, key).is_some_and(|op| op.value.is_some());
+    /// Records that a newer entry replaces one change of a batch. Returns what remains of it.
+    pub(crate) fn supersede(&mut self, version: u64, had_value: bool) -> &BatchInfo {
         let batches = self.batches.as_mut().map(Arc::make_mut);
-        let batch = batches.and_then(|batches| batches.get_mut(&entry.version));
+        let batch = batches.and_then(|batches| batches.get_mut(&version));
         let batch = batch.expect("every batch was added");
         batch.ops -= 1;
         batch.values -= u32::from(had_value);
-        let was_last_value = had_value && batch.values == 0;
-        Superseded { had_value, was_last_value, is_needed: batch.ops > 0 }
+        batch
     }
 
     pub(crate) fn get(&self, version: u64) -> Option<&BatchInfo> {

@@ -12,11 +12,9 @@ use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::maps::log::Log;
-use crate::maps::log::counts::Counts;
-use crate::maps::log::index::{Index, KeyHasher};
-use crate::maps::log::store::EntryStore;
+use crate::maps::log::index::KeyHasher;
 use crate::maps::log::subject::{Subject, survives_compaction};
+use crate::maps::log::{EntryStore, Log};
 use crate::wire::entry::{Body, Entry, Op};
 use crate::wire::reserved::is_reserved;
 
@@ -45,19 +43,9 @@ impl Log {
         (end, blocking)
     }
 
-    /// Returns whether a compaction up to `up_to` would remove anything.
-    pub(crate) fn has_removable(&self, up_to: u64, hasher: &KeyHasher) -> bool {
-        self.removable(up_to, hasher).next().is_some()
-    }
-
-    /// Returns the number of entries that a full compaction would remove.
-    pub(crate) fn removable_count(&self, hasher: &KeyHasher) -> usize {
-        self.removable(u64::MAX, hasher).count()
-    }
-
     /// Returns the entries that a compaction up to `up_to` removes: replaced entries, tombstones
     /// and evictions.
-    fn removable<'a>(
+    pub(crate) fn removable<'a>(
         &'a self,
         up_to: u64,
         hasher: &'a KeyHasher,
@@ -84,7 +72,7 @@ impl Log {
         if self.counts.batches.is_empty()
             && let EntryStore::Large(index) = &mut self.store
         {
-            return compact_in_place(Arc::make_mut(index), &mut self.counts, up_to, hasher);
+            return Arc::make_mut(index).compact(&mut self.counts, up_to, hasher);
         }
         let mut deleted = 0;
         let mut removed: Vec<u64> = Vec::new();
@@ -134,32 +122,4 @@ impl Log {
             self.retain(hasher, |entry| next.next_if_eq(&&entry.version).is_none());
         }
     }
-}
-
-/// Compacts a large log that has no batches, and returns the same as [`Log::compact`]. If there is
-/// little to remove, this reads only the removed entries and those added since the last compaction.
-/// So a peer cannot trigger a full scan with each small message.
-///
-/// This does not work with batches: after a tombstone is removed, a remaining batch may hold an
-/// older change of the same key, which the index would have to find.
-fn compact_in_place(index: &mut Index, counts: &mut Counts, up_to: u64, hasher: &KeyHasher) -> u64 {
-    let before = index.len();
-    let deleted = if counts.dead as usize > before / 8 {
-        // The index has one subject for each key and eviction, and for the two `others`. If live
-        // keys and `others` account for all subjects, there is no tombstone or eviction to find.
-        let others = [Subject::Compaction, Subject::Card];
-        let others = others.into_iter().filter_map(|of| index.find(&counts.batches, of, hasher));
-        let is_all_values = index.subjects() <= counts.keys as usize + others.count();
-        index.remove_all_dead(up_to, is_all_values, hasher)
-    } else {
-        index.find_dead();
-        let dead: Vec<usize> = index.dead_up_to(up_to).collect();
-        dead.into_iter().filter_map(|at| index.remove_dead(at, hasher)).max()
-    };
-    counts.dead -= (before - index.len()) as u32;
-    // Removed entries leave holes. Closing them costs a full pass, so wait until they add up.
-    if index.holes() > index.len() / 8 {
-        index.close_holes();
-    }
-    deleted.unwrap_or(0)
 }

@@ -1,7 +1,7 @@
 //! The running counts of a log, updated as entries are added and removed. An entry's *subject* is
 //! what it changes, such as a key or the *card*, a text that the owner publishes beside its keys.
 
-use crate::maps::log::batches::{Batches, Superseded};
+use crate::maps::log::batches::Batches;
 use crate::maps::log::checksum::Checksum;
 use crate::maps::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
@@ -87,22 +87,26 @@ impl Counts {
             }
             return false;
         };
-        let superseded = match older.body {
+        match older.body {
             Body::Batch(_) => {
                 let op = self.batches.op(older, key);
                 if let (Some(checksum), Some(op)) = (&mut self.checksum, op) {
                     checksum.remove_op(older.version, op);
                 }
-                self.batches.supersede(older, key)
+                let had_value = op.is_some_and(|op| op.value.is_some());
+                let rest = self.batches.supersede(older.version, had_value);
+                self.keys -= u32::from(had_value && !is_reserved(key));
+                self.dead += if had_value && rest.values == 0 { len } else { 0 };
+                if rest.ops > 0 {
+                    return true;
+                }
             }
             Body::One(op) if op.value.is_some() => {
                 return self.supersede_value(key, older.bytes, history);
             }
-            _ => Superseded::default(),
-        };
-        self.keys -= u32::from(superseded.had_value && !is_reserved(key));
-        self.dead += if superseded.was_last_value { len } else { 0 };
-        if superseded.is_needed || history && !is_reserved(key) {
+            _ => {}
+        }
+        if history && !is_reserved(key) {
             return true;
         }
         self.dead -= len;

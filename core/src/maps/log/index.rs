@@ -1,7 +1,6 @@
 //! The index of a large log: the offset of each entry, and the newest entry about each *subject*. A
 //! subject is what an entry changes, usually a key. A *batch* is an entry with several keys.
 
-mod holes;
 mod position_set;
 
 use alloc::vec::Vec;
@@ -13,9 +12,10 @@ use crate::ground::memory::reserve_tight;
 use crate::maps::log::batches::Batches;
 use crate::maps::log::counts::Counts;
 use crate::maps::log::index::position_set::PositionSet;
-use crate::maps::log::scan::{Prefix, Quota, entry_at};
-use crate::maps::log::subject::{Relation, Subject};
+use crate::maps::log::scan::{Prefix, Quota, Scan, entry_at};
+use crate::maps::log::subject::{Relation, Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
+use crate::wire::reserved::is_reserved;
 
 /// The hash function for keys. Each host has its own seed, so a peer cannot choose keys that
 /// collide.
@@ -88,22 +88,33 @@ fn hash(subject: Subject<'_>, hasher: &KeyHasher) -> u32 {
 }
 
 impl Index {
-    /// Creates an empty index with capacity for `entries` entries with a total of `len` bytes.
-    pub(crate) fn with_capacity(entries: usize, len: usize) -> Self {
+    /// Indexes a small log, with capacity for `entries` more entries with a total of `len` bytes.
+    pub(crate) fn new(
+        small: &[u8],
+        entries: usize,
+        len: usize,
+        batches: &Batches,
+        hasher: &KeyHasher,
+    ) -> Self {
+        let (entries, len) = (Scan::new(small).count() + entries, small.len() + len);
         let (bytes, locators) = (Vec::with_capacity(len), Vec::with_capacity(entries));
         // Reserve one row per entry, unless the entries are so small that the table would dominate
         // the memory use.
         let newest = HashTable::with_capacity(entries.min(len / 16));
-        Index { bytes, locators, newest, ..Index::default() }
-    }
-
-    /// Appends an entry while a small log is converted to an index. The log has counted it already.
-    pub(crate) fn adopt(&mut self, entry: &Entry<'_>, batches: &Batches, hasher: &KeyHasher) {
-        let mut older = None;
-        Subject::each(entry, |subject, _| {
-            older = self.set_newest(batches, subject, hasher).map(|(at, _)| at);
-        });
-        self.push(entry, older);
+        let mut index = Index { bytes, locators, newest, ..Index::default() };
+        for (_, entry) in Scan::new(small) {
+            let mut older = None;
+            Subject::each(&entry, |subject, _| {
+                older = index.set_newest(batches, subject, hasher).map(|(at, _)| at);
+            });
+            index.push(&entry, older);
+        }
+        for (at, is_newest) in index.newest_flags().into_iter().enumerate() {
+            if !is_newest {
+                index.superseded += index.start(at + 1) - index.start(at);
+            }
+        }
+        index
     }
 
     /// Appends a new entry, and updates `counts`.
@@ -341,6 +352,197 @@ impl Index {
             out.extend_from_slice(&self.bytes[run..end]);
             len = len.saturating_sub(end - run);
         }
+    }
+}
+
+// The removal of entries. An entry is *dead* if a compaction can remove it.
+impl Index {
+    /// The total size of fully replaced entries, in bytes.
+    pub(crate) fn superseded(&self) -> usize {
+        self.superseded
+    }
+
+    /// Compacts a log that has no batches. Returns the highest version of a removed tombstone, or
+    /// 0. If there is little to remove, this reads only the removed entries and those added since
+    /// the last compaction. So a peer cannot trigger a full scan with each small message.
+    ///
+    /// This does not work with batches: after a tombstone is removed, a remaining batch may hold an
+    /// older change of the same key, which the index would have to find.
+    pub(crate) fn compact(&mut self, counts: &mut Counts, up_to: u64, hasher: &KeyHasher) -> u64 {
+        let before = self.len();
+        let deleted = if counts.dead as usize > before / 8 {
+            // The index has one subject for each key and eviction, and for the two `others`. If
+            // live keys and `others` account for all subjects, it has no tombstone or eviction.
+            let others = [Subject::Compaction, Subject::Card];
+            let others = others.into_iter().filter_map(|of| self.find(&counts.batches, of, hasher));
+            let is_all_values = self.subjects() <= counts.keys as usize + others.count();
+            self.remove_all_dead(up_to, is_all_values, hasher)
+        } else {
+            self.find_dead();
+            let dead = self.dead.positions().take_while(|at| self.entry(*at).version <= up_to);
+            let dead: Vec<usize> = dead.collect();
+            dead.into_iter().filter_map(|at| self.remove_dead(at, hasher)).max()
+        };
+        counts.dead -= (before - self.len()) as u32;
+        // Removed entries leave holes. Closing them costs a full pass, so wait until they add up.
+        if self.holes > self.len() / 8 {
+            self.close_holes();
+        }
+        deleted.unwrap_or(0)
+    }
+
+    /// For each position, whether its entry is the newest one about a subject.
+    fn newest_flags(&self) -> Vec<bool> {
+        let mut flags = alloc::vec![false; self.locators.len()];
+        self.newest.iter().for_each(|held| flags[held.position as usize] = true);
+        flags
+    }
+
+    /// Whether the entry at position `at` is a tombstone or an eviction.
+    fn is_removal(&self, at: usize) -> bool {
+        let entry = self.entry(at);
+        Subject::of(&entry).is_some_and(|subject| !survives_compaction(subject, entry.ops().next()))
+    }
+
+    /// Adds replaced entries, tombstones and evictions to `dead`. The log must have no batches.
+    /// Only entries added since the last call are read, because each links to the entry that it
+    /// replaced.
+    fn find_dead(&mut self) {
+        for at in self.searched..self.locators.len() {
+            let older = self.locators[at].older;
+            if older == HOLE {
+                continue;
+            }
+            if older < OLDER_REMOVED && !self.is_hole(older as usize) {
+                self.dead.add(older as usize);
+            }
+            if self.is_removal(at) {
+                self.dead.add(at);
+            }
+        }
+        self.searched = self.locators.len();
+    }
+
+    fn is_hole(&self, at: usize) -> bool {
+        self.locators[at].older == HOLE
+    }
+
+    /// Removes the dead entry at position `at`. The log must have no batches. Returns the entry's
+    /// version if it was the current tombstone of a key that readers see.
+    fn remove_dead(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
+        let Index { bytes, locators, newest, .. } = self;
+        let entry = entry_at(bytes, locators[at].start as usize);
+        let (version, len) = (entry.version, entry.bytes.len());
+        let is_visible = entry.ops().any(|op| !is_reserved(op.key));
+        let is_its_row = |held: &Row| held.position as usize == at;
+        let mut is_tombstone = false;
+        if let Some(subject) = Subject::of(&entry)
+            && let Ok(row) = newest.find_entry(Row::spread(hash(subject, hasher)), is_its_row)
+        {
+            row.remove();
+            is_tombstone = is_visible;
+        } else {
+            self.superseded -= len;
+        }
+        self.remove(at);
+        self.dead.remove(at);
+        is_tombstone.then_some(version)
+    }
+
+    /// Removes all dead entries up to version `up_to` in one full pass, and returns the highest
+    /// version of a removed tombstone. The log must have no batches. With `is_all_values`, the
+    /// caller guarantees that no current entry is a tombstone or an eviction.
+    fn remove_all_dead(
+        &mut self,
+        up_to: u64,
+        is_all_values: bool,
+        hasher: &KeyHasher,
+    ) -> Option<u64> {
+        let newest = self.newest_flags();
+        let mut deleted = None;
+        for (at, is_newest) in newest.into_iter().enumerate().take(self.position(up_to)) {
+            if self.is_hole(at) || (is_newest && is_all_values) {
+                continue;
+            }
+            if !is_newest {
+                self.superseded -= self.start(at + 1) - self.start(at);
+                self.remove(at);
+            } else if self.is_removal(at) {
+                deleted = self.remove_dead(at, hasher).or(deleted);
+            }
+        }
+        // `dead` is outdated now, so the next `find_dead` starts from the beginning.
+        (self.dead, self.searched) = (PositionSet::default(), 0);
+        deleted
+    }
+
+    /// Turns the entry at position `at` into a hole.
+    fn remove(&mut self, at: usize) {
+        self.holes += self.start(at + 1) - self.start(at);
+        self.removed += 1;
+        self.locators[at].older = HOLE;
+    }
+
+    /// The size of all holes, in bytes.
+    pub(crate) fn holes(&self) -> usize {
+        self.holes
+    }
+
+    /// Moves the entries together, so that there are no more holes.
+    fn close_holes(&mut self) {
+        let Index { bytes, locators, newest, holes, removed, dead, searched, .. } = self;
+        *searched -= locators[..*searched].iter().filter(|locator| locator.older == HOLE).count();
+        let mut moved = Vec::with_capacity(locators.len());
+        let mut kept = 0;
+        // Each run of entries between two holes is moved down at once.
+        let (mut gap, mut run) = (0, 0);
+        for at in 0..locators.len() {
+            let Locator { start, older } = locators[at];
+            if older == HOLE {
+                let start = start as usize;
+                let end = locators.get(at + 1).map_or(bytes.len(), |next| next.start as usize);
+                if run < start {
+                    bytes.copy_within(run..start, run - gap);
+                }
+                gap += end - start;
+                run = end;
+                moved.push(OLDER_REMOVED);
+                continue;
+            }
+            let older = if older < OLDER_REMOVED { moved[older as usize] } else { older };
+            locators[kept] = Locator { start: start - gap as u32, older };
+            moved.push(kept as u32);
+            kept += 1;
+        }
+        bytes.copy_within(run.., run - gap);
+        bytes.truncate(bytes.len() - gap);
+        locators.truncate(kept);
+        newest.iter_mut().for_each(|held| held.position = moved[held.position as usize]);
+        (*holes, *removed) = (0, 0);
+        for at in core::mem::take(dead).positions() {
+            dead.add(moved[at] as usize);
+        }
+        // Release memory if the buffer is mostly empty, as it is unlikely to fill up soon.
+        if bytes.len() < bytes.capacity() / 4 {
+            self.shrink_to_fit();
+        }
+    }
+
+    /// Whether less than a quarter of the hash table's capacity is used.
+    pub(crate) fn is_table_oversized(&self) -> bool {
+        self.newest.len() < self.newest.capacity() / 4
+    }
+
+    /// Releases all spare capacity.
+    pub(crate) fn shrink_to_fit(&mut self) {
+        self.bytes.shrink_to_fit();
+        self.locators.shrink_to_fit();
+        self.shrink_keys_to_fit();
+    }
+
+    /// Releases the spare capacity of the hash table.
+    pub(crate) fn shrink_keys_to_fit(&mut self) {
+        self.newest.shrink_to_fit(|held| Row::spread(held.hash));
     }
 }
 

@@ -197,11 +197,10 @@ fn without_history_overwriting_takes_no_more_memory() {
         log.append(&entry, false, &hasher);
         // Holes make up at most half of the bytes, and all entries have about the same size.
         assert!(stored(&log).len() <= 2 * log.len() + bytes.len());
-        let locators = log.store.position(u64::MAX);
-        assert!(
-            matches!(log.store, EntryStore::Small(_)) || locators as u64 <= 3 * KEYS,
-            "{locators} locators"
-        );
+        if let EntryStore::Large(index) = &log.store {
+            let locators = index.position(u64::MAX);
+            assert!(locators as u64 <= 3 * KEYS, "{locators} locators");
+        }
     }
     assert_eq!(log.newest().len() as u64, KEYS);
     assert!(stored(&log).capacity() <= 4 * log.len(), "spare capacity is released");
