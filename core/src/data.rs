@@ -16,12 +16,14 @@ use crate::maps::change::OwnChange;
 use crate::maps::copy::Replica;
 use crate::maps::own::{OwnSink, OwnWriter};
 use crate::records::queue::Queue;
+use crate::records::record::{Record, put_copy, put_spans};
 use crate::round::flow::Flow;
 use crate::seal::Secret;
 use crate::shared::key::SharedKey;
 use crate::shared::view::SharedRef;
 use crate::shared::writer::{SharedSink, SharedWriter};
 use crate::state::State;
+use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::short::ShortId;
 
@@ -147,8 +149,10 @@ impl Sink for Sinks {
     }
 
     fn on_clock_jump(&mut self, clock: Clock) {
-        if let Some(queue) = &mut self.queue {
-            queue.push_clock(clock);
+        if let Some(queue) = &mut self.queue
+            && queue.storage() != Storage::Closed
+        {
+            queue.push(|out| Record::Clock(clock).put(out));
         }
     }
 }
@@ -166,7 +170,11 @@ impl SharedSink for Sinks {
     #[inline]
     fn on_shared_write(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>) {
         if let Some(queue) = &mut self.queue {
-            queue.push_shared(map, short, new);
+            queue.push(|out| {
+                put_copy(out, Held::Key(*new));
+                // If needed, record that the old value was replaced.
+                put_spans(out, map, map.stored_succession(short, new));
+            });
         }
     }
 
@@ -175,9 +183,12 @@ impl SharedSink for Sinks {
         self.outbox.add(Item { short, source: Source::own(writer), version });
     }
 
+    /// Stores the key again, because a recovered host must not gossip it either.
     fn on_key_ahead(&mut self, key: SharedKey<'_>) {
-        if let Some(queue) = &mut self.queue {
-            queue.push_key_ahead(key);
+        if let Some(queue) = &mut self.queue
+            && queue.storage() != Storage::Closed
+        {
+            queue.push(|out| put_copy(out, Held::Key(key)));
         }
     }
 }

@@ -30,7 +30,6 @@ pub(crate) mod sections;
 mod spans;
 mod stamp;
 mod stubs;
-mod tie_cache;
 pub(crate) mod view;
 pub(crate) mod writer;
 

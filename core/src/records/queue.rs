@@ -3,14 +3,9 @@
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::ground::clock::Clock;
 use crate::ground::sink::Storage;
 use crate::maps::change::OwnChange;
-use crate::records::record::{Record, put_copy, put_spans};
-use crate::shared::key::SharedKey;
-use crate::shared::view::SharedRef;
-use crate::state::held::Held;
-use crate::wire::short::ShortId;
+use crate::records::record::Record;
 
 /// The queue of changes that are not stored yet, and the status of the store.
 #[derive(Debug, Default)]
@@ -68,29 +63,6 @@ impl Queue {
     pub(crate) fn push_own(&mut self, change: &OwnChange<'_>) {
         self.is_starting |= !self.is_relaxed && matches!(change, OwnChange::Start { .. });
         self.push(|out| change.put(out));
-    }
-
-    /// Queues a write of a shared key. If needed, adds a record that its old value was replaced.
-    pub(crate) fn push_shared(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>) {
-        self.push(|out| {
-            put_copy(out, Held::Key(*new));
-            put_spans(out, map, map.stored_succession(short, new));
-        });
-    }
-
-    /// Queues the clock after a jump.
-    pub(crate) fn push_clock(&mut self, clock: Clock) {
-        if self.storage() != Storage::Closed {
-            self.push(|out| Record::Clock(clock).put(out));
-        }
-    }
-
-    /// Queues a shared key again whose write time lies too far in the future after a clock jump.
-    /// The host has stopped gossiping that key, and a recovered host must not gossip it either.
-    pub(crate) fn push_key_ahead(&mut self, key: SharedKey<'_>) {
-        if self.storage() != Storage::Closed {
-            self.push(|out| put_copy(out, Held::Key(key)));
-        }
     }
 
     /// Queues the record that `put` encodes.

@@ -4,9 +4,9 @@
 //! contains the time of the write.
 
 use core::cmp::Ordering;
+use core::sync::atomic::{AtomicU16, Ordering::Relaxed};
 
 use crate::ground::memory::{COPY_COST, COPY_LEN, Cost, Size};
-use crate::shared::tie_cache::TieCache;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
 use crate::wire::shared::{SharedValue, TIE_BITS, tie};
@@ -139,5 +139,28 @@ impl<'a> SharedKey<'a> {
         }
         let entry = Size { len: self.bytes.len(), entries: 1, keys: 1, batches: 0 };
         Cost { memory: COPY_COST + self.key.len() + entry.memory(), stored }
+    }
+}
+
+/// The tie-breaker of a key plus one, or 0 until it is first needed. Read-only views can fill it.
+/// Listing the keys for a peer needs every tie-breaker, and computing one hashes the whole value.
+#[derive(Debug, Default)]
+pub(crate) struct TieCache(AtomicU16);
+
+impl TieCache {
+    /// Returns the tie-breaker. `compute` must return it, and it must have at most 15 bits.
+    fn get_or(&self, compute: impl FnOnce() -> u64) -> u64 {
+        if let Some(tie) = self.0.load(Relaxed).checked_sub(1) {
+            return tie.into();
+        }
+        let tie = compute();
+        self.0.store(tie as u16 + 1, Relaxed);
+        tie
+    }
+}
+
+impl Clone for TieCache {
+    fn clone(&self) -> Self {
+        TieCache(self.0.load(Relaxed).into())
     }
 }

@@ -11,7 +11,7 @@ use core::ops::Range;
 
 use crate::read_count;
 use crate::shared::blocks::Address;
-use crate::shared::tie_cache::TieCache;
+use crate::shared::key::TieCache;
 use crate::wire::short::ShortId;
 
 /// The maximum number of rows in a new chunk. With smaller chunks, cloning the table takes longer.

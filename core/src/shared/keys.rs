@@ -81,7 +81,7 @@ pub(crate) struct Counts {
 pub(crate) struct Index {
     remembered: Remembered,
     stubs: Stubs,
-    own_span: OwnSpan,
+    pub(super) own_span: OwnSpan,
     /// The time up to which the journal contains the expiries.
     feed_ms: u64,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
@@ -143,10 +143,6 @@ impl<'a> Keys<'a> {
 
     pub(super) const fn ledger_mut(&mut self) -> &mut Ledger {
         &mut self.view.ledger
-    }
-
-    pub(super) const fn own_span(&mut self) -> &mut OwnSpan {
-        &mut self.index.own_span
     }
 
     pub(super) fn is_participant(&self, short: ShortId) -> bool {
@@ -307,16 +303,6 @@ impl<'a> Keys<'a> {
         self.account(short, before, after);
     }
 
-    /// Replaces a key's entry by another form of the same write, without a record in the journal.
-    fn rewrite(&mut self, short: ShortId, new: &SharedKey<'_>) {
-        let mut before = Footprint::default();
-        self.view.keys.put(short, new, |old| {
-            before = old.as_ref().map(Footprint::of).unwrap_or_default();
-            old.map_or(0, |old| old.changed_at)
-        });
-        self.account(short, before, Footprint::of(new));
-    }
-
     /// Removes a key, without a record in the journal.
     pub(crate) fn remove(&mut self, short: ShortId) {
         let Some(before) = self.get(short).as_ref().map(Footprint::of) else { return };
@@ -466,7 +452,11 @@ impl Keys<'_> {
         let key = held.key.to_vec();
         let mut bytes = Vec::new();
         write.stub(held.order().1).put(&mut bytes, &key, Stamp { lowest: held.version, bits: 0 });
-        self.rewrite(short, &SharedKey::new(&key, &bytes));
+        // The stub is another form of the same write, so the journal gets no record.
+        let (before, changed_at) = (Footprint::of(&held), held.changed_at);
+        let stub = SharedKey::new(&key, &bytes);
+        self.view.keys.put(short, &stub, |_| changed_at);
+        self.account(short, before, Footprint::of(&stub));
     }
 }
 
@@ -494,16 +484,14 @@ impl Keys<'_> {
 
     /// Removes a shared key, and records its removal for the change feed.
     fn forget(&mut self, short: ShortId) {
-        let Some(copy) = self.get(short) else {
-            return;
-        };
-        let changed_at = copy.changed_at;
-        if self.read().value_at(&copy, || self.index.feed_ms).is_some() {
-            let writer = copy.write().map_or_else(Vec::new, |shared| shared.writer.to_vec());
-            let key = copy.key.to_vec();
-            self.ground.journal.note_forgotten(&writer, 0, ForgottenKind::Shared(key.into()));
+        let Some(copy) = self.view.get(short) else { return };
+        if self.read().value_at(&copy, || self.index.feed_ms).is_some()
+            && let Some(write) = copy.write()
+        {
+            let kind = ForgottenKind::Shared(copy.key.into());
+            self.ground.journal.note_forgotten(write.writer, 0, kind);
         }
-        self.ground.journal.note_forgotten_shared(changed_at);
+        self.ground.journal.note_forgotten_shared(copy.changed_at);
         self.remove(short);
     }
 

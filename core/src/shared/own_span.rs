@@ -90,7 +90,11 @@ impl OwnSpan {
         found: Succession,
     ) {
         if let Some((writer, version)) = found.replaced {
-            self.note_replaced(ledger, key, writer, version);
+            if writer == self.writer && (self.steady.0..self.steady.1).contains(&version) {
+                self.cover_own(ledger, version);
+            } else {
+                ledger.add(Span { key, writer, from: version, to: version });
+            }
         }
         self.uncovered = self.uncovered.saturating_add(found.adds_uncovered.into());
         if found.adds_uncovered && self.uncovered >= MAX_UNCOVERED && self.steady.0 < self.steady.1
@@ -98,15 +102,6 @@ impl OwnSpan {
             let newest = version.min(self.steady.1 - 1);
             self.uncovered = 0;
             self.cover_own(ledger, newest);
-        }
-    }
-
-    /// Records that a newer write has replaced the permanent value of `key` with this version.
-    fn note_replaced(&mut self, ledger: &mut Ledger, key: ShortId, writer: ShortId, version: u64) {
-        if writer == self.writer && (self.steady.0..self.steady.1).contains(&version) {
-            self.cover_own(ledger, version);
-        } else {
-            ledger.add(Span { key, writer, from: version, to: version });
         }
     }
 

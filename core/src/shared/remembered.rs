@@ -45,18 +45,13 @@ impl Retention {
         (self.end_ms > 0 && self.withheld.is_none()).then_some(self.expiring(short))
     }
 
-    /// The key's item for `Remembered::values`, if it has a TTL and a value.
-    fn valued(&self, short: ShortId) -> Option<Expiring> {
-        (self.end_ms > 0 && self.has_value).then_some(self.expiring(short))
-    }
-
     const fn expiring(&self, short: ShortId) -> Expiring {
         Expiring { end_ms: self.end_ms, version: self.version, short }
     }
 }
 
 /// A key with a TTL. These sort by their expiry times.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Expiring {
     pub(crate) end_ms: u64,
     pub(crate) version: u64,
@@ -75,7 +70,7 @@ impl Expiring {
 }
 
 /// The fields of `Expiring`, reordered to sort by version.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct ByVersion {
     version: u64,
     short: ShortId,
@@ -83,17 +78,11 @@ struct ByVersion {
 }
 
 /// A sorted map whose greatest keys are *on top*, up to a fixed number.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Ranking<K, V> {
     top: BTreeMap<K, V>,
     /// The other keys. It is empty unless `top` is full.
     rest: BTreeMap<K, V>,
-}
-
-impl<K, V> Default for Ranking<K, V> {
-    fn default() -> Self {
-        Ranking { top: BTreeMap::new(), rest: BTreeMap::new() }
-    }
 }
 
 impl<K: Copy + Ord, V> Ranking<K, V> {
@@ -201,24 +190,15 @@ impl Remembered {
     /// Adds a key to the lists that it belongs on, or removes it from them.
     fn set_listed(&mut self, short: ShortId, retention: Retention, is_listed: bool) {
         let Retention { version, end_ms, has_value, withheld } = retention;
-        let set = |list: &mut Sorted, number: u64| {
-            if is_listed {
-                list.insert((number, short))
-            } else {
-                list.remove(&(number, short))
-            };
-        };
-        match retention.valued(short) {
-            Some(key) if is_listed => drop(self.values.insert(key)),
-            Some(key) => drop(self.values.remove(&key)),
-            None => {}
+        if end_ms > 0 && has_value {
+            set(&mut self.values, retention.expiring(short), is_listed);
         }
         match withheld {
-            Some(Withheld::Displaced) => set(&mut self.displaced, end_ms),
-            Some(Withheld::Ahead) => set(&mut self.ahead, version),
-            Some(Withheld::Dead) => set(&mut self.dead, version),
+            Some(Withheld::Displaced) => set(&mut self.displaced, (end_ms, short), is_listed),
+            Some(Withheld::Ahead) => set(&mut self.ahead, (version, short), is_listed),
+            Some(Withheld::Dead) => set(&mut self.dead, (version, short), is_listed),
             None if end_ms > 0 => {}
-            None if !has_value => set(&mut self.deleted, version),
+            None if !has_value => set(&mut self.deleted, (version, short), is_listed),
             None if is_listed => self.permanent += 1,
             None => self.permanent -= 1,
         }
@@ -363,6 +343,15 @@ impl Remembered {
         let (from, to) = (Expiring::after(one.min(other)), Expiring::after(one.max(other)));
         let keys = self.by_end.rest.range(from..to).chain(self.by_end.top.range(from..to));
         keys.map(|(key, ())| *key).filter(|key| !self.values.contains(key))
+    }
+}
+
+/// Adds an item to a list, or removes it.
+fn set<T: Ord>(list: &mut BTreeSet<T>, item: T, is_listed: bool) {
+    if is_listed {
+        list.insert(item);
+    } else {
+        list.remove(&item);
     }
 }
 

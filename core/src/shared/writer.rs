@@ -192,8 +192,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
     fn write_time(&mut self) -> Duration {
         let now = self.keys.read().now();
         if self.writes.unsaved.is_empty() && !self.keys.env().is_untimed() {
-            let writer = self.keys.own.short;
-            self.keys.own_span().note_time(writer, version_at(now));
+            self.keys.index.own_span.note_time(self.keys.own.short, version_at(now));
         }
         now
     }
@@ -249,13 +248,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         let is_yielding = now.is_zero() && held.is_some();
         if self.keys.env().is_untimed() && !is_yielding {
             // With a file, the write outlives this process, which could not warn of it later.
-            self.keys
-                .index
-                .losses
-                .untimed
-                .add(value.is_some() && end_ms > 0 || storage != Storage::None);
+            let needs_time = value.is_some() && end_ms > 0 || storage != Storage::None;
+            self.keys.index.losses.untimed.add(needs_time);
         }
-        self.count_write(self.keys.own.short, version, end_ms);
+        self.count_write(version, end_ms);
         self.writes.last = Some((short, version));
         self.sink.on_write(key.len() + bytes.len());
         self.sink.on_shared_write(self.keys.read(), short, &new);
@@ -284,10 +280,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         (version <= end && map.too_far_ahead(end).is_none()).then_some(end)
     }
 
-    fn count_write(&mut self, writer: ShortId, version: u64, end_ms: u64) {
+    fn count_write(&mut self, version: u64, end_ms: u64) {
         // The ledger concerns only keys without a TTL.
         if end_ms == 0 {
-            self.keys.own_span().note_write(writer, version);
+            self.keys.index.own_span.note_write(self.keys.own.short, version);
         }
         self.keys.index.counts.writes += 1;
         let until_ms = if end_ms == 0 { u64::MAX } else { end_ms };
@@ -308,7 +304,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
 
     /// Hides a value and stops gossiping it, because a peer has objected that it is dead.
     pub(super) fn accept_objection(&mut self, Objection { key, version, span }: Objection) {
-        let (lowest, highest) = self.keys.own_span().versions.unwrap_or_default();
+        let (lowest, highest) = self.keys.index.own_span.versions.unwrap_or_default();
         let Some(copy) = self.keys.get(key) else { return };
         let Some(write) = copy.write() else { return };
         if copy.gossiped_version() != version || !write.is_permanent() {
@@ -324,7 +320,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             let draft = Unversioned { key: &name, value: value.as_deref(), end_ms: 0, now };
             if self.write(span.1, draft).is_ok() {
                 // Restore the bounds, because the new version lies in the earlier process's time.
-                self.keys.own_span().versions = Some((lowest, highest));
+                self.keys.index.own_span.versions = Some((lowest, highest));
                 return;
             }
         }
