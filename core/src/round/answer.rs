@@ -178,7 +178,7 @@ fn differences(message: &Message<'_>, summary: Summary) -> Option<usize> {
         // The peer did the comparison, so its delta, want and `more` sections add up to all
         // differences.
         Coverage::Nothing if message.kind == Kind::SynAck => {
-            let sent = message.delta.iter().flat_map(|delta| delta.participants());
+            let sent = message.updates();
             let wanted = message.want.iter().flat_map(|want| want.lines());
             let left = message.more.and_then(|more| usize::try_from(more.left).ok()).unwrap_or(0);
             let froms = sent.map(|updates| updates.from).chain(wanted.map(|line| line.from));

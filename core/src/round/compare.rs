@@ -19,7 +19,7 @@ use crate::sketch::peel::{Difference, peel};
 use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::bounds::{EVICTED, MAX_GENERATION};
-use crate::wire::digest::{Digest, DigestLine};
+use crate::wire::digest::{Digest, DigestLine, Range};
 use crate::wire::lines::{CatchUpLine, FragmentLine, Lines};
 use crate::wire::message::{Kind, Message};
 use crate::wire::part::Slice;
@@ -95,10 +95,7 @@ impl<'a> Missing<'a> {
         payload: Payload,
         partial: Option<(u64, u64)>,
     ) -> Self {
-        let from = match payload {
-            Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
-            Payload::HeaderOnly(_) => u64::MAX,
-        };
+        let from = payload.start().unwrap_or(u64::MAX);
         let label = match view.into() {
             Some(view) if !copy.is_key() => Label::new(&view.copies, &view.env, short, from),
             _ => None,
@@ -107,12 +104,15 @@ impl<'a> Missing<'a> {
         Missing { short, copy, payload, updates, partial, label, is_put: Cell::new(false) }
     }
 
+    fn key(short: ShortId, key: SharedKey<'a>, partial: Option<(u64, u64)>) -> Self {
+        Missing::new(None, short, Held::Key(key), Payload::Updates(0), partial)
+    }
+
     /// Returns the updates that one line of a want asks for, if the host can send any.
     pub(crate) fn wanted(view: &'a View, WantLine { short, from }: WantLine) -> Option<Self> {
         match view.held(short)? {
             Held::Map(copy) => Missing::after(view, short, copy, from),
-            key => (key.numbers().1 > 0)
-                .then(|| Missing::new(view, short, key, Payload::Updates(0), None)),
+            Held::Key(key) => (key.gossiped_version() > 0).then(|| Missing::key(short, key, None)),
         }
     }
 
@@ -149,6 +149,8 @@ struct Comparer<'a, 'm> {
     fragments: PeekableLines<'m, FragmentLine>,
     /// Whether the peer's message contains a sketch.
     is_sketch: bool,
+    /// The lines of the message are sorted by their distance from the start of this range.
+    range: Range,
     found: Comparison<'a>,
 }
 
@@ -167,6 +169,7 @@ impl<'a> Comparison<'a> {
             catch_ups: message.catch_up.into_iter().flatten().peekable(),
             fragments: message.fragments.into_iter().flatten().peekable(),
             is_sketch: message.sketch.is_some(),
+            range: message.digest.map_or(Range::COMPLETE, |digest| digest.range),
             found: Comparison::default(),
         };
         if let Some(slice) = slice
@@ -206,15 +209,9 @@ impl<'a> Comparison<'a> {
 
 impl<'a> Comparer<'a, '_> {
     /// Compares the local `copy` with the generation and version that the peer has `reached`.
-    ///
-    /// `distance` returns the sort key of the message's lines. Calls must follow that order.
-    fn participant(
-        &mut self,
-        short: ShortId,
-        copy: Option<Held<'a>>,
-        reached: Option<(u64, u64)>,
-        distance: impl Fn(ShortId) -> u64,
-    ) {
+    /// Calls must follow the order of the message's lines.
+    fn participant(&mut self, short: ShortId, copy: Option<Held<'a>>, reached: Option<(u64, u64)>) {
+        let distance = |short| self.range.distance(short);
         let here = distance(short);
         while self.catch_ups.next_if(|line| distance(line.short) < here).is_some() {}
         while self.fragments.next_if(|line| distance(line.short) < here).is_some() {}
@@ -256,13 +253,7 @@ impl<'a> Comparer<'a, '_> {
         let order = key.compare(theirs.reached, self.is_sketch);
         self.found.summary.differences += usize::from(order != Ordering::Equal);
         match order {
-            Ordering::Greater => self.found.missing.push(Missing::new(
-                self.view,
-                short,
-                Held::Key(key),
-                Payload::Updates(0),
-                theirs.partial,
-            )),
+            Ordering::Greater => self.found.missing.push(Missing::key(short, key, theirs.partial)),
             Ordering::Less => {
                 let line = WantLine { short, from: 0 };
                 self.found.wants.push(Wanted { line, is_held: true, is_map: false });
@@ -297,7 +288,7 @@ impl<'a> Comparer<'a, '_> {
             if short == view.own_short() && reached.is_some() {
                 own = reached;
             }
-            self.participant(short, copy, reached, distance);
+            self.participant(short, copy, reached);
         };
         while let Some(line) = lines.next_if(|line| distance(line.short) < distance(part.first)) {
             compare(line.short, view.held(line.short), Some(line));
@@ -362,7 +353,7 @@ impl<'a> Comparer<'a, '_> {
             if short == view.own_short() {
                 self.found.summary.own = reached.or(Some((view.generation(), 0)));
             }
-            self.participant(short, copy, reached, |short| short);
+            self.participant(short, copy, reached);
         }
         self.found.summary.differences = peeled.found;
         if is_complete {
@@ -388,7 +379,7 @@ impl<'a> Comparer<'a, '_> {
             for by in peeled.differences {
                 let key = view.held(by.short);
                 if let Ok(reached) = add_difference(key, by) {
-                    self.participant(by.short, key, reached, |short| short);
+                    self.participant(by.short, key, reached);
                 }
             }
             let next = if peeled.is_complete { slice.end } else { slice.first };
@@ -415,7 +406,7 @@ impl<'a> Comparer<'a, '_> {
                 0 => None,
                 from => Some((copy.reached().0, from)),
             };
-            self.participant(short, Some(copy), reached, |short| short);
+            self.participant(short, Some(copy), reached);
         }
         // A want does not describe the peer's full state, so no requests can be derived from it.
         self.found.wants.clear();

@@ -20,6 +20,16 @@ pub(crate) enum Payload {
     WithKeepList { from: u64, catch_up: CatchUp, is_required: bool },
 }
 
+impl Payload {
+    /// The version after which the updates start, or `None` if no updates are sent.
+    pub(super) const fn start(self) -> Option<u64> {
+        match self {
+            Payload::Updates(from) | Payload::WithKeepList { from, .. } => Some(from),
+            Payload::HeaderOnly(_) => None,
+        }
+    }
+}
+
 /// The state of the peer's copy of one participant, according to the peer's message.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct PeerCopy {

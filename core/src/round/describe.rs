@@ -164,11 +164,7 @@ impl Request {
         match self {
             Request::Nothing => true,
             Request::Want(wanted) => wanted.is_empty(),
-            Request::Sketch { .. }
-            | Request::Digest(_)
-            | Request::Rest(_)
-            | Request::Sweep(_)
-            | Request::Slice { .. } => false,
+            _ => false,
         }
     }
 
@@ -295,7 +291,7 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
     let range_len = if range == Range::COMPLETE { 1 } else { 17 };
     let mut lines =
         RequestSections::new(RequestKind::Digest(range), space.saturating_sub(range_len));
-    let mut before = digest::LineCodec::start(range);
+    let mut codec = digest::LineCodec::start(range);
     let mut end = None;
     for (short, copy) in view.in_range(range) {
         let (generation, max_version) = match copy.line() {
@@ -303,13 +299,11 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
             None if view.summary.unfinished.contains(&short) => (0, 0),
             None => continue,
         };
-        let mut next = before;
         let line = DigestLine { short, generation, max_version };
-        if !lines.add(Some((short, view)), |out| next.put(out, &line)) {
+        if !lines.add(Some((short, view)), |out| codec.put(out, &line)) {
             end = Some(short);
             break;
         }
-        before = next;
     }
     let last = end.map_or(range.last, |end| end.wrapping_sub(1));
     lines.kind = RequestKind::Digest(Range { last, ..range });
@@ -319,16 +313,11 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
 /// Encodes a want for as many of `wanted` as fit into `space` bytes.
 fn want(view: &View, wanted: &[Wanted], rng: &mut Rng, space: usize) -> RequestSections {
     let write = |wanted: &[Wanted]| {
-        let (mut lines, mut before) =
-            (RequestSections::new(RequestKind::Want, space), want::LineCodec::default());
+        let mut lines = RequestSections::new(RequestKind::Want, space);
+        let mut codec = want::LineCodec::default();
         let fits = |wanted: &&Wanted| {
             let copy = wanted.is_held.then_some((wanted.line.short, view));
-            let mut next = before;
-            let fits = lines.add(copy, |out| next.put(out, &wanted.line));
-            if fits {
-                before = next;
-            }
-            fits
+            lines.add(copy, |out| codec.put(out, &wanted.line))
         };
         let count = wanted.iter().take_while(fits).count();
         (lines, count)

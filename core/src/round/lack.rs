@@ -27,16 +27,12 @@ impl Lack {
             return None;
         }
         let (copy, is_shared) = (copy.head(), copy.is_key());
-        let to = copy.max_version;
-        match *payload {
-            _ if is_shared => Some(Lack { subject: (*short, to), from: 0, to, is_shared }),
-            Payload::Updates(from) | Payload::WithKeepList { from, .. } => {
-                Some(Lack { subject: (*short, copy.generation), from, to, is_shared })
-            }
-            Payload::HeaderOnly(EVICTED) => {
-                Some(Lack { subject: (*short, copy.generation), from: 0, to: EVICTED, is_shared })
-            }
-            Payload::HeaderOnly(_) => None,
-        }
+        let (from, to) = match payload {
+            _ if is_shared => (0, copy.max_version),
+            Payload::HeaderOnly(EVICTED) => (0, EVICTED),
+            _ => (payload.start()?, copy.max_version),
+        };
+        let subject = (*short, if is_shared { to } else { copy.generation });
+        Some(Lack { subject, from, to, is_shared })
     }
 }

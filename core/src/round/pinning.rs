@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use crate::maps::perishable::is_perishable;
 use crate::round::compare::Missing;
 use crate::round::context::Context;
-use crate::round::decide::{Payload, PeerCopy, decide};
+use crate::round::decide::{PeerCopy, decide};
 use crate::state::held::Held;
 use crate::state::pins::Pin;
 use crate::state::view::View;
@@ -77,9 +77,7 @@ fn rest<'a>(
     now: &Missing<'_>,
     message: &Message<'_>,
 ) -> Option<Missing<'a>> {
-    let (Payload::Updates(from) | Payload::WithKeepList { from, .. }) = now.payload else {
-        return None;
-    };
+    let from = now.payload.start()?;
     let Missing { short, partial, .. } = *now;
     let (generation, _) = now.copy.reached();
     let payload = match pinned {

@@ -41,10 +41,7 @@ impl<'a> Missing<'a> {
     /// Returns how many of this participant's two numbers differ between the hosts: 1 if only the
     /// peer's version is behind, and 2 if the peer also lacks the generation.
     pub(crate) fn numbers(&self) -> u64 {
-        match self.payload {
-            Payload::Updates(1..) | Payload::WithKeepList { from: 1.., .. } => 1,
-            _ => 2,
-        }
+        if self.payload.start().is_some_and(|from| from > 0) { 1 } else { 2 }
     }
 
     /// An upper bound on the size of the participant delta without updates.
@@ -145,15 +142,7 @@ impl<'a> Missing<'a> {
         put_header(out, copy.id, copy.generation, from);
         let all = copy.max_version.max(from);
         let horizon = copy.horizon.max(all);
-        let keep_list = &keep.list;
-        let trailer = |to| Trailer {
-            to,
-            gc_version: copy.gc_version,
-            horizon,
-            keep: keep_list,
-            fragment: None,
-            is_shared: self.copy.is_key(),
-        };
+        let trailer = |to| Trailer { horizon, ..self.trailer(to, &keep.list) };
 
         // Measure the trailer first, to know the space for updates. Allow for the horizon (the
         // highest version known to exist), which is written if any updates are omitted.
@@ -165,7 +154,7 @@ impl<'a> Missing<'a> {
         let prefix = self.updates.prefix(Quota { bytes, ..space });
 
         let to = if prefix.next_len.is_none() { all } else { prefix.last.max(from) };
-        if to == from && keep_list.is_empty() {
+        if to == from && keep.list.is_empty() {
             return None;
         }
         varint::put(out, prefix.len as u64);
@@ -235,15 +224,14 @@ impl<'a> Missing<'a> {
         };
         put_header(out, copy.id, copy.generation, from);
         varint::put(out, 0);
-        let horizon = copy.horizon.max(copy.max_version);
-        let trailer = Trailer {
-            to: from,
-            gc_version: copy.gc_version,
-            horizon,
-            keep: &keep,
-            fragment: Some(fragment),
-            is_shared: self.copy.is_key(),
-        };
-        trailer.put(out);
+        Trailer { fragment: Some(fragment), ..self.trailer(from, &keep) }.put(out);
+    }
+
+    /// The end of a participant delta that has the updates up to version `to`.
+    #[inline]
+    fn trailer<'k>(&self, to: u64, keep: &'k [u8]) -> Trailer<'k> {
+        let Head { max_version, gc_version, horizon, .. } = self.copy.head();
+        let horizon = horizon.max(max_version);
+        Trailer { to, gc_version, horizon, keep, fragment: None, is_shared: self.copy.is_key() }
     }
 }

@@ -89,11 +89,8 @@ pub(crate) fn select(
     let expected = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     out.delta(share.bytes, expected.min(share.bytes), |out, bytes| match progress {
         Some(progress) => {
-            let free = Quota {
-                bytes,
-                entries: MAX_STREAM_UPDATES * share.max_delta.div_ceil(MAX_STREAM_MESSAGE),
-            };
-            stream(out, missing, order, free, progress)
+            let entries = MAX_STREAM_UPDATES * share.max_delta.div_ceil(MAX_STREAM_MESSAGE);
+            stream(out, missing, order, Quota { bytes, entries }, progress)
         }
         None => {
             sort(missing, order, rng);

@@ -10,7 +10,7 @@ use crate::round::compare::Missing;
 use crate::round::context::Context;
 use crate::round::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Request, describe};
 use crate::round::resume::Progress;
-use crate::round::select::{DeltaBudget, Omitted, Order, select};
+use crate::round::select::{DeltaBudget, Order, select};
 use crate::round::terms::Terms;
 use crate::state::view::View;
 use crate::wire::bounds::MIN_BUDGET;
@@ -102,10 +102,13 @@ pub(super) fn write(
         *next = first.wrapping_add(rank.min(next.wrapping_sub(*first)));
     }
     cx.asks = !request.is_empty();
-    if let Some(more) = more(&omitted, until, resumes, cx.may_lack_more) {
-        out.more(more);
+    // On a stream, the peer resumes at the omitted updates or at `until`, whichever is lower.
+    let from = if resumes { omitted.from.into_iter().chain(until).min() } else { None };
+    let is_truncated = omitted.from.is_some() || from.is_some();
+    if is_truncated || cx.may_lack_more {
+        out.more(More { left: if is_truncated { omitted.numbers } else { 1 }, from });
         cx.has_omitted = true;
-        cx.asks |= more.from.is_some();
+        cx.asks |= from.is_some();
         cx.progress = progress.map(|progress| progress.truncated_at(omitted.truncated));
     }
     out.append(&description);
@@ -140,19 +143,4 @@ fn delta_limit(missing: &[Missing<'_>], max: usize) -> usize {
     }
     let others = missing.iter().filter(|it| !it.is_perishable());
     others.map(Missing::len).fold(max, usize::saturating_add)
-}
-
-/// Returns the `more` section, if updates were omitted. On a stream, it makes the peer resume at
-/// the omitted updates or at `until`, the end of the comparison, whichever is lower.
-fn more(
-    omitted: &Omitted,
-    until: Option<ShortId>,
-    resumes: bool,
-    may_lack_more: bool,
-) -> Option<More> {
-    let from = if resumes { omitted.from.into_iter().chain(until).min() } else { None };
-    if omitted.from.is_some() || from.is_some() {
-        return Some(More { left: omitted.numbers, from });
-    }
-    may_lack_more.then_some(More { left: 1, from: None })
 }

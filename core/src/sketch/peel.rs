@@ -85,19 +85,15 @@ pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
 /// Merges the generation and version differences of each participant.
 fn merged(mut found: Vec<Difference>) -> Vec<Difference> {
     found.sort_by_key(|it| it.short);
-    let mut differences: Vec<Difference> = Vec::with_capacity(found.len());
-    for next in found {
-        if let Some(last) = differences.last_mut()
-            && last.short == next.short
-        {
-            last.generation = last.generation.wrapping_add(next.generation);
-            last.version = last.version.wrapping_add(next.version);
-        } else {
-            differences.push(next);
+    found.dedup_by(|next, kept| {
+        if next.short == kept.short {
+            kept.generation = kept.generation.wrapping_add(next.generation);
+            kept.version = kept.version.wrapping_add(next.version);
         }
-    }
-    differences.retain(|diff| (diff.generation, diff.version) != (0, 0));
-    differences
+        next.short == kept.short
+    });
+    found.retain(|diff| (diff.generation, diff.version) != (0, 0));
+    found
 }
 
 /// Estimates the number of differences in a sketch in which `filled` of `size` cells are non-empty.

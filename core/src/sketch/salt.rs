@@ -40,11 +40,7 @@ pub(crate) struct Placement {
 impl Placement {
     /// Returns the indices of the number's four cells in a sketch with `row` cells per row.
     pub(crate) fn cells(&self, row: usize) -> [usize; ROWS] {
-        let mut cells = self.cells.map(|cell| cell as usize % row);
-        for (nth, cell) in cells.iter_mut().enumerate() {
-            *cell += nth * row;
-        }
-        cells
+        core::array::from_fn(|nth| nth * row + self.cells[nth] as usize % row)
     }
 }
 
