@@ -58,8 +58,10 @@ impl Feed {
         let journal = &state.journal;
         let end = journal.end();
         let is_valid = |cursor: &Cursor| match cursor.from {
-            _ if cursor.instance_id != instance_id || cursor.is_beyond(end) => false,
-            Start::Position(from) | Start::Stale(from) => journal.forgotten_since(from).is_some(),
+            _ if cursor.instance_id != instance_id || cursor.to > end => false,
+            Start::Position(from) | Start::Stale(from) => {
+                from <= end && journal.forgotten_since(from).is_some()
+            }
             Start::Nothing => true,
         };
         let known = cursor.and_then(Cursor::decode).filter(is_valid);

@@ -71,15 +71,6 @@ impl Cursor {
         Cursor { instance_id, from, to, progress: None, ahead: [0; 2] }
     }
 
-    /// Returns whether the cursor refers to a position after `end`, the end of the journal.
-    pub(crate) const fn is_beyond(&self, end: u64) -> bool {
-        let from = match self.from {
-            Start::Position(position) | Start::Stale(position) => position,
-            Start::Nothing => 0,
-        };
-        from > end || self.to > end
-    }
-
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(MAX_CURSOR_BYTES);
         out.push(VERSION);

@@ -40,9 +40,9 @@ pub(super) struct Page<'a, 'f> {
 
 /// The plan of what to report to a reader about one participant.
 #[derive(Clone, Copy)]
-struct Report {
+struct Report<'a> {
     /// The event to report before the keys, if any.
-    event: Option<ParticipantEvent>,
+    event: Option<Event<'a>>,
     /// Whether to report the member state (alive, suspect, failed or stopped).
     has_state: bool,
     /// Whether to report the whole map, instead of the changes above version `after`.
@@ -50,22 +50,18 @@ struct Report {
     after: u64,
 }
 
-/// An event that concerns a whole participant.
-#[derive(Clone, Copy)]
-enum ParticipantEvent {
-    Join,
-    Leave,
-    Evict,
-    Replace,
-}
+/// A variant of [`Change`] that concerns a whole participant, such as `Change::Join`.
+type Event<'a> = fn(Origin<'a>) -> Change<'a>;
 
 impl<'a> Page<'a, '_> {
     /// Fills the page. Returns where the next page resumes, or `None` if the pass is complete.
     pub(super) fn fill(&mut self) -> Option<Progress> {
         let state = self.state;
-        if self.pass.progress.is_none() {
-            self.conflict();
-            self.forgotten();
+        if self.pass.progress.is_none()
+            && let Start::Position(position) | Start::Stale(position) = self.pass.from
+        {
+            self.conflict(position);
+            self.forgotten(position);
         }
         match self.pass.from {
             Start::Position(position) => {
@@ -80,7 +76,7 @@ impl<'a> Page<'a, '_> {
                 }
             }
             Start::Stale(position) => {
-                let plan = |copy: &Replica| Report::all(copy, ParticipantEvent::Replace);
+                let plan = |copy: &Replica| Report::all(copy, Change::Replace);
                 for (count, (short, held)) in self.rest().enumerate() {
                     if count > MAX_EXAMINED.max(self.limit) {
                         return Some(Progress::before(short));
@@ -93,7 +89,7 @@ impl<'a> Page<'a, '_> {
                 }
             }
             Start::Nothing => {
-                let plan = |copy: &Replica| Report::all(copy, ParticipantEvent::Join);
+                let plan = |copy: &Replica| Report::all(copy, Change::Join);
                 return self.rest().find_map(|(short, held)| self.add(short, held, plan));
             }
         }
@@ -112,22 +108,16 @@ impl<'a> Page<'a, '_> {
     }
 
     /// Adds a `Conflict` change if there was an id conflict since the cursor.
-    fn conflict(&mut self) {
+    fn conflict(&mut self, position: u64) {
         let own = self.state.own();
-        if let Start::Position(position) | Start::Stale(position) = self.pass.from
-            && self.state.journal.has_conflict_since(position)
-            && self.wants(&own.id)
-        {
+        if self.state.journal.has_conflict_since(position) && self.wants(&own.id) {
             self.list.push(Change::Conflict(origin(own)));
         }
     }
 
     /// Reports the removal of the participants and shared keys that the host has forgotten since
     /// the cursor. They have no copy any more, so they come from the journal.
-    fn forgotten(&mut self) {
-        let (Start::Position(position) | Start::Stale(position)) = self.pass.from else {
-            return;
-        };
+    fn forgotten(&mut self, position: u64) {
         for gone in self.state.journal.forgotten_since(position).into_iter().flatten() {
             let Forgotten { id, generation, kind } = gone;
             let is_shared = matches!(kind, ForgottenKind::Shared(_));
@@ -156,7 +146,7 @@ impl<'a> Page<'a, '_> {
         &mut self,
         short: ShortId,
         held: Held<'a>,
-        plan: impl Fn(&Replica) -> Report,
+        plan: impl Fn(&Replica) -> Report<'a>,
     ) -> Option<Progress> {
         match held {
             Held::Map(copy) => {
@@ -172,7 +162,7 @@ impl<'a> Page<'a, '_> {
         &mut self,
         short: ShortId,
         copy: &'a Replica,
-        report: Report,
+        report: Report<'a>,
     ) -> Option<Progress> {
         if !self.wants(&copy.id) {
             return None;
@@ -191,7 +181,7 @@ impl<'a> Page<'a, '_> {
             }
             Some(_) => {
                 // The copy has changed too much to resume from the previous page, so start it over.
-                let report = Report::all(copy, ParticipantEvent::Replace);
+                let report = Report::all(copy, Change::Replace);
                 self.event(copy, report);
                 (report, report.after)
             }
@@ -257,15 +247,10 @@ impl<'a> Page<'a, '_> {
         None
     }
 
-    fn event(&mut self, copy: &'a Replica, report: Report) {
+    fn event(&mut self, copy: &'a Replica, report: Report<'a>) {
         let origin = origin(copy);
         if let Some(event) = report.event {
-            self.list.push(match event {
-                ParticipantEvent::Join => Change::Join(origin),
-                ParticipantEvent::Leave => Change::Leave(origin),
-                ParticipantEvent::Evict => Change::Evict(origin),
-                ParticipantEvent::Replace => Change::Replace(origin),
-            });
+            self.list.push(event(origin));
         }
         if report.has_state {
             self.list.push(match copy.extras.member_state {
@@ -299,14 +284,14 @@ fn origin(copy: &Replica) -> Origin<'_> {
     Origin { participant: id, generation: *generation, version: *max_version, is_shared: false }
 }
 
-impl Report {
+impl<'a> Report<'a> {
     /// Plans to report `event` and the whole map. For a departed participant, the event is `Leave`
     /// or `Evict` instead.
-    fn all(copy: &Replica, event: ParticipantEvent) -> Self {
+    fn all(copy: &Replica, event: Event<'a>) -> Self {
         let event = match copy.status {
             Status::Present => event,
-            Status::Left => ParticipantEvent::Leave,
-            Status::Evicted => ParticipantEvent::Evict,
+            Status::Left => Change::Leave,
+            Status::Evicted => Change::Evict,
         };
         // `Join` and `Replace` imply that the participant is alive, so report only other states.
         let has_state = copy.extras.member_state != MemberState::Alive;
@@ -323,12 +308,12 @@ impl Report {
                 let has_state = before.member_state != Some(copy.extras.member_state);
                 Report { event: None, has_state, is_whole: false, after: before.version }
             }
-            Some(Status::Present) => Report::all(copy, ParticipantEvent::Replace),
+            Some(Status::Present) => Report::all(copy, Change::Replace),
             // The reader already knows that the participant has departed.
             Some(_) if is_same => {
                 Report { event: None, has_state: false, is_whole: true, after: u64::MAX }
             }
-            _ => Report::all(copy, ParticipantEvent::Join),
+            _ => Report::all(copy, Change::Join),
         }
     }
 
