@@ -69,7 +69,11 @@ pub struct Op<'a> {
 impl<'a> Entry<'a> {
     #[inline]
     pub(crate) fn read(reader: &mut Reader<'a>) -> Result<Self, Error> {
-        Entry::read_as(reader, Ops::decode)
+        if let Some(entry) = Entry::short_set(reader.rest()) {
+            reader.skip(entry.bytes.len());
+            return Ok(entry);
+        }
+        Entry::read_long(reader, Ops::decode)
     }
 
     /// Decodes the entry at offset `at` of a log's bytes. Entries are validated before they are
@@ -139,18 +143,6 @@ impl<'a> Entry<'a> {
         let bytes = rest.get(..body + len)?;
         let (key, value) = bytes.get(body + 1..)?.split_at_checked(key_len)?;
         Some(Entry { version, body: Body::One(Op { key, value: Some(value) }), bytes })
-    }
-
-    #[inline]
-    fn read_as(
-        reader: &mut Reader<'a>,
-        batch: impl FnOnce(Reader<'a>) -> Result<Ops<'a>, Error>,
-    ) -> Result<Self, Error> {
-        if let Some(entry) = Entry::short_set(reader.rest()) {
-            reader.skip(entry.bytes.len());
-            return Ok(entry);
-        }
-        Entry::read_long(reader, batch)
     }
 
     fn read_long(

@@ -11,10 +11,9 @@ use super::short::ShortId;
 use super::varint;
 use crate::error::Error;
 
-/// One record of a `catch-up`, `fragments` or `heard` section.
+/// One record of a `catch-up`, `fragments` or `heard` section. Its bytes start with a short id.
 pub(crate) trait Line: Sized {
     fn read(reader: &mut Reader<'_>) -> Result<Self, Error>;
-    fn short(&self) -> ShortId;
     fn put(&self, out: &mut Vec<u8>);
 }
 
@@ -58,10 +57,6 @@ impl Line for CatchUpLine {
         Ok(CatchUpLine { short: reader.u64()?, catch_up: CatchUp::read(reader)? })
     }
 
-    fn short(&self) -> ShortId {
-        self.short
-    }
-
     fn put(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(&self.short.to_be_bytes());
         self.catch_up.put(out);
@@ -76,10 +71,6 @@ impl Line for FragmentLine {
             return Err(Error::Malformed("a fragment line has version 0 or length 0"));
         }
         Ok(FragmentLine { short, version, len })
-    }
-
-    fn short(&self) -> ShortId {
-        self.short
     }
 
     fn put(&self, out: &mut Vec<u8>) {
@@ -97,10 +88,6 @@ impl Line for HeardLine {
             age_ms: reader.varint()?,
             version: reader.version()?,
         })
-    }
-
-    fn short(&self) -> ShortId {
-        self.short
     }
 
     fn put(&self, out: &mut Vec<u8>) {
@@ -125,7 +112,8 @@ pub(crate) fn decode<T: Line>(body: &[u8], range: Range) -> Result<Lines<'_, T>,
     let mut reader = lines.reader;
     let mut previous = None;
     loop {
-        let short = T::read(&mut reader)?.short();
+        let short = Reader::new(reader.rest()).u64()?;
+        T::read(&mut reader)?;
         let distance = range.distance(short);
         if previous.is_some_and(|previous| distance <= previous) || !range.contains(short) {
             return Err(Error::Malformed("lines are not sorted, or out of range"));
