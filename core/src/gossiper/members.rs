@@ -90,7 +90,7 @@ impl Member {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Members {
     all: BTreeMap<ShortId, Member>,
     /// The members that have neither failed nor stopped, in ascending order.
@@ -113,16 +113,7 @@ impl Members {
     pub(super) fn new(host: &mut Host, address: Vec<u8>, pace: Pace) -> Self {
         let Pace { timeout_ms, bytes_per_second, .. } = pace;
         let own = Card { address, timeout_ms, bytes_per_second, ..Card::default() };
-        let mut members = Members {
-            all: BTreeMap::new(),
-            live: Vec::new(),
-            evicted: Vec::new(),
-            doubts: BTreeSet::new(),
-            own,
-            published: None,
-            seen: None,
-            next_look: 0,
-        };
+        let mut members = Members { own, ..Members::default() };
         members.publish(host);
         // Members restored from a file may have ended long ago, so mark them as suspect.
         let view = host.view();

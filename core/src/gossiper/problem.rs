@@ -5,8 +5,6 @@ use alloc::string::ToString;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::round::Excess;
-use crate::shared::refusal::Refusal;
 
 pub(super) enum Problem<'a> {
     SilentSeed(&'a [u8]),
@@ -22,8 +20,6 @@ pub(super) enum Problem<'a> {
     Twin(&'a [u8]),
     CannotSend(Error),
     CannotPublish(Error),
-    Excess(Excess),
-    Refusal(&'a Refusal),
 }
 
 impl Problem<'_> {
@@ -81,10 +77,8 @@ impl Problem<'_> {
                      members may miss this host: {error}"
                 ),
             ),
-            Problem::Excess(excess) => (excess.limit.name(), excess.to_string()),
-            Problem::Refusal(refusal) => ("refusal", refusal.to_string()),
         };
-        host.warnings.add(kind, text, host.data.state.env.elapsed_ms);
+        host.warn(kind, text);
     }
 }
 
@@ -92,11 +86,11 @@ impl Problem<'_> {
 /// `refusals` is the count of such writes before that message.
 pub(super) fn report_refused_updates(host: &mut Host, refusals: u64) {
     if let Some(excess) = host.reconciler.take_excess() {
-        Problem::Excess(excess).report(host);
+        host.warn(excess.limit.name(), excess.to_string());
     }
-    if host.view().shared.refusals().count > refusals
-        && let Some(refusal) = host.view().shared.refusals().last.clone()
+    if host.shared_refusals() > refusals
+        && let Some(refusal) = host.last_shared_refusal()
     {
-        Problem::Refusal(&refusal).report(host);
+        host.warn("refusal", refusal.to_string());
     }
 }
