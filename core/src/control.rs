@@ -55,7 +55,7 @@ impl Controls {
 #[derive(Debug)]
 pub(crate) struct ReceivedPush {
     pub(crate) section: Push,
-    pub(crate) controls: Controls,
+    pub(crate) controls: Vec<Control>,
 }
 
 impl ReceivedPush {
@@ -67,7 +67,7 @@ impl ReceivedPush {
             Extensions::receipt(message).map(Control::Receipt),
             Extensions::doubts(message).map(Control::Suspicions),
         ];
-        ReceivedPush { section, controls: Controls(all.into_iter().flatten().collect()) }
+        ReceivedPush { section, controls: all.into_iter().flatten().collect() }
     }
 
     /// Whether the push has a question, and the two hosts had the same state.

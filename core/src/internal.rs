@@ -70,12 +70,12 @@ impl Host {
 
     /// Whether the host keeps any broadcast of its own, which a peer may still lack.
     pub fn has_messages(&self) -> bool {
-        self.messages.has_own()
+        self.messages.poster.has_messages()
     }
 
     /// The version of the map entry that carries the last broadcast of this process, or 0.
     pub const fn last_message(&self) -> u64 {
-        self.messages.posted()
+        self.messages.poster.posted()
     }
 
     /// Whether no peer that is still present has acknowledged this host's last broadcast.
@@ -90,7 +90,7 @@ impl Host {
 
     /// Records that all live members have the last broadcast, so a new node can take this id.
     pub fn note_messages_delivered(&mut self) {
-        self.messages.note_delivered();
+        self.messages.poster.note_delivered();
     }
 
     /// Tells this host's subscribers that broadcasts of a member may be missing.
@@ -121,13 +121,13 @@ impl Host {
     /// Makes this process add to totals under the identity `slot`, which outlasts processes. It
     /// must have the earlier adds of that slot, and no other running process may have the slot.
     pub const fn set_slot(&mut self, slot: u64) {
-        self.totals.set_slot(slot);
+        self.totals.node_slot = Some(slot);
     }
 
     /// Like `set_slot`, for a *lineage*: the processes that have used one state file in a row. The
     /// file must be as the last of them has left it.
     pub const fn set_lineage(&mut self, lineage: u64) {
-        self.totals.set_lineage(lineage);
+        self.totals.lineage = Some(lineage);
     }
 
     /// How many totals and how many shares the host holds, each with its limit.
@@ -357,12 +357,12 @@ impl Stream {
     /// Makes this end send unencrypted messages, to a peer that has no secret. Its host must
     /// [accept](crate::Config::accept_unsealed) the answers.
     pub const fn unseal(&mut self) {
-        self.end.is_unsealed = true;
+        self.end.session.is_unsealed = true;
     }
 
     /// Whether [`unseal`](Stream::unseal) was called.
     pub const fn is_unsealed(&self) -> bool {
-        self.end.is_unsealed
+        self.end.session.is_unsealed
     }
 
     /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`

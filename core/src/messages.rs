@@ -23,7 +23,7 @@ pub(crate) mod queues;
 pub(crate) mod section;
 mod start;
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -32,7 +32,7 @@ use crate::error::Error;
 use crate::ground::clock::Step;
 use crate::ground::membership::{MemberState, Status};
 use crate::maps::event::Event;
-use crate::messages::arrivals::{AgeReport, OpenSections};
+use crate::messages::arrivals::AgeReport;
 use crate::messages::contact::Contact;
 use crate::messages::delivery::Delivery;
 use crate::messages::envelope::{Content, KEPT_MS, KEPT_RANGE_MS, Stage};
@@ -48,19 +48,22 @@ use crate::wire::ages::Ages;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
-use crate::wire::reserved;
 use crate::wire::short::ShortId;
 
 /// A host that needs messages which a peer omits waits this long for another peer.
 const WAIT_US: u64 = 5_000_000;
 
+/// The maximum number of gossip messages that threads can be applying at one time.
+const MAX_OPEN: usize = 64;
+
 #[derive(Debug, Default)]
 pub(crate) struct Messages {
     inbox: Inbox,
-    poster: Poster,
+    pub(crate) poster: Poster,
     /// How long this host keeps the messages that it sends. `None` stands for the default.
     kept_ms: Option<u64>,
-    open: OpenSections,
+    /// The sections `ages` of the gossip messages that are being applied, by the messages' numbers.
+    open: VecDeque<(u64, Ages)>,
     /// For each sender, the uptime since which the host waits for messages that a peer has omitted.
     waiting: BTreeMap<ShortId, u64>,
     contact: Contact,
@@ -91,29 +94,7 @@ impl Messages {
         self.keep_for(self.kept_ms.unwrap_or(ms.max(KEPT_MS)));
     }
 
-    pub(crate) fn broadcast(
-        &mut self,
-        data: &mut Data,
-        topic: &[u8],
-        value: &[u8],
-    ) -> Result<(), Error> {
-        self.post(data, Content { member: &[], topic, value })
-    }
-
-    pub(crate) fn send(
-        &mut self,
-        data: &mut Data,
-        member: &[u8],
-        topic: &[u8],
-        value: &[u8],
-    ) -> Result<(), Error> {
-        if data.state.participant(member).is_none_or(|it| it.status() != Status::Present) {
-            return Err(Error::UnknownParticipant);
-        }
-        self.post(data, Content { member, topic, value })
-    }
-
-    fn post(&mut self, data: &mut Data, content: Content<'_>) -> Result<(), Error> {
+    pub(crate) fn post(&mut self, data: &mut Data, content: Content<'_>) -> Result<(), Error> {
         let (origin, stamp) = self.poster.post(data, content, self.kept_ms())?;
         self.inbox.on_sent(&data.state, content, origin, stamp);
         Ok(())
@@ -134,23 +115,10 @@ impl Messages {
 
 // The life of the host.
 impl Messages {
-    pub(crate) fn has_own(&self) -> bool {
-        self.poster.has_messages()
-    }
-
-    /// The version of the last message of this process, or 0.
-    pub(crate) const fn posted(&self) -> u64 {
-        self.poster.posted()
-    }
-
     /// Writes into the host's map which message was its last, if it has sent any. If that write
     /// fails, the readers at its peers get a gap.
     pub(crate) fn mark(&mut self, data: &mut Data, stage: Stage) {
         let _ = self.poster.mark(data, stage);
-    }
-
-    pub(crate) fn note_delivered(&mut self) {
-        self.poster.note_delivered();
     }
 
     pub(crate) fn on_renamed(&mut self, data: &mut Data) {
@@ -162,7 +130,11 @@ impl Messages {
         let view = &mut data.state.view;
         // The ages of the messages that this process has sent or received are known more exactly.
         let is_stored = |it| {
-            if it == view.own_short() { self.posted() == 0 } else { !self.contact.has_begun() }
+            if it == view.own_short() {
+                self.poster.posted() == 0
+            } else {
+                !self.contact.has_begun()
+            }
         };
         let stored = view
             .copies
@@ -191,7 +163,7 @@ impl Messages {
         }
         // A device may learn the time only after its start. Such a jump does not count as uptime.
         let is_set = !self.contact.has_begun()
-            && self.posted() == 0
+            && self.poster.posted() == 0
             && wall_us > before.wall_us + 10_000 * self.kept_ms();
         let now = if is_set { before.set_to(wall_us) } else { before.at(wall_us) };
         if is_set || now.wall_us < before.wall_us {
@@ -222,12 +194,6 @@ impl Messages {
 
 // What peers send.
 impl Messages {
-    /// Whether an update of `key` must raise an event for `on_event`.
-    #[inline]
-    pub(crate) fn watches(key: &[u8]) -> bool {
-        reserved::is_reserved(key)
-    }
-
     /// Whether peers can still hold messages from before the start of this process.
     fn is_new(&self, view: &View) -> bool {
         view.copies.senders.ticked.uptime_us < 2000 * self.kept_ms()
@@ -255,7 +221,7 @@ impl Messages {
         }
         // A new peer needs no old messages itself, but can be the only path to the other members.
         // So it still gets those that no other peer has acknowledged.
-        if facts.peer_uptime_ms.is_some() && self.has_own() && view.own().is_running() {
+        if facts.peer_uptime_ms.is_some() && self.poster.has_messages() && view.own().is_running() {
             let has_others = view
                 .copies
                 .others()
@@ -269,9 +235,14 @@ impl Messages {
     /// only a recently started peer sends.
     #[inline]
     pub(crate) fn open(&mut self, message: &Message<'_>, number: u64) -> Option<u64> {
-        let ages = Extensions::ages(message)?;
+        let mut ages = Extensions::ages(message)?;
         let uptime_ms = ages.uptime_ms;
-        self.open.add(number, ages);
+        if !ages.lines.is_empty() {
+            // Of two lines for one participant, the one that omits messages comes first.
+            ages.lines.sort_by_key(|line| (line.short, line.omitted.is_none()));
+            self.open.truncate(MAX_OPEN - 1);
+            self.open.push_front((number, ages));
+        }
         uptime_ms
     }
 
@@ -283,7 +254,8 @@ impl Messages {
         updates: &ParticipantDelta<'_>,
         number: u64,
     ) -> Option<AgeReport> {
-        self.open.age_report(view, updates, number)
+        let (_, ages) = self.open.iter().find(|it| it.0 == number)?;
+        arrivals::reported(view, ages, updates.short(view.env.cluster))
     }
 
     /// Whether the host should rather get these updates from another peer, because they omit
@@ -367,9 +339,8 @@ impl Messages {
         if is_member && self.contact.on_message(view, peer.short, is_new, self.kept_ms()) {
             self.inbox.report(b"");
         }
-        let Some(Ages { acquaintance_ms, lines, .. }) = self.open.take(number) else {
-            return;
-        };
+        let Some(at) = self.open.iter().position(|it| it.0 == number) else { return };
+        let Some((_, Ages { acquaintance_ms, lines, .. })) = self.open.remove(at) else { return };
         for line in lines.iter().filter(|line| !line.gone.is_empty()) {
             let arrival = Arrival { now: view.moment(), clock: line.clock, acquaintance_ms };
             // A removed sender with this host's id has ended before any reader here began.

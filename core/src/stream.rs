@@ -83,7 +83,7 @@ impl Host {
     /// A short request can fetch the whole state, so limit the rate of a follower's messages.
     pub fn read_only_exchange(&self, rounds: Rounds) -> Exchange {
         let mut exchange = self.exchange(rounds);
-        exchange.end.is_read_only = true;
+        exchange.end.session.is_read_only = true;
         exchange
     }
 }

@@ -83,14 +83,14 @@ impl Room {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Totals {
     store: Store,
     /// The slot that the host's node has chosen, from its data directory or its port.
-    node_slot: Option<u64>,
+    pub(crate) node_slot: Option<u64>,
     /// A random number that the successive processes of a state file share, as long as each finds
     /// the file as the last one has left it. A copy or a restored backup gets another number.
-    lineage: Option<u64>,
+    pub(crate) lineage: Option<u64>,
     pace: Pace,
     old_keys: legacy::OwnKeys,
     /// Counts the program's sets and deletes that were ignored, because their key holds a pack.
@@ -98,18 +98,10 @@ pub(crate) struct Totals {
     last_ignored_key: Vec<u8>,
 }
 
-// The events, ticks and settings that the host forwards to the totals.
+// The events and ticks that the host forwards to the totals.
 impl Totals {
     pub(crate) fn new(view: &View) -> Self {
-        Totals {
-            store: Store::new(view),
-            node_slot: None,
-            lineage: None,
-            pace: Pace::default(),
-            old_keys: Default::default(),
-            ignored_calls: Occurrences::default(),
-            last_ignored_key: Vec::new(),
-        }
+        Totals { store: Store::new(view), ..Totals::default() }
     }
 
     /// Whether a key could hold records, so that the totals must hear of its writes.
@@ -154,7 +146,8 @@ impl Totals {
     }
 
     fn read_map(&mut self, copy: &Replica, from: u64) {
-        for legacy::MapRecord { name, fact, .. } in legacy::read_map(copy.log.after(from)) {
+        let ops = copy.log.after(from).flat_map(|entry| entry.ops());
+        for (name, fact) in ops.filter_map(legacy::read_op) {
             self.store.index.merge(name, fact, false);
         }
     }
@@ -191,14 +184,6 @@ impl Totals {
         if !orphans.is_empty() && !data.state.env.is_untimed() {
             let _ = self.store.adopt(data, self.pack_slot(data), orphans);
         }
-    }
-
-    pub(crate) const fn set_slot(&mut self, slot: u64) {
-        self.node_slot = Some(slot);
-    }
-
-    pub(crate) const fn set_lineage(&mut self, lineage: u64) {
-        self.lineage = Some(lineage);
     }
 
     pub(crate) fn rooms(&self, limits: &Limits) -> [Room; 2] {

@@ -24,6 +24,7 @@ use crate::state::State;
 use crate::state::view::View;
 use crate::totals::Totals;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
+use crate::wire::reserved::is_reserved;
 
 impl Host {
     /// Creates a host for the participant `id`. The id must have 1 to 128 bytes and be unique in
@@ -40,7 +41,7 @@ impl Host {
 
         let own = Replica::new(id, generation);
         let mut state = State::new(own, nonce, Arc::new(config), seed);
-        state.events.is_watched = |key| Messages::watches(key) || Totals::watches(key);
+        state.events.is_watched = |key| is_reserved(key) || Totals::watches(key);
         state.shared_map.events().is_watched = Totals::watches;
         Ok(Host {
             identity: Identity::default(),
@@ -184,6 +185,14 @@ impl Host {
     /// Counts a message that was refused with this error. [`Host::receive`] does so automatically.
     /// This is for programs that handle a message in [steps](Host::apply).
     pub fn note_refused(&mut self, error: &Error) {
-        self.refused.count(error);
+        let count = match error {
+            Error::Malformed(_) => &mut self.refused.malformed,
+            Error::Foreign => &mut self.refused.foreign,
+            Error::Limit { .. } => &mut self.refused.too_large,
+            Error::Unsealed => &mut self.refused.unsealed,
+            Error::UnknownSecret => &mut self.refused.unknown_secret,
+            _ => return,
+        };
+        *count += 1;
     }
 }

@@ -72,18 +72,3 @@ pub struct RefusedMessages {
     /// [`Error::UnknownSecret`].
     pub unknown_secret: u64,
 }
-
-impl RefusedMessages {
-    /// Counts a message that was refused with this error.
-    pub(crate) fn count(&mut self, error: &Error) {
-        let count = match error {
-            Error::Malformed(_) => &mut self.malformed,
-            Error::Foreign => &mut self.foreign,
-            Error::Limit { .. } => &mut self.too_large,
-            Error::Unsealed => &mut self.unsealed,
-            Error::UnknownSecret => &mut self.unknown_secret,
-            _ => return,
-        };
-        *count += 1;
-    }
-}

@@ -5,8 +5,10 @@ use core::time::Duration;
 
 use crate::config::millis;
 use crate::error::Error;
+use crate::ground::membership::Status;
 use crate::host::Host;
 use crate::messages::delivery::Message;
+use crate::messages::envelope::Content;
 use crate::messages::queues::ReaderId;
 
 impl Host {
@@ -30,7 +32,7 @@ impl Host {
     /// [`Error::Limit`] if the topic exceeds `key_bytes`, or if the topic, the value and 192 more
     /// bytes exceed `value_bytes`. Otherwise the same as for [`set`](Host::set).
     pub fn broadcast(&mut self, topic: &[u8], value: &[u8]) -> Result<(), Error> {
-        self.messages.broadcast(&mut self.data, topic, value)
+        self.messages.post(&mut self.data, Content { member: &[], topic, value })
     }
 
     /// Like [`broadcast`](Host::broadcast), but only the readers of one member get the message. All
@@ -41,7 +43,10 @@ impl Host {
     /// [`Error::UnknownParticipant`] unless the member is present. Otherwise the same as for
     /// [`broadcast`](Host::broadcast).
     pub fn send(&mut self, member: &[u8], topic: &[u8], value: &[u8]) -> Result<(), Error> {
-        self.messages.send(&mut self.data, member, topic, value)
+        if self.data.state.participant(member).is_none_or(|it| it.status() != Status::Present) {
+            return Err(Error::UnknownParticipant);
+        }
+        self.messages.post(&mut self.data, Content { member, topic, value })
     }
 
     /// Starts a reader of the messages whose topics have a prefix. The host queues up to 32 MiB for

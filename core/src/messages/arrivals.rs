@@ -1,20 +1,14 @@
 //! Finds out how old the program's messages in received updates are, and whether any are omitted.
 //! The gossip message with the updates tells both in its section `ages`, in one *line* per sender.
 
-use alloc::collections::VecDeque;
-
 use crate::maps::copy::Replica;
 use crate::messages::envelope::Envelope;
 use crate::messages::start::Arrival;
 use crate::shared::losses::FIRST_REAL_MS;
 use crate::state::view::View;
 use crate::wire::ages::{Ages, Omitted, Reading};
-use crate::wire::delta::ParticipantDelta;
 use crate::wire::reserved;
 use crate::wire::short::ShortId;
-
-/// The maximum number of gossip messages that threads can be applying at one time.
-const MAX_OPEN: usize = 64;
 
 /// What a peer reports with the updates of one participant: how old the messages in them are, and
 /// which ones it has left out.
@@ -24,41 +18,13 @@ pub(crate) struct AgeReport {
     pub(super) omitted: Option<Omitted>,
 }
 
-/// The sections `ages` of the gossip messages that are being applied, by the messages' numbers.
-#[derive(Debug, Default)]
-pub(super) struct OpenSections(VecDeque<(u64, Ages)>);
-
-impl OpenSections {
-    pub(super) fn add(&mut self, number: u64, mut ages: Ages) {
-        if !ages.lines.is_empty() {
-            // Of two lines for one participant, the one that omits messages comes first.
-            ages.lines.sort_by_key(|line| (line.short, line.omitted.is_none()));
-            self.0.truncate(MAX_OPEN - 1);
-            self.0.push_front((number, ages));
-        }
-    }
-
-    #[inline]
-    pub(super) fn age_report(
-        &self,
-        view: &View,
-        updates: &ParticipantDelta<'_>,
-        number: u64,
-    ) -> Option<AgeReport> {
-        let (_, Ages { acquaintance_ms, lines, .. }) = self.0.iter().find(|it| it.0 == number)?;
-        let short = updates.short(view.env.cluster);
-        let at = lines.partition_point(|line| line.short < short);
-        let (line, now) = (lines.get(at).filter(|line| line.short == short)?, view.moment());
-        let clock = if view.env.is_node() { now.after_pause(line.clock) } else { line.clock };
-        let arrival = Arrival { now, clock, acquaintance_ms: *acquaintance_ms };
-        Some(AgeReport { arrival, omitted: line.omitted })
-    }
-
-    #[inline]
-    pub(super) fn take(&mut self, number: u64) -> Option<Ages> {
-        let at = self.0.iter().position(|it| it.0 == number)?;
-        self.0.remove(at).map(|(_, ages)| ages)
-    }
+/// Returns what a section says about one participant. Its lines must be sorted.
+pub(super) fn reported(view: &View, ages: &Ages, short: ShortId) -> Option<AgeReport> {
+    let at = ages.lines.partition_point(|line| line.short < short);
+    let (line, now) = (ages.lines.get(at).filter(|line| line.short == short)?, view.moment());
+    let clock = if view.env.is_node() { now.after_pause(line.clock) } else { line.clock };
+    let arrival = Arrival { now, clock, acquaintance_ms: ages.acquaintance_ms };
+    Some(AgeReport { arrival, omitted: line.omitted })
 }
 
 /// Extrapolates the clock that a sender has reported earlier, for updates that come without one.

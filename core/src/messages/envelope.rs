@@ -84,11 +84,11 @@ pub(crate) enum Stage {
 
 /// A message without its sender.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Content<'a> {
+pub(crate) struct Content<'a> {
     /// The id of the recipient. Empty for a broadcast.
-    pub(super) member: &'a [u8],
-    pub(super) topic: &'a [u8],
-    pub(super) value: &'a [u8],
+    pub(crate) member: &'a [u8],
+    pub(crate) topic: &'a [u8],
+    pub(crate) value: &'a [u8],
 }
 
 impl Content<'_> {

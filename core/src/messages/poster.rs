@@ -21,7 +21,7 @@ use crate::wire::short::keyed_hash;
 const MAX_BYTES: u64 = 16 << 20;
 
 #[derive(Debug, Default)]
-pub(super) struct Poster {
+pub(crate) struct Poster {
     /// The origin of the messages, unless the map has one from an earlier process.
     origin: u64,
     keys: MessageKeys,
@@ -43,11 +43,11 @@ impl Poster {
         }
     }
 
-    pub(super) fn has_messages(&self) -> bool {
+    pub(crate) fn has_messages(&self) -> bool {
         !self.keys.is_empty()
     }
 
-    pub(super) const fn posted(&self) -> u64 {
+    pub(crate) const fn posted(&self) -> u64 {
         self.posted
     }
 
@@ -138,7 +138,7 @@ impl Poster {
     }
 
     /// Notes for the next marker that all members have confirmed the last marker.
-    pub(super) fn note_delivered(&mut self) {
+    pub(crate) fn note_delivered(&mut self) {
         if self.stage == Stage::Closing {
             self.stage = Stage::Delivered;
         }

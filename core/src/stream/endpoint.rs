@@ -7,15 +7,12 @@ use crate::data::Data;
 use crate::data::outbox::Source;
 use crate::error::Error;
 use crate::host::steps::Answer;
-use crate::round::resume::{Position, Progress};
 use crate::round::terms::{OUT_OF_TURN, Pushes, StreamTerms};
 use crate::seal::SEALED;
 use crate::stream::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::stream::pusher::Pusher;
 use crate::wire::bounds::MAX_STREAM_MESSAGE;
 use crate::wire::message::Kind;
-use crate::wire::push::Features;
-use crate::wire::short::ShortId;
 
 const NO_HELLO: Error = Error::Malformed("the stream does not start with a hello");
 
@@ -37,25 +34,14 @@ pub(crate) struct Endpoint {
     pub(super) outbound: Outbound,
     /// The hello byte to send before the first message, or `None` once it is queued.
     hello: Option<u8>,
-    /// Whether the other end accepts compressed messages, or `None` before its hello arrives.
-    accepts_compressed: Option<bool>,
+    has_peer_hello: bool,
     pub(super) rounds: Rounds,
-    /// Whether this end only receives updates.
-    is_pull: bool,
-    /// Whether this end only sends updates, and learns nothing from the other end.
-    pub(super) is_read_only: bool,
-    /// Whether this end starts its rounds unencrypted.
-    pub(crate) is_unsealed: bool,
-    /// The host at the other end, or `None` before its first message.
-    peer: Option<ShortId>,
+    /// The terms that last from one message to the next. [`terms`](Endpoint::terms) adds the rest.
+    pub(crate) session: StreamTerms,
     /// The kind of message that must arrive next, or `None` if no message is expected.
     expected: Option<Kind>,
     /// The value of `expected` between rounds: `Syn` for the responder, `None` for the initiator.
     first_kind: Option<Kind>,
-    /// If the peer's updates take several messages: where this end last asked it to continue.
-    asked: Option<Position>,
-    /// How far this end has got, if its updates did not all fit into its previous message.
-    progress: Option<Progress>,
     pub(super) completed_rounds: u64,
     /// `None` unless pushes are enabled.
     pub(crate) pusher: Option<Pusher>,
@@ -71,24 +57,16 @@ impl Endpoint {
         is_pull: bool,
         first_kind: Option<Kind>,
     ) -> Self {
+        let can_decompress = data.state.env.config.compression.is_some();
         Endpoint {
             inbound: Inbound::default(),
             outbound: Outbound::default(),
-            hello: Some(if data.state.env.config.compression.is_some() {
-                HELLO_COMPRESSED
-            } else {
-                0
-            }),
-            accepts_compressed: None,
+            hello: Some(if can_decompress { HELLO_COMPRESSED } else { 0 }),
+            has_peer_hello: false,
             rounds,
-            is_pull,
-            is_read_only: false,
-            is_unsealed: false,
-            peer: None,
+            session: StreamTerms { is_pull, ..StreamTerms::NONE },
             expected: first_kind,
             first_kind,
-            asked: None,
-            progress: None,
             completed_rounds: 0,
             pusher: None,
             has_pushed_last: false,
@@ -101,30 +79,15 @@ impl Endpoint {
     }
 
     pub(super) fn terms(&self, expected: Option<Kind>) -> StreamTerms {
-        StreamTerms {
-            expected,
-            pushes: match &self.pusher {
-                None => Pushes::Off,
-                Some(pusher) if pusher.is_agreed() => Pushes::Agreed,
-                Some(_) => Pushes::Offered,
-            },
-            offer: Features {
-                is_read_only: self.is_read_only,
-                ..self.pusher.as_ref().map(|pusher| pusher.offer).unwrap_or_default()
-            },
-            message_bytes: self.message_bytes(),
-            perishable_bytes: self
-                .pusher
-                .as_ref()
-                .map_or(usize::MAX, |pusher| pusher.backlog_bytes),
-            asked: self.asked,
-            progress: self.progress,
-            is_pull: self.is_pull,
-            is_read_only: self.is_read_only,
-            is_unsealed: self.is_unsealed,
-            peer: self.peer,
-            accepts_compressed: self.accepts_compressed == Some(true),
+        let mut terms =
+            StreamTerms { expected, message_bytes: self.message_bytes(), ..self.session };
+        if let Some(pusher) = &self.pusher {
+            terms.pushes = if pusher.is_agreed() { Pushes::Agreed } else { Pushes::Offered };
+            terms.offer = pusher.offer;
+            terms.perishable_bytes = pusher.backlog_bytes;
         }
+        terms.offer.is_read_only = terms.is_read_only;
+        terms
     }
 
     pub(super) fn is_finished(&self) -> bool {
@@ -142,7 +105,7 @@ impl Endpoint {
     }
 
     pub(super) fn start_round(&mut self, syn: Vec<u8>) {
-        (self.asked, self.expected) = (None, Some(Kind::SynAck));
+        (self.session.asked, self.expected) = (None, Some(Kind::SynAck));
         if let Some(pusher) = &mut self.pusher {
             pusher.on_round_started();
         }
@@ -198,7 +161,7 @@ impl Endpoint {
             }
             // A hello has one byte, so a longer first frame is invalid. Fail now, because a client
             // such as a browser may wait for a response instead of completing the frame.
-            if self.accepts_compressed.is_none() && self.inbound.is_within_frame() {
+            if !self.has_peer_hello && self.inbound.is_within_frame() {
                 return Err(NO_HELLO);
             }
             Ok(())
@@ -216,11 +179,12 @@ impl Endpoint {
         frame: &[u8],
         respond: &mut impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
     ) -> Result<(), Error> {
-        if self.accepts_compressed.is_none() {
+        if !self.has_peer_hello {
             let [hello] = frame else {
                 return Err(NO_HELLO);
             };
-            self.accepts_compressed = Some(hello & HELLO_COMPRESSED > 0);
+            self.has_peer_hello = true;
+            self.session.accepts_compressed = hello & HELLO_COMPRESSED > 0;
             return Ok(());
         }
         // Accept a message only after the previous answer was transmitted. Otherwise a peer that
@@ -245,10 +209,10 @@ impl Endpoint {
                 pusher.on_round_started();
             }
         }
-        self.is_pull |= answer.features.is_read_only;
-        self.asked = answer.cx.asked;
-        self.progress = answer.cx.progress;
-        self.peer = Some(answer.peer);
+        self.session.is_pull |= answer.features.is_read_only;
+        self.session.asked = answer.cx.asked;
+        self.session.progress = answer.cx.progress;
+        self.session.peer = Some(answer.peer);
         match answer.message {
             Some(message) => self.queue(&message),
             // Every Syn is answered, unless its sender has the id of this host.

@@ -330,7 +330,7 @@ impl Pusher {
     }
 
     /// Handles the flags and control messages of a received push.
-    pub(crate) fn on_push(&mut self, ReceivedPush { section: push, mut controls }: ReceivedPush) {
+    pub(crate) fn on_push(&mut self, ReceivedPush { section: push, controls }: ReceivedPush) {
         self.needs_round |= push.asks_for_round;
         self.must_answer |= push.is_ping;
         self.has_answer |= push.is_answer;
@@ -338,10 +338,8 @@ impl Pusher {
             self.peer_relay.clone_from(&relay);
             self.incoming.add(Control::Relay(relay));
         }
-        while self.has_receipts()
-            && let Some(control) = controls.take(|_| true)
-        {
-            self.incoming.add(control);
+        if self.has_receipts() {
+            controls.into_iter().for_each(|control| self.incoming.add(control));
         }
     }
 

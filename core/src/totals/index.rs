@@ -22,7 +22,7 @@ use crate::totals::total::Total;
 /// How often a record is checked again that seems expired, while the host's clock may be wrong.
 const RECHECK_MS: u64 = 10_000;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Index {
     totals: HashTable<Total>,
     hasher: KeyHasher,
@@ -42,18 +42,7 @@ pub(super) struct Index {
 
 impl Index {
     pub(super) fn new(hasher: KeyHasher) -> Self {
-        Index {
-            totals: HashTable::new(),
-            hasher,
-            clears: Clears::default(),
-            records: Records::default(),
-            weight: 0,
-            ended: 0,
-            ended_weight: 0,
-            due_ms: u64::MAX,
-            line: Vec::new(),
-            replaced: Vec::new(),
-        }
+        Index { hasher, due_ms: u64::MAX, ..Index::default() }
     }
 
     /// The number of totals, without those that had ended at the last tick.

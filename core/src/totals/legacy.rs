@@ -10,7 +10,7 @@ use crate::data::Data;
 use crate::totals::record::{Clear, Fact, Name, Reach, Record};
 use crate::totals::share::{Adds, Base, Share, Window};
 use crate::totals::text::{self, Words};
-use crate::wire::entry::{Entry, Op};
+use crate::wire::entry::Op;
 
 pub(super) const PACK: &[u8] = b"\"shares ";
 
@@ -26,21 +26,10 @@ pub(super) fn read_pack(pack: &[u8], mut take: impl FnMut(Name<'_>, Fact)) {
     });
 }
 
-/// A share or a clear under a key of a participant's map.
-pub(super) struct MapRecord<'a> {
-    key: &'a [u8],
-    pub(super) name: Name<'a>,
-    pub(super) fact: Fact,
-}
-
-/// Returns the records among the entries of a map.
-pub(super) fn read_map<'a>(
-    entries: impl Iterator<Item = Entry<'a>>,
-) -> impl Iterator<Item = MapRecord<'a>> {
-    entries.flat_map(|entry| entry.ops()).filter_map(|op| {
-        let words = op.value?.strip_prefix(b"\"share ")?.strip_suffix(b"\"")?;
-        read(op.key, Words(words)).map(|(name, fact)| MapRecord { key: op.key, name, fact })
-    })
+/// Returns the share or the clear that a change of a participant's map writes, if any.
+pub(super) fn read_op(op: Op<'_>) -> Option<(Name<'_>, Fact)> {
+    let words = op.value?.strip_prefix(b"\"share ")?.strip_suffix(b"\"")?;
+    read(op.key, Words(words))
 }
 
 /// Parses a share. The end time 0 means a clear of the shares that began at or before `start_ms`.
@@ -76,8 +65,9 @@ pub(super) struct OwnKeys(BTreeSet<(u64, Vec<u8>)>);
 impl OwnKeys {
     /// Schedules the delete of the legacy keys in the own map, such as those restored from a file.
     pub(super) fn adopt(&mut self, data: &Data) {
-        let keys = read_map(data.own().log.after(0));
-        self.0.extend(keys.map(|it| (data.state.env.elapsed_ms + KEPT_MS, it.key.into())));
+        let ops = data.own().log.after(0).flat_map(|entry| entry.ops());
+        let shares = ops.filter(|op| read_op(*op).is_some());
+        self.0.extend(shares.map(|it| (data.state.env.elapsed_ms + KEPT_MS, it.key.into())));
     }
 
     /// Writes [`cleared`] shares while the own map is below half of its key limit. Legacy hosts

@@ -37,7 +37,7 @@ const ABANDONED_MS: u64 = 60_000;
 /// The prefix and the number of a pack.
 type Place = (Box<[u8]>, u64);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Store {
     pub(super) index: Index,
     packs: Packs,
@@ -46,11 +46,7 @@ pub(super) struct Store {
 
 impl Store {
     pub(super) fn new(view: &View) -> Self {
-        Store {
-            index: Index::new(view.copies.hasher.clone()),
-            packs: Packs::default(),
-            prefixes: Vec::new(),
-        }
+        Store { index: Index::new(view.copies.hasher.clone()), ..Store::default() }
     }
 
     /// Takes in a write of a shared key, as [`Packs::read`] does.
