@@ -2,15 +2,16 @@
 
 use std::fmt::Write as _;
 
-use plasmid_core::{MemberState, Status};
+use plasmid_core::MemberState::{Alive, Failed, Stopped, Suspect};
+use plasmid_core::{RefusedMessages, Status};
 
 use crate::node::Node;
-use crate::node::stats::{Counts, Stats};
+use crate::node::stats::Counts;
 
 /// The state of a node at one moment.
 #[derive(Default)]
 struct Sample {
-    network: Stats,
+    refused: RefusedMessages,
     engine: Counts,
     is_loading: bool,
     /// The number of members of which this node lacks updates that it knows to exist.
@@ -36,193 +37,173 @@ struct Metric {
     /// The name, without `plasmid_`.
     name: &'static str,
     help: &'static str,
-    /// The name of the label that tells the series apart. Empty if there is only one.
-    label: &'static str,
     series: &'static [Series],
 }
 
 struct Series {
     /// The name in [`Node::counters`].
     name: &'static str,
-    /// The value of the metric's label.
-    value: &'static str,
+    label: Option<Label>,
     read: fn(&Sample) -> u64,
 }
 
-const fn series(name: &'static str, value: &'static str, read: fn(&Sample) -> u64) -> Series {
-    Series { name, value, read }
+/// The name and the value of the label that tells the series of a metric apart.
+type Label = (&'static str, &'static str);
+
+const fn series(name: &'static str, read: fn(&Sample) -> u64) -> Series {
+    Series { name, label: None, read }
+}
+
+const fn labelled(name: &'static str, label: Label, read: fn(&Sample) -> u64) -> Series {
+    Series { name, label: Some(label), read }
 }
 
 const METRICS: &[Metric] = &[
     Metric {
         name: "members",
         help: "The members of the cluster by state, including this node.",
-        label: "state",
         series: &[
-            series("members_alive", "alive", |s| s.members[MemberState::Alive as usize]),
-            series("members_suspect", "suspect", |s| s.members[MemberState::Suspect as usize]),
-            series("members_failed", "failed", |s| s.members[MemberState::Failed as usize]),
-            series("members_stopped", "stopped", |s| s.members[MemberState::Stopped as usize]),
+            labelled("members_alive", ("state", "alive"), |s| s.members[Alive as usize]),
+            labelled("members_suspect", ("state", "suspect"), |s| s.members[Suspect as usize]),
+            labelled("members_failed", ("state", "failed"), |s| s.members[Failed as usize]),
+            labelled("members_stopped", ("state", "stopped"), |s| s.members[Stopped as usize]),
         ],
     },
     Metric {
         name: "verdicts_total",
         help: "The times that this node has found a member to have failed.",
-        label: "",
-        series: &[series("verdicts", "", |s| s.engine.judgements.verdicts)],
+        series: &[series("verdicts", |s| s.engine.judgements.verdicts)],
     },
     Metric {
         name: "refuted_reports_total",
         help: "The reports that this node has seen their member refute, or has refuted itself.",
-        label: "",
-        series: &[series("refuted_reports", "", |s| s.engine.judgements.refuted)],
+        series: &[series("refuted_reports", |s| s.engine.judgements.refuted)],
     },
     Metric {
         name: "loading",
         help: "1 while this node is not ready and a peer's state is on its way to it, and else 0.",
-        label: "",
-        series: &[series("loading", "", |s| u64::from(s.is_loading))],
+        series: &[series("loading", |s| u64::from(s.is_loading))],
     },
     Metric {
         name: "behind_seconds",
         help: "The time since this node has last completed a round. It is 0 for the only member.",
-        label: "",
-        series: &[series("behind_seconds", "", |s| s.engine.behind.as_secs())],
+        series: &[series("behind_seconds", |s| s.engine.behind.as_secs())],
     },
     Metric {
         name: "behind_members",
         help: "The members of which this node lacks updates that it knows to exist.",
-        label: "",
-        series: &[series("behind_members", "", |s| s.incomplete)],
+        series: &[series("behind_members", |s| s.incomplete)],
     },
     Metric {
         name: "keys",
         help: "The keys that have a value: this node's, those of other members, and shared ones.",
-        label: "map",
         series: &[
-            series("own_keys", "own", |s| s.own_keys),
-            series("member_keys", "members", |s| s.member_keys),
-            series("shared_keys", "shared", |s| s.shared_keys),
+            labelled("own_keys", ("map", "own"), |s| s.own_keys),
+            labelled("member_keys", ("map", "members"), |s| s.member_keys),
+            labelled("shared_keys", ("map", "shared"), |s| s.shared_keys),
         ],
     },
     Metric {
         name: "totals",
         help: "The totals that this node holds, and their shares and clears.",
-        label: "kind",
         series: &[
-            series("totals", "totals", |s| s.totals[0].0),
-            series("shares", "shares", |s| s.totals[1].0),
+            labelled("totals", ("kind", "totals"), |s| s.totals[0].0),
+            labelled("shares", ("kind", "shares"), |s| s.totals[1].0),
         ],
     },
     Metric {
         name: "totals_limit",
         help: "The numbers at which this node refuses new totals.",
-        label: "kind",
         series: &[
-            series("max_totals", "totals", |s| s.totals[0].1),
-            series("max_shares", "shares", |s| s.totals[1].1),
+            labelled("max_totals", ("kind", "totals"), |s| s.totals[0].1),
+            labelled("max_shares", ("kind", "shares"), |s| s.totals[1].1),
         ],
     },
     Metric {
         name: "memory_bytes",
         help: "The approximate memory of all maps and shared keys, also deleted and expired ones.",
-        label: "",
-        series: &[series("memory_bytes", "", |s| s.memory)],
+        series: &[series("memory_bytes", |s| s.memory)],
     },
     Metric {
         name: "peers",
         help: "The peers with which this node has a working connection.",
-        label: "",
-        series: &[series("peers", "", |s| s.network.peers)],
+        series: &[series("peers", |s| s.engine.network.peers)],
     },
     Metric {
         name: "siblings_without_ring",
         help: "The members on this machine with which this node shares no memory.",
-        label: "",
-        series: &[series("siblings_without_ring", "", |s| s.engine.ring.outsiders)],
+        series: &[series("siblings_without_ring", |s| s.engine.ring.outsiders)],
     },
     Metric {
         name: "ring_misses_total",
         help: "The times that a round had to bring writes to a sibling or to this node, by reason.",
-        label: "reason",
         series: &[
-            series("ring_too_large", "too_large", |s| s.engine.ring.too_large),
-            series("ring_gaps", "gap", |s| s.engine.ring.gaps),
+            labelled("ring_too_large", ("reason", "too_large"), |s| s.engine.ring.too_large),
+            labelled("ring_gaps", ("reason", "gap"), |s| s.engine.ring.gaps),
         ],
     },
     Metric {
         name: "dismissed_connections_total",
         help: "The connections that this node has closed because it had too many.",
-        label: "",
-        series: &[series("dismissed_connections", "", |s| s.engine.dismissed)],
+        series: &[series("dismissed_connections", |s| s.engine.dismissed)],
     },
     Metric {
         name: "failing_seeds",
         help: "The seeds that do not resolve, do not answer, or close the connection.",
-        label: "",
-        series: &[series("failing_seeds", "", |s| s.failing_seeds)],
+        series: &[series("failing_seeds", |s| s.failing_seeds)],
     },
     Metric {
         name: "problems",
         help: "The current problems, which the node's report describes.",
-        label: "",
-        series: &[series("problems", "", |s| s.problems)],
+        series: &[series("problems", |s| s.problems)],
     },
     Metric {
         name: "rounds_total",
         help: "The complete rounds.",
-        label: "",
-        series: &[series("rounds", "", |s| s.network.rounds)],
+        series: &[series("rounds", |s| s.engine.network.rounds)],
     },
     Metric {
         name: "received_bytes_total",
         help: "The bytes that the node has received.",
-        label: "",
-        series: &[series("bytes_in", "", |s| s.network.bytes_in)],
+        series: &[series("bytes_in", |s| s.engine.network.bytes_in)],
     },
     Metric {
         name: "sent_bytes_total",
         help: "The bytes that the node has sent.",
-        label: "",
-        series: &[series("bytes_out", "", |s| s.network.bytes_out)],
+        series: &[series("bytes_out", |s| s.engine.network.bytes_out)],
     },
     Metric {
         name: "refused_messages_total",
         help: "The messages that the node has refused, by reason.",
-        label: "reason",
         series: &[
-            series("refused_malformed", "malformed", |s| s.network.refused.malformed),
-            series("refused_foreign", "foreign", |s| s.network.refused.foreign),
-            series("refused_too_large", "too_large", |s| s.network.refused.too_large),
-            series("refused_unsealed", "unsealed", |s| s.network.refused.unsealed),
-            series("refused_unknown_secret", "unknown_secret", |s| {
-                s.network.refused.unknown_secret
+            labelled("refused_malformed", ("reason", "malformed"), |s| s.refused.malformed),
+            labelled("refused_foreign", ("reason", "foreign"), |s| s.refused.foreign),
+            labelled("refused_too_large", ("reason", "too_large"), |s| s.refused.too_large),
+            labelled("refused_unsealed", ("reason", "unsealed"), |s| s.refused.unsealed),
+            labelled("refused_unknown_secret", ("reason", "unknown_secret"), |s| {
+                s.refused.unknown_secret
             }),
         ],
     },
     Metric {
         name: "skipped_updates_total",
         help: "The times that updates could not be applied, for a limit or a missing earlier one.",
-        label: "",
-        series: &[series("skipped", "", |s| s.skipped)],
+        series: &[series("skipped", |s| s.skipped)],
     },
     Metric {
         name: "shared_refusals_total",
         help: "The shared writes that were refused because a clock is far ahead.",
-        label: "",
-        series: &[series("shared_refusals", "", |s| s.shared_refusals)],
+        series: &[series("shared_refusals", |s| s.shared_refusals)],
     },
     Metric {
         name: "shared_dropped_total",
         help: "The keys that the limit on keys with a TTL has dropped from the gossip.",
-        label: "",
-        series: &[series("shared_dropped", "", |s| s.shared_dropped)],
+        series: &[series("shared_dropped", |s| s.shared_dropped)],
     },
     Metric {
         name: "storage_errors_total",
         help: "The failed attempts to write to the state file or the data directory.",
-        label: "",
-        series: &[series("storage_errors", "", |s| s.storage_errors)],
+        series: &[series("storage_errors", |s| s.storage_errors)],
     },
 ];
 
@@ -239,15 +220,12 @@ impl Node {
     pub fn metrics(&self) -> String {
         let (sample, mut text) = (self.sample(), String::new());
         // Writing to a string cannot fail.
-        for Metric { name, help, label, series } in METRICS {
+        for Metric { name, help, series } in METRICS {
             let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
             let _ = writeln!(text, "# HELP plasmid_{name} {help}\n# TYPE plasmid_{name} {kind}");
-            for Series { value, read, .. } in *series {
-                let labels = if label.is_empty() {
-                    String::new()
-                } else {
-                    format!("{{{label}=\"{value}\"}}")
-                };
+            for Series { label, read, .. } in *series {
+                let labels =
+                    label.map_or_else(String::new, |(key, it)| format!("{{{key}=\"{it}\"}}"));
                 let _ = writeln!(text, "plasmid_{name}{labels} {}", read(&sample));
             }
         }
@@ -259,7 +237,6 @@ impl Node {
             return Sample::default();
         }
         Sample {
-            network: self.stats(),
             engine: self.mailbox.stats(),
             is_loading: self.mailbox.status(|status| status.progress.is_loading),
             failing_seeds: self.mailbox.status(|status| status.problems.seeds.len() as u64),
@@ -275,6 +252,7 @@ fn sample_host(host: &plasmid_core::Host) -> Sample {
         shared_keys: host.view().shared_len() as u64,
         totals: host.room_of_totals().map(|room| (room.used, room.max)),
         memory: host.memory(),
+        refused: host.refused_messages(),
         skipped: host.skipped(),
         shared_refusals: host.shared_refusals(),
         shared_dropped: host.shared_dropped(),
