@@ -208,13 +208,11 @@ impl Engine {
         let addresses = Addresses::new(setup.own_addresses, borrows_below, setup.named_port);
         let liveness = Liveness::new(setup.failure_timeout, rng.fork());
         let card = Card {
-            addresses: addresses.list(),
-            named_ports: addresses.named_ports(),
             mapped: Some(Mapped::Nothing),
             accepts_pushes: true,
             liveness: liveness.lines(&Default::default()),
             phase: Phase::Starting,
-            ..Card::default()
+            ..addresses.card()
         };
         let has_dir = host.node_parts().has_data_dir();
         let listener = if has_dir { None } else { setup.place.listener(port, &card.addresses) };
@@ -224,7 +222,8 @@ impl Engine {
         host.tick_at(now.wall)?;
         let search = Search::new(&host)?;
         let mut status = Status { progress: search.progress(), ..Status::default() };
-        (status.addresses, status.problems.data_dir) = (addresses.list(), setup.data_problems);
+        status.addresses = addresses.card().addresses;
+        status.problems.data_dir = setup.data_problems;
         let scan = (setup.local_ports, if is_member { port.unwrap_or(u16::MAX) } else { 0 });
         Ok(Engine {
             links: Links::new(host.clone(), setup.max_inbound, is_courier),
@@ -546,9 +545,7 @@ impl Engine {
                 }
             }
             Command::Test(id, quiet) => {
-                if let Some(link) = cx.links.get(id)
-                    && health::needs_ping(link, quiet, now)
-                {
+                if cx.links.get(id).is_some_and(|link| health::needs_ping(link, quiet, now)) {
                     cx.ask(Command::Ping(id));
                 }
             }
@@ -687,15 +684,12 @@ impl Engine {
         }
         let card = Card {
             is_impaired: self.health.local().is_impaired(now),
-            addresses: self.addresses.list(),
-            borrowed_port: self.addresses.borrowed_port(),
-            named_ports: self.addresses.named_ports(),
             mapped: Some(self.siblings.mapped()),
             accepts_pushes: true,
             liveness: self.liveness.lines(cx.roster),
             phase: cx.phase,
             is_fetching: self.search.is_fetching(cx.links),
-            ..Card::default()
+            ..self.addresses.card()
         };
         if self.membership.publish(card, &self.links)? {
             self.storage.on_own_change();
@@ -748,7 +742,7 @@ impl Engine {
     fn report(&mut self) {
         let addresses = self.membership.card().map(|it| it.addresses.clone()).unwrap_or_default();
         let progress = self.siblings.delay(self.search.progress());
-        let has_ring = self.siblings.invitation().is_some();
+        let has_ring = matches!(self.siblings.mapped(), Mapped::Ring(_));
         let report =
             self.problems.report(progress, addresses, has_ring, &self.discovery, &self.host);
         self.actions.extend(report);

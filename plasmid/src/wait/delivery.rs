@@ -71,26 +71,20 @@ impl Round {
 /// What the messages on a stream have brought since the node last looked.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Arrivals {
+    pub(crate) has_message: bool,
+    pub(crate) has_news: bool,
+    /// The same two, without the pushes: the messages with changes outside of any round.
     pub(crate) has_round_message: bool,
     pub(crate) has_round_news: bool,
-    pub(crate) has_push_news: bool,
-    /// Whether a push (a message with changes, outside of any round) has brought nothing new.
-    pub(crate) has_stale_push: bool,
 }
 
 impl Arrivals {
-    /// Whether any message has arrived.
-    #[cfg(feature = "node")]
-    pub(crate) const fn has_message(&self) -> bool {
-        self.has_round_message || self.has_push_news || self.has_stale_push
-    }
-
     pub(crate) const fn add(&mut self, answer: &Answer) {
         let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
+        self.has_message = true;
+        self.has_news |= is_news;
         self.has_round_message |= !is_push;
         self.has_round_news |= !is_push && is_news;
-        self.has_push_news |= is_push && is_news;
-        self.has_stale_push |= is_push && !is_news;
     }
 }
 

@@ -9,10 +9,10 @@
 mod named;
 pub(crate) mod own;
 
-use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use crate::node::card::Card;
 use crate::node::engine::addresses::named::NamedPorts;
 use crate::node::engine::addresses::own::OwnAddresses;
 use crate::node::engine::context::{Command, Context};
@@ -41,17 +41,10 @@ impl Addresses {
         Addresses { own, port, borrowed: None, named, paused_until: Duration::ZERO }
     }
 
-    /// The addresses, in order of preference.
-    pub(super) fn list(&self) -> Vec<SocketAddr> {
-        self.own.addresses()
-    }
-
-    pub(super) const fn borrowed_port(&self) -> Option<u16> {
-        self.borrowed
-    }
-
-    pub(super) fn named_ports(&self) -> BTreeSet<u16> {
-        self.named.certain().clone()
+    /// A card with only the addresses and the ports.
+    pub(super) fn card(&self) -> Card {
+        let (addresses, named_ports) = (self.own.addresses(), self.named.certain().clone());
+        Card { addresses, named_ports, borrowed_port: self.borrowed, ..Card::default() }
     }
 
     /// Learns the named ports from the cards of this machine's nodes, if this node can borrow.
@@ -59,7 +52,7 @@ impl Addresses {
         if self.port.is_none() {
             return;
         }
-        let own = self.list();
+        let own = self.own.addresses();
         let is_here =
             |at: &SocketAddr| at.ip().is_loopback() || own.iter().any(|it| it.ip() == at.ip());
         for member in cx.roster.members() {

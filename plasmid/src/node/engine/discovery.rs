@@ -199,14 +199,9 @@ impl Discovery {
             && !self.scan.is_delegated(cx)
     }
 
-    /// Whether a wait for confirmations needs connections with certain members.
-    fn is_wanting(&self) -> bool {
-        !self.wanted.is_empty()
-    }
-
     /// Computes [`Context::is_brief`]: whether this is a new non-member that needs no more peers.
     pub(super) fn is_brief(&self, card: Option<&Card>, now: Duration) -> bool {
-        card.is_none() && now < TICK && !self.is_wanting()
+        card.is_none() && now < TICK && self.wanted.is_empty()
     }
 
     /// The addresses to save in a file, so that the node finds its cluster after a restart.
@@ -300,7 +295,7 @@ impl Discovery {
         if link.is_outbound() {
             self.scan.on_accepted();
             self.needed_at.insert(link.id, Some(cx.now));
-            let urgency = if self.is_wanting() { Urgency::Now } else { Urgency::Paced };
+            let urgency = if self.wanted.is_empty() { Urgency::Paced } else { Urgency::Now };
             cx.ask(Command::Round(link.id, urgency));
         }
     }

@@ -64,13 +64,6 @@ pub(crate) struct Found {
     pub(crate) is_absent: bool,
 }
 
-impl Found {
-    /// Whether the result is final. A name server that does not answer proves nothing.
-    pub(crate) const fn is_definite(&self) -> bool {
-        !self.seeds.is_empty() || self.is_absent
-    }
-}
-
 /// Something that the program asks of the engine.
 #[derive(Debug)]
 pub(crate) enum Request {

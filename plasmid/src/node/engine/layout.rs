@@ -397,7 +397,7 @@ impl Layout {
     /// Finds the direct peers by rule 2, and the clients by their requests.
     fn find_routes(&self, peers: &Peers<'_>) -> Routes {
         let (own, relay) = (self.plan.own(), self.path.first().copied());
-        let has_direct = relay.is_some() && self.plan.allows_direct_pushes();
+        let has_direct = relay.is_some() && !self.plan.has_earlier_node;
         let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_late && peer.relay() == relay;
         let group = self.plan.mesh();
         let direct = group.filter(|short| peers.get(short).is_some_and(is_direct)).collect();

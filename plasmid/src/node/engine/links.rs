@@ -282,7 +282,7 @@ impl Links {
         let ticket = host.waiters().ticket();
         let before = host.read(|core| Position::of(core, ticket))?;
         let (arrivals, result) = link.receive(host, bytes, now);
-        if arrivals.has_round_news || arrivals.has_push_news {
+        if arrivals.has_news {
             let has_shared_key = note_source(host, link, before)?;
             let (source, is_by_round) = (link.short, arrivals.has_round_news);
             let arrival = Arrival { source, link: Some(id), has_shared_key, is_by_round };

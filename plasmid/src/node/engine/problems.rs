@@ -15,7 +15,7 @@ use crate::node::engine::membership::roster::Roster;
 use crate::node::engine::refusals;
 use crate::node::status::{Progress, Status};
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Problems {
     current: Status,
     /// The status that the program has, and the notes that it has yet to get.
@@ -26,12 +26,7 @@ pub(super) struct Problems {
 
 impl Problems {
     pub(super) fn new(status: Status) -> Self {
-        Problems {
-            current: status.clone(),
-            reported: status,
-            notes: Vec::new(),
-            has_warned_of_messages: false,
-        }
+        Problems { current: status.clone(), reported: status, ..Problems::default() }
     }
 
     pub(super) const fn reported(&self) -> &Status {

@@ -43,7 +43,7 @@ impl<'a> Filter<'a> {
     }
 
     fn passes_any(&self, peer: ShortId) -> bool {
-        self.is_carrier(peer) && (self.needs_own || self.layout.routes().peers().contains(&peer))
+        self.is_carrier(peer) && (self.needs_own || self.layout.routes().peers.contains(&peer))
     }
 
     fn is_carrier(&self, peer: ShortId) -> bool {
@@ -69,7 +69,7 @@ pub(super) struct Pushes {
 impl Pushes {
     /// The known count of local writes, if the next write must wake the engine to be sent.
     pub(super) fn awaited_write(&self, routes: &Routes, rounds: &Rounds) -> Option<u64> {
-        (!routes.peers().is_empty() || rounds.follows_changes()).then_some(self.written)
+        (!routes.peers.is_empty() || rounds.follows_changes()).then_some(self.written)
     }
 
     pub(super) fn next_at(&self) -> Duration {
@@ -87,7 +87,7 @@ impl Pushes {
         let first = std::mem::take(&mut self.preferred);
         let later_at = self.later.last().map(|(at, _)| *at).filter(|at| now < *at);
         self.due.clear();
-        for &peer in routes.peers() {
+        for &peer in &routes.peers {
             if first.is_empty() || first.contains(&peer) {
                 self.due.push(peer);
             } else {
@@ -119,7 +119,7 @@ impl Pushes {
     /// Forwards received changes once all ready sockets are read. So under load, they share a push.
     pub(super) fn on_drained(&mut self, routes: &Routes) {
         if std::mem::take(&mut self.has_arrivals) {
-            routes.peers().clone_into(&mut self.due);
+            routes.peers.clone_into(&mut self.due);
         }
     }
 
@@ -133,7 +133,7 @@ impl Pushes {
     /// changes so far.
     pub(super) fn owed(&self, routes: &Routes) -> Vec<ShortId> {
         let is_pending = self.has_arrivals || !self.due.is_empty() || !self.later.is_empty();
-        if is_pending { routes.peers().to_vec() } else { Vec::new() }
+        if is_pending { routes.peers.clone() } else { Vec::new() }
     }
 
     /// Returns the next peer that is due for a push.

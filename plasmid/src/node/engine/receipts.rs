@@ -40,7 +40,7 @@ struct OpenQuestion {
     witnessed: Option<WaitSeen>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Receipts {
     /// Whether this node is a visitor that has its writes stored.
     is_courier: bool,
@@ -55,14 +55,7 @@ pub(super) struct Receipts {
 
 impl Receipts {
     pub(super) fn new(is_courier: bool) -> Self {
-        Receipts {
-            is_courier,
-            asking: BTreeMap::new(),
-            questions: BTreeMap::new(),
-            held: BTreeMap::new(),
-            waits: BTreeMap::new(),
-            next_at: Duration::MAX,
-        }
+        Receipts { is_courier, next_at: Duration::MAX, ..Receipts::default() }
     }
 
     /// Whether this node waits for a receipt on the connection.

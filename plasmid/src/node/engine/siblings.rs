@@ -57,13 +57,9 @@ pub(super) struct Siblings {
 }
 
 impl Siblings {
-    pub(super) fn invitation(&self) -> Option<Invitation> {
-        self.ring.as_ref().map(|(_, invitation)| *invitation)
-    }
-
     pub(super) fn mapped(&self) -> Mapped {
-        match (self.invitation(), &self.failure) {
-            (Some(invitation), _) => Mapped::ring(invitation.ring),
+        match (&self.ring, &self.failure) {
+            (Some((_, invitation)), _) => Mapped::ring(invitation.ring),
             (None, Some((Setback::Shortage | Setback::Refusal, _))) => Mapped::Failed,
             (None, _) => Mapped::Nothing,
         }
@@ -91,8 +87,8 @@ impl Siblings {
         }
     }
 
-    pub(super) const fn counts(&self) -> RingCounts {
-        self.counts
+    pub(super) fn counts(&self) -> RingCounts {
+        RingCounts { outsiders: self.outsiders.count(), ..self.counts }
     }
 
     /// Shows the node as not ready until its entry into the ring is done.
@@ -192,7 +188,6 @@ impl Siblings {
             .map(|it| &it.card.place)
             .filter(|it| it.shares_memory && own.is_some_and(|it| it.shares_memory));
         self.outsiders.follow(self.mapped(), layout, cx);
-        self.counts.outsiders = self.outsiders.count();
         let directory = own.and_then(|own| own.directory);
         self.is_pooled = directory.is_some() && sharing.all(|it| it.directory == directory);
     }

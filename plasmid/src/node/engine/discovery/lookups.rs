@@ -115,7 +115,8 @@ impl Lookups {
     pub(crate) fn finish(&mut self, seed: &Seed, mut found: Found) -> Option<String> {
         let (_, source) = self.sources.iter_mut().find(|(known, _)| known == seed)?;
         (source.is_running, source.lookups) = (false, source.lookups.saturating_add(1));
-        source.is_known |= found.is_definite();
+        // A name server that does not answer proves nothing.
+        source.is_known |= !found.seeds.is_empty() || found.is_absent;
         if !found.seeds.is_empty() {
             source.found = found.seeds;
         } else if source.found.is_empty() && found.problems.is_empty() {

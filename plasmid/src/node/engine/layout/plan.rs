@@ -58,7 +58,9 @@ pub(super) struct Plan {
     pub(super) relays: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
     pub(super) group: Vec<ShortId>,
-    has_earlier_node: bool,
+    /// Whether a member runs an earlier release, which rules out direct pushes. It sends each
+    /// change to many nodes, and each of them would repeat the change for its whole group.
+    pub(super) has_earlier_node: bool,
     /// Whether another member on this machine shares memory. Failed ones count: they may resume.
     pub(super) has_sharer: bool,
     /// Whether no live node that shares memory on this machine is older. False while starting.
@@ -198,12 +200,6 @@ impl Plan {
     pub(super) fn can_prove(&self, member: ShortId) -> bool {
         let is_unproven = |(seat, _): &(Seat, _)| seat.rank.reach == Reach::Unproven;
         self.others.get(&member).is_some_and(is_unproven) && self.distance(member) > MACHINE
-    }
-
-    /// False while a member runs an earlier release. Such a member sends each change to many nodes,
-    /// and each of them would repeat the change for its whole group.
-    pub(super) const fn allows_direct_pushes(&self) -> bool {
-        !self.has_earlier_node
     }
 }
 

@@ -34,7 +34,7 @@ pub(crate) struct Routes {
     /// The peers that read this node's ring, if it has one.
     pub(super) on_ring: Option<BTreeSet<ShortId>>,
     /// All targets and `earlier` peers that do not read the ring, with the nearest first.
-    pub(super) peers: Vec<ShortId>,
+    pub(crate) peers: Vec<ShortId>,
 }
 
 impl Routes {
@@ -114,10 +114,5 @@ impl Routes {
     /// Whether any client needs this node to reach another peer.
     pub(crate) fn is_relaying(&self) -> bool {
         self.clients.values().any(|direct| direct.len() + 1 < self.count())
-    }
-
-    /// The peers that get any pushes, with the nearest first.
-    pub(crate) fn peers(&self) -> &[ShortId] {
-        &self.peers
     }
 }

@@ -160,7 +160,6 @@ fn depart(extensions: u32, cx: &mut Context) -> State {
 /// A wait for receipts.
 #[derive(Debug)]
 struct Wait {
-    quorum: Quorum,
     seen: WaitSeen,
     started_at: Duration,
     /// The number of further times that the node waits for [`HAND_OVER`].
@@ -169,7 +168,7 @@ struct Wait {
 
 impl Wait {
     fn begin(quorum: Quorum, extensions: u32, cx: &Context) -> Result<Self, Error> {
-        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, quorum, started_at: cx.now, extensions })
+        Ok(Wait { seen: ask_peers(cx.host, &quorum)?, started_at: cx.now, extensions })
     }
 
     /// Returns `Continue` with the deadline, or `Break` with the situation at the end of the wait.
@@ -181,7 +180,7 @@ impl Wait {
     ) -> Result<ControlFlow<Outlook, Duration>, Error> {
         let outlook = Outlook::new(&self.seen, view, cx)?;
         if outlook.is_outdated() {
-            self.seen = ask_peers(cx.host, &self.quorum)?;
+            self.seen = ask_peers(cx.host, &self.seen.goal().quorum)?;
             return Ok(Continue(cx.now));
         }
         if outlook.peers == Peers::Parting {

@@ -292,7 +292,7 @@ impl Link {
         let (arrivals, result) = self.endpoint.receive(bytes);
         self.sent.1 += bytes.len();
         self.received = Some((self.received.map_or(now, |(first, _)| first), now));
-        if !arrivals.has_message() || bytes.len() >= MESSAGE_BYTES / 4 {
+        if !arrivals.has_message || bytes.len() >= MESSAGE_BYTES / 4 {
             self.bulk_at = now;
         }
         let generation = self.delivery().peer_generation;
@@ -362,7 +362,7 @@ impl Link {
 
         // A push is no answer, because pushes also arrive if only one direction works. A long
         // transfer does count, because the answer may be queued behind it.
-        let is_busy = !arrivals.has_message() || self.sent.1 > MIN_SPEED;
+        let is_busy = !arrivals.has_message || self.sent.1 > MIN_SPEED;
         let has_replied = has_answer || is_busy;
         if (has_replied || arrivals.has_round_message) && std::mem::take(&mut self.is_waiting) {
             tell(Sign::Answered(now.saturating_sub(self.asked_at)));

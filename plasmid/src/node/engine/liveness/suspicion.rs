@@ -41,12 +41,6 @@ pub(super) struct Evidence<'a> {
     pub(super) is_cut_off: bool,
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Probing {
-    NotStarted,
-    Started { first_at: Duration, last_at: Duration },
-}
-
 #[derive(Debug)]
 pub(super) struct Suspicion {
     /// The incarnation of the member that is under suspicion.
@@ -56,7 +50,8 @@ pub(super) struct Suspicion {
     /// Whether this node has heard the member, and so does not believe in the end of its process.
     is_heard: bool,
     stage: Stage,
-    probing: Probing,
+    /// The times of the first probe and of the last one.
+    probed_at: Option<(Duration, Duration)>,
     /// The coverage, and the time of its last change.
     coverage: Coverage,
     coverage_at: Duration,
@@ -80,7 +75,7 @@ impl Suspicion {
             since,
             is_heard: false,
             stage: Stage::Silent,
-            probing: Probing::NotStarted,
+            probed_at: None,
             coverage: Coverage::Covered,
             coverage_at: Duration::ZERO,
             unreported_at: None,
@@ -218,7 +213,7 @@ impl Suspicion {
         if self.is_call_refused(evidence) {
             return self.ends_at;
         }
-        let Probing::Started { first_at, .. } = self.probing else { return Duration::MAX };
+        let Some((first_at, _)) = self.probed_at else { return Duration::MAX };
         let probe = times::PROBE.min(self.ends_at.saturating_sub(self.stage_at()) / 2);
         self.ends_at.max(first_at + probe)
     }
@@ -233,19 +228,19 @@ impl Suspicion {
     }
 
     pub(super) const fn is_probed(&self) -> bool {
-        matches!(self.probing, Probing::Started { .. })
+        self.probed_at.is_some()
     }
 
     /// Whether a probe may hold a socket.
     pub(super) fn is_probing(&self, evidence: &Evidence, now: Duration) -> bool {
-        let Probing::Started { last_at, .. } = self.probing else { return false };
+        let Some((_, last_at)) = self.probed_at else { return false };
         now < last_at + times::PROBE && evidence.trouble.refusal.is_none_or(|(at, _)| at < last_at)
     }
 
     /// The time of the next probe. It is delayed, because a refutation by gossip is much cheaper.
     pub(super) fn probe_at(&self, evidence: &Evidence) -> Duration {
         let stage_at = self.stage_at();
-        let at = if let Probing::Started { last_at, .. } = self.probing
+        let at = if let Some((_, last_at)) = self.probed_at
             && last_at >= stage_at
         {
             last_at + times::PROBE
@@ -264,10 +259,8 @@ impl Suspicion {
     }
 
     pub(super) fn on_probed(&mut self, now: Duration) {
-        match &mut self.probing {
-            Probing::NotStarted => self.probing = Probing::Started { first_at: now, last_at: now },
-            Probing::Started { last_at, .. } => *last_at = now,
-        }
+        let (_, last_at) = self.probed_at.get_or_insert((now, now));
+        *last_at = now;
     }
 
     /// Returns the report that no other node has made, and the time at which this node makes it.
@@ -307,7 +300,7 @@ impl Suspicion {
                 Stage::Refused { closed_at: later(closed_at), refused_at: later(refused_at) }
             }
         };
-        self.probing = Probing::NotStarted;
+        self.probed_at = None;
         self.since = later(self.since);
         self.coverage_at = later(self.coverage_at);
         self.unreported_at = self.unreported_at.map(later);

@@ -179,11 +179,16 @@ impl Verdict {
             self.damping = None;
             return false;
         };
-        let damping = self.damping.get_or_insert_with(|| Damping::new(peer, now));
+        let damping = self.damping.get_or_insert(Damping { peer, heard_at: now, answers: 0 });
         damping.peer = peer;
         // This only asks for another review, at the time when the proof gets too old.
         deadline.is_due(heard_at + patience);
-        damping.on_heard(heard_at, patience)
+        if heard_at >= damping.heard_at + times::DAMPING_STEP {
+            let is_timely = heard_at < damping.heard_at + patience;
+            damping.answers = if is_timely { damping.answers + 1 } else { 0 };
+            damping.heard_at = heard_at;
+        }
+        damping.answers >= ANSWERS
     }
 
     /// Updates the verdict from the member's card. Returns whether the member is back at once,
@@ -215,20 +220,6 @@ struct Damping {
     /// The peer whose answers count: the member itself, or one that leads to it.
     peer: Tag,
     /// The time of the last answer that has counted, and the length of the run.
-    run: (Duration, u32),
-}
-
-impl Damping {
-    const fn new(peer: Tag, now: Duration) -> Self {
-        Damping { peer, run: (now, 0) }
-    }
-
-    /// Takes in the last proof of life. Returns whether the member is back.
-    fn on_heard(&mut self, at: Duration, patience: Duration) -> bool {
-        let (last, answers) = self.run;
-        if at >= last + times::DAMPING_STEP {
-            self.run = (at, if at < last + patience { answers + 1 } else { 0 });
-        }
-        self.run.1 >= ANSWERS
-    }
+    heard_at: Duration,
+    answers: u32,
 }

@@ -139,13 +139,12 @@ impl Outlook {
         // A node that is alone has nobody to send to.
         let has_lost_messages = (has_survivor || !view.search.is_over())
             && !cx.host.query(|host, receipts| receipts.have_messages(host))?;
-        let messages = has_lost_messages.then(|| {
-            let reason = view.status.explain();
-            format!("no other node is known to have received its last messages: {reason}")
-        });
-        let warnings = Vec::from_iter(
-            loss.into_iter().chain(messages).map(|reason| format!("the node closes, but {reason}")),
-        );
+        let mut losses = Vec::from_iter(loss);
+        if has_lost_messages {
+            let text = "no other node is known to have received its last messages";
+            losses.push(format!("{text}: {}", view.status.explain()));
+        }
+        let warnings = losses.iter().map(|loss| format!("the node closes, but {loss}")).collect();
         let unconfirmed = if self.peers == Peers::Silent { Some(seen.timed_out()?) } else { None };
         Ok(Ending { warnings, unconfirmed })
     }
