@@ -32,7 +32,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::Card;
 use crate::node::mailbox::Mailbox;
-use crate::node::network::parse_seeds;
+use crate::node::seeds::SeedParser;
 
 pub use crate::node::card::place::Place;
 pub use crate::node::mailbox::Event;
@@ -127,9 +127,11 @@ impl Node {
     ///
     /// Same as [`Host::get`].
     pub fn place(&self, member: impl AsRef<[u8]>) -> Result<Place, Error> {
-        let card =
-            self.host.read(|host| host.participant(member.as_ref())?.card().map(Card::parse));
-        Ok(card?.unwrap_or_default().place)
+        Ok(self.card_of(member.as_ref())?.unwrap_or_default().place)
+    }
+
+    fn card_of(&self, member: &[u8]) -> Result<Option<Card>, Error> {
+        self.host.read(|host| host.participant(member)?.card().map(Card::parse))
     }
 
     /// Adds seeds, in the format of [`NodeOptions::seeds`]. Returns without waiting for a
@@ -140,7 +142,7 @@ impl Node {
     /// [`Error::Address`] if any seed is invalid. None is added in that case.
     pub fn join(&self, addresses: &[impl AsRef<str>]) -> Result<(), Error> {
         self.host.check_open()?;
-        self.mailbox.join(parse_seeds(addresses, self.allows_remote)?);
+        self.mailbox.join(SeedParser::new(self.allows_remote).items(addresses)?);
         Ok(())
     }
 
@@ -274,7 +276,7 @@ impl Node {
     /// Whether the node was inherited through a fork. If so, its threads do not exist in this
     /// process, and any of its locks may be held forever.
     fn is_forked(&self) -> bool {
-        matches!(self.host.check_process(), Err(Error::Forked))
+        self.host.is_inherited()
     }
 }
 

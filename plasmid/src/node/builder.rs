@@ -323,9 +323,8 @@ impl NodeBuilder {
         }
         let workers = Workers::start(&host, news.clone(), has_file, path, allows_remote)?;
         let driver = Driver::new(engine, &host, mailbox.clone(), news, listener, workers);
-        let (driver, parts) =
-            (driver.map_err(|_| Error::Descriptors)?, (host.clone(), mailbox.clone()));
-        let thread = spawn("plasmid", move || net::run(driver, &parts.0, &parts.1));
+        let driver = driver.map_err(|_| Error::Descriptors)?;
+        let thread = spawn("plasmid", move || net::run(driver));
         let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));
         Ok(Node { host, mailbox, thread, allows_remote, first_addresses })
     }

@@ -150,27 +150,22 @@ impl Mailbox {
         timeout: Duration,
         is_enough: impl Fn(&State) -> bool,
     ) -> Result<MutexGuard<'_, State>, Error> {
-        let state = self.wait(timeout, is_enough);
-        match (&state.0.end, state.1) {
-            (Some(error), _) => Err(error.clone()),
-            (None, true) => Ok(state.0),
-            (None, false) => Err(Error::TimedOut(state.0.status.explain())),
+        let state = self.wait(timeout, &is_enough);
+        match &state.end {
+            Some(error) => Err(error.clone()),
+            None if is_enough(&state) => Ok(state),
+            None => Err(Error::TimedOut(state.status.explain())),
         }
     }
 
-    /// Waits until the node has ended, or the state `is_enough`. Also returns whether it is.
-    fn wait(
-        &self,
-        timeout: Duration,
-        is_enough: impl Fn(&State) -> bool,
-    ) -> (MutexGuard<'_, State>, bool) {
+    /// Waits until the node has ended, or the state `is_enough`, or the time is over.
+    fn wait(&self, timeout: Duration, is_enough: impl Fn(&State) -> bool) -> MutexGuard<'_, State> {
         let deadline = Instant::now().checked_add(timeout);
         let mut state = self.state();
         loop {
             let rest = deadline.map_or(Duration::MAX, |end| end - Instant::now().min(end));
-            let is_enough = is_enough(&state);
-            if is_enough || state.end.is_some() || rest.is_zero() {
-                return (state, is_enough);
+            if is_enough(&state) || state.end.is_some() || rest.is_zero() {
+                return state;
             }
             let wait = self.changed.wait_timeout(state, rest.min(Duration::from_secs(3600)));
             state = wait.unwrap_or_else(PoisonError::into_inner).0;
@@ -179,7 +174,7 @@ impl Mailbox {
 
     /// Waits until the node's thread ends, and returns whether it has.
     pub(crate) fn wait_end(&self, timeout: Duration) -> bool {
-        self.wait(timeout, |state| state.end.is_some()).1
+        self.wait(timeout, |_| false).end.is_some()
     }
 
     /// Takes the error of closing the files.
@@ -195,7 +190,7 @@ impl Mailbox {
     /// Returns the events numbered above `after`. If there are none, waits up to `timeout` for one.
     pub(crate) fn wait_events(&self, after: u64, timeout: Duration) -> Vec<Event> {
         self.state().has_listener = true;
-        self.wait(timeout, |state| !state.events.after(after).is_empty()).0.events.after(after)
+        self.wait(timeout, |state| state.events.last > after).events.after(after)
     }
 
     /// Whether the program has ever asked for events, or its printer has printed them all.

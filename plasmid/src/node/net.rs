@@ -236,48 +236,37 @@ impl Driver {
     fn perform(&mut self, action: Action) -> Option<Event<'static>> {
         match action {
             Action::Send(id, bytes) => match self.sockets.get_mut(&id)?.send(bytes) {
-                Ok(true) => None,
-                Ok(false) => Some(Event::Blocked(id)),
-                Err(_) => Some(Event::Closed(id)),
+                Ok(true) => {}
+                Ok(false) => return Some(Event::Blocked(id)),
+                Err(_) => return Some(Event::Closed(id)),
             },
-            Action::Ring(step) => self.memory.perform(step, self.poll.registry()),
+            Action::Ring(step) => return self.memory.perform(step, self.poll.registry()),
             Action::Connect(id, address) if REFUSES_SLOWLY && port::is_closed(address) => {
                 self.refused.insert(id);
-                None
             }
             Action::Connect(id, address) => {
                 let added = TcpStream::connect(address).and_then(|tcp| self.add(id, tcp, true));
-                added.err().map(|error| Event::ConnectFailed(id, error))
+                return added.err().map(|error| Event::ConnectFailed(id, error));
             }
             Action::Close(id) => {
                 self.sockets.remove(&id);
                 self.refused.remove(&id);
-                None
             }
-            Action::Verify(ip) => port::is_foreign(ip).then_some(Event::AddressGone(ip)),
+            Action::Verify(ip) => return port::is_foreign(ip).then_some(Event::AddressGone(ip)),
             Action::Borrow(ports) => {
-                self.listeners.borrow(&ports, self.poll.registry()).map(Event::Borrowed)
+                return self.listeners.borrow(&ports, self.poll.registry()).map(Event::Borrowed);
             }
-            Action::GiveBack => {
-                self.listeners.give_back();
-                None
-            }
-            Action::Store(job) => {
-                self.workers.store(job);
-                None
-            }
-            Action::LookUp(seed) => self.workers.look_up(seed),
+            Action::GiveBack => self.listeners.give_back(),
+            Action::Store(job) => self.workers.store(job),
+            Action::LookUp(seed) => return self.workers.look_up(seed),
             Action::Report(status, notes) => {
                 let status = status.map(|status| (*status, self.engine.stats()));
                 let lines = self.mailbox.publish(status, notes, wall_clock());
                 lines.into_iter().for_each(|line| self.workers.log(line));
-                None
             }
-            Action::Finish(ending) => {
-                self.ending = Some(ending);
-                None
-            }
+            Action::Finish(ending) => self.ending = Some(ending),
         }
+        None
     }
 
     fn add(&mut self, id: LinkId, tcp: TcpStream, is_connecting: bool) -> io::Result<()> {
@@ -375,8 +364,9 @@ impl Driver {
 }
 
 /// The node's thread: runs the driver, closes the host, and tells the mailbox how that has ended.
-pub(crate) fn run(driver: Driver, host: &Host, mailbox: &Mailbox) {
-    let run = || driver.run().map(|ending| finish(ending, host, mailbox));
+pub(crate) fn run(driver: Driver) {
+    let (host, mailbox) = (driver.host.clone(), driver.mailbox.clone());
+    let run = || driver.run().map(|ending| finish(ending, &host, &mailbox));
     match catch_unwind(AssertUnwindSafe(run)).unwrap_or(Err(Error::Panicked)) {
         Ok(errors) => mailbox.end(Error::Closed, errors),
         Err(error) => {

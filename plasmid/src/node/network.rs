@@ -45,7 +45,7 @@ impl Network {
         let refuses_strangers = !config.secrets.is_empty() && !config.accept_unsealed;
         let allows_remote = refuses_strangers || listen.is_some();
         let mut parser = SeedParser::new(allows_remote);
-        let seeds = parse_items(seeds, &mut parser)?;
+        let seeds = parser.items(seeds)?;
         let mut warnings = parser.warnings;
         let listener = listen::listen(listen, allows_remote)?;
         let listens_on = listener.as_ref().and_then(|listener| listener.local_addr().ok());
@@ -92,22 +92,6 @@ impl Network {
             warnings,
         })
     }
-}
-
-/// Parses seeds. A seed on another machine is an error unless `allows_remote` is set.
-pub(super) fn parse_seeds(
-    texts: &[impl AsRef<str>],
-    allows_remote: bool,
-) -> Result<Vec<Seed>, Error> {
-    parse_items(texts, &mut SeedParser::new(allows_remote))
-}
-
-fn parse_items(texts: &[impl AsRef<str>], parser: &mut SeedParser) -> Result<Vec<Seed>, Error> {
-    let mut seeds = Vec::new();
-    for text in texts {
-        seeds.extend(parser.item(text.as_ref()).map_err(Error::Address)?);
-    }
-    Ok(seeds)
 }
 
 /// Parses the `advertise` option. Its port defaults to `port`, on which the node listens. A

@@ -30,12 +30,7 @@ impl Node {
     /// Returns a message for each limit on which the live members disagree.
     #[doc(hidden)]
     pub fn limit_disagreements(&self) -> Vec<String> {
-        limits::disagreements(&self.published_limits().unwrap_or_default())
-    }
-
-    /// Returns the id and the non-default limits of each live member that publishes them.
-    fn published_limits(&self) -> Result<Vec<limits::Published>, Error> {
-        self.host.read(|host| {
+        let published = self.host.read(|host| {
             let members = host.view().participants().into_iter();
             let alive = members.filter(|one| {
                 one.status() == Status::Present && one.member_state() == MemberState::Alive
@@ -44,8 +39,9 @@ impl Node {
             // A card is the text that a node gossips about itself. One without `accepts_pushes`
             // comes from an old release that does not publish its limits, so skip it.
             let known = cards.filter(|(_, card)| card.accepts_pushes);
-            known.map(|(id, card)| (id, card.limits)).collect()
-        })
+            Vec::from_iter(known.map(|(id, card)| (id, card.limits)))
+        });
+        limits::disagreements(&published.unwrap_or_default())
     }
 
     /// Returns a diagnostic report as JSON: the node's id, cluster, addresses, statistics, members,

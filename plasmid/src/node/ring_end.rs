@@ -1,7 +1,7 @@
 //! One node's end of a [ring](crate::node::ring): the shared memory of the nodes of one machine. A
 //! thread that writes to the host adds a *push*, a message with its changes, to the ring. A thread
 //! that reads first *pulls*: it applies the pushes of other nodes. The node's event loop (*engine*)
-//! only collects the [`Findings`], and repairs losses with gossip *rounds* over TCP.
+//! only collects the results, and repairs losses with gossip *rounds* over TCP.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -45,9 +45,6 @@ struct Writer {
     pushed: Pushed,
 }
 
-/// The results of the pulls and pushes since the engine has last taken them.
-pub(crate) type Findings = (Pulled, Pushed);
-
 #[derive(Default)]
 pub(crate) struct Pulled {
     pub(crate) bytes: usize,
@@ -81,7 +78,8 @@ impl RingEnd {
         self.ring.unread() > 4 * BYTES_PER_LOCK as u64
     }
 
-    pub(crate) fn take_findings(&self) -> Findings {
+    /// Takes the results of the pulls and pushes since the last call.
+    pub(crate) fn take_findings(&self) -> (Pulled, Pushed) {
         let pulled = std::mem::take(&mut locked(&self.reader).pulled);
         (pulled, std::mem::take(&mut locked(&self.writer).pushed))
     }

@@ -10,6 +10,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::path::{self, Path, PathBuf};
 
+use crate::error::Error;
 use crate::node::seeds::address::{Address, Machine, needs_brackets};
 use crate::node::seeds::text::{entries, lines, show, trim};
 
@@ -62,8 +63,17 @@ impl SeedParser {
         SeedParser { allows_remote, warnings: Vec::new() }
     }
 
+    /// Parses the option `seeds`.
+    pub(crate) fn items(&mut self, texts: &[impl AsRef<str>]) -> Result<Vec<Seed>, Error> {
+        let mut seeds = Vec::new();
+        for text in texts {
+            seeds.extend(self.item(text.as_ref()).map_err(Error::Address)?);
+        }
+        Ok(seeds)
+    }
+
     /// Parses an item of the option `seeds`: a file, or any text that a seeds file can contain.
-    pub(crate) fn item(&mut self, text: &str) -> Result<Vec<Seed>, String> {
+    fn item(&mut self, text: &str) -> Result<Vec<Seed>, String> {
         // A path can contain spaces, commas and `#`.
         if trim(text).starts_with("file:") {
             return Ok(vec![self.entry(trim(text))?]);

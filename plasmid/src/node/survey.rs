@@ -6,10 +6,8 @@ use plasmid_core::Limits;
 
 use crate::error::Error;
 use crate::node::Node;
-use crate::node::card::Card;
 use crate::node::net::look_up::look_up;
-use crate::node::network::parse_seeds;
-use crate::node::seeds::{ANY_PORT, Seed, first_address, ports};
+use crate::node::seeds::{ANY_PORT, Seed, SeedParser, first_address, ports};
 use crate::options::values::Options;
 
 impl Node {
@@ -23,7 +21,7 @@ impl Node {
     #[doc(hidden)]
     pub fn look_up_seed(item: &str) -> Result<(Vec<SocketAddr>, Vec<String>), Error> {
         let (mut addresses, mut problems) = (Vec::new(), Vec::new());
-        let (mut pending, mut seen) = (parse_seeds(&[item], true)?, Vec::new());
+        let (mut pending, mut seen) = (SeedParser::new(true).items(&[item])?, Vec::new());
         while let Some(seed) = pending.pop() {
             if let Seed::Address(address) = seed {
                 addresses.push(address);
@@ -72,8 +70,7 @@ impl Node {
     /// Same as [`Host::get`](crate::Host::get).
     #[doc(hidden)]
     pub fn limits_of(&self, member: &[u8]) -> Result<Option<Limits>, Error> {
-        let card = self.host.read(|host| host.participant(member)?.card().map(Card::parse))?;
-        Ok(card.filter(|card| card.accepts_pushes).map(|card| {
+        Ok(self.card_of(member)?.filter(|card| card.accepts_pushes).map(|card| {
             let mut options = Options::default();
             for (name, value) in &card.limits {
                 // Ignore unknown names, because a later release can have more limits.

@@ -1,7 +1,6 @@
 //! Does the disk I/O that a node's engine requests: on the state file (the host's whole state), the
 //! address file (the members' addresses) and the data directory (the shared keys).
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -67,27 +66,19 @@ fn problem(host: &Host, error: Error) -> Result<Vec<String>, Error> {
     Ok(vec![error.to_string()])
 }
 
-/// The state of the background thread that syncs a node's files.
-pub(super) struct Syncer {
+/// Returns the work of the background thread that syncs a node's files. It also writes the address
+/// file at `path`, whenever the addresses have changed.
+pub(super) fn syncer(
     host: Host,
     has_file: bool,
-    /// The path of the address file, and its contents.
-    address_file: Option<(PathBuf, Vec<SocketAddr>)>,
-}
-
-impl Syncer {
-    pub(super) fn new(host: &Host, has_file: bool, address_file: Option<PathBuf>) -> Self {
-        let address_file = address_file.map(|path| (path.clone(), address_file::read(&path)));
-        Syncer { host: host.clone(), has_file, address_file }
-    }
-
-    pub(super) fn sync(&mut self, job: &Job) -> Result<Stored, Error> {
-        let (Job::Sync { copies, addresses }, host) = (job, &self.host) else {
-            return Ok(Stored::default());
-        };
-        let mut stored = sync(host, self.has_file, *copies, wall_clock())?;
-        if let Some((path, written)) = &mut self.address_file
-            && addresses != written
+    path: Option<PathBuf>,
+) -> impl FnMut(&Job) -> Result<Stored, Error> {
+    let mut written = path.as_deref().map(address_file::read).unwrap_or_default();
+    move |job| {
+        let Job::Sync { copies, addresses } = job else { return Ok(Stored::default()) };
+        let mut stored = sync(&host, has_file, *copies, wall_clock())?;
+        if let Some(path) = &path
+            && *addresses != written
             && !addresses.is_empty()
         {
             match address_file::write(path, addresses) {

@@ -14,7 +14,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::engine::io::{Event, Found, Job, Stored};
 use crate::node::net::look_up::look_up;
-use crate::node::net::storage::{self, Syncer};
+use crate::node::net::storage;
 use crate::node::seeds::Seed;
 use crate::sys::spawn;
 use crate::wait::news::News;
@@ -100,9 +100,10 @@ impl Workers {
     ) -> Result<Self, Error> {
         let (reporter, has_dir) =
             (Reporter(Arc::default(), news), host.node_parts().has_data_dir());
-        let (appending, mut syncer) = (host.clone(), Syncer::new(host, has_file, address_file));
+        let appending = host.clone();
+        let syncer = storage::syncer(host.clone(), has_file, address_file);
         let append = || reporter.start("plasmid-data", move |_| storage::append(&appending));
-        let sync = || reporter.start("plasmid-disk", move |job| syncer.sync(job));
+        let sync = || reporter.start("plasmid-disk", syncer);
         let append = if has_dir { Some(append()?) } else { None };
         let sync = if has_file || has_dir { Some(sync()?) } else { None };
         Ok(Workers { append, sync, log: None, reporter, allows_remote })
