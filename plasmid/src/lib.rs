@@ -87,9 +87,8 @@ pub use crate::error::kind::ErrorKind;
 pub use crate::error::{Error, FileError, InvalidOption};
 pub use crate::gossiper::Gossiper;
 pub use crate::host::Host;
-pub use crate::live::Live;
 pub use crate::live::diff::{Diff, LiveEntry};
-pub use crate::live::diffs::Diffs;
+pub use crate::live::{Diffs, Live};
 pub use crate::messages::Messages;
 #[cfg(feature = "node")]
 pub use crate::node::builder::NodeBuilder;

@@ -4,21 +4,22 @@
 //! costs writers nothing.
 
 pub(crate) mod diff;
-pub(crate) mod diffs;
 pub(crate) mod follow;
 
 use std::cmp::Reverse;
 use std::fmt;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use plasmid_core::wire::{cluster_hash, short_id};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::live::diff::LiveEntry;
-use crate::live::diffs::Diffs;
+use crate::live::diff::{Diff, LiveEntry};
 use crate::live::follow::{Followed, Scope};
 use crate::shared::Shared;
+use crate::sys::Instant;
+use crate::wait::pause::Pause;
 
 impl Host {
     /// Returns a live view of the keys with a prefix in the maps of all members that are alive.
@@ -112,7 +113,8 @@ impl Live {
 
     /// Returns an iterator over the differences of this view. The first one adds all entries.
     pub fn diffs(&self) -> Result<Diffs, Error> {
-        self.read(|followed| Diffs::new(self.host.clone(), followed.clone()))
+        let (host, followed) = (self.host.clone(), self.read(Followed::clone)?);
+        Ok(Diffs { host, followed, is_first: true, pause: Pause::default(), has_failed: false })
     }
 
     fn read<R>(&self, work: impl FnOnce(&Followed) -> R) -> Result<R, Error> {
@@ -129,5 +131,66 @@ impl Live {
 impl fmt::Debug for Live {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Live").finish_non_exhaustive()
+    }
+}
+
+/// An iterator that waits for the differences of a view, returned by [`Live::diffs`]. It ends when
+/// the host is closed, or after an error.
+///
+/// A difference is never empty. A slow reader gets one for all that it has missed.
+#[derive(Debug)]
+#[must_use]
+pub struct Diffs {
+    host: Host,
+    /// The state after the last difference.
+    followed: Followed,
+    is_first: bool,
+    pause: Pause,
+    has_failed: bool,
+}
+
+impl Diffs {
+    /// Returns the next difference, or `None` if there is none now. An event loop then waits for a
+    /// [`News`](crate::News) of the host, which it has created before this call.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Watch::try_next`](crate::Watch::try_next).
+    pub fn try_next(&mut self) -> Result<Option<Diff>, Error> {
+        // Check before reading. Otherwise a write between the read and the close would be missed.
+        let open = self.host.check_open();
+        let mut diff = self.followed.update(&self.host)?;
+        if std::mem::take(&mut self.is_first) {
+            diff = Diff { added: self.followed.entries().collect(), ..Diff::default() };
+        }
+        if diff == Diff::default() { open.map(|()| None) } else { Ok(Some(diff)) }
+    }
+
+    /// Waits up to `timeout` for the next difference.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Watch::next_timeout`](crate::Watch::next_timeout).
+    pub fn next_timeout(&mut self, timeout: Duration) -> Result<Option<Diff>, Error> {
+        let end = Instant::now().checked_add(timeout);
+        loop {
+            let next = self.try_next()?;
+            if next.is_some() || !self.pause.until_news(&self.host, end)? {
+                return Ok(next);
+            }
+        }
+    }
+}
+
+impl Iterator for Diffs {
+    type Item = Result<Diff, Error>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        if self.has_failed {
+            return None;
+        }
+        let next = self.next_timeout(Duration::MAX);
+        self.has_failed = next.is_err();
+        next.transpose().filter(|next| !matches!(next, Err(Error::Closed)))
     }
 }

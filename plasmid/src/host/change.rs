@@ -31,7 +31,7 @@ impl Host {
         }
         let mut writing = self.lock().begin_fresh_write()?;
         // Another thread may have closed the host since `check_open`.
-        if self.is_closed() || !self.accepts_writes() {
+        if !self.accepts_writes() {
             return Err(Error::Closed);
         }
         let shared_writes = writing.host.shared_write_count();
@@ -97,8 +97,7 @@ impl Host {
             return Ok(Err(work));
         }
         let is_ready = |host: &Guarded| {
-            let is_open = !self.is_closed() && self.accepts_writes();
-            is_open && !host.is_behind() && persist::unsaved_len(host) < MAX_UNSAVED
+            self.accepts_writes() && !host.is_behind() && persist::unsaved_len(host) < MAX_UNSAVED
         };
         self.inner.host.try_write(is_ready, work)
     }
@@ -118,6 +117,6 @@ impl Host {
     /// Whether the program may write. Call this under the lock, so that no write slips through.
     #[inline]
     fn accepts_writes(&self) -> bool {
-        !self.inner.refuses_writes.load(Ordering::SeqCst)
+        !self.is_closed() && !self.inner.refuses_writes.load(Ordering::SeqCst)
     }
 }

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Process, Secret};
 
-use crate::error::Error;
-use crate::error::InvalidOption;
+use crate::error::{Error, InvalidOption};
 use crate::process::new_process;
 use crate::store::durable_state::DurableState;
 use crate::sys;

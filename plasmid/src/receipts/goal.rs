@@ -3,9 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use plasmid_core::MemberState::{Alive, Suspect};
 use plasmid_core::internal::Objection;
 use plasmid_core::wire::ShortId;
-use plasmid_core::{Host, MemberState, Participant, Status};
+use plasmid_core::{Host, Status};
 
 use crate::receipts::Receipts;
 use crate::receipts::quorum::{Peers, Quorum};
@@ -147,8 +148,7 @@ impl Goal {
         if self.wants_store && self.quorum.peers == Peers::Some {
             // Wait for one member on this machine. It puts the write into shared memory, so the
             // next read of any node here has it.
-            let members = Self::live_members(host).into_iter().map(|member| member.id());
-            let siblings = members.filter(|peer| receipts.is_sibling(host, peer));
+            let siblings = Self::live_members(host).filter(|peer| receipts.is_sibling(host, peer));
             let verdicts = Vec::from_iter(siblings.map(|peer| self.verdict(host, receipts, peer)));
             count.lacks_sibling = !verdicts.is_empty() && verdicts.iter().all(Option::is_none);
         }
@@ -173,7 +173,7 @@ impl Goal {
             return 0;
         }
         let mut open = BTreeSet::new();
-        for peer in Self::live_members(host).iter().map(Participant::id) {
+        for peer in Self::live_members(host) {
             match (receipts.other_machine(host, peer), self.verdict(host, receipts, peer)) {
                 (Some(machine), Some(Ok(()))) => drop(count.machines.insert(machine.to_vec())),
                 (Some(machine), None) => drop(open.insert(machine)),
@@ -188,18 +188,13 @@ impl Goal {
 
     /// The live members whose answers count, but that have not answered yet, sorted by id.
     pub(crate) fn unanswered<'a>(&self, host: &'a Host, receipts: &Receipts) -> Vec<&'a [u8]> {
-        let members = Self::live_members(host).into_iter().map(|member| member.id());
-        let members = members.filter(|id| self.concerns(host, id));
+        let members = Self::live_members(host).filter(|id| self.concerns(host, id));
         members.filter(|id| self.verdict(host, receipts, id).is_none()).collect()
     }
 
-    fn live_members(host: &Host) -> Vec<Participant<'_>> {
-        let mut members = host.view().participants();
-        members.retain(|member| {
-            let is_live =
-                matches!(member.member_state(), MemberState::Alive | MemberState::Suspect);
-            is_live && member.status() == Status::Present && member.id() != host.id()
-        });
-        members
+    fn live_members(host: &Host) -> impl Iterator<Item = &[u8]> {
+        let all = host.view().participants().into_iter();
+        let present = all.filter(|it| it.status() == Status::Present && it.id() != host.id());
+        present.filter(|it| matches!(it.member_state(), Alive | Suspect)).map(|it| it.id())
     }
 }
