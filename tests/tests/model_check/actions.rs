@@ -47,7 +47,7 @@ impl Counts {
 }
 
 /// The bounds and the initial state of one search.
-#[derive(Clone, Copy)]
+#[derive(PartialEq)]
 pub(crate) struct Config {
     /// The name, for log messages.
     pub(crate) name: &'static str,
@@ -157,57 +157,50 @@ pub(crate) enum Action {
     GiveUp(u8),
 }
 
-impl State {
+impl State<'_> {
     /// Appends all actions that are possible in this state. Some may have no effect.
-    pub(crate) fn actions(&self, config: &Config, into: &mut Vec<Action>) {
+    pub(crate) fn possible_actions(&self, into: &mut Vec<Action>) {
         self.actions_of_the_owner(into);
         if self.counts.evictions > 0 {
             into.push(Action::Evict);
         }
-        let has_free_slot = self.in_flight[..config.late].contains(&Message::None);
+        let has_free_slot = self.in_flight[..self.config.late].contains(&Message::None);
         let first = usize::from(!self.alive) as u8;
-        let hosts = first..config.hosts as u8;
+        let hosts = first..self.config.hosts as u8;
         for to in hosts.clone() {
             if self.copies[to as usize].fragment > 0 {
                 into.push(Action::GiveUp(to));
             }
-            if has_free_slot && config.late_requests && (to > 0 || config.wants) {
-                into.extend(config.forms().map(|form| Action::Describe(to, form)));
+            if has_free_slot && self.config.late_requests && (to > 0 || self.config.wants) {
+                into.extend(self.config.forms().map(|form| Action::Describe(to, form)));
             }
             for from in hosts.clone().filter(|from| *from != to) {
-                self.actions_of_a_pair(config, has_free_slot, from, to, into);
+                self.actions_of_a_pair(has_free_slot, from, to, into);
             }
         }
         if self.counts.forgets > 0 {
-            let first = if config.counts.evictions > 0 { 2 } else { 1 };
+            let first = if self.config.counts.evictions > 0 { 2 } else { 1 };
             into.extend((first..hosts.end).map(Action::Forget));
         }
-        for at in 0..config.late as u8 {
-            self.actions_of_a_message(config, at, first, into);
+        for at in 0..self.config.late as u8 {
+            self.actions_of_a_message(at, first, into);
         }
     }
 
-    fn actions_of_a_pair(
-        &self,
-        config: &Config,
-        has_free_slot: bool,
-        from: u8,
-        to: u8,
-        into: &mut Vec<Action>,
-    ) {
-        for discovery in config.discoveries() {
+    fn actions_of_a_pair(&self, has_free_slot: bool, from: u8, to: u8, into: &mut Vec<Action>) {
+        for discovery in self.config.discoveries() {
             let (reader, of) = if discovery.wants { (to, from) } else { (from, to) };
             let theirs = self.copies[of as usize].numbers();
             if !self.is_distinct(discovery.reading, reader, theirs) {
                 continue;
             }
-            for width in config.widths {
+            for width in self.config.widths {
                 into.push(Action::Update(from, to, discovery, *width));
                 if has_free_slot {
                     into.push(Action::UpdateLate(from, to, discovery, *width));
                 }
             }
-            if has_free_slot && config.late_requests && discovery.wants {
+            if has_free_slot && self.config.late_requests && discovery.wants {
                 into.push(Action::WantFrom(to, from, discovery.reading));
             }
         }
@@ -219,28 +212,28 @@ impl State {
         }
     }
 
-    fn actions_of_a_message(&self, config: &Config, at: u8, first: u8, into: &mut Vec<Action>) {
-        let hosts = first..config.hosts as u8;
+    fn actions_of_a_message(&self, at: u8, first: u8, into: &mut Vec<Action>) {
+        let hosts = first..self.config.hosts as u8;
         match &self.in_flight[at as usize] {
             Message::None => return,
             Message::Request(of, request) => {
                 for from in hosts.filter(|from| from != of) {
-                    for reading in config.readings_of(request.form) {
+                    for reading in self.config.readings_of(request.form) {
                         if !self.is_distinct(reading, from, request.reached) {
                             continue;
                         }
-                        for width in config.widths {
+                        for width in self.config.widths {
                             into.push(Action::Answer(at, from, reading, *width));
                             into.push(Action::AnswerLate(at, from, reading, *width));
                         }
-                        if config.wants && request.form != Form::Want {
+                        if self.config.wants && request.form != Form::Want {
                             into.push(Action::Want(at, from, reading));
                         }
                     }
                 }
             }
             Message::Delta(to, _) | Message::Eviction(to, _) => {
-                let hosts = hosts.filter(|host| host == to || config.misdelivery);
+                let hosts = hosts.filter(|host| host == to || self.config.misdelivery);
                 into.extend(hosts.map(|host| Action::Deliver(at, host)));
             }
         }

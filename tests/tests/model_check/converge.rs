@@ -1,11 +1,9 @@
 //! Checks invariant 10: once the faults stop, hosts that keep gossiping get in sync.
 
-use crate::actions::{Action, Config};
-use crate::guards::Rules;
+use crate::actions::Action;
 use crate::replica::Replica;
 use crate::round::{Opening, Round};
 use crate::rules::Width;
-use crate::search::Divergence;
 use crate::state::State;
 
 /// Hosts that still change after this many passes over all pairs are considered livelocked.
@@ -14,28 +12,18 @@ const MAX_PASSES: u32 = 40;
 /// Runs rounds between all pairs until nothing changes, and checks that the hosts are in sync.
 ///
 /// Messages in flight are ignored. Within each pair, the same host always initiates. The check is
-/// repeated for each possible [`Opening`].
-pub(crate) fn converge(
-    state: &State,
-    config: &Config,
-    rules: Rules,
-    backwards: bool,
-) -> Result<(), Box<Divergence<State>>> {
-    let halves = config.widths.contains(&Width::Half);
-    let narrow = if halves { Width::Half } else { Width::Narrow };
-    let width = if backwards { Width::Wide } else { narrow };
-    for opening in Opening::all(config.readings) {
-        let round = Round { rules, opening: *opening, width };
-        let mut state = *state;
-        match passes(&mut state, round, config.hosts as u8, backwards) {
-            Ok(()) => {
-                if let Some(why) = difference(&state, config) {
-                    return Err(divergence(&why, state));
-                }
+/// repeated for each possible [`Opening`], and with the pairs in the opposite order.
+pub(crate) fn converge(state: &mut State) -> Result<(), String> {
+    let start = *state;
+    for backwards in [false, true] {
+        for opening in Opening::all(start.config.readings) {
+            *state = start;
+            match passes(state, *opening, backwards) {
+                Ok(()) => check_in_sync(state)?,
+                // With a guard disabled, the search reports safety violations, with their traces.
+                Err(why) if state.rules.has_all() || why == LIVELOCK => return Err(why),
+                Err(_) => {}
             }
-            // With a guard disabled, leave safety violations to the search, which gives a trace.
-            Err(why) if rules.has_all() || why == LIVELOCK => return Err(divergence(&why, state)),
-            Err(_) => {}
         }
     }
     Ok(())
@@ -43,13 +31,12 @@ pub(crate) fn converge(
 
 const LIVELOCK: &str = "the hosts never stop changing";
 
-fn divergence(why: &str, end: State) -> Box<Divergence<State>> {
-    Box::new(Divergence { why: format!("invariant 10: {why}"), end })
-}
-
 /// Runs rounds between all pairs until nothing changes.
-fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result<(), String> {
-    let hosts = u8::from(!state.alive)..hosts;
+fn passes(state: &mut State, first: Opening, backwards: bool) -> Result<(), String> {
+    let halves = state.config.widths.contains(&Width::Half);
+    let narrow = if halves { Width::Half } else { Width::Narrow };
+    let width = if backwards { Width::Wide } else { narrow };
+    let hosts = u8::from(!state.alive)..state.config.hosts as u8;
     let mut pairs: Vec<(u8, u8)> = Vec::new();
     for a in hosts.clone() {
         pairs.extend((a + 1..hosts.end).map(|b| (a, b)));
@@ -61,14 +48,13 @@ fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result
     for _ in 0..MAX_PASSES {
         let mut moved = false;
         // A sketch that cannot be read is followed by a larger one.
-        let opening = if is_stalled { round.opening.later() } else { round.opening };
-        let round = Round { opening, ..round };
-        for (a, b) in &pairs {
+        let opening = if is_stalled { first.later() } else { first };
+        for &(a, b) in &pairs {
             let before = (state.copies, state.evictions_received);
-            round.run(state, *a, *b)?;
-            for (from, to) in [(*a, *b), (*b, *a)] {
+            Round { a, b, width }.run(state, opening)?;
+            for (from, to) in [(a, b), (b, a)] {
                 if state.evictions_received[from as usize] > state.evictions_received[to as usize] {
-                    state.step(Action::Entry(from, to), round.rules)?;
+                    state.step(Action::Entry(from, to))?;
                 }
             }
             moved |= before != (state.copies, state.evictions_received);
@@ -78,7 +64,7 @@ fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result
             let held = state.copies.iter_mut().filter(|copy| copy.fragment > 0);
             moved = held.map(|copy| copy.fragment = 0).count() > 0;
         }
-        if !moved && (is_stalled || round.opening.later() == round.opening) {
+        if !moved && (is_stalled || opening.later() == opening) {
             return Ok(());
         }
         is_stalled = !moved;
@@ -86,21 +72,21 @@ fn passes(state: &mut State, round: Round, hosts: u8, backwards: bool) -> Result
     Err(LIVELOCK.to_owned())
 }
 
-/// Describes how the hosts differ at a fixed point, or returns `None` if the state is acceptable.
-fn difference(state: &State, config: &Config) -> Option<String> {
-    let copies = &state.copies[1..config.hosts];
-    let newest = copies.iter().max_by_key(|copy| copy.reached())?;
+/// Returns an error if the hosts differ at a fixed point in a way that is not acceptable.
+fn check_in_sync(state: &State) -> Result<(), String> {
+    let copies = &state.copies[1..state.config.hosts];
+    let newest = copies.iter().max_by_key(|copy| copy.reached()).expect("a copy");
     let own = &state.copies[0];
     let expected = if state.alive { own } else { newest };
     if state.alive && own.evicted {
-        return Some("W is alive and evicted".to_owned());
+        return Err("W is alive and evicted".to_owned());
     }
     // Copies of a dead owner can have different values (`paper_figure_1.txt`). If one is catching
     // up, rules 2 and 3 can even keep their versions apart: see
     // `without_its_owner_a_copy_may_never_catch_up`.
     let complete = state.alive || expected.left || expected.evicted;
     if !complete && copies.iter().any(|copy| copy.catch_up.is_some()) {
-        return None;
+        return Ok(());
     }
     for (copy, host) in copies.iter().zip(["A", "B", "C"]) {
         if (copy.reached().1, expected.reached().1) == (0, 0) {
@@ -108,22 +94,23 @@ fn difference(state: &State, config: &Config) -> Option<String> {
             continue;
         }
         if copy.generation != expected.generation || copy.evicted != expected.evicted {
-            return Some(format!("{host} keeps another generation"));
+            return Err(format!("{host} keeps another generation"));
         }
         if (copy.left, copy.max_version) != (expected.left, expected.max_version) {
-            return Some(format!("{host} stays behind"));
+            return Err(format!("{host} stays behind"));
         }
         if complete && copy.catch_up.is_some() {
-            return Some(format!("{host} never catches up"));
+            return Err(format!("{host} never catches up"));
         }
         if complete && !same_values(copy, expected) {
-            return Some(format!("{host} has reached the version of W, but has different values"));
+            return Err(format!("{host} has reached the version of W, but has different values"));
         }
     }
-    let is_known = state.evictions_received[1..config.hosts]
-        .iter()
-        .all(|evictions_received| *evictions_received == state.evictions_received[1]);
-    (!is_known).then(|| "some hosts do not know of an eviction".to_owned())
+    let received = &state.evictions_received[1..state.config.hosts];
+    if received.iter().any(|count| *count != received[0]) {
+        return Err("some hosts do not know of an eviction".to_owned());
+    }
+    Ok(())
 }
 
 fn same_values(a: &Replica, b: &Replica) -> bool {

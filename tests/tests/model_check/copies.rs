@@ -2,82 +2,75 @@
 
 use std::hash::Hash;
 
-use crate::actions::{Action, Config};
+use crate::actions::Action;
 use crate::converge::converge;
 use crate::fingerprint;
-use crate::guards::Rules;
-use crate::search::{Divergence, Model};
+use crate::search::Model;
 use crate::state::{Message, State};
+use crate::trace;
 
-/// The model of copies, with one configuration and one set of guards.
-pub(crate) struct Copies<'a> {
-    pub(crate) config: &'a Config,
-    pub(crate) rules: Rules,
-}
-
-impl Copies<'_> {
+impl State<'_> {
     /// Returns what a host holds, with its role in place of its number. So states that differ only
     /// by swapping hosts of the same role have the same fingerprint (symmetry reduction).
-    fn host(&self, state: &State, host: usize) -> impl Hash {
+    fn host(&self, host: usize) -> impl Hash {
         let is_owner = host == 0;
         let evicts = host == 1 && self.config.counts.evictions > 0;
-        (is_owner, evicts, state.copies[host], state.evictions_received[host])
+        (is_owner, evicts, self.copies[host], self.evictions_received[host])
+    }
+
+    /// Returns the fingerprint of the requests from `host` and its updates, without its number.
+    fn messages_of(&self, host: usize) -> u64 {
+        let host = host as u8;
+        let messages = self.in_flight.iter().filter_map(|message| match *message {
+            Message::Request(of, request) if of == host => Some(Message::Request(0, request)),
+            Message::Delta(to, delta) if to == host => Some(Message::Delta(0, delta)),
+            Message::Eviction(to, number) if to == host => Some(Message::Eviction(0, number)),
+            _ => None,
+        });
+        fingerprint::of_unordered(messages)
     }
 }
 
-/// Returns the fingerprint of the requests from `host` and the updates for it, without its number.
-fn messages_of(state: &State, host: usize) -> u64 {
-    let host = host as u8;
-    let messages = state.in_flight.iter().filter_map(|message| match *message {
-        Message::Request(of, request) if of == host => Some(Message::Request(0, request)),
-        Message::Delta(to, delta) if to == host => Some(Message::Delta(0, delta)),
-        Message::Eviction(to, number) if to == host => Some(Message::Eviction(0, number)),
-        _ => None,
-    });
-    fingerprint::of_unordered(messages)
-}
-
-impl Model for Copies<'_> {
-    type State = State;
+impl Model for State<'_> {
     type Action = Action;
 
     fn name(&self) -> &'static str {
         self.config.name
     }
 
-    /// Returns the state after the configuration's prelude.
-    fn start(&self) -> State {
-        let mut state = State::new(self.config.counts);
-        for action in self.config.prelude {
-            state.step(*action, self.rules).expect("the prelude violates nothing");
-        }
-        state
+    fn prelude(&self) -> &[Action] {
+        self.config.prelude
     }
 
-    fn actions(&self, state: &State, into: &mut Vec<Action>) {
-        state.actions(self.config, into);
+    fn actions(&self, into: &mut Vec<Action>) {
+        self.possible_actions(into);
     }
 
-    fn step(&self, state: &mut State, action: Action) -> Result<(), String> {
-        state.step(action, self.rules)
+    fn apply(&mut self, action: Action) -> Result<(), String> {
+        self.step(action)
     }
 
-    fn fingerprint(&self, state: &State) -> u64 {
-        let hosts = (0..self.config.hosts).map(|host| {
-            (self.host(state, host), state.disappeared[host], messages_of(state, host))
-        });
+    fn fingerprint(&self) -> u64 {
+        let hosts = (0..self.config.hosts)
+            .map(|host| (self.host(host), self.disappeared[host], self.messages_of(host)));
         let hosts = fingerprint::of_unordered(hosts);
-        fingerprint::of((hosts, state.evictions, state.alive, state.counts, state.history))
+        fingerprint::of((hosts, self.evictions, self.alive, self.counts, self.history))
     }
 
-    fn convergence_fingerprint(&self, state: &State) -> u64 {
-        let hosts = (0..self.config.hosts).map(|host| self.host(state, host));
-        fingerprint::of((fingerprint::of_unordered(hosts), state.evictions, state.alive))
+    fn convergence_fingerprint(&self) -> u64 {
+        let hosts = (0..self.config.hosts).map(|host| self.host(host));
+        fingerprint::of((fingerprint::of_unordered(hosts), self.evictions, self.alive))
     }
 
-    /// Checks convergence twice, with the pairs of hosts in opposite orders.
-    fn converge(&self, state: &State) -> Result<(), Box<Divergence<State>>> {
-        converge(state, self.config, self.rules, false)?;
-        converge(state, self.config, self.rules, true)
+    fn converge(&mut self) -> Result<(), String> {
+        converge(self).map_err(|why| format!("invariant 10: {why}"))
+    }
+
+    fn action_line(&self, action: Action) -> String {
+        trace::action(self, action)
+    }
+
+    fn host_lines(&self) -> Vec<String> {
+        trace::hosts(self)
     }
 }

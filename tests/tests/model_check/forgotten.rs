@@ -8,37 +8,37 @@
 mod host;
 mod model;
 
-use crate::search::{Violation, explore, explore_all};
+use crate::search::{explore, explore_all};
 use model::{Forgotten, Rule};
 
-const fn model(name: &'static str, hosts: u8, writers: u8, writes: u8) -> Forgotten {
-    Forgotten { name, hosts, writers, writes, rule: Rule::Ledger }
+fn model(name: &'static str, hosts: u8, writers: u8, writes: u8) -> Forgotten {
+    Forgotten { name, hosts, writers, writes, rule: Rule::Ledger, state: host::State::default() }
 }
 
-const TWO: Forgotten = model("two writers", 2, 2, 4);
-const THREE: Forgotten = model("a writer and two readers", 3, 1, 3);
+fn two() -> Forgotten {
+    model("two writers", 2, 2, 4)
+}
 
-fn trace(_: &Forgotten, violation: &Violation<Forgotten>) -> String {
-    let steps: Vec<String> = violation.steps.iter().map(ToString::to_string).collect();
-    format!("{}: {}", steps.join(", "), violation.why)
+fn three() -> Forgotten {
+    model("a writer and two readers", 3, 1, 3)
 }
 
 fn counterexample(model: Forgotten, rule: Rule) -> String {
-    let model = Forgotten { rule, ..model };
-    trace(&model, &explore(&model).expect_err("the rule is wrong"))
+    let trace = explore(Forgotten { rule, ..model }).expect_err("the rule is wrong");
+    trace.replace("\nviolation", "").replace('\n', ", ")
 }
 
 #[test]
 #[ignore = "visits many states"]
 fn no_deleted_key_returns_and_no_live_key_is_set_aside() {
-    let states = explore_all([TWO, THREE], trace);
+    let states = explore_all([two(), three()]);
     assert!(states >= 170_000, "only {states} states");
 }
 
 #[test]
 fn without_a_ledger_a_deleted_key_returns() {
     assert_eq!(
-        counterexample(TWO, Rule::AcceptAll),
+        counterexample(two(), Rule::AcceptAll),
         "A sets x, A sends x to B, A deletes x, A forgets x, B sends x to A: x@1 returns at A"
     );
 }
@@ -46,7 +46,7 @@ fn without_a_ledger_a_deleted_key_returns() {
 #[test]
 fn the_age_of_a_value_does_not_show_that_it_is_dead() {
     assert_eq!(
-        counterexample(TWO, Rule::RefuseOld),
+        counterexample(two(), Rule::RefuseOld),
         "A sets x, B sets y, A deletes x, A forgets x, B sends y to A: the live y@2 is set aside"
     );
 }
@@ -54,7 +54,7 @@ fn the_age_of_a_value_does_not_show_that_it_is_dead() {
 #[test]
 fn a_host_that_lacks_a_value_must_not_take_a_ledger() {
     assert_eq!(
-        counterexample(TWO, Rule::AlwaysInherit),
+        counterexample(two(), Rule::AlwaysInherit),
         "A sets x, A sets y, A deletes y, A forgets y, A offers its ledger to B, A sends x to B: \
          the live x@1 is set aside"
     );
@@ -63,7 +63,7 @@ fn a_host_that_lacks_a_value_must_not_take_a_ledger() {
 #[test]
 fn a_newcomer_needs_the_ledger() {
     assert_eq!(
-        counterexample(THREE, Rule::NeverInherit),
+        counterexample(three(), Rule::NeverInherit),
         "A sets x, A sends x to B, A deletes x, A forgets x, A offers its ledger to C, \
          B sends x to C: x@1 returns at C"
     );
@@ -72,18 +72,18 @@ fn a_newcomer_needs_the_ledger() {
 #[test]
 fn only_the_writer_may_join_two_dead_values_into_a_span() {
     assert_eq!(
-        counterexample(Forgotten { writers: 1, ..TWO }, Rule::AnyoneJoins),
+        counterexample(Forgotten { writers: 1, ..two() }, Rule::AnyoneJoins),
         "A sets x, A sets y, A sends y to B, A deletes y, A sends y to B, B forgets y, \
          A sends x to B: the live x@1 is set aside"
     );
 }
 
 mod deep {
-    use super::{explore_all, model, trace};
+    use super::{explore_all, model};
 
     #[test]
     #[ignore = "takes minutes"]
     fn the_rules_hold_in_larger_configurations() {
-        explore_all([model("three writers", 3, 3, 3), model("four writes", 3, 1, 4)], trace);
+        explore_all([model("three writers", 3, 3, 3), model("four writes", 3, 1, 4)]);
     }
 }

@@ -30,7 +30,6 @@ mod actions;
 mod configs;
 mod converge;
 mod copies;
-mod counterexamples;
 mod fingerprint;
 mod forgotten;
 mod guards;
@@ -44,12 +43,13 @@ mod schedules;
 mod search;
 mod shared;
 mod state;
+mod switches;
 mod trace;
 
 use actions::Config;
 use configs::QUICK;
-use copies::Copies;
 use guards::Rules;
+use state::State;
 
 /// A lower bound on the number of visited states, which detects a search that ends too early.
 const MIN_STATES: usize = 300_000;
@@ -60,8 +60,7 @@ const MIN_STATES: usize = 300_000;
 /// Convergence is checked for only two opposite orders of rounds. That is enough because copies
 /// only advance: every order terminates, and all orders reach the same result.
 fn check(configs: &[Config]) -> usize {
-    let models = configs.iter().map(|config| Copies { config, rules: Rules::ALL });
-    search::explore_all(models, trace::of_violation)
+    search::explore_all(configs.iter().map(|config| State::new(config, Rules::ALL)))
 }
 
 #[test]

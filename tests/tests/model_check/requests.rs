@@ -19,17 +19,6 @@ pub(crate) enum Form {
     Want,
 }
 
-impl Form {
-    /// The name of the form in traces.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Form::Digest => "a digest",
-            Form::Sketch => "a sketch",
-            Form::Want => "a want",
-        }
-    }
-}
-
 /// The outcome of decoding a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Reading {
@@ -124,12 +113,6 @@ pub(crate) struct PeerCopy {
     pub(crate) fragment: u8,
     /// Whether the peer is the owner.
     pub(crate) is_owner: bool,
-}
-
-impl PeerCopy {
-    /// The peer does not know the participant.
-    pub(crate) const UNKNOWN: PeerCopy =
-        PeerCopy { reached: None, catch_up: None, fragment: 0, is_owner: false };
 }
 
 /// Decodes a request at the host that holds `copy`. Returns `None` if there is nothing to compare.

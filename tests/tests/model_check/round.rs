@@ -1,6 +1,6 @@
 //! A complete round between two hosts, without message loss.
 
-use crate::guards::{Guard, Rules};
+use crate::guards::Guard;
 use crate::requests::{Form, PeerCopy, Reading, Request};
 use crate::rules::{Width, answer};
 use crate::state::{Message, State};
@@ -34,72 +34,61 @@ impl Opening {
     }
 }
 
-/// The parameters of a round.
+/// A round between the initiator `a` and the responder `b`.
 #[derive(Clone, Copy)]
 pub(crate) struct Round {
-    pub(crate) rules: Rules,
-    pub(crate) opening: Opening,
+    pub(crate) a: u8,
+    pub(crate) b: u8,
     pub(crate) width: Width,
 }
 
 impl Round {
-    /// Runs a round with the initiator `a` and the responder `b`.
-    pub(crate) fn run(self, state: &mut State, a: u8, b: u8) -> Result<(), String> {
-        let rules = self.rules;
-        let reading = match self.opening {
+    pub(crate) fn run(self, state: &mut State, opening: Opening) -> Result<(), String> {
+        let Round { a, b, .. } = self;
+        let reading = match opening {
             Opening::Digest => Reading::Exact,
             Opening::Sketch => Reading::Whole,
             Opening::Undecodable => {
-                if rules.has(Guard::UnreadSketchIsAnswered) {
-                    let described = state.describe(b, Form::Sketch, rules);
-                    self.end(state, a, b, Message::None, Some(described))?;
+                if state.rules.has(Guard::UnreadSketchIsAnswered) {
+                    let described = state.describe(b, Form::Sketch);
+                    self.end(state, Message::None, Message::Request(b, described))?;
                 }
                 return Ok(());
             }
         };
-        let syn = state.describe(a, reading.form(), rules);
+        let syn = state.describe(a, reading.form());
         let delta = self.answer(state, b, a, &syn, reading)?;
-        let want = match state.want(b, &syn, reading, rules) {
-            Message::Request(_, want) => Some(want),
-            _ => None,
-        };
-        self.end(state, a, b, delta, want)
+        let want = state.want(b, &syn, reading);
+        self.end(state, delta, want)
     }
 
     /// Delivers the SynAck, which consists of `delta` and `request`, to `a`, and finishes the
     /// round.
-    fn end(
-        self,
-        state: &mut State,
-        a: u8,
-        b: u8,
-        delta: Message,
-        request: Option<Request>,
-    ) -> Result<(), String> {
-        let rules = self.rules;
+    fn end(self, state: &mut State, delta: Message, request: Message) -> Result<(), String> {
+        let Round { a, b, .. } = self;
         // The owner answers before it looks for conflicts. Other hosts apply the delta first.
         if a > 0 {
-            state.arrive(&delta, rules)?;
+            state.arrive(&delta)?;
         }
         let (mut answered, mut want) = (Message::None, Message::None);
-        if let Some(request) = request {
+        if let Message::Request(_, request) = request {
             let is_sketch = request.form == Form::Sketch;
             let reading = if is_sketch { Reading::Whole } else { Reading::Exact };
             if request.form != Form::Want {
-                want = state.want(a, &request, reading, rules);
+                want = state.want(a, &request, reading);
             }
             answered = self.answer(state, a, b, &request, reading)?;
         }
         if answered == Message::None {
-            answered = self.correct(state, a, b, &delta);
+            answered = self.correct(state, &delta);
         }
         if a == 0 {
-            state.arrive(&delta, rules)?;
+            state.arrive(&delta)?;
         }
-        state.arrive(&answered, rules)?;
+        state.arrive(&answered)?;
         if let Message::Request(_, want) = want {
             let last = self.answer(state, b, a, &want, Reading::Exact)?;
-            state.arrive(&last, rules)?;
+            state.arrive(&last)?;
         }
         Ok(())
     }
@@ -113,27 +102,23 @@ impl Round {
         request: &Request,
         reading: Reading,
     ) -> Result<Message, String> {
-        let delta = state.answer(from, to, request, reading, self.width, self.rules);
+        let delta = state.answer(from, to, request, reading, self.width);
         if from == 0 {
-            state.learn(request, reading, self.rules)?;
+            state.learn(request, reading)?;
         }
         Ok(delta)
     }
 
     /// Returns a delta with the newer generation if `b` has sent `a` an outdated one.
-    fn correct(self, state: &State, a: u8, b: u8, delta: &Message) -> Message {
-        let copy = &state.copies[a as usize];
-        match delta {
-            Message::Delta(_, delta)
-                if delta.generation < copy.generation
-                    && self.rules.has(Guard::OlderIsCorrected) =>
-            {
-                let reached = Some((delta.generation, delta.from));
-                let theirs = PeerCopy { reached, is_owner: b == 0, ..PeerCopy::UNKNOWN };
-                let next_delta = answer(copy, &theirs, self.width, self.rules);
-                next_delta.map_or(Message::None, |next_delta| Message::Delta(b, next_delta))
-            }
-            _ => Message::None,
+    fn correct(self, state: &State, delta: &Message) -> Message {
+        let copy = &state.copies[self.a as usize];
+        let Message::Delta(_, delta) = delta else { return Message::None };
+        if delta.generation >= copy.generation || state.rules.lacks(Guard::OlderIsCorrected) {
+            return Message::None;
         }
+        let reached = Some((delta.generation, delta.from));
+        let theirs = PeerCopy { reached, catch_up: None, fragment: 0, is_owner: self.b == 0 };
+        let newer = answer(copy, &theirs, self.width, state.rules);
+        newer.map_or(Message::None, |newer| Message::Delta(self.b, newer))
     }
 }

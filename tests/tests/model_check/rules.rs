@@ -37,7 +37,7 @@ pub(crate) struct KeepList {
 }
 
 /// The updates of the owner's map in one message.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Delta {
     /// The generation of the sender's copy.
     pub(crate) generation: u8,
@@ -122,11 +122,9 @@ pub(crate) fn answer(
         left: copy.left,
         from,
         to: copy.max_version,
-        entries: Log::default(),
-        half: None,
         gc_version: copy.gc_version,
         horizon: copy.max_version,
-        keep: None,
+        ..Delta::default()
     };
     // Rule 3: a copy that is catching up is not sent, except to show the owner a newer generation.
     let is_older = reached.0 != 0 && !same;
@@ -197,69 +195,53 @@ fn keep_list(
     Some(KeepList { catch_up, end, versions: log.versions() & within(checked_to, end) })
 }
 
-/// The result of receiving a delta.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Outcome {
-    /// The delta was accepted. It may have contained nothing new.
-    Applied,
-    /// The copy supersedes the delta, for example because it has a newer generation.
-    Outranked,
-    /// The delta starts above the version of the copy (rule 1).
-    Gap,
-    /// The copy has missed a compaction, and the delta lacks a suitable keep list (rule 1).
-    NoKeepList,
-    /// The sender has missed the same compaction (rule 2).
-    Missed,
-}
-
-/// Applies a delta to the copy `held` of a host other than the owner.
-pub(crate) fn receive(held: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
+/// Applies a delta to the copy `held` of a host other than the owner. Returns whether the delta
+/// was accepted, even if it contained nothing new.
+pub(crate) fn receive(held: &mut Replica, delta: &Delta, rules: Rules) -> bool {
     let ranked = rules.has(Guard::Generations);
     if ranked && delta.generation < held.generation {
-        return Outcome::Outranked;
+        return false;
     }
     let is_newer = held.generation == 0 || (ranked && delta.generation > held.generation);
     if !is_newer && held.evicted && (rules.has(Guard::EvictionOutranks) || delta.evicted) {
-        return Outcome::Outranked;
+        return false;
     }
     if delta.evicted {
         *held = Replica::evicted(delta.generation);
-        return Outcome::Applied;
+        return true;
     }
     // A generation without updates does not create a copy of an unknown participant.
     if held.generation == 0 && delta.is_bare() {
-        return Outcome::Applied;
+        return true;
     }
     // A newer generation replaces the whole copy at once.
     let is_new = is_newer || held.evicted;
     let mut copy = if is_new { Replica::new(delta.generation) } else { *held };
+    // Rule 1: the delta must leave no gap.
     if delta.from > copy.max_version && rules.has(Guard::NoGap) {
-        return Outcome::Gap;
+        return false;
     }
     if copy.left || (delta.left && !is_new && delta.to <= copy.max_version) {
-        return Outcome::Outranked;
+        return false;
     }
     if delta.left {
         copy.leave(delta.to);
-    } else if is_new || delta.has_new_data(&copy) {
-        let outcome = apply(&mut copy, delta, rules);
-        if outcome != Outcome::Applied {
-            return outcome;
-        }
+    } else if (is_new || delta.has_new_data(&copy)) && !apply(&mut copy, delta, rules) {
+        return false;
     }
     // An unknown participant stays unknown until an update or a fragment arrives.
     if held.generation > 0 || copy.max_version > 0 || copy.fragment > 0 {
         *held = copy;
     }
-    Outcome::Applied
+    true
 }
 
-/// Applies entries and a keep list to a copy of the same generation.
-fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
+/// Applies entries and a keep list to a copy of the same generation. Returns false if it refuses.
+fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> bool {
     // Rule 2: ignore a sender that has missed the same compaction.
     let missed_it_too = copy.catch_up.is_some_and(|mine| delta.gc_version < mine.compacted_to);
     if missed_it_too && rules.has(Guard::MissedIsRefused) {
-        return Outcome::Missed;
+        return false;
     }
     // Rule 1: if the sender has compacted beyond this copy, a keep list must start a catch-up.
     let is_newer = copy.catch_up.is_none_or(|mine| mine.compacted_to < delta.gc_version);
@@ -272,7 +254,7 @@ fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
         });
         match started {
             Some(keep) => copy.catch_up = Some(keep.catch_up),
-            None if rules.has(Guard::KeepListIsNeeded) => return Outcome::NoKeepList,
+            None if rules.has(Guard::KeepListIsNeeded) => return false,
             None => {}
         }
     }
@@ -300,7 +282,7 @@ fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
         }
     }
     copy.drop_suspects(rules);
-    Outcome::Applied
+    true
 }
 
 /// Appends entries that are complete up to the version `to`.

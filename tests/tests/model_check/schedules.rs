@@ -4,15 +4,14 @@
 use crate::actions::Action::{Compact, Delete, Deliver, Die, Entry, Evict, Restart, Set};
 use crate::actions::{Action, Config, Counts, Discovery};
 use crate::configs::SMALL;
-use crate::converge::converge;
 use crate::guards::{Guard, Rules};
 use crate::replica::Replica;
 use crate::requests::{Form, Reading, Request, read};
 use crate::round::{Opening, Round};
 use crate::rules::Width::{Narrow, Wide};
-use crate::rules::{Delta, Outcome, Width, answer, receive};
+use crate::rules::{Delta, Width, answer, receive};
+use crate::search::{Model, trace};
 use crate::state::State;
-use crate::trace;
 
 /// Four hosts: the owner W, and A, B and C.
 const FOUR: Config = Config {
@@ -54,38 +53,34 @@ fn next_delta(own: &Replica, reader: &Replica) -> Option<Delta> {
 }
 
 /// Applies and prints the steps. Panics on a violation.
-fn play(steps: &[Action], rules: Rules) -> State {
-    let mut state = State::new(FOUR.counts);
+fn play(steps: &[Action], rules: Rules) -> State<'static> {
+    let mut state = State::new(&FOUR, rules);
+    print!("{}", trace(state, steps));
     for step in steps {
-        print!("{}", trace::step(&state, *step, rules));
-        state.step(*step, rules).expect("the steps violate nothing");
+        state.step(*step).expect("the steps violate nothing");
     }
     state
 }
 
 /// Asserts that the hosts get in sync, for both orders of rounds.
-fn assert_converges(state: &State, rules: Rules) {
-    for backwards in [false, true] {
-        if let Err(divergence) = converge(state, &FOUR, rules, backwards) {
-            panic!("{}\n{}", divergence.why, trace::all_copies(&divergence.end, &FOUR));
-        }
-    }
+fn assert_converges(mut state: State) {
+    assert_eq!(state.converge(), Ok(()), "{}", state.host_lines().concat());
 }
 
 /// Lets all live hosts gossip for long enough to reach a fixed point, and prints their copies.
-fn gossip(state: &mut State, rules: Rules) {
+fn gossip(state: &mut State) {
     for _ in 0..40 {
         for from in u8::from(!state.alive)..4 {
             for to in (u8::from(!state.alive)..4).filter(|to| *to != from) {
                 // Ignore violations, because callers check only the final state.
-                let _ = state.step(update(from, to, Narrow), rules);
+                let _ = state.step(update(from, to, Narrow));
                 if state.evictions_received[from as usize] > state.evictions_received[to as usize] {
-                    let _ = state.step(Entry(from, to), rules);
+                    let _ = state.step(Entry(from, to));
                 }
             }
         }
     }
-    print!("{}", trace::all_copies(state, &FOUR));
+    print!("{}", state.host_lines().concat());
 }
 
 /// The schedule of quickwit-oss/chitchat#110. C holds the key b. While C is offline, the owner
@@ -105,8 +100,8 @@ const ZOMBIE: [Action; 7] = [
 fn a_zombie_key_does_not_come_back() {
     let mut state = play(&ZOMBIE, Rules::ALL);
     assert_eq!(state.copies[A as usize].shown(1), 0, "C has missed the compaction");
-    assert_converges(&state, Rules::ALL);
-    gossip(&mut state, Rules::ALL);
+    assert_converges(state);
+    gossip(&mut state);
     for copy in state.copies {
         assert_eq!((copy.shown(0), copy.shown(1), copy.max_version), (1, 0, 4));
     }
@@ -116,7 +111,7 @@ fn a_zombie_key_does_not_come_back() {
 fn without_rule_2_the_zombie_key_stays() {
     let rules = Rules::without(&[Guard::MissedSendsNothing, Guard::MissedIsRefused]);
     let mut state = play(&ZOMBIE, rules);
-    gossip(&mut state, rules);
+    gossip(&mut state);
     let own = state.copies[W as usize];
     assert_eq!(own.shown(1), 0);
     assert_eq!(state.copies[A as usize].shown(1), 2, "b is back at A");
@@ -141,12 +136,12 @@ const REMOVED: [Action; 8] = [
 #[test]
 fn a_removed_node_does_not_come_back() {
     let mut state = play(&REMOVED, Rules::ALL);
-    assert_converges(&state, Rules::ALL);
-    gossip(&mut state, Rules::ALL);
+    assert_converges(state);
+    gossip(&mut state);
     for host in [A, B, C] {
         assert!(state.copies[host as usize].evicted);
         let mut later = state;
-        later.step(Deliver(0, host), Rules::ALL).expect("the late message violates nothing");
+        later.step(Deliver(0, host)).expect("the late message violates nothing");
         assert!(later == state, "the late message changes nothing");
     }
 }
@@ -159,7 +154,7 @@ fn if_evictions_have_no_rank_a_removed_node_keeps_coming_back() {
     for _ in 0..100 {
         for (from, to) in [(B, A), (C, B), (A, C)] {
             let before = state.copies[to as usize];
-            let _ = state.step(update(from, to, Narrow), rules);
+            let _ = state.step(update(from, to, Narrow));
             returns += u32::from(before.evicted && !state.copies[to as usize].evicted);
         }
     }
@@ -171,8 +166,8 @@ fn if_evictions_have_no_rank_a_removed_node_keeps_coming_back() {
 fn an_evicted_participant_that_is_alive_comes_back() {
     let steps = [Set(0), update(W, A, Wide), Evict, update(A, B, Wide), update(B, W, Wide), Set(1)];
     let mut state = play(&steps, Rules::ALL);
-    assert_converges(&state, Rules::ALL);
-    gossip(&mut state, Rules::ALL);
+    assert_converges(state);
+    gossip(&mut state);
     for copy in state.copies {
         let shown = (copy.generation, copy.evicted, copy.shown(0), copy.shown(1));
         assert_eq!(shown, (3, false, 1, 2));
@@ -186,8 +181,8 @@ const RESTARTED: [Action; 6] =
 #[test]
 fn a_restart_with_the_same_id_replaces_the_old_copies() {
     let mut state = play(&RESTARTED, Rules::ALL);
-    assert_converges(&state, Rules::ALL);
-    gossip(&mut state, Rules::ALL);
+    assert_converges(state);
+    gossip(&mut state);
     for copy in state.copies {
         assert_eq!((copy.generation, copy.shown(0), copy.shown(1)), (3, 1, 0));
     }
@@ -197,7 +192,7 @@ fn a_restart_with_the_same_id_replaces_the_old_copies() {
 fn without_generations_old_copies_survive_a_restart() {
     let rules = Rules::without(&[Guard::Generations]);
     let mut state = play(&RESTARTED, rules);
-    gossip(&mut state, rules);
+    gossip(&mut state);
     assert_eq!(state.copies[W as usize].shown(1), 0);
     assert_eq!(state.copies[A as usize].shown(1), 2, "A still has the old b");
 }
@@ -223,7 +218,7 @@ fn chase(pause: u32) -> Option<u32> {
         }
         if let Some(delta) = next_delta(&own, &reader) {
             let before = reader.max_version;
-            assert!(receive(&mut reader, &delta, Rules::ALL) == Outcome::Applied);
+            assert!(receive(&mut reader, &delta, Rules::ALL));
             assert!(reader.max_version >= before, "the reader never starts over");
         }
         let same = reader.shown(0) == own.shown(0) && reader.shown(1) == own.shown(1);
@@ -260,21 +255,21 @@ fn without_its_owner_a_copy_may_never_catch_up() {
         Die,
     ];
     let mut state = play(&steps, Rules::ALL);
-    gossip(&mut state, Rules::ALL);
+    gossip(&mut state);
     assert!(state.copies[A as usize].catch_up.is_some());
     assert_eq!((state.copies[A as usize].shown(1), state.copies[B as usize].shown(1)), (2, 0));
-    state.step(Evict, Rules::ALL).expect("an eviction violates nothing");
+    state.step(Evict).expect("an eviction violates nothing");
     assert!(!state.copies[B as usize].evicted);
-    assert_converges(&state, Rules::ALL);
-    gossip(&mut state, Rules::ALL);
+    assert_converges(state);
+    gossip(&mut state);
     assert!([A, B, C].iter().all(|host| state.copies[*host as usize].evicted));
 }
 
 /// Runs a round from A to the up-to-date host B, which cannot decode the sketch of A.
-fn undecodable_round(rules: Rules) -> State {
+fn undecodable_round(rules: Rules) -> State<'static> {
     let mut state = play(&[Set(0), update(W, B, Wide)], rules);
-    let round = Round { rules, opening: Opening::Undecodable, width: Wide };
-    round.run(&mut state, A, B).expect("the round violates nothing");
+    let round = Round { a: A, b: B, width: Wide };
+    round.run(&mut state, Opening::Undecodable).expect("the round violates nothing");
     state
 }
 

@@ -20,17 +20,15 @@ mod write;
 
 use crate::search::explore_all;
 use configs::QUICK;
-use model::Shared;
 use rules::Rules;
-use state::Config;
+use state::{Config, State};
 
 /// A lower bound on the number of visited states, which detects a search that ends too early.
 const MIN_STATES: usize = 100_000;
 
 /// Checks every state of these configurations, and returns the number of states.
 fn check(configs: &[Config]) -> usize {
-    let models = configs.iter().map(|config| Shared { config, rules: Rules::ALL });
-    explore_all(models, trace::of_violation)
+    explore_all(configs.iter().map(|config| State::new(config, Rules::ALL)))
 }
 
 #[test]

@@ -1,12 +1,12 @@
 //! The state of the model of copies, and the effect of each action on it. The state consists of the
 //! owner (W in traces), a few hosts with copies of its map, and the messages in flight.
 
-use crate::actions::{Action, Counts, Discovery};
+use crate::actions::{Action, Config, Counts, Discovery};
 use crate::guards::{Guard, Rules};
 use crate::invariants::{self, Disappeared, History, Op};
 use crate::replica::{KEYS, Replica};
-use crate::requests::{Form, PeerCopy, Reading, Request, proven, read, want};
-use crate::rules::{Delta, Outcome, Width, answer, receive};
+use crate::requests::{Form, Reading, Request, proven, read, want};
+use crate::rules::{Delta, Width, answer, receive};
 
 /// The maximum number of hosts. Host 0 is the owner, and only host 1 evicts it.
 pub(crate) const HOSTS: usize = 4;
@@ -37,7 +37,7 @@ pub(crate) enum Message {
 
 /// The hosts and the network, plus the history that the invariants need.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) struct State {
+pub(crate) struct State<'a> {
     /// Each host's copy of the owner's map. Index 0 is the original.
     pub(crate) copies: [Replica; HOSTS],
     /// For each host, the number of entries of `evictions` that it has received.
@@ -52,11 +52,13 @@ pub(crate) struct State {
     pub(crate) history: History,
     /// For each host, the keys that have disappeared from its copy.
     pub(crate) disappeared: [Disappeared; HOSTS],
+    pub(crate) config: &'a Config,
+    pub(crate) rules: Rules,
 }
 
-impl State {
+impl<'a> State<'a> {
     /// Creates the initial state, in which the owner has not written anything.
-    pub(crate) fn new(counts: Counts) -> State {
+    pub(crate) fn new(config: &'a Config, rules: Rules) -> Self {
         let mut copies = [Replica::default(); HOSTS];
         copies[0] = Replica::new(FIRST_GENERATION);
         State {
@@ -65,39 +67,39 @@ impl State {
             evictions: [0; EVICTIONS],
             alive: true,
             in_flight: [Message::None; MAX_IN_FLIGHT],
-            counts,
+            counts: config.counts,
             history: History::new(FIRST_GENERATION),
             disappeared: [[0; KEYS]; HOSTS],
+            config,
+            rules,
         }
     }
 
     /// Returns the message that an action sends or delivers.
-    pub(crate) fn message(&self, action: Action, rules: Rules) -> Message {
+    pub(crate) fn message(&self, action: Action) -> Message {
         match action {
             Action::Update(from, to, discovery, width)
             | Action::UpdateLate(from, to, discovery, width) => {
-                let Message::Request(_, request) = self.request(from, to, discovery, rules) else {
+                let Message::Request(_, request) = self.request(from, to, discovery) else {
                     return Message::None;
                 };
                 let reading = if discovery.wants { Reading::Exact } else { discovery.reading };
-                self.answer(from, to, &request, reading, width, rules)
+                self.answer(from, to, &request, reading, width)
             }
             Action::Answer(at, from, reading, width)
             | Action::AnswerLate(at, from, reading, width) => match &self.in_flight[at as usize] {
-                Message::Request(of, request) => {
-                    self.answer(from, *of, request, reading, width, rules)
-                }
+                Message::Request(of, request) => self.answer(from, *of, request, reading, width),
                 _ => Message::None,
             },
             Action::Entry(_, to) | Action::EntryLate(_, to) => {
                 Message::Eviction(to, self.evictions_received[to as usize])
             }
-            Action::Describe(of, form) => Message::Request(of, self.describe(of, form, rules)),
+            Action::Describe(of, form) => Message::Request(of, self.describe(of, form)),
             Action::WantFrom(host, of, reading) => {
-                self.request(of, host, Discovery { reading, wants: true }, rules)
+                self.request(of, host, Discovery { reading, wants: true })
             }
             Action::Want(at, host, reading) => match &self.in_flight[at as usize] {
-                Message::Request(_, request) => self.want(host, request, reading, rules),
+                Message::Request(_, request) => self.want(host, request, reading),
                 _ => Message::None,
             },
             Action::Deliver(at, to) => match self.in_flight[at as usize] {
@@ -110,30 +112,24 @@ impl State {
     }
 
     /// Returns the digest or sketch of `host`.
-    pub(crate) fn describe(&self, host: u8, form: Form, rules: Rules) -> Request {
-        Request::of(host, &self.copies[host as usize], form, rules)
+    pub(crate) fn describe(&self, host: u8, form: Form) -> Request {
+        Request::of(host, &self.copies[host as usize], form, self.rules)
     }
 
     /// Returns the request that `to` sends to get updates from `from`.
-    fn request(&self, from: u8, to: u8, discovery: Discovery, rules: Rules) -> Message {
+    fn request(&self, from: u8, to: u8, discovery: Discovery) -> Message {
         let form = discovery.reading.form();
         if discovery.wants {
-            return self.want(to, &self.describe(from, form, rules), discovery.reading, rules);
+            return self.want(to, &self.describe(from, form), discovery.reading);
         }
-        Message::Request(to, self.describe(to, form, rules))
+        Message::Request(to, self.describe(to, form))
     }
 
     /// Returns the want with which `host` replies to a request, or `Message::None`.
-    pub(crate) fn want(
-        &self,
-        host: u8,
-        request: &Request,
-        reading: Reading,
-        rules: Rules,
-    ) -> Message {
+    pub(crate) fn want(&self, host: u8, request: &Request, reading: Reading) -> Message {
         let copy = &self.copies[host as usize];
-        let theirs = read(copy, request, reading, rules);
-        let wanted = theirs.and_then(|theirs| want(host, copy, &theirs, rules));
+        let theirs = read(copy, request, reading, self.rules);
+        let wanted = theirs.and_then(|theirs| want(host, copy, &theirs, self.rules));
         wanted.map_or(Message::None, |wanted| Message::Request(host, wanted))
     }
 
@@ -145,26 +141,22 @@ impl State {
         request: &Request,
         reading: Reading,
         width: Width,
-        rules: Rules,
     ) -> Message {
         let copy = &self.copies[from as usize];
-        let theirs = read(copy, request, reading, rules);
-        let delta = theirs.and_then(|theirs| answer(copy, &theirs, width, rules));
+        let theirs = read(copy, request, reading, self.rules);
+        let delta = theirs.and_then(|theirs| answer(copy, &theirs, width, self.rules));
         delta.map_or(Message::None, |delta| Message::Delta(to, delta))
     }
 
     /// Returns the request that the owner decodes during `action`, if any.
-    pub(crate) fn read_by_owner(&self, action: Action, rules: Rules) -> Option<(Request, Reading)> {
+    fn read_by_owner(&self, action: Action) -> Option<(Request, Reading)> {
         match action {
             Action::Update(from, to, discovery, _) | Action::UpdateLate(from, to, discovery, _) => {
                 let (reader, other) = if discovery.wants { (to, from) } else { (from, to) };
-                let read =
-                    (self.describe(other, discovery.reading.form(), rules), discovery.reading);
+                let read = (self.describe(other, discovery.reading.form()), discovery.reading);
                 (reader == 0).then_some(read)
             }
-            Action::WantFrom(0, of, reading) => {
-                Some((self.describe(of, reading.form(), rules), reading))
-            }
+            Action::WantFrom(0, of, reading) => Some((self.describe(of, reading.form()), reading)),
             Action::Answer(at, 0, reading, _)
             | Action::AnswerLate(at, 0, reading, _)
             | Action::Want(at, 0, reading) => match self.in_flight[at as usize] {
@@ -176,30 +168,25 @@ impl State {
     }
 
     /// Lets the owner check a request for a conflict, after it has answered the request.
-    pub(crate) fn learn(
-        &mut self,
-        request: &Request,
-        reading: Reading,
-        rules: Rules,
-    ) -> Result<(), String> {
-        match read(&self.copies[0], request, reading, rules) {
-            Some(theirs) if rules.has(Guard::RequestsRevealConflicts) => {
-                self.check_conflict(proven(request, &theirs, reading, rules), rules)
+    pub(crate) fn learn(&mut self, request: &Request, reading: Reading) -> Result<(), String> {
+        match read(&self.copies[0], request, reading, self.rules) {
+            Some(theirs) if self.rules.has(Guard::RequestsRevealConflicts) => {
+                self.check_conflict(proven(request, &theirs, reading, self.rules))
             }
             _ => Ok(()),
         }
     }
 
     /// Applies an action. Returns an error if that violates an invariant.
-    pub(crate) fn step(&mut self, action: Action, rules: Rules) -> Result<(), String> {
+    pub(crate) fn step(&mut self, action: Action) -> Result<(), String> {
         // As in the library, the answer is built before the owner checks for a conflict.
-        let message = self.message(action, rules);
-        if let Some((request, reading)) = self.read_by_owner(action, rules) {
-            self.learn(&request, reading, rules)?;
+        let message = self.message(action);
+        if let Some((request, reading)) = self.read_by_owner(action) {
+            self.learn(&request, reading)?;
         }
         match action {
             Action::Update(..) | Action::Entry(..) | Action::Answer(..) | Action::Deliver(..) => {
-                return self.arrive(&message, rules).map(|_| ());
+                return self.arrive(&message);
             }
             Action::UpdateLate(..)
             | Action::EntryLate(..)
@@ -236,35 +223,33 @@ impl State {
                 self.counts.deaths -= 1;
                 self.alive = false;
             }
-            Action::Set(_) | Action::Delete(_) | Action::Compact(_) | Action::Leave => {
-                self.write(action);
+            Action::Set(key) => {
+                self.counts.sets -= 1;
+                self.copies[0].write(key.into(), false);
+                self.record(Op::Set(key));
+            }
+            Action::Delete(key) => {
+                self.counts.deletes -= 1;
+                self.copies[0].write(key.into(), true);
+                self.record(Op::Delete(key));
+            }
+            Action::Compact(up_to) => {
+                self.counts.compacts -= 1;
+                self.copies[0].compact(up_to);
+                self.record(Op::Compact(up_to));
+            }
+            Action::Leave => {
+                self.counts.leaves -= 1;
+                self.copies[0].leave(self.copies[0].max_version + 1);
+                self.record(Op::Leave);
             }
         }
         Ok(())
     }
 
-    /// Applies an action that changes the owner's map.
-    fn write(&mut self, action: Action) {
-        let own = &mut self.copies[0];
-        let op = match action {
-            Action::Set(key) | Action::Delete(key) => {
-                let deleted = matches!(action, Action::Delete(_));
-                let count = if deleted { &mut self.counts.deletes } else { &mut self.counts.sets };
-                *count -= 1;
-                own.write(key as usize, deleted);
-                if deleted { Op::Delete(key) } else { Op::Set(key) }
-            }
-            Action::Compact(up_to) => {
-                self.counts.compacts -= 1;
-                own.compact(up_to);
-                Op::Compact(up_to)
-            }
-            _ => {
-                self.counts.leaves -= 1;
-                own.leave(own.max_version + 1);
-                Op::Leave
-            }
-        };
+    /// Records the operation that has produced the owner's last version.
+    fn record(&mut self, op: Op) {
+        let own = &self.copies[0];
         self.history.record(own.generation, own.max_version, op);
     }
 
@@ -288,32 +273,31 @@ impl State {
     }
 
     /// Delivers a message to its receiver.
-    pub(crate) fn arrive(&mut self, message: &Message, rules: Rules) -> Result<Outcome, String> {
+    pub(crate) fn arrive(&mut self, message: &Message) -> Result<(), String> {
         let (to, delta) = match message {
-            Message::None | Message::Request(..) => return Ok(Outcome::Applied),
+            Message::None | Message::Request(..) => return Ok(()),
             Message::Delta(to, delta) => (*to as usize, *delta),
             Message::Eviction(to, number) => {
                 let to = *to as usize;
                 if *number > self.evictions_received[to] {
-                    return Ok(Outcome::Gap);
+                    return Ok(());
                 }
                 self.evictions_received[to] = self.evictions_received[to].max(number + 1);
-                (to, eviction(self.evictions[*number as usize]))
+                let generation = self.evictions[*number as usize];
+                (to, Delta { generation, evicted: true, ..Delta::default() })
             }
         };
-        if to == 0 && rules.has(Guard::OwnStateIsRefused) {
-            self.check_conflict(delta.reaches(rules), rules)?;
-            return Ok(Outcome::Outranked);
+        if to == 0 && self.rules.has(Guard::OwnStateIsRefused) {
+            return self.check_conflict(delta.reaches(self.rules));
         }
         let mut copy = self.copies[to];
-        let outcome = receive(&mut copy, &delta, rules);
-        self.replace(to, copy)?;
-        Ok(outcome)
+        receive(&mut copy, &delta, self.rules);
+        self.replace(to, copy)
     }
 
     /// Handles proof that a peer holds the owner's map at the generation and version `proven`. If
     /// that is ahead of the owner, the owner takes a higher generation and keeps its map.
-    fn check_conflict(&mut self, proven: (u8, u8), rules: Rules) -> Result<(), String> {
+    fn check_conflict(&mut self, proven: (u8, u8)) -> Result<(), String> {
         let own = self.copies[0];
         if proven <= own.reached() {
             return Ok(());
@@ -326,7 +310,7 @@ impl State {
         }
         let next = proven.0 + 1;
         let unused = next.max(self.history.newest() + 1);
-        let next = if rules.has(Guard::GenerationsAreNew) { unused } else { next };
+        let next = if self.rules.has(Guard::GenerationsAreNew) { unused } else { next };
         self.history.raise(own.generation, next);
         self.copies[0].generation = next;
         Ok(())
@@ -343,11 +327,4 @@ impl State {
         }
         invariants::check(&before, &copy, &self.history, &mut self.disappeared[host])
     }
-}
-
-/// Returns a delta with the same effect as an eviction entry for `generation`.
-fn eviction(generation: u8) -> Delta {
-    let evicted = Replica::evicted(generation);
-    let delta = answer(&evicted, &PeerCopy::UNKNOWN, Width::Narrow, Rules::ALL);
-    delta.expect("an eviction is sent even to a host without a copy")
 }

@@ -1,10 +1,8 @@
 //! The actions of the hosts, the rules of the ledger, and the checks.
 
-use std::fmt;
-
 use super::host::{KEYS, State, Write};
 use crate::fingerprint;
-use crate::search::{Divergence, Model};
+use crate::search::Model;
 
 /// The rule for a value that a host lacks. All but the first are wrong.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,27 +38,8 @@ const fn key_name(key: u8) -> char {
     (b'x' + key) as char
 }
 
-impl fmt::Display for Action {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match *self {
-            Action::Write(Write { key, writer, is_delete }) => {
-                let verb = if is_delete { "deletes" } else { "sets" };
-                write!(f, "{} {verb} {}", host_name(writer), key_name(key))
-            }
-            Action::Forget { at, key } => write!(f, "{} forgets {}", host_name(at), key_name(key)),
-            Action::Cover { at } => write!(f, "{} covers its own values", host_name(at)),
-            Action::Send { from, to, key } => {
-                write!(f, "{} sends {} to {}", host_name(from), key_name(key), host_name(to))
-            }
-            Action::Vouch { from, to } => {
-                write!(f, "{} offers its ledger to {}", host_name(from), host_name(to))
-            }
-        }
-    }
-}
-
-/// One configuration of the model.
-#[derive(Clone, Copy)]
+/// One configuration of the model, and its state.
+#[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Forgotten {
     pub(crate) name: &'static str,
     pub(crate) hosts: u8,
@@ -68,16 +47,18 @@ pub(crate) struct Forgotten {
     pub(crate) writers: u8,
     pub(crate) writes: u8,
     pub(crate) rule: Rule,
+    pub(crate) state: State,
 }
 
 impl Forgotten {
-    fn pairs(&self) -> impl Iterator<Item = (u8, u8)> {
-        let all = (0..self.hosts).flat_map(|from| (0..self.hosts).map(move |to| (from, to)));
+    fn pairs(self) -> impl Iterator<Item = (u8, u8)> {
+        let all = (0..self.hosts).flat_map(move |from| (0..self.hosts).map(move |to| (from, to)));
         all.filter(|(from, to)| from != to)
     }
 
     /// Stores a write, and records the value that it replaces.
-    fn store(&self, state: &mut State, at: u8, version: u8) {
+    fn store(&mut self, at: u8, version: u8) {
+        let state = &mut self.state;
         let (key, mut host) = (state.write(version).key, state.hosts[at as usize]);
         let old = host.gossiped(key);
         if state.is_value(old) {
@@ -93,7 +74,8 @@ impl Forgotten {
         state.hosts[at as usize] = host;
     }
 
-    fn send(&self, state: &mut State, from: u8, to: u8, key: u8) -> Result<(), String> {
+    fn send(&mut self, from: u8, to: u8, key: u8) -> Result<(), String> {
+        let state = &mut self.state;
         let (version, host) = (state.hosts[from as usize].gossiped(key), state.hosts[to as usize]);
         if version <= host.gossiped(key) {
             return Ok(());
@@ -112,11 +94,12 @@ impl Forgotten {
         if host.replaced & 1 << version != 0 {
             return Err(format!("{name} returns at {}", host_name(to)));
         }
-        self.store(state, to, version);
+        self.store(to, version);
         Ok(())
     }
 
-    fn vouch(&self, state: &mut State, from: u8, to: u8) {
+    fn vouch(&mut self, from: u8, to: u8) {
+        let state = &mut self.state;
         let (giver, mut taker) = (state.hosts[from as usize], state.hosts[to as usize]);
         let lacks = move |key: u8| giver.gossiped(key) > taker.gossiped(key);
         let mut lacked = (0..KEYS as u8).filter(|key| lacks(*key)).map(|key| giver.gossiped(key));
@@ -133,18 +116,14 @@ impl Forgotten {
 }
 
 impl Model for Forgotten {
-    type State = State;
     type Action = Action;
 
     fn name(&self) -> &'static str {
         self.name
     }
 
-    fn start(&self) -> State {
-        State::default()
-    }
-
-    fn actions(&self, state: &State, into: &mut Vec<Action>) {
+    fn actions(&self, into: &mut Vec<Action>) {
+        let state = &self.state;
         for (at, host) in (0..self.hosts).zip(&state.hosts) {
             for key in 0..KEYS as u8 {
                 let held = host.held[key as usize];
@@ -165,12 +144,13 @@ impl Model for Forgotten {
         into.extend((0..self.writers).map(|at| Action::Cover { at }));
     }
 
-    fn step(&self, state: &mut State, action: Action) -> Result<(), String> {
+    fn apply(&mut self, action: Action) -> Result<(), String> {
+        let state = &mut self.state;
         match action {
             Action::Write(write) => {
                 state.writes[state.count as usize] = write;
                 state.count += 1;
-                self.store(state, write.writer, state.count);
+                self.store(write.writer, self.state.count);
             }
             Action::Forget { at, key } => {
                 let host = &mut state.hosts[at as usize];
@@ -179,35 +159,51 @@ impl Model for Forgotten {
             Action::Cover { at } => {
                 state.hosts[at as usize].covered |= state.values(|_, write| write.writer == at);
             }
-            Action::Send { from, to, key } => self.send(state, from, to, key)?,
-            Action::Vouch { from, to } => self.vouch(state, from, to),
+            Action::Send { from, to, key } => self.send(from, to, key)?,
+            Action::Vouch { from, to } => self.vouch(from, to),
         }
         Ok(())
     }
 
-    fn fingerprint(&self, state: &State) -> u64 {
-        fingerprint::of(state)
+    fn fingerprint(&self) -> u64 {
+        fingerprint::of(self.state)
     }
 
-    fn convergence_fingerprint(&self, state: &State) -> u64 {
-        self.fingerprint(state)
+    fn convergence_fingerprint(&self) -> u64 {
+        self.fingerprint()
     }
 
     /// The hosts must end up gossiping the same writes, so that none is sent again.
-    fn converge(&self, state: &State) -> Result<(), Box<Divergence<State>>> {
-        let mut end = *state;
+    fn converge(&mut self) -> Result<(), String> {
         for _ in 0..4 {
-            let gossiped = |at: u8| [0, 1].map(|key| end.hosts[at as usize].gossiped(key));
+            let gossiped = |at: u8| [0, 1].map(|key| self.state.hosts[at as usize].gossiped(key));
             if (1..self.hosts).all(|at| gossiped(at) == gossiped(0)) {
                 return Ok(());
             }
             for (from, to) in self.pairs() {
-                if (0..KEYS as u8).any(|key| self.send(&mut end, from, to, key).is_err()) {
+                if (0..KEYS as u8).any(|key| self.send(from, to, key).is_err()) {
                     // The search reaches this violation too, and reports it with all its steps.
                     return Ok(());
                 }
             }
         }
-        Err(Box::new(Divergence { why: "the hosts never stop sending".into(), end }))
+        Err("the hosts never stop sending".to_owned())
+    }
+
+    fn action_line(&self, action: Action) -> String {
+        match action {
+            Action::Write(Write { key, writer, is_delete }) => {
+                let verb = if is_delete { "deletes" } else { "sets" };
+                format!("{} {verb} {}", host_name(writer), key_name(key))
+            }
+            Action::Forget { at, key } => format!("{} forgets {}", host_name(at), key_name(key)),
+            Action::Cover { at } => format!("{} covers its own values", host_name(at)),
+            Action::Send { from, to, key } => {
+                format!("{} sends {} to {}", host_name(from), key_name(key), host_name(to))
+            }
+            Action::Vouch { from, to } => {
+                format!("{} offers its ledger to {}", host_name(from), host_name(to))
+            }
+        }
     }
 }

@@ -3,9 +3,8 @@
 
 use super::host::{Clock, HOUR, YEAR};
 use super::rules::{Rule, Rules};
-use super::state::{Action, Config, State};
+use super::state::{Action, State};
 use super::write::{Kind, Write, order};
-use crate::search::Divergence;
 
 /// Hosts that still send after this many passes over all pairs are considered livelocked.
 const MAX_PASSES: u32 = 12;
@@ -20,57 +19,50 @@ enum Form {
 }
 
 /// Gossips until no host sends a write, and checks the result.
-pub(crate) fn converge(
-    state: &State,
-    config: &Config,
-    rules: Rules,
-    backwards: bool,
-) -> Result<(), Box<Divergence<State>>> {
-    let mut state = *state;
-    let divergence =
-        |why: &str, end| Err(Box::new(Divergence { why: format!("check 4: {why}"), end }));
+pub(crate) fn converge(state: &mut State, backwards: bool) -> Result<(), String> {
+    let State { config, rules, .. } = *state;
     for host in &mut state.hosts {
         // Writes that are not on disk yet are lost.
         host.waiting = Default::default();
         host.correct_clock(rules);
     }
-    if let Some((why, end)) = hidden_by_stub(state, config, rules) {
-        return divergence(&why, end);
+    if let Some((why, end)) = hidden_by_stub(*state) {
+        *state = end;
+        return Err(why);
     }
     state.hosts.iter_mut().for_each(|host| host.pass_time(2 * HOUR, rules));
-    let started = state;
+    let started = *state;
     let mut passes = 0;
     loop {
         // Alternate between sketches and digests. Real hosts also send a digest periodically.
         let form = if passes % 2 == 0 { Form::Sketch } else { Form::Digest };
-        match pass(&mut state, config, rules, form, backwards) {
-            Ok(0) if form == Form::Digest => break,
-            Ok(_) if passes < MAX_PASSES => passes += 1,
-            Ok(_) => return divergence("the hosts never stop sending", state),
-            Err(why) => return divergence(&why, state),
+        match pass(state, form, backwards)? {
+            0 if form == Form::Digest => break,
+            _ if passes < MAX_PASSES => passes += 1,
+            _ => return Err("the hosts never stop sending".to_owned()),
         }
     }
     state.hosts.iter_mut().for_each(|host| host.pass_time(YEAR, rules));
-    if pass(&mut state, config, rules, Form::Digest, backwards) != Ok(0) {
-        return divergence("the hosts send again, only because time has passed", state);
+    if pass(state, Form::Digest, backwards) != Ok(0) {
+        return Err("the hosts send again, only because time has passed".to_owned());
     }
     let hosts = &state.hosts[..config.clocks.len()];
     for key in 0..config.keys.into() {
         let held = hosts[0].held[key].map(Write::origin);
         if hosts.iter().any(|host| host.held[key].map(Write::origin) != held) {
-            return divergence("the hosts hold different writes", state);
+            return Err("the hosts hold different writes".to_owned());
         }
         let all = started.hosts.iter().filter_map(|host| host.held[key]).map(Write::origin);
         let newest = all.max_by_key(|write| order(Some(*write)));
-        let newest = newest.filter(|newest| !state.may_be_forgotten(*newest, config));
+        let newest = newest.filter(|newest| !state.may_be_forgotten(*newest));
         match (newest, held) {
             (Some(newest), Some(held)) if newest != held => {
-                return divergence(&format!("{held} is back after {newest}"), state);
+                return Err(format!("{held} is back after {newest}"));
             }
             // Only losing a live value is an error. Losing a tombstone is harmless unless an older
             // value returns, which the arm above detects.
             (Some(newest), None) if started.hosts[0].shows(Some(newest)) => {
-                return divergence(&format!("{newest} is lost"), state);
+                return Err(format!("{newest} is lost"));
             }
             _ => {}
         }
@@ -81,14 +73,14 @@ pub(crate) fn converge(
 /// Gossips while the clocks still disagree about an expiry. Describes a value that a host then
 /// lacks because of a stub, although it is live by its clock, and another host has it. Or
 /// describes a stub that has not spread, and so would end with its host.
-fn hidden_by_stub(mut state: State, config: &Config, rules: Rules) -> Option<(String, State)> {
+fn hidden_by_stub(mut state: State) -> Option<(String, State)> {
     state.writes.iter().flatten().find(|write| write.kind == Kind::Stub)?;
-    for _ in config.clocks {
-        pass(&mut state, config, rules, Form::Digest, false).ok()?;
+    for _ in state.config.clocks {
+        pass(&mut state, Form::Digest, false).ok()?;
     }
-    let hosts = &state.hosts[..config.clocks.len()];
+    let hosts = &state.hosts[..state.config.clocks.len()];
     let held = hosts.iter().flat_map(|host| host.held).flatten();
-    let mut stubs = held.filter(|it| it.kind == Kind::Stub && !state.may_be_forgotten(*it, config));
+    let mut stubs = held.filter(|it| it.kind == Kind::Stub && !state.may_be_forgotten(*it));
     let is_lacking = |stub: &Write| {
         hosts.iter().any(|host| order(host.held[stub.key as usize]) < order(Some(*stub)))
     };
@@ -105,13 +97,8 @@ fn hidden_by_stub(mut state: State, config: &Config, rules: Rules) -> Option<(St
 }
 
 /// Runs one round between each pair of hosts. Returns the number of writes sent.
-fn pass(
-    state: &mut State,
-    config: &Config,
-    rules: Rules,
-    form: Form,
-    backwards: bool,
-) -> Result<u32, String> {
+fn pass(state: &mut State, form: Form, backwards: bool) -> Result<u32, String> {
+    let State { config, rules, .. } = *state;
     let hosts = config.clocks.len() as u8;
     let mut pairs: Vec<(u8, u8)> =
         (0..hosts).flat_map(|a| (a + 1..hosts).map(move |b| (a, b))).collect();
@@ -133,7 +120,7 @@ fn pass(
                     continue;
                 };
                 sent += 1;
-                let step = state.step(Action::Arrive(write, to), config, rules);
+                let step = state.step(Action::Arrive(write, to));
                 // With a rule disabled, leave violations to the search, which gives a trace.
                 step.or_else(|why| if rules.has_all() { Err(why) } else { Ok(()) })?;
             }

@@ -1,40 +1,25 @@
 //! Implements [`Model`] for the model of the shared map.
 
 use super::converge::converge;
-use super::host::{Clock, Host};
-use super::rules::{Rule, Rules};
-use super::state::{Action, Config, Counts, HOSTS, State, WRITES};
+use super::host::Clock;
+use super::rules::Rule;
+use super::state::{Action, Counts, State};
+use super::trace;
 use super::write::Kind;
 use crate::fingerprint;
-use crate::search::{Divergence, Model};
+use crate::search::Model;
 
-/// The model of the shared map, with one configuration and one set of rules.
-pub(crate) struct Shared<'a> {
-    pub(crate) config: &'a Config,
-    pub(crate) rules: Rules,
-}
-
-impl Model for Shared<'_> {
-    type State = State;
+impl Model for State<'_> {
     type Action = Action;
 
     fn name(&self) -> &'static str {
         self.config.name
     }
 
-    fn start(&self) -> State {
-        let mut hosts = [Host::new(Clock::Unset(0), self.config.remembered); HOSTS];
-        for (at, (host, clock)) in hosts.iter_mut().zip(self.config.clocks).enumerate() {
-            host.clock = clock.map_or(Clock::Unset(0), Clock::Right);
-            host.remembered += if self.rules.lacks(Rule::AllRememberTheSame) { at } else { 0 };
-        }
-        State { hosts, writes: [None; WRITES], counts: self.config.counts }
-    }
-
-    fn actions(&self, state: &State, into: &mut Vec<Action>) {
-        let Counts { sets, leases, sessions, frees, deletes, jumps, restarts } = state.counts;
-        let writable_keys = if state.writes.contains(&None) { self.config.keys } else { 0 };
-        for (at, host) in (0..self.config.clocks.len() as u8).zip(&state.hosts) {
+    fn actions(&self, into: &mut Vec<Action>) {
+        let Counts { sets, leases, sessions, frees, deletes, jumps, restarts } = self.counts;
+        let writable_keys = if self.writes.contains(&None) { self.config.keys } else { 0 };
+        for (at, host) in (0..self.config.clocks.len() as u8).zip(&self.hosts) {
             for key in 0..writable_keys {
                 let newest = host.newest(key, self.rules);
                 let shows = host.shows(newest);
@@ -50,7 +35,7 @@ impl Model for Shared<'_> {
             }
             let waiting = host.waiting.iter().flatten();
             into.extend(waiting.map(|write| Action::Store(at, write.key)));
-            let writes = state.writes.iter().flatten();
+            let writes = self.writes.iter().flatten();
             into.extend(writes.map(|write| Action::Arrive(*write, at)));
             match host.clock {
                 Clock::Right(_) if jumps > 0 => into.push(Action::Jump(at)),
@@ -61,20 +46,32 @@ impl Model for Shared<'_> {
         }
     }
 
-    fn step(&self, state: &mut State, action: Action) -> Result<(), String> {
-        state.step(action, self.config, self.rules)
+    fn apply(&mut self, action: Action) -> Result<(), String> {
+        self.step(action)
     }
 
-    fn fingerprint(&self, state: &State) -> u64 {
-        fingerprint::of((self.convergence_fingerprint(state), state.counts))
+    fn fingerprint(&self) -> u64 {
+        fingerprint::of((self.convergence_fingerprint(), self.counts))
     }
 
-    fn convergence_fingerprint(&self, state: &State) -> u64 {
-        fingerprint::of((state.hosts, fingerprint::of_unordered(state.writes.iter().flatten())))
+    fn convergence_fingerprint(&self) -> u64 {
+        fingerprint::of((self.hosts, fingerprint::of_unordered(self.writes.iter().flatten())))
     }
 
-    fn converge(&self, state: &State) -> Result<(), Box<Divergence<State>>> {
-        converge(state, self.config, self.rules, false)?;
-        converge(state, self.config, self.rules, true)
+    fn converge(&mut self) -> Result<(), String> {
+        let start = *self;
+        for backwards in [false, true] {
+            *self = start;
+            converge(self, backwards).map_err(|why| format!("check 4: {why}"))?;
+        }
+        Ok(())
+    }
+
+    fn action_line(&self, action: Action) -> String {
+        trace::action(self, action)
+    }
+
+    fn host_lines(&self) -> Vec<String> {
+        trace::hosts(self)
     }
 }

@@ -1,13 +1,13 @@
 //! The state and actions of the model of the shared map, and the checks after each step.
 
 use super::host::{Clock, HOUR, Host, KEYS};
-use super::rules::Rules;
+use super::rules::{Rule, Rules};
 use super::write::{Kind, List, Write, key_name, order};
 
 /// The maximum number of hosts.
-pub(crate) const HOSTS: usize = 3;
+const HOSTS: usize = 3;
 /// The maximum number of writes.
-pub(crate) const WRITES: usize = 8;
+const WRITES: usize = 8;
 
 /// The remaining number of actions of each kind. Actions of the network are unlimited.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -30,6 +30,7 @@ pub(crate) struct Counts {
 }
 
 /// The bounds of one search.
+#[derive(PartialEq)]
 pub(crate) struct Config {
     pub(crate) name: &'static str,
     /// The initial time at each host, or `None` for a host without a clock.
@@ -70,24 +71,35 @@ pub(crate) enum Action {
     Restart(u8),
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct State {
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct State<'a> {
     pub(crate) hosts: [Host; HOSTS],
     /// All writes published so far.
     pub(crate) writes: [Option<Write>; WRITES],
     pub(crate) counts: Counts,
+    pub(crate) config: &'a Config,
+    pub(crate) rules: Rules,
 }
 
-impl State {
+impl<'a> State<'a> {
+    pub(crate) fn new(config: &'a Config, rules: Rules) -> Self {
+        let mut hosts = [Host::new(Clock::Unset(0), config.remembered); HOSTS];
+        for (at, (host, clock)) in hosts.iter_mut().zip(config.clocks).enumerate() {
+            host.clock = clock.map_or(Clock::Unset(0), Clock::Right);
+            host.remembered += if rules.lacks(Rule::AllRememberTheSame) { at } else { 0 };
+        }
+        State { hosts, writes: [None; WRITES], counts: config.counts, config, rules }
+    }
+
     /// Returns whether enough newer writes of other keys exist to push `write` off its list. Only
     /// then may an older value of its key reappear.
-    pub(crate) fn may_be_forgotten(&self, write: Write, config: &Config) -> bool {
+    pub(crate) fn may_be_forgotten(&self, write: Write) -> bool {
         let Some(list) = write.list(Rules::ALL) else { return false };
         let others = self.writes.iter().flatten();
         let others = others.filter(|it| it.key != write.key && it.list(Rules::ALL) == Some(list));
         let are_enough = |is_above: &dyn Fn(&&Write) -> bool| {
             let keys = others.clone().filter(is_above).fold(0u8, |keys, it| keys | 1 << it.key);
-            keys.count_ones() as usize >= config.remembered
+            keys.count_ones() as usize >= self.config.remembered
         };
         are_enough(&|other| other.age() > write.age())
             && (list == List::Deleted || are_enough(&|other| other.end() > write.end()))
@@ -95,7 +107,7 @@ impl State {
 
     /// Returns the write that `action` produces. Returns `None` if the action is not a write, or if
     /// the timestamp would overflow.
-    pub(crate) fn written(&self, action: Action, rules: Rules) -> Option<Write> {
+    pub(crate) fn written(&self, action: Action) -> Option<Write> {
         let (host, key, kind, ttl) = match action {
             Action::Set(host, key) => (host, key, Kind::Set, 0),
             Action::Lease(host, key) => (host, key, Kind::Set, HOUR),
@@ -104,7 +116,7 @@ impl State {
             Action::Expire(host, key) => (host, key, Kind::Expire, 0),
             _ => return None,
         };
-        let mut write = self.hosts[host as usize].write(key, kind, ttl, rules)?;
+        let mut write = self.hosts[host as usize].write(key, kind, ttl, self.rules)?;
         // Writes with equal timestamps get ascending hashes. This loses no cases, because the
         // search also tries concurrent writes in the opposite order.
         let is_same = |other: &&Write| (other.key, other.time) == (write.key, write.time);
@@ -115,12 +127,7 @@ impl State {
     }
 
     /// Applies an action. Returns an error if a check fails.
-    pub(crate) fn step(
-        &mut self,
-        action: Action,
-        config: &Config,
-        rules: Rules,
-    ) -> Result<(), String> {
+    pub(crate) fn step(&mut self, action: Action) -> Result<(), String> {
         let count = match action {
             Action::Set(..) => &mut self.counts.sets,
             Action::Lease(..) => &mut self.counts.leases,
@@ -139,12 +146,12 @@ impl State {
             | Action::Lease(host, key)
             | Action::Session(host, key)
             | Action::Delete(host, key)
-            | Action::Expire(host, key) => self.write(action, host, key, config, rules),
-            Action::Arrive(write, host) => self.arrive(write, host, config, rules),
-            Action::Free(host, key) => self.free(host, key, config, rules),
+            | Action::Expire(host, key) => self.write(action, host, key),
+            Action::Arrive(write, host) => self.arrive(write, host),
+            Action::Free(host, key) => self.free(host, key),
             Action::Store(host, key) => {
                 let stored = self.hosts[host as usize].waiting[key as usize].take();
-                self.publish(stored.expect("a pending write"), host, config, rules)
+                self.publish(stored.expect("a pending write"), host)
             }
             Action::Jump(host) => {
                 let host = &mut self.hosts[host as usize];
@@ -152,7 +159,7 @@ impl State {
                 Ok(())
             }
             Action::Correct(host) => {
-                self.hosts[host as usize].correct_clock(rules);
+                self.hosts[host as usize].correct_clock(self.rules);
                 Ok(())
             }
             Action::Restart(host) => {
@@ -167,16 +174,9 @@ impl State {
 
     /// Performs a local write. Check 1: it supersedes every write of the key that the host has
     /// seen, and the host does not forget it at once.
-    fn write(
-        &mut self,
-        action: Action,
-        host: u8,
-        key: u8,
-        config: &Config,
-        rules: Rules,
-    ) -> Result<(), String> {
+    fn write(&mut self, action: Action, host: u8, key: u8) -> Result<(), String> {
         let before = self.hosts[host as usize];
-        let Some(write) = self.written(action, rules) else {
+        let Some(write) = self.written(action) else {
             // Running out of timestamps is acceptable only while the host's own clock has jumped.
             // The host can write the key again once its clock is corrected.
             let is_wrong = matches!(before.clock, Clock::Jumped(_));
@@ -185,16 +185,16 @@ impl State {
         };
         // The time must be greater. A greater hash is not enough, because it is random.
         let mut seen = before.seen(key).filter(|seen| seen.time >= write.time);
-        if let Some(seen) = seen.find(|seen| !self.may_be_forgotten(*seen, config)) {
+        if let Some(seen) = seen.find(|seen| !self.may_be_forgotten(*seen)) {
             return Err(format!(
                 "check 1: {write} does not replace {seen}, which its host had seen"
             ));
         }
-        if !before.would_remember(write, rules) {
+        if !before.would_remember(write, self.rules) {
             return Err(format!("check 1: {write} is forgotten at once"));
         }
-        if !config.files {
-            return self.publish(write, host, config, rules);
+        if !self.config.files {
+            return self.publish(write, host);
         }
         self.hosts[host as usize].waiting[key as usize] = Some(write);
         Ok(())
@@ -202,14 +202,14 @@ impl State {
 
     /// Replaces a value by its stub. Check 3: that is not the last copy of a value that is live by
     /// all correct clocks.
-    fn free(&mut self, host: u8, key: u8, config: &Config, rules: Rules) -> Result<(), String> {
-        let stub = self.hosts[host as usize].stub(key, rules).expect("an expired value");
+    fn free(&mut self, host: u8, key: u8) -> Result<(), String> {
+        let stub = self.hosts[host as usize].stub(key, self.rules).expect("an expired value");
         self.hosts[host as usize].held[key as usize] = Some(stub);
         *self.writes.iter_mut().find(|free| free.is_none()).expect("a free write slot") =
             Some(stub);
         let (mut hosts, value) = (self.hosts, Some(stub.origin()));
-        let hosts = &mut hosts[..config.clocks.len()];
-        hosts.iter_mut().for_each(|host| host.correct_clock(rules));
+        let hosts = &mut hosts[..self.config.clocks.len()];
+        hosts.iter_mut().for_each(|host| host.correct_clock(self.rules));
         match hosts.iter().all(|host| host.shows(value) && host.held[key as usize] != value) {
             true => Err(format!("check 3: {} is lost before it expires", stub.origin())),
             false => Ok(()),
@@ -217,35 +217,22 @@ impl State {
     }
 
     /// Makes a write visible to readers and peers.
-    fn publish(
-        &mut self,
-        write: Write,
-        host: u8,
-        config: &Config,
-        rules: Rules,
-    ) -> Result<(), String> {
+    fn publish(&mut self, write: Write, host: u8) -> Result<(), String> {
         let free = self.writes.iter_mut().find(|free| free.is_none());
         *free.expect("a free write slot") = Some(write);
-        self.arrive(write, host, config, rules)
+        self.arrive(write, host)
     }
 
     /// Delivers a write. Check 2: a host never reverts to an older write, unless it may have
     /// forgotten the newer one. Check 3: no value disappears before it expires, unless a program
     /// deletes it.
-    fn arrive(
-        &mut self,
-        write: Write,
-        host: u8,
-        config: &Config,
-        rules: Rules,
-    ) -> Result<(), String> {
+    fn arrive(&mut self, write: Write, host: u8) -> Result<(), String> {
         let before = self.hosts[host as usize];
-        self.hosts[host as usize].receive(write, rules);
+        self.hosts[host as usize].receive(write, self.rules);
         let after = self.hosts[host as usize];
         for key in 0..KEYS {
             let (old, new) = (before.held[key], after.held[key]);
-            let newest =
-                after.received[key].filter(|received| !self.may_be_forgotten(*received, config));
+            let newest = after.received[key].filter(|received| !self.may_be_forgotten(*received));
             match (old, new, newest) {
                 _ if old == new => {}
                 (_, Some(new), Some(newest)) if order(Some(new)) < order(Some(newest)) => {
