@@ -125,4 +125,4 @@ SITUATIONS: dict[str, Callable[[], list[list[Member]]]] = {
 shell("ip link set lo up; ip link add br0 up type bridge")
 groups = SITUATIONS[SITUATION]()
 count = sum(one.failed.count(other.id) for group in groups for one in group for other in group)
-print(json.dumps(count))
+print(json.dumps({"count": count}))

@@ -30,7 +30,8 @@ const WRITES: usize = 5;
 
 /// Answers requests until stdin closes.
 pub(crate) fn serve(system: &str) -> Result<(), Box<dyn Error>> {
-    let mut cluster = Cluster::new(System::named(system)?);
+    let system = System::named(system)?;
+    let mut cluster = Cluster { system, members: Members::new(system), oldest: 1 };
     requests::answer(|words| match *words {
         ["start", count] => cluster.start(count.parse()?),
         ["idle"] => cluster.idle(),
@@ -47,13 +48,8 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn new(system: System) -> Self {
-        Cluster { system, members: Members::new(system), oldest: 1 }
-    }
-
     /// Starts `count` members, and waits until they have all discovered each other.
     fn start(&mut self, count: usize) -> Result<Value, Box<dyn Error>> {
-        let start = Instant::now();
         for number in 0..count {
             self.members.add()?;
             if self.system == System::Serf {
@@ -62,9 +58,9 @@ impl Cluster {
             }
         }
         for number in 0..count {
-            self.members.wait("Join", number, count)?;
+            self.members.wait("Join", number)?;
         }
-        Ok(json!({ "ns": start.elapsed().as_secs_f64() * 1e9 }))
+        Ok(json!({}))
     }
 
     /// Measures an idle cluster: its total CPU usage in cores, and the bytes sent per member per
@@ -84,48 +80,34 @@ impl Cluster {
     fn changes(&mut self) -> Result<Value, Box<dyn Error>> {
         let start = Instant::now();
         let new = self.members.add()?;
-        let joined = self.members.wait("Join", new, self.members.count())?;
-        let joined = report_delays(&joined, new, start);
+        let joined = self.members.wait("Join", new)?;
+        let joined = longest_delay(&joined, new, start);
 
         let mut written = Vec::new();
         for _ in 0..WRITES {
-            let reports = self.write(new)?;
+            sleep(PAUSE);
+            self.members.write(new)?;
+            let reports = self.members.wait("Update", new)?;
             // Serf does not log when a write starts. Use the earliest report instead, which is
             // normally the writer's own.
             let start = reports.iter().map(|report| report.at).min().unwrap_or(start);
-            written.push(report_delays(&reports, new, start));
+            written.push(longest_delay(&reports, new, start));
         }
 
         let (old, start) = (self.oldest, Instant::now());
         self.oldest += 1;
         self.members.kill(old)?;
-        let failed = self.members.wait("Failed", old, self.members.count())?;
-        let failed = report_delays(&failed, old, start);
-        Ok(json!({
-            "join, median": joined.0,
-            "join, last": joined.1,
-            "write, median": median(written.iter().map(|known| known.0)),
-            "write, last": median(written.iter().map(|known| known.1)),
-            "kill, median": failed.0,
-            "kill, last": failed.1,
-        }))
-    }
-
-    /// Triggers a write by `writer`, and waits until all members have reported it.
-    fn write(&mut self, writer: usize) -> Result<Vec<Report>, Box<dyn Error>> {
-        sleep(PAUSE);
-        self.members.write(writer)?;
-        self.members.wait("Update", writer, self.members.count())
+        let failed = self.members.wait("Failed", old)?;
+        let failed = longest_delay(&failed, old, start);
+        Ok(json!({ "join": joined, "write": median(written), "kill": failed }))
     }
 }
 
-/// Returns the median and the maximum nanoseconds from `start` to a report, ignoring the member
-/// `about` itself.
-fn report_delays(reports: &[Report], about: usize, start: Instant) -> (f64, f64) {
+/// Returns the nanoseconds from `start` to the last report, ignoring the member `about` itself.
+fn longest_delay(reports: &[Report], about: usize, start: Instant) -> f64 {
     let others = reports.iter().filter(|report| report.member != about);
     let times = others.map(|report| report.at.saturating_duration_since(start).as_secs_f64() * 1e9);
-    let times: Vec<f64> = times.collect();
-    (median(times.iter().copied()), times.iter().copied().fold(0.0, f64::max))
+    times.fold(0.0, f64::max)
 }
 
 /// Returns the bytes sent over loopback in this network namespace, including packet headers.

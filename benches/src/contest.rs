@@ -2,7 +2,6 @@
 
 mod chitchat;
 mod contestant;
-mod faults;
 mod node;
 mod table;
 

@@ -51,9 +51,9 @@ fn main() -> ExitCode {
 fn report(name: &str) -> Result<(), Box<dyn Error>> {
     let before = load();
     let tables = match name {
-        "chitchat" => contest::chitchat().to_string(),
+        "chitchat" => contest::chitchat(),
         "delivery" => delivery::all_cases(&plots_dir()?)?,
-        "node" => contest::clusters().to_string(),
+        "node" => contest::clusters(),
         "paper" => paper::run(&plots_dir()?)?,
         _ => return Err(format!("unknown benchmark {name:?}: see benches/README.md").into()),
     };

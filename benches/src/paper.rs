@@ -10,7 +10,7 @@ use plasmid_core::Ordering::{Breadth, Depth};
 use plasmid_tests::paper::{max, mean};
 
 use plot::{Line, draw};
-use runs::{Run, SHARING_STARTS, with_seeds};
+use runs::{Run, with_seeds};
 
 const ORDERINGS: [&str; 2] = ["depth", "breadth"];
 const SIZES: [&str; 2] = ["64 hosts", "128 hosts"];
@@ -50,8 +50,6 @@ pub(crate) fn run(directory: &Path) -> Result<String, Box<dyn Error>> {
         Table("| figure | mean of the seeds | band | verdict |\n|---|---|---|---|".into());
     overload(&mut table, &directory.join("paper-overload.svg"))?;
     flow(&mut table, &directory.join("paper-flow.svg"))?;
-    knee(&mut table);
-    sharing(&mut table);
     skew(&mut table);
     Ok(table.0)
 }
@@ -138,32 +136,6 @@ fn flow(table: &mut Table, file: &Path) -> Done {
     let ages: Marks = [&[], &[(70.0, 4.5), (105.0, 11.0), (160.0, 4.5)]];
     let rates = ("Allowed writes a second", 2.5, lines(SIZES, &all, 0, rates));
     draw(file, [rates, ("Highest staleness, in seconds", 16.0, lines(SIZES, &all, 1, ages))])
-}
-
-fn knee(table: &mut Table) {
-    // The last third of a run counts. A low load builds up no backlog, so its run can be short.
-    let staleness = |ordering, load, seconds| {
-        let runs = with_seeds(|seed| runs::steady(ordering, load, seconds, seed));
-        average(&runs, |[_, age]| mean(&age[seconds * 2 / 3..]))
-    };
-    let [.., depth] = [(0.5, 24), (0.7, 24), (0.9, 120)].map(|(load, seconds)| {
-        let depth = staleness(Depth, load, seconds);
-        table.add(&format!("R4, load {load}: staleness, depth"), depth, (0.0, 8.0), Best::Low);
-        depth
-    });
-    let breadth = staleness(Breadth, 0.9, 120);
-    table.show("R4, load 0.9: the same, breadth", breadth);
-    table.add("R4, load 0.9: their ratio", breadth / depth, (2.0, f64::INFINITY), Best::Within);
-}
-
-fn sharing(table: &mut Table) {
-    let runs = with_seeds(runs::sharing);
-    let after = |rounds, which| curve(&runs, which)[SHARING_STARTS + rounds - 1];
-    for rounds in [0, 5, 10] {
-        table.show(&format!("R7: Jain's index after {rounds} rounds"), after(rounds, 0));
-    }
-    table.add("R7: Jain's index after 20 rounds", after(20, 0), (0.99, 1.0), Best::High);
-    table.show("R7: rate of the hosts that want 0.1", after(20, 1));
 }
 
 fn skew(table: &mut Table) {

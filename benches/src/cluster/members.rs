@@ -71,21 +71,16 @@ impl Members {
         Ok(number)
     }
 
-    /// Waits until `witnesses` members have reported an event of `kind` for the member `about`.
-    pub(crate) fn wait(
-        &mut self,
-        kind: &str,
-        about: usize,
-        witnesses: usize,
-    ) -> Result<Vec<Report>, Box<dyn Error>> {
+    /// Waits until all members have reported an event of `kind` for the member `about`.
+    pub(crate) fn wait(&mut self, kind: &str, about: usize) -> Result<Vec<Report>, Box<dyn Error>> {
         let event = format!("{kind}: {}", id(about));
         let mut reports = self.buffered.remove(&event).unwrap_or_default();
         let deadline = Instant::now() + TIMEOUT;
-        while reports.len() < witnesses {
+        while reports.len() < self.count() {
             let remaining = deadline.saturating_duration_since(Instant::now());
             let Ok((other, report)) = self.lines.recv_timeout(remaining) else {
                 let count = reports.len();
-                return Err(format!("{count} of {witnesses} members reported {event:?}").into());
+                return Err(format!("only {count} members reported {event:?}").into());
             };
             if other == event {
                 reports.push(report);

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::env;
 use std::process::Command;
 
-use crate::clock::median;
 use crate::process::{Pipe, isolated};
 
 /// The number of measured runs per workload. An extra run first warms up caches.
@@ -20,7 +19,7 @@ pub(crate) enum Program {
 }
 
 impl Program {
-    pub(crate) const fn name(self) -> &'static str {
+    const fn name(self) -> &'static str {
         match self {
             Program::Ours | Program::Nodes => "plasmid",
             Program::Chitchat => "chitchat",
@@ -48,11 +47,11 @@ impl Program {
 }
 
 /// The results of one run, by JSON key.
-type Figures = BTreeMap<String, f64>;
+pub(crate) type Figures = BTreeMap<String, f64>;
 
 /// A process under test. `process` is `None` if it could not start or has failed.
 pub(crate) struct Contestant {
-    pub(crate) program: Program,
+    program: Program,
     process: Option<Pipe>,
 }
 
@@ -88,57 +87,27 @@ impl Drop for Contestant {
 }
 
 /// The results of all runs of one program. Empty if the program is missing.
-#[derive(Clone, Debug)]
-pub(crate) struct Runs {
-    pub(crate) program: Program,
-    runs: Vec<Figures>,
-}
-
-impl Runs {
-    pub(crate) fn median(&self, figure: &str) -> Option<f64> {
-        median_of(self.runs.iter().map(|run| run.get(figure).copied()))
-    }
-
-    /// Returns the median of the per-run ratios `theirs / self` for `figure`.
-    pub(crate) fn ratio(&self, theirs: &Runs, figure: &str) -> Option<f64> {
-        let pairs = self.runs.iter().zip(&theirs.runs);
-        median_of(pairs.map(|(ours, theirs)| Some(theirs.get(figure)? / ours.get(figure)?)))
-    }
-}
-
-/// Returns the median, or `None` if there are no values or any value is missing.
-fn median_of(figures: impl Iterator<Item = Option<f64>>) -> Option<f64> {
-    let figures = figures.collect::<Option<Vec<f64>>>()?;
-    (!figures.is_empty()).then(|| median(figures))
-}
+pub(crate) type Runs = Vec<Figures>;
 
 /// Sends `request` to each process in turn, for one warm-up run and `RUNS` measured runs.
 pub(crate) fn measure(contestants: &mut [Contestant], request: &str) -> Vec<Runs> {
-    let mut all: Vec<_> =
-        contestants.iter().map(|one| Runs { program: one.program, runs: Vec::new() }).collect();
-    for run in 0..=RUNS {
-        for (one, runs) in contestants.iter_mut().zip(&mut all) {
-            let figures = one.ask(request);
-            if run > 0 {
-                runs.runs.extend(figures);
-            }
-        }
+    for one in &mut *contestants {
+        one.ask(request);
     }
-    all
-}
-
-pub(crate) fn start(programs: &[Program]) -> Vec<Contestant> {
-    programs.iter().copied().map(Contestant::start).collect()
+    in_turn(contestants.len(), |at| contestants[at].ask(request))
 }
 
 /// Like [`measure`], but starts a new process for each run, without a warm-up. Memory benchmarks
 /// need this, because the allocator retains freed memory.
 pub(crate) fn measure_fresh(programs: &[Program], request: &str) -> Vec<Runs> {
-    let mut all: Vec<_> =
-        programs.iter().map(|program| Runs { program: *program, runs: Vec::new() }).collect();
+    in_turn(programs.len(), |at| Contestant::start(programs[at]).ask(request))
+}
+
+fn in_turn(programs: usize, mut run: impl FnMut(usize) -> Option<Figures>) -> Vec<Runs> {
+    let mut all = vec![Runs::new(); programs];
     for _ in 0..RUNS {
-        for runs in &mut all {
-            runs.runs.extend(Contestant::start(runs.program).ask(request));
+        for (at, runs) in all.iter_mut().enumerate() {
+            runs.extend(run(at));
         }
     }
     all

@@ -1,14 +1,9 @@
 //! The results table: plasmid's result, a baseline and their ratio.
 
-use std::fmt;
-
 use comfy_table::{CellAlignment, Table, presets};
 
 use super::contestant::Runs;
-
-/// The figures that most programs answer with, and their units.
-pub(crate) const NS: (Unit, &str) = (Unit::Time, "ns");
-pub(crate) const BYTES: (Unit, &str) = (Unit::Bytes, "bytes");
+use crate::clock::median;
 
 /// The unit of a result, which determines its formatting.
 #[derive(Clone, Copy, Debug)]
@@ -35,93 +30,34 @@ impl Unit {
     }
 }
 
-/// One line of the table.
-struct Row {
-    workload: String,
-    unit: Unit,
-    ours: Option<f64>,
-    theirs: Option<(String, Option<f64>)>,
-    ratio: Option<f64>,
+/// Returns an empty Markdown table that compares plasmid with `peer`.
+pub(crate) fn beside(peer: &str) -> Table {
+    let mut table = Table::new();
+    table.load_style(presets::ASCII_MARKDOWN);
+    table.set_header(["workload", "plasmid", peer, "ratio"]);
+    for column in table.column_iter_mut().skip(1) {
+        column.set_cell_alignment(CellAlignment::Right);
+    }
+    table
 }
 
-#[derive(Default)]
-pub(crate) struct Rows(Vec<Row>);
-
-impl Rows {
-    /// Adds a row without a baseline.
-    pub(crate) fn add(&mut self, workload: impl Into<String>, unit: Unit, ours: Option<f64>) {
-        let workload = workload.into();
-        self.0.push(Row { workload, unit, ours, theirs: None, ratio: None });
-    }
-
-    /// Adds a row that compares two programs whose runs alternated. The ratio is the median of the
-    /// per-run ratios.
-    pub(crate) fn add_paired(
-        &mut self,
-        workload: impl Into<String>,
-        (unit, figure): (Unit, &str),
-        (ours, theirs): (&Runs, &Runs),
-    ) {
-        self.0.push(Row {
-            workload: workload.into(),
-            unit,
-            ours: ours.median(figure),
-            theirs: Some((theirs.program.name().to_owned(), theirs.median(figure))),
-            ratio: ours.ratio(theirs, figure),
-        });
-    }
-
-    /// Adds a row that compares `ours` with a named baseline value.
-    pub(crate) fn add_compared(
-        &mut self,
-        workload: impl Into<String>,
-        unit: Unit,
-        ours: Option<f64>,
-        (name, other): (&str, Option<f64>),
-    ) {
-        self.0.push(Row {
-            workload: workload.into(),
-            unit,
-            ours,
-            theirs: Some((name.to_owned(), other)),
-            ratio: ours.zip(other).map(|(ours, other)| other / ours).filter(|r| r.is_finite()),
-        });
-    }
-}
-
-impl fmt::Display for Rows {
-    /// Writes the table as Markdown.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut table = Table::new();
-        table.load_style(presets::ASCII_MARKDOWN);
-        table.set_header(["workload", "ours", "theirs", "of", "ratio"]);
-        for column in [1, 2, 4] {
-            if let Some(column) = table.column_mut(column) {
-                column.set_cell_alignment(CellAlignment::Right);
-            }
+/// Returns a row with each program's median of `figure`. If there are two programs, the row ends
+/// with the median of the per-run ratios.
+pub(crate) fn row(workload: &str, unit: Unit, figure: &str, all: &[Runs]) -> Vec<String> {
+    let mut cells = vec![workload.to_owned()];
+    for runs in all {
+        if runs.is_empty() {
+            cells.push("skipped".to_owned());
+        } else {
+            cells.push(unit.show(median(runs.iter().map(|run| run[figure]))));
         }
-        for row in &self.0 {
-            table.add_row(row.cells());
-        }
-        write!(f, "{table}")
     }
-}
-
-impl Row {
-    fn cells(&self) -> [String; 5] {
-        let show = |value: Option<f64>| match value {
-            Some(value) => self.unit.show(value),
-            None => "skipped".to_owned(),
-        };
-        let (name, theirs) = match &self.theirs {
-            Some((name, theirs)) => (name.clone(), show(*theirs)),
-            None => (String::new(), String::new()),
-        };
-        let ratio = match self.ratio {
-            Some(ratio) if ratio < 10.0 => format!("{ratio:.2}x"),
-            Some(ratio) => format!("{ratio:.0}x"),
-            None => String::new(),
-        };
-        [self.workload.clone(), show(self.ours), theirs, name, ratio]
+    if let [ours, theirs] = all
+        && !all.iter().any(Runs::is_empty)
+    {
+        let pairs = ours.iter().zip(theirs);
+        let ratio = median(pairs.map(|(ours, theirs)| theirs[figure] / ours[figure]));
+        cells.extend(ratio.is_finite().then(|| format!("{ratio:.2}x")));
     }
+    cells
 }

@@ -21,30 +21,25 @@ pub(crate) fn cold_sync(transport: &str) -> Result<Value, Error> {
     let mut reader = host(PARTICIPANTS + 1)?;
     let (result, ns) = clocked(|| match transport {
         "datagrams" => in_datagrams(&mut reader, &mut source, DATAGRAM),
-        "compressed" => stream_round(&mut reader, &mut source, Mode::Pull).map(|bytes| (1, bytes)),
+        "compressed" => stream_round(&mut reader, &mut source, Mode::Pull),
         _ => in_datagrams(&mut reader, &mut source, BUDGET),
     });
-    let (rounds, bytes) = result?;
+    let bytes = result?;
     assert!(is_complete(&reader));
     let (ns, bytes) = (ns / ENTRIES as f64, bytes as f64 / ENTRIES as f64);
-    Ok(json!({ "ns": ns, "bytes": bytes, "rounds": rounds }))
+    Ok(json!({ "ns": ns, "bytes": bytes }))
 }
 
 /// Runs rounds with messages of at most `budget` bytes until the reader has all entries. Returns
-/// the number of rounds and the total bytes.
-fn in_datagrams(
-    reader: &mut Host,
-    source: &mut Host,
-    budget: usize,
-) -> Result<(usize, usize), Error> {
-    let (mut rounds, mut bytes) = (0, 0);
+/// the total bytes.
+fn in_datagrams(reader: &mut Host, source: &mut Host, budget: usize) -> Result<usize, Error> {
+    let mut bytes = 0;
     loop {
         let messages = round(reader, source, budget)?;
-        rounds += 1;
         bytes += messages.iter().map(Vec::len).sum::<usize>();
         // Skip the costly completeness check while the messages are still large.
         if messages.iter().all(|message| message.len() < budget / 2) && is_complete(reader) {
-            return Ok((rounds, bytes));
+            return Ok(bytes);
         }
     }
 }

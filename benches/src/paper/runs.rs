@@ -3,7 +3,7 @@
 use std::thread;
 
 use plasmid_core::{Config, Digests, Ordering};
-use plasmid_tests::paper::{Experiment, Mtu, jain, max, mean};
+use plasmid_tests::paper::{Experiment, Mtu, max};
 
 const HOSTS: usize = 128;
 const SEEDS: u64 = 10;
@@ -83,31 +83,6 @@ pub(super) fn flow(hosts: usize, seed: u64) -> Run {
         _ => {}
     };
     record(all, 180, prepare, |all| (all.members[0].advised_rate(), stale_keys(all).1))
-}
-
-/// R4: the same figures as R1, at a steady part of the load that fills all messages.
-pub(super) fn steady(ordering: Ordering, load: f64, seconds: usize, seed: u64) -> Run {
-    let mut all = cluster(HOSTS, ordering, SMALL, seed);
-    all.members.iter_mut().for_each(|member| member.rate = load * 200.0 / HOSTS as f64);
-    record(all, seconds, |_, _| (), stale_keys)
-}
-
-/// The second of R7 in which the other hosts begin to want a part of the rate.
-pub(super) const SHARING_STARTS: usize = 60;
-
-/// R7: one host has nearly the whole rate. Then half want all that they can get, and half want 0.1.
-/// The figures are the fairness within the first half, and the mean rate of the second.
-pub(super) fn sharing(seed: u64) -> Run {
-    let prepare = |all: &mut Experiment, second| {
-        let (greedy, rate) = if second < SHARING_STARTS { (1, 115.0) } else { (HOSTS / 2, GREEDY) };
-        for (at, member) in all.members.iter_mut().enumerate() {
-            member.desire(if at < greedy { rate } else { 0.1 });
-        }
-    };
-    record(cluster(HOSTS, Ordering::Depth, LARGE, seed), SHARING_STARTS + 20, prepare, |all| {
-        let rates = Vec::from_iter(all.members.iter().map(|member| member.advised_rate()));
-        (jain(&rates[..HOSTS / 2]), mean(&rates[HOSTS / 2..]))
-    })
 }
 
 /// R8: the overload of R1 comes from a tenth of the hosts. The figures are the highest staleness of
