@@ -5,14 +5,9 @@
 
 use std::{env, fs};
 
-use crate::tidy::files::{File, documents, root, sources};
+use crate::tidy::files::{File, documents, read, root, sources};
 
 const MARKER: &str = "\n<!-- ";
-
-/// The text of one document.
-fn document(name: &str) -> String {
-    fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
-}
 
 /// The parts of a document that are in backquotes, outside of code blocks.
 fn quoted(text: &str) -> impl Iterator<Item = &str> {
@@ -21,7 +16,7 @@ fn quoted(text: &str) -> impl Iterator<Item = &str> {
 
 #[test]
 fn the_readme_is_short() {
-    let lines = document("README.md").lines().count();
+    let lines = read("README.md").lines().count();
     assert!(lines <= 150, "README.md has {lines} lines: move details to docs/");
 }
 
@@ -34,7 +29,7 @@ fn marked_code_blocks_equal_their_files() {
             let (path, rest) = part.split_once(" -->\n").expect("a marker names one file");
             let (fence, rest) = rest.split_once('\n').expect("a code block follows the marker");
             let (_, after) = rest.split_once("```\n").expect("the code block ends");
-            expected += &format!("{MARKER}{path} -->\n{fence}\n{}```\n{after}", document(path));
+            expected += &format!("{MARKER}{path} -->\n{fence}\n{}```\n{after}", read(path));
         }
         if text != expected {
             assert!(env::var_os("UPDATE").is_some(), "{name} has old code: run with UPDATE=1");
@@ -75,7 +70,7 @@ fn documents_name_files_that_exist() {
 #[test]
 fn the_architecture_names_functions_that_exist() {
     let files = sources();
-    let text = document("ARCHITECTURE.md");
+    let text = read("ARCHITECTURE.md");
     let words =
         quoted(&text).flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_'));
     let names: Vec<&str> = words.filter(|word| word.matches('_').count() >= 3).collect();

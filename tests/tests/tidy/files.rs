@@ -13,25 +13,27 @@ pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
+/// Returns the text of one file.
+pub(crate) fn read(name: &str) -> String {
+    fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
 pub(crate) fn sources() -> Vec<File> {
-    let others = ["go", "java", "rb", "lua", "html", "sh", "txt"];
-    with_extensions(
-        &[&["rs", "py", "pyi", "js", "mjs", "c", "h", "cpp", "hpp"][..], &others].concat(),
-    )
+    with_extensions("rs py pyi js mjs c h cpp hpp go java rb lua html sh txt")
 }
 
 pub(crate) fn documents() -> Vec<File> {
-    with_extensions(&["md"])
+    with_extensions("md")
 }
 
-fn with_extensions(extensions: &[&str]) -> Vec<File> {
+fn with_extensions(extensions: &str) -> Vec<File> {
     let mut files = Vec::new();
     collect("", extensions, &mut files);
     assert!(files.len() > 20, "only {} files found", files.len());
     files
 }
 
-fn collect(directory: &str, extensions: &[&str], files: &mut Vec<File>) {
+fn collect(directory: &str, extensions: &str, files: &mut Vec<File>) {
     for entry in fs::read_dir(root().join(directory)).expect("a readable directory") {
         let path = entry.expect("a file").path();
         let name = path.file_name().expect("a name").to_string_lossy().into_owned();
@@ -42,7 +44,7 @@ fn collect(directory: &str, extensions: &[&str], files: &mut Vec<File>) {
         }
         if path.is_dir() {
             collect(&format!("{directory}{name}/"), extensions, files);
-        } else if path.extension().is_some_and(|found| extensions.iter().any(|e| found == *e)) {
+        } else if path.extension().is_some_and(|found| extensions.split(' ').any(|e| found == e)) {
             let text = fs::read_to_string(&path).expect("text in UTF-8");
             files.push(File { name: format!("{directory}{name}"), text });
         }

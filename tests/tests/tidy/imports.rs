@@ -4,13 +4,12 @@
 //! one of them is in the wrong place.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
 use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{Attribute, Item, UseTree};
 
-use crate::tidy::files::{File, root, sources};
+use crate::tidy::files::{File, read, sources};
 
 /// The names from the root of a crate to a module or an item.
 type Path = Vec<String>;
@@ -206,7 +205,7 @@ fn rows(page: &str) -> BTreeMap<&str, usize> {
 #[test]
 fn each_folder_of_the_core_imports_only_those_below_it() {
     let sources = sources();
-    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("the page exists");
+    let page = read("ARCHITECTURE.md");
     let rows = rows(&page);
     let mut folders = between_folders(&without_tests(imports_below("core/src/", &sources)));
     folders.retain(|folder, _| !folder.contains('/') && *folder != "lib");

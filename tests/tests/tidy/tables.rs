@@ -4,13 +4,13 @@ use std::{env, fs};
 
 use plasmid::{Node, OptionInfo, OptionType, Settings};
 
-use crate::tidy::files::root;
+use crate::tidy::files::{read, root};
 
 const OPTIONS: &str = "docs/reference/options.md";
 
 /// Checks that the table which starts with the line `head` in the document `name` has these rows.
 fn check_table(name: &str, head: &str, rows: impl Iterator<Item = String>) {
-    let text = fs::read_to_string(root().join(name)).expect(name);
+    let text = read(name);
     let (before, rest) = text.split_once(&format!("{head}\n")).expect(head);
     let after = rest.find("\n\n").map_or("", |end| &rest[end + 1..]);
     let rule = "|---".repeat(head.matches('|').count() - 1);

@@ -1,14 +1,8 @@
 //! Checks that a user can tell the versions apart.
 
-use std::fs;
-
-use crate::tidy::files::{documents, root, sources};
+use crate::tidy::files::{documents, read, sources};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-fn read(name: &str) -> String {
-    fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
-}
 
 /// The crates of the workspace, the Python package and the C library take Cargo's version.
 #[test]
