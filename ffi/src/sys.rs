@@ -82,6 +82,8 @@ mod unix {
             libc::poll(&raw mut stderr, 1, 0);
             // macOS cannot poll every device, and then reports `POLLNVAL`.
             matches!(stderr.revents, libc::POLLOUT | libc::POLLNVAL)
+                // With `FD_CLOEXEC`, a socket or a file has probably reused the number.
+                && libc::fcntl(stderr.fd, libc::F_GETFD) == 0
                 && libc::write(stderr.fd, line.as_ptr().cast(), line.len()) > 0
         }
     }

@@ -95,9 +95,20 @@ static void a_full_pipe_only_delays_an_event(void) {
   plasmid_node_free(node);
 }
 
+// All descriptors of the library have this flag, and one can replace a closed standard error.
+static void a_descriptor_that_closes_on_exec_gets_no_event(void) {
+  plasmid_node *node = start("a", cluster_config());
+  begin_capture();
+  fcntl(STDERR_FILENO, F_SETFD, FD_CLOEXEC);
+  cause_event(node, "/dev/null/first");
+  CHECK(!strstr(end_capture(), "/first"));
+  plasmid_node_free(node);
+}
+
 int main(void) {
   counters_have_names();
   a_node_prints_until_the_program_takes_an_event();
   a_full_pipe_only_delays_an_event();
+  a_descriptor_that_closes_on_exec_gets_no_event();
   return 0;
 }

@@ -35,6 +35,7 @@ impl FileSystem for RealFiles {
             files::make_private(&mut options);
         }
         let file = options.read(true).write(true).create_new(true).open(path)?;
+        let file = files::avoid_standard_streams(file)?;
         match (rights, model) {
             (Rights::Like(_), Some(model)) => files::copy_access(model_path, &model, &file)?,
             (_, Some(model)) => files::copy_owner(&model, &file)?,

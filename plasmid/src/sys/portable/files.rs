@@ -128,6 +128,10 @@ pub(crate) fn copy_access(_: &Path, model: &Metadata, file: &File) -> io::Result
     file.set_permissions(model.permissions())
 }
 
+pub(crate) const fn avoid_standard_streams(file: File) -> io::Result<File> {
+    Ok(file)
+}
+
 pub(crate) fn open_to_read(path: &Path) -> io::Result<File> {
     patiently(|| File::open(path))
 }

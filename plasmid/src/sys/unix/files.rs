@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::fs::{self, File, Metadata, OpenOptions, Permissions};
 use std::io;
+use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::{
     FileExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown,
 };
@@ -182,6 +183,13 @@ const fn copy_access_list(_: &Path, _: &File) -> io::Result<()> {
     Ok(())
 }
 
+/// Gives a file a descriptor above 2. If the program has closed standard output or standard error,
+/// a file can get that number, and any printed line would overwrite it.
+pub(crate) fn avoid_standard_streams(file: File) -> io::Result<File> {
+    // The standard library gives a clone a number of at least 3.
+    if file.as_raw_fd() <= 2 { file.try_clone() } else { Ok(file) }
+}
+
 pub(crate) fn open_to_read(path: &Path) -> io::Result<File> {
     File::open(path)
 }
@@ -191,7 +199,7 @@ pub(crate) fn open_to_read(path: &Path) -> io::Result<File> {
 pub(crate) fn open_to_write(path: &Path) -> io::Result<File> {
     match File::options().read(true).write(true).open(path) {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => File::open(path),
-        opened => opened,
+        opened => avoid_standard_streams(opened?),
     }
 }
 
