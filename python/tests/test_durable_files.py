@@ -51,6 +51,24 @@ os._exit(0)
         assert sorted(host) == ["delayed", "later"]
 
 
+def test_printing_to_closed_streams_leaves_the_state_file_alone(tmp_path: Path) -> None:
+    code = """
+import contextlib
+os.closerange(0, 3)
+host = plasmid.Host("a", state=plasmid.DurableState("state"))
+host["k"] = host.get("k", "") + "v"
+for stream in range(3):
+    with contextlib.suppress(OSError):
+        os.write(stream, b"a warning")
+os._exit(0)
+"""
+    # The first run creates the file, and the second one opens it.
+    for expected in ["v", "vv"]:
+        run(code, tmp_path)
+        with Host("a", state=DurableState(tmp_path / "state")) as host:
+            assert host["k"] == expected
+
+
 def test_a_surviving_child_does_not_block_a_restart(tmp_path: Path) -> None:
     code = """
 host = plasmid.Host("a", state=plasmid.DurableState("state"))
