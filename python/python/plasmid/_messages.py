@@ -30,7 +30,8 @@ class Messages(_Reader[Message[T] | Gap[T]], Generic[T]):
     """The iterator that `messages` returns, for a `for` or `async for` loop.
 
     It yields each `plasmid.Message` once, in the order of its sender. Where some may be missing, it
-    yields a `plasmid.Gap`. It ends when the host is closed and all messages are read.
+    yields a `plasmid.Gap`. It ends when the host is closed and all messages are read. Threads that
+    share the iterator get each message once between them, but in no fixed order.
 
     The host queues up to 32 MiB for the iterator. Beyond that, the oldest messages become gaps.
     `close`, or the end of a `with` block, frees the queue.
