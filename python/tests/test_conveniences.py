@@ -94,6 +94,7 @@ async def test_seconds_are_no_version(slip: str, caplog: pytest.LogCaptureFixtur
     host.wait_seen(first, 1)
     host.wait_seen(first, None, 1)
     host.wait_seen(version=1)
+    host.wait_seen(first or 1)
     await plasmid.aio.wait_seen(host, first)
     assert caplog.messages == []
 

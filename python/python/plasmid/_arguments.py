@@ -62,5 +62,7 @@ def _last_literal(code: CodeType, offset: int) -> object:
     for before, one in itertools.pairwise(dis.get_instructions(code)):
         # In Python 3.11, a call consists of PRECALL and CALL.
         if one.offset <= offset and "CALL" in one.opname and before.opname != "PRECALL":
-            literal = before.argval if before.opname in ("LOAD_CONST", "LOAD_SMALL_INT") else None
+            is_constant = before.opname in ("LOAD_CONST", "LOAD_SMALL_INT")
+            # After a jump, the constant is only a default, as in `version or 0`.
+            literal = before.argval if is_constant and not one.is_jump_target else None
     return literal
