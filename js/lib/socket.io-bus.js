@@ -31,6 +31,9 @@ const COPY_MARK = Buffer.from('\0plasmid copy')
 /** An old server gets copies until its heartbeat is this late, in milliseconds. */
 const OLD_SERVER_MS = 600_000
 
+/** A sender looks for servers that may be old at most this often, in milliseconds. */
+const LOOK_MS = 10
+
 /**
  * One server in one namespace.
  * @typedef {object} Subscriber
@@ -51,6 +54,9 @@ class Bus {
   #heartbeatInterval
   /** The time at which the copies end. Old servers answer the copy of the first heartbeat. */
   #copiesEnd = performance.now() + MAX_WAITS * PATIENCE_MS
+  /** The members that have sent a message in the portable format. @type {Set<string>} */
+  #newMembers = new Set()
+  #nextLook = 0
   /** This leaves the node open, because the program's own listeners can still emit. */
   #onExit = () =>
     this.#namespaces.forEach((all, name) => all.forEach((one) => this.#withdraw(name, one)))
@@ -130,11 +136,28 @@ class Bus {
   publish(namespace, message, recipient = '') {
     if (!this.isOpen) return
     const data = plain(message)
+    const now = performance.now()
+    if (now >= this.#nextLook) this.#lookForOldServers(now)
     // The copy goes first, because a sender at its limit drops its oldest messages.
-    if (performance.now() < this.#copiesEnd) {
+    if (now < this.#copiesEnd) {
       this.#broadcast(PREFIX, namespace, recipient, Buffer.concat([serialize(data), COPY_MARK]))
     }
     this.#broadcast(PORTABLE_PREFIX, namespace, recipient, pack(data))
+  }
+
+  /**
+   * A server counts as old until its format is known. Its key is visible at once, but its first
+   * heartbeat waits for the event loop.
+   * @param {number} now
+   */
+  #lookForOldServers(now) {
+    this.#nextLook = now + LOOK_MS
+    const members = Array.from(this.#node.getFromAlive(`${PREFIX}/`), ([id]) => String(id))
+    this.#newMembers.add(String(this.#node.id))
+    this.#newMembers = new Set(members.filter((id) => this.#newMembers.has(id)))
+    if (this.#newMembers.size < members.length) {
+      this.#copiesEnd = Math.max(this.#copiesEnd, this.#nextLook)
+    }
   }
 
   /** @type {(prefix: string, namespace: string, recipient: string, bytes: Buffer) => void} */
@@ -217,6 +240,7 @@ class Bus {
     if (!bytes) return
 
     if (isPortable) {
+      this.#newMembers.add(sender)
       this.#deliver(unpack(bytes), sender)
     } else if (!COPY_MARK.equals(bytes.subarray(-COPY_MARK.length))) {
       this.#copiesEnd = performance.now() + this.#heartbeatInterval + OLD_SERVER_MS

@@ -121,6 +121,11 @@ test('the format of V8 is sent only at the start, and while a server uses it', a
   old.broadcast('socket.io//', serialize({ uid: 'old', nsp: '/', type, data }))
   assert.equal(await next(server, 'old'), 1n)
   assert.deepEqual([copiesAfter(600_000), copiesAfter(6000)], [['new'], []])
+
+  // A server that has only written its key may be old.
+  old.set('socket.io//', '["silent"]')
+  await old.waitSeen({ peers: 1 })
+  assert.deepEqual(copiesAfter(1000), ['new'])
 })
 
 test('connectionStateRecovery gets a warning, and adds no argument', async (t) => {
