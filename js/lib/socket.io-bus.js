@@ -1,20 +1,22 @@
 'use strict'
 // The node behind the adapter for Socket.IO. It carries messages, and knows which servers run.
 //
-// A namespace has the topic `socket.io/msgpack:NAME`. The own key `socket.io/NAME` has the ids of a
+// A namespace has the topic `socket.io/NAME`. The own key of the same name has the ids of a
 // member's servers in that namespace. So a new namespace knows its peers without asking them.
 //
-// An *old server* has plasmid 0.1.3 or earlier. It uses topics without `msgpack:`, and the format
-// of `node:v8`. While one may be running, each message also leaves as a *copy* in that form.
+// An *old server* has plasmid 0.1.3 or earlier. It reads only the format of `node:v8`, and warns of
+// any other message. While one may be running, the topic carries a *copy* in that format. The
+// message itself then takes `socket.io+NAME`, which old servers ignore.
 
 const { inspect } = require('node:util')
 const { deserialize, serialize } = require('node:v8')
 const { Node } = require('./node.js')
 const { Joiner, plain, split } = require('./socket.io-codec.js')
-const { pack, unpack } = require('./socket.io-msgpack.js')
+const { isPackedObject, pack, unpack } = require('./socket.io-msgpack.js')
 
-const PREFIX = 'socket.io/'
-const PORTABLE_PREFIX = `${PREFIX}msgpack:`
+const ROOT = 'socket.io'
+const PREFIX = `${ROOT}/`
+const SIDE_PREFIX = `${ROOT}+`
 
 /** The topic of parts, before the id of their recipient. No namespace can have this name. */
 const PARTS = 'parts/'
@@ -138,11 +140,13 @@ class Bus {
     const data = plain(message)
     const now = performance.now()
     if (now >= this.#nextLook) this.#lookForOldServers(now)
-    // The copy goes first, because a sender at its limit drops its oldest messages.
     if (now < this.#copiesEnd) {
+      // The copy goes first, because a sender at its limit drops its oldest messages.
       this.#broadcast(PREFIX, namespace, recipient, Buffer.concat([serialize(data), COPY_MARK]))
+      this.#broadcast(SIDE_PREFIX, namespace, recipient, pack(data))
+    } else {
+      this.#broadcast(PREFIX, namespace, recipient, pack(data))
     }
-    this.#broadcast(PORTABLE_PREFIX, namespace, recipient, pack(data))
   }
 
   /**
@@ -216,7 +220,7 @@ class Bus {
   }
 
   async #dispatch() {
-    for await (const { kind, topic, value, sender } of this.#node.messages(PREFIX)) {
+    for await (const { kind, topic, value, sender } of this.#node.messages(ROOT)) {
       try {
         if (kind === 'gap') this.#onGap(String(sender))
         else this.#receive(String(topic), value, String(sender))
@@ -232,14 +236,13 @@ class Bus {
    * @param {string} sender
    */
   #receive(topic, value, sender) {
-    const isPortable = topic.startsWith(PORTABLE_PREFIX)
-    const name = topic.slice(isPortable ? PORTABLE_PREFIX.length : PREFIX.length)
+    const name = topic.slice(PREFIX.length)
     const isPart = name === PARTS || this.#uids.has(name.replace(PARTS, ''))
     if (!isPart && !this.#namespaces.has(name)) return
     const bytes = isPart ? this.#joiner.add(sender, value) : value
     if (!bytes) return
 
-    if (isPortable) {
+    if (isPackedObject(bytes)) {
       this.#newMembers.add(sender)
       this.#deliver(unpack(bytes), sender)
     } else if (!COPY_MARK.equals(bytes.subarray(-COPY_MARK.length))) {

@@ -93,5 +93,14 @@ function unpack(bytes) {
   return decode(bytesOf(bytes), { extensionCodec })
 }
 
+/**
+ * Whether the bytes start an object with up to 15 keys. In no runtime does `node:v8` start so.
+ * @param {Uint8Array} bytes
+ */
+function isPackedObject([first]) {
+  return first >= 0x80 && first <= 0x8f
+}
+
+exports.isPackedObject = isPackedObject
 exports.pack = pack
 exports.unpack = unpack

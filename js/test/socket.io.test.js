@@ -90,6 +90,8 @@ for (const runtime of ['node', 'bun']) {
     }`
     serveElsewhere(t, { cluster }, echo, runtime === 'bun' ? findProgram('bun') : undefined)
     await untilServers(server, 2)
+    // This ends the copies for old servers in one direction.
+    t.mock.method(performance, 'now', () => Infinity)
     const received = []
     server.on('value', (value) => received.push(value))
     for (const value of VALUES) server.serverSideEmit('value', value)
@@ -108,24 +110,27 @@ test('the format of V8 is sent only at the start, and while a server uses it', a
   const old = startNode(t, cluster)
   await old.waitSeen()
   const { mock } = t.mock.method(Node.prototype, 'broadcast')
-  function copiesAfter(time) {
+  /** What an old server makes of an event after this time. */
+  function readAfter(time) {
     now += time
     mock.resetCalls()
     server.serverSideEmit('new')
-    const copies = mock.calls.filter((call) => call.arguments[0] === 'socket.io//')
-    return copies.flatMap((call) => deserialize(call.arguments[1]).data.packet)
+    const calls = mock.calls.filter((call) => call.arguments[0] === 'socket.io//')
+    return calls.flatMap((call) => deserialize(call.arguments[1]).data.packet)
   }
-  assert.deepEqual([copiesAfter(19_000), copiesAfter(2000)], [['new'], []])
+  assert.deepEqual(readAfter(19_000), ['new'])
+  assert.throws(() => readAfter(2000), /deserialize/)
 
   const [type, data] = [MessageType.SERVER_SIDE_EMIT, { packet: ['old', 1n] }]
   old.broadcast('socket.io//', serialize({ uid: 'old', nsp: '/', type, data }))
   assert.equal(await next(server, 'old'), 1n)
-  assert.deepEqual([copiesAfter(600_000), copiesAfter(6000)], [['new'], []])
+  assert.deepEqual(readAfter(600_000), ['new'])
+  assert.throws(() => readAfter(6000), /deserialize/)
 
   // A server that has only written its key may be old.
   old.set('socket.io//', '["silent"]')
   await old.waitSeen({ peers: 1 })
-  assert.deepEqual(copiesAfter(1000), ['new'])
+  assert.deepEqual(readAfter(1000), ['new'])
 })
 
 test('connectionStateRecovery gets a warning, and adds no argument', async (t) => {
