@@ -684,6 +684,7 @@ impl Gossiper {
         }
         if is_round_due {
             self.start_rounds(host);
+            self.members.check_own_card(host);
             if !self.is_ready() && now > READY_TIMEOUTS * self.pace.timeout_ms {
                 Problem::NotReady.report(host);
             }

@@ -294,6 +294,16 @@ impl Members {
         }
     }
 
+    /// Warns if another gossiper has replaced this host's card.
+    pub(super) fn check_own_card(&self, host: &mut Host) {
+        if self.published.is_some()
+            && let Some(card) = card_of(host.view(), host.data.own())
+            && card.address != self.own.address
+        {
+            Problem::SecondGossiper(&card.address).report(host);
+        }
+    }
+
     /// Records that a member has answered a call to `called`. Returns whether its address changes.
     pub(super) fn on_answer(
         &mut self,

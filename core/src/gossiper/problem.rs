@@ -18,6 +18,8 @@ pub(super) enum Problem<'a> {
     OnlySmallDatagrams(&'a [u8]),
     /// Another process with this host's id has sent a datagram from this address.
     Twin(&'a [u8]),
+    /// Another gossiper of this host has published this address.
+    SecondGossiper(&'a [u8]),
     CannotSend(Error),
     CannotPublish(Error),
 }
@@ -65,6 +67,14 @@ impl Problem<'_> {
                     "another process at '{}' uses this host's id '{}': give each its own id",
                     address.escape_ascii(),
                     host.id().escape_ascii()
+                ),
+            ),
+            Problem::SecondGossiper(address) => (
+                "gossipers",
+                format!(
+                    "this host has a second gossiper at '{}', but it can publish only one \
+                     address: give each gossiper a host of its own",
+                    address.escape_ascii()
                 ),
             ),
             Problem::CannotSend(error) => {

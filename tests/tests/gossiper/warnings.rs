@@ -1,6 +1,6 @@
 //! A gossiper warns if it cannot do its job, and only then.
 
-use plasmid_core::{Config, Secret};
+use plasmid_core::{Config, Gossiper, Secret};
 use plasmid_tests::datagrams::{Member, name, options};
 
 use super::{Cluster, NOBODY, cluster, cluster_with, join, set, share};
@@ -55,6 +55,13 @@ fn a_second_process_with_the_same_id() {
     let net = &mut cluster(1, 1);
     net.add(Member::new(0, net.now_ms, Config::default(), options(1)));
     expect_warning(net, 0, "another process at 'h1' uses this host's id");
+}
+
+#[test]
+fn a_second_gossiper_for_one_host() {
+    let net = &mut cluster(1, 1);
+    Gossiper::new(&mut net.processes[0].host, options(7)).expect("valid options");
+    expect_warning(net, 0, "this host has a second gossiper at 'h7'");
 }
 
 #[test]
