@@ -102,12 +102,21 @@ pub(crate) struct Messages {
 
 #[pymethods]
 impl Messages {
-    /// Return the next messages, or an empty list. Raises `ClosedError` at the end.
-    fn take<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
-        let page = self.messages.detached(py, |messages| {
-            Ok(messages.as_mut().ok_or(plasmid::Error::Closed)?.next_page()?)
-        })?;
-        page.iter().map(|message| object(py, &self.host, message)).collect()
+    /// Return the next message, or None if there is none now. Raises `ClosedError` at the end.
+    fn try_next<'py>(&self, py: Python<'py>) -> PyResult<Option<Bound<'py, PyAny>>> {
+        let next = |messages: &mut Option<plasmid::Messages>| {
+            Ok(messages.as_mut().ok_or(plasmid::Error::Closed)?.try_next()?)
+        };
+        // Release the GIL only to read from the host, which can be locked.
+        let message = match self.messages.attached(py, |it| has_buffered(it).then(|| next(it)))? {
+            Some(message) => message?,
+            None => self.messages.detached(py, next)?,
+        };
+        message.map(|message| object(py, &self.host, &message)).transpose()
+    }
+
+    fn has_buffered(&self, py: Python<'_>) -> Result<bool, CallError> {
+        self.messages.attached(py, has_buffered)
     }
 
     /// Return all waiting messages. After a close, there may be none.
@@ -115,12 +124,13 @@ impl Messages {
         let all = self.messages.detached(py, |messages| {
             let mut all = Vec::new();
             while let Some(messages) = messages {
+                let is_whole_page = messages.buffered() == 0;
                 let page = match messages.next_page() {
                     Err(plasmid::Error::Closed) => break,
                     page => page?,
                 };
                 // With busy senders, an empty page might never come.
-                let is_last = page.len() < FULL_PAGE;
+                let is_last = is_whole_page && page.len() < FULL_PAGE;
                 all.extend(page);
                 if is_last {
                     break;
@@ -137,6 +147,10 @@ impl Messages {
             Ok(())
         })
     }
+}
+
+fn has_buffered(messages: &mut Option<plasmid::Messages>) -> bool {
+    messages.as_ref().is_some_and(|messages| messages.buffered() > 0)
 }
 
 fn object<'py>(py: Python<'py>, host: &HostHandle, it: &Message) -> PyResult<Bound<'py, PyAny>> {

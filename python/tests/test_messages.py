@@ -1,9 +1,10 @@
 """Messages."""
 
 import asyncio
+import itertools
 
 import pytest
-from common import exchange
+from common import exchange, run_concurrently
 
 import plasmid
 
@@ -37,22 +38,21 @@ async def test_a_loop_times_out_waits_and_ends_when_its_reader_is_closed() -> No
     assert values == ["17"]
 
 
-def test_overlapping_drains_give_no_message_twice(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_threads_that_share_a_reader_get_each_message_once_and_in_order() -> None:
     host = plasmid.Host("a", encoding="json")
-    messages = host.messages()
-    for number in range(3):
+    messages, taken = host.messages(), []
+    for number in range(20_000):
         host.broadcast("topic", number)
-    taken = [next(messages)]
+    host.close()
 
-    class Interrupted:
-        def take_all(self) -> list[object]:
-            monkeypatch.undo()
-            taken.extend(messages.drain())
-            return []
+    def read() -> None:
+        numbers = [one.value for one in itertools.islice(messages, 4000)]
+        numbers += [one.value for one in messages.drain()]
+        assert numbers == sorted(numbers)
+        taken.extend(numbers)
 
-    monkeypatch.setattr(messages, "_source", Interrupted())
-    taken.extend(messages.drain())
-    assert [one.value for one in taken] == [0, 1, 2]
+    run_concurrently(read, read, read, read)
+    assert sorted(taken) == list(range(20_000))
 
 
 def test_drain_takes_all_waiting_messages_and_never_waits() -> None:

@@ -1,6 +1,5 @@
 """Messages between members, and the iterator that reads them."""
 
-import collections
 from typing import Generic, Literal, NamedTuple, Self
 
 from ._change import T
@@ -30,8 +29,7 @@ class Messages(_Reader[Message[T] | Gap[T]], Generic[T]):
     """The iterator that `messages` returns, for a `for` or `async for` loop.
 
     It yields each `plasmid.Message` once, in the order of its sender. Where some may be missing, it
-    yields a `plasmid.Gap`. It ends when the host is closed and all messages are read. Threads that
-    share the iterator get each message once between them, but in no fixed order.
+    yields a `plasmid.Gap`. It ends when the host is closed and all messages are read.
 
     The host queues up to 32 MiB for the iterator. Beyond that, the oldest messages become gaps.
     `close`, or the end of a `with` block, frees the queue.
@@ -45,7 +43,6 @@ class Messages(_Reader[Message[T] | Gap[T]], Generic[T]):
     ) -> None:
         super().__init__(news, timeout)
         self._source, self._prefix = source, prefix
-        self._page: collections.deque[Message[T] | Gap[T]] = collections.deque()
 
     def __repr__(self) -> str:
         return f"plasmid.Messages(prefix={self._prefix!r}, timeout={self._timeout})"
@@ -55,8 +52,7 @@ class Messages(_Reader[Message[T] | Gap[T]], Generic[T]):
 
         The list is empty if there are none, also after a close. The iterator stays usable.
         """
-        self._page += self._source.take_all()
-        return list(iter(self._pop, None))
+        return self._source.take_all()
 
     def close(self) -> None:
         """Stop reading. A loop that waits in another thread or task ends."""
@@ -70,19 +66,7 @@ class Messages(_Reader[Message[T] | Gap[T]], Generic[T]):
         self.close()
 
     def _has_buffered(self) -> bool:
-        return bool(self._page)
+        return self._source.has_buffered()
 
     def _try_next(self) -> Message[T] | Gap[T] | None:
-        while (item := self._pop()) is None and (page := self._source.take()):
-            self._page += page
-            if len(self._handles) > 1:
-                # Another thread may have found both the page and the source empty just now.
-                self._wake_all()
-        return item
-
-    def _pop(self) -> Message[T] | Gap[T] | None:
-        # Another thread can empty the page after the test.
-        try:
-            return self._page.popleft() if self._page else None
-        except IndexError:
-            return None
+        return self._source.try_next()

@@ -24,7 +24,7 @@ from ._change import Change, T
 from ._changes import Changes
 from ._live import Live, LiveMembers
 from ._member import GossiperMember, Member
-from ._messages import Messages
+from ._messages import Gap, Message, Messages
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
 _Key: TypeAlias = Buffer | str | int
@@ -1671,6 +1671,7 @@ class _Diffs:
 
 @final
 class _Messages:
-    def take(self) -> list[Any]: ...
+    def try_next(self) -> Message[Any] | Gap[Any] | None: ...
+    def has_buffered(self) -> bool: ...
     def take_all(self) -> list[Any]: ...
     def close(self) -> None: ...
