@@ -9,7 +9,7 @@ use crate::rules::Width;
 use crate::state::{Message, State};
 
 /// The remaining number of actions of each kind. Actions of the network are unlimited.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Counts {
     /// The owner sets a key.
     pub(crate) sets: u8,
@@ -47,10 +47,8 @@ impl Counts {
 }
 
 /// The bounds and the initial state of one search.
-#[derive(PartialEq)]
+#[derive(PartialEq, Debug)]
 pub(crate) struct Config {
-    /// The name, for log messages.
-    pub(crate) name: &'static str,
     /// The number of hosts, including the owner.
     pub(crate) hosts: usize,
     /// The maximum number of messages in flight.

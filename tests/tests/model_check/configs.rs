@@ -6,7 +6,6 @@ use crate::rules::Width;
 
 /// An owner and two copies. Deltas contain one entry, and keep lists cover one version.
 pub(crate) const SMALL: Config = Config {
-    name: "",
     hosts: 3,
     late: 1,
     readings: &[Reading::Exact],
@@ -18,15 +17,28 @@ pub(crate) const SMALL: Config = Config {
     prelude: &[],
 };
 
+/// `SMALL` with deltas that can also contain everything.
+pub(crate) const WIDE: Config = Config { widths: &[Width::Narrow, Width::Wide], ..SMALL };
+
+/// `SMALL` with late digests, and with answers that reach the wrong host.
+const ASTRAY: Config = Config { late_requests: true, misdelivery: true, ..SMALL };
+
 /// `SMALL` with wants, and with sketches that are decoded completely or in part.
 const SKETCHES: Config =
     Config { readings: Reading::OF_SKETCHES, wants: true, late_requests: true, ..SMALL };
 
+/// `SKETCHES` with deltas of both sizes, which can reach the wrong host.
+const SKETCHES_ASTRAY: Config = Config { misdelivery: true, widths: WIDE.widths, ..SKETCHES };
+
+/// Every update travels in two fragments.
+const FRAGMENTS: Config =
+    Config { readings: &[Reading::Whole], wants: true, widths: &[Width::Half], ..SMALL };
+
 /// An owner that deletes a key and compacts, so that copies must catch up.
-const CATCH_UP: Counts = Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE };
+pub(crate) const CATCH_UP: Counts = Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE };
 
 /// An owner that restarts in a higher generation, and in a lower one.
-const GENERATIONS: Counts = Counts { sets: 2, restarts: 1, setbacks: 1, ..Counts::NONE };
+pub(crate) const GENERATIONS: Counts = Counts { sets: 2, restarts: 1, setbacks: 1, ..Counts::NONE };
 
 /// An owner that leaves, dies, is evicted and comes back.
 const DEPARTURES: Counts =
@@ -34,193 +46,68 @@ const DEPARTURES: Counts =
 
 /// The configurations that every run explores.
 pub(crate) const QUICK: [Config; 7] = [
-    Config { name: "catching up", counts: CATCH_UP, ..SMALL },
-    Config {
-        name: "catching up with two compactions, nothing late",
-        late: 0,
-        widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { compacts: 2, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "a restart without state",
-        counts: Counts { sets: 2, compacts: 1, restarts: 1, forgets: 1, ..Counts::NONE },
-        ..SMALL
-    },
-    Config { name: "leaving and evicting", counts: Counts { forgets: 1, ..DEPARTURES }, ..SMALL },
-    Config { name: "sketches and wants", counts: CATCH_UP, ..SKETCHES },
-    Config { name: "sketches and wants with several generations", counts: GENERATIONS, ..SKETCHES },
-    Config {
-        name: "updates in fragments",
-        readings: &[Reading::Whole],
-        wants: true,
-        widths: &[Width::Half],
-        counts: Counts { sets: 2, compacts: 1, ..Counts::NONE },
-        ..SMALL
-    },
+    Config { counts: CATCH_UP, ..SMALL },
+    Config { counts: Counts { compacts: 2, ..CATCH_UP }, late: 0, ..WIDE },
+    Config { counts: Counts { deletes: 0, restarts: 1, forgets: 1, ..CATCH_UP }, ..SMALL },
+    Config { counts: Counts { forgets: 1, ..DEPARTURES }, ..SMALL },
+    Config { counts: CATCH_UP, ..SKETCHES },
+    Config { counts: GENERATIONS, ..SKETCHES },
+    Config { counts: Counts { deletes: 0, ..CATCH_UP }, ..FRAGMENTS },
 ];
 
 /// Additional configurations for `make test-deep`: about ten million states.
 pub(crate) const DEEP: [Config; 14] = [
+    // Catching up.
+    Config { counts: CATCH_UP, hosts: 4, ..SMALL },
+    Config { counts: CATCH_UP, late: 2, late_requests: true, ..SMALL },
+    Config { counts: CATCH_UP, wants: true, ..ASTRAY },
+    Config { counts: CATCH_UP, ..SKETCHES_ASTRAY },
+    Config { counts: CATCH_UP, ..FRAGMENTS },
+    Config { counts: Counts { sets: 3, ..CATCH_UP }, ..ASTRAY },
+    Config { counts: Counts { compacts: 2, ..CATCH_UP }, ..WIDE },
+    Config { counts: Counts { sets: 3, compacts: 2, ..CATCH_UP }, late: 0, ..WIDE },
+    // Restarts.
+    Config { counts: Counts { restarts: 1, forgets: 1, ..CATCH_UP }, misdelivery: true, ..SMALL },
+    Config { counts: Counts { compacts: 1, forgets: 1, ..GENERATIONS }, ..SMALL },
+    Config { counts: Counts { compacts: 1, ..GENERATIONS }, ..SKETCHES },
+    // Leaving and evicting.
+    Config { counts: Counts { evictions: 1, ..CATCH_UP }, ..SMALL },
+    Config { counts: Counts { forgets: 1, ..DEPARTURES }, ..SKETCHES },
     Config {
-        name: "catching up with two compactions and three sets, nothing late",
-        late: 0,
-        widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, compacts: 2, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "updates in fragments, with deletes",
-        readings: &[Reading::Whole],
-        wants: true,
-        widths: &[Width::Half],
-        counts: CATCH_UP,
-        ..SMALL
-    },
-    Config {
-        name: "catching up, digests late and answers misdelivered",
-        late_requests: true,
-        misdelivery: true,
-        counts: Counts { sets: 3, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "catching up, two late messages",
-        late: 2,
-        late_requests: true,
-        counts: CATCH_UP,
-        ..SMALL
-    },
-    Config {
-        name: "catching up with two compactions",
-        widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { compacts: 2, ..CATCH_UP },
-        ..SMALL
-    },
-    Config { name: "three copies", hosts: 4, counts: CATCH_UP, ..SMALL },
-    Config {
-        name: "a restart without state, misdelivered messages",
-        misdelivery: true,
-        counts: Counts { restarts: 1, forgets: 1, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "restarts, one with a clock that was set back",
-        counts: Counts { compacts: 1, forgets: 1, ..GENERATIONS },
-        ..SMALL
-    },
-    Config {
-        name: "leaving and evicting, misdelivered messages",
-        misdelivery: true,
         counts: Counts { evictions: 2, forgets: 1, ..DEPARTURES },
-        ..SMALL
-    },
-    Config {
-        name: "evicting while catching up",
-        counts: Counts { evictions: 1, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "digests that are answered with wants",
-        wants: true,
-        late_requests: true,
         misdelivery: true,
-        counts: CATCH_UP,
         ..SMALL
-    },
-    Config {
-        name: "sketches and wants, misdelivered messages",
-        misdelivery: true,
-        widths: &[Width::Narrow, Width::Wide],
-        counts: CATCH_UP,
-        ..SKETCHES
-    },
-    Config {
-        name: "sketches and wants, compactions and several generations",
-        counts: Counts { compacts: 1, ..GENERATIONS },
-        ..SKETCHES
-    },
-    Config {
-        name: "sketches and wants, leaving and evicting",
-        counts: Counts { forgets: 1, ..DEPARTURES },
-        ..SKETCHES
     },
 ];
 
 /// Additional configurations for `SEARCH=100`, which take many minutes.
 pub(crate) const DEEPEST: [Config; 13] = [
+    // Catching up.
+    Config { counts: Counts { sets: 3, ..CATCH_UP }, widths: WIDE.widths, ..ASTRAY },
+    Config { counts: Counts { sets: 3, ..CATCH_UP }, ..SKETCHES_ASTRAY },
+    Config { counts: Counts { compacts: 2, ..CATCH_UP }, late: 2, ..SMALL },
+    Config { counts: Counts { sets: 3, compacts: 2, ..CATCH_UP }, ..SMALL },
+    Config { counts: Counts { sets: 3, deletes: 2, compacts: 2, ..CATCH_UP }, late: 0, ..WIDE },
+    // Restarts.
+    Config { counts: GENERATIONS, late: 2, ..SKETCHES },
+    Config { counts: Counts { deletes: 1, compacts: 1, forgets: 1, ..GENERATIONS }, ..SKETCHES },
     Config {
-        name: "sketches and wants with several generations, two late messages",
-        late: 2,
-        counts: GENERATIONS,
-        ..SKETCHES
-    },
-    Config {
-        name: "sketches and wants with several generations, and hosts that forget",
         counts: Counts { deletes: 1, compacts: 1, forgets: 1, ..GENERATIONS },
-        ..SKETCHES
-    },
-    Config {
-        name: "sketches and wants with three sets, misdelivered messages",
         misdelivery: true,
-        widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, ..CATCH_UP },
-        ..SKETCHES
+        ..SMALL
     },
     Config {
-        name: "updates in fragments, several generations",
-        late_requests: false,
-        widths: &[Width::Half],
         counts: Counts { compacts: 1, ..GENERATIONS },
-        ..SKETCHES
+        readings: Reading::OF_SKETCHES,
+        ..FRAGMENTS
     },
+    // Leaving and evicting.
+    Config { counts: Counts { evictions: 1, leaves: 1, ..CATCH_UP }, ..SMALL },
+    Config { counts: Counts { deaths: 1, evictions: 1, ..CATCH_UP }, ..SMALL },
+    Config { counts: DEPARTURES, hosts: 4, ..SMALL },
     Config {
-        name: "digests late and answers misdelivered, narrow and wide",
-        late_requests: true,
-        misdelivery: true,
-        widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "two compactions and two deletes, nothing late",
-        late: 0,
-        widths: &[Width::Narrow, Width::Wide],
-        counts: Counts { sets: 3, deletes: 2, compacts: 2, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "several generations, misdelivered messages",
-        misdelivery: true,
-        counts: Counts { deletes: 1, compacts: 1, forgets: 1, ..GENERATIONS },
-        ..SMALL
-    },
-    Config {
-        name: "everything that removes a participant",
-        misdelivery: true,
         counts: Counts { setbacks: 1, evictions: 2, forgets: 1, ..DEPARTURES },
+        misdelivery: true,
         ..SMALL
     },
-    Config {
-        name: "two compactions and three sets",
-        counts: Counts { sets: 3, compacts: 2, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "two compactions, two late messages",
-        late: 2,
-        counts: Counts { compacts: 2, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "evicting and leaving while catching up",
-        counts: Counts { evictions: 1, leaves: 1, ..CATCH_UP },
-        ..SMALL
-    },
-    Config {
-        name: "dying while catching up",
-        counts: Counts { deaths: 1, evictions: 1, ..CATCH_UP },
-        ..SMALL
-    },
-    Config { name: "evicted by one of three", hosts: 4, counts: DEPARTURES, ..SMALL },
 ];

@@ -34,10 +34,6 @@ impl State<'_> {
 impl Model for State<'_> {
     type Action = Action;
 
-    fn name(&self) -> &'static str {
-        self.config.name
-    }
-
     fn prelude(&self) -> &[Action] {
         self.config.prelude
     }

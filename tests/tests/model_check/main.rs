@@ -21,7 +21,7 @@
 //!    `copies.rs`. Otherwise the search treats different states as equal and silently skips them.
 //! 3. Make sure that a configuration in `configs.rs` reaches the new case.
 //! 4. Run the check, also the ignored tests. A violation prints a shortest counterexample.
-//! 5. Add a test to `necessity.rs` that disables the guard. Run it with `UPDATE=1` to write its
+//! 5. Add a case to `necessity.rs` that disables the guard. Run it with `UPDATE=1` to write its
 //!    counterexample to `tests/counterexamples/`, and review that file.
 //! 6. Make the same change in the core, and add a transcript for it. Nothing checks automatically
 //!    that the model and the code agree.
@@ -60,7 +60,7 @@ const MIN_STATES: usize = 300_000;
 /// Convergence is checked for only two opposite orders of rounds. That is enough because copies
 /// only advance: every order terminates, and all orders reach the same result.
 fn check(configs: &[Config]) -> usize {
-    search::explore_all(configs.iter().map(|config| State::new(config, Rules::ALL)))
+    search::explore_all(configs, |config| State::new(config, Rules::ALL))
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! are stored in `tests/counterexamples/`, and `UPDATE=1` rewrites them.
 
 use crate::actions::{Action, Config, Counts, Discovery};
-use crate::configs::SMALL;
+use crate::configs::{CATCH_UP, GENERATIONS, WIDE};
 use crate::guards::{Guard, Rules};
 use crate::requests::Reading;
 use crate::rules::Width;
@@ -11,62 +11,58 @@ use crate::state::State;
 use crate::switches::assert_needed;
 
 /// An owner that sets, deletes and compacts, and two copies.
-const CATCHING_UP: Config = Config {
-    name: "catching up",
-    widths: &[Width::Narrow, Width::Wide],
-    counts: Counts { sets: 3, deletes: 1, compacts: 1, ..Counts::NONE },
-    ..SMALL
-};
+const CATCHING_UP: Config = Config { counts: Counts { sets: 3, ..CATCH_UP }, ..WIDE };
 
 /// An owner that restarts and is evicted.
-const COMING_BACK: Config = Config {
-    name: "coming back",
-    counts: Counts { sets: 2, restarts: 1, setbacks: 1, evictions: 1, ..Counts::NONE },
-    ..CATCHING_UP
-};
+const COMING_BACK: Config = Config { counts: Counts { evictions: 1, ..GENERATIONS }, ..WIDE };
 
 /// `CATCHING_UP` with wants, and with sketches that are decoded completely or in part.
 const SKETCHES: Config = Config { readings: Reading::OF_SKETCHES, wants: true, ..CATCHING_UP };
 
 /// `SKETCHES` with an owner that restarts.
-const SKETCHES_AFTER_RESTART: Config = Config {
-    name: "coming back, with sketches",
-    counts: Counts { sets: 2, restarts: 1, ..Counts::NONE },
-    ..SKETCHES
-};
+const SKETCHES_AFTER_RESTART: Config =
+    Config { counts: Counts { sets: 2, restarts: 1, ..Counts::NONE }, ..SKETCHES };
 
 fn without(guards: &'static [Guard], config: &Config, why: &str) {
     assert_needed(guards, State::new(config, Rules::without(guards)), "", why);
 }
 
 #[test]
-fn a_delta_that_starts_too_high_leaves_a_gap() {
-    let config = Config { counts: Counts { forgets: 1, ..CATCHING_UP.counts }, ..CATCHING_UP };
-    without(&[Guard::NoGap], &config, "invariant 5");
+fn the_rules_for_applying_a_delta_are_needed() {
+    // A delta that starts too high would leave a gap.
+    let counts = Counts { forgets: 1, ..CATCHING_UP.counts };
+    without(&[Guard::NoGap], &Config { counts, ..WIDE }, "invariant 5");
+    // Live keys would look deleted.
+    without(&[Guard::SuspectsWait], &CATCHING_UP, "invariant 9");
+    // Deleted keys would stay.
+    without(&[Guard::EndsWhenChecked], &CATCHING_UP, "invariant 5");
 }
 
 #[test]
 #[ignore = "visits many states"]
-fn without_a_keep_list_deleted_keys_stay() {
+fn the_rules_for_catching_up_are_needed() {
+    // Deleted keys would stay.
     without(&[Guard::KeepListIsNeeded], &CATCHING_UP, "invariant 5");
-}
-
-#[test]
-#[ignore = "visits many states"]
-fn if_a_keep_list_does_not_cover_everything_deleted_keys_stay() {
     without(&[Guard::KeepListCoversAll], &CATCHING_UP, "invariant 5");
-}
-
-#[test]
-#[ignore = "visits many states"]
-fn a_host_that_missed_the_compaction_too_brings_deleted_keys_back() {
-    without(&[Guard::MissedSendsNothing, Guard::MissedIsRefused], &CATCHING_UP, "invariant 5");
-}
-
-#[test]
-#[ignore = "visits many states"]
-fn a_late_delta_from_before_the_compaction_brings_deleted_keys_back() {
+    // A late delta from before the compaction would bring deleted keys back.
     without(&[Guard::MissedIsRefused], &CATCHING_UP, "invariant 5");
+    // Deleted keys would come back after the end of the catch-up.
+    without(&[Guard::EndCompacts], &CATCHING_UP, "invariant 5");
+    let config = Config { misdelivery: true, widths: &[Width::Narrow], ..CATCHING_UP };
+    without(&[Guard::EndsWhenReached], &config, "invariant 5");
+}
+
+#[test]
+#[ignore = "visits many states"]
+fn the_rules_for_forwarding_a_copy_are_needed() {
+    // A host that missed the compaction too would bring deleted keys back, as in
+    // quickwit-oss/chitchat#110.
+    without(&[Guard::MissedSendsNothing, Guard::MissedIsRefused], &CATCHING_UP, "invariant 5");
+    // Deleted keys would spread.
+    without(&[Guard::CatchingUpSendsNothing], &CATCHING_UP, "invariant 5");
+    without(&[Guard::SuspectsAreNotSent], &CATCHING_UP, "invariant 5");
+    // Live keys would look deleted.
+    without(&[Guard::HorizonIsForwarded], &CATCHING_UP, "invariant 9");
 }
 
 /// The receiver's half of rule 2 is enough. The sender's half only saves messages that would be
@@ -74,55 +70,19 @@ fn a_late_delta_from_before_the_compaction_brings_deleted_keys_back() {
 #[test]
 #[ignore = "visits many states"]
 fn the_senders_half_of_rule_2_is_only_an_optimization() {
-    let config = Config { counts: Counts { sets: 2, ..CATCHING_UP.counts }, ..CATCHING_UP };
+    let config = Config { counts: CATCH_UP, ..WIDE };
     let rules = Rules::without(&[Guard::MissedSendsNothing]);
     assert!(explore(State::new(&config, rules)).is_ok());
 }
 
 #[test]
-#[ignore = "visits many states"]
-fn a_copy_that_is_catching_up_would_spread_deleted_keys() {
-    without(&[Guard::CatchingUpSendsNothing], &CATCHING_UP, "invariant 5");
-}
-
-#[test]
-#[ignore = "visits many states"]
-fn suspects_that_are_sent_come_back() {
-    without(&[Guard::SuspectsAreNotSent], &CATCHING_UP, "invariant 5");
-}
-
-#[test]
-fn suspects_that_are_dropped_at_once_look_deleted() {
-    without(&[Guard::SuspectsWait], &CATCHING_UP, "invariant 9");
-}
-
-#[test]
-#[ignore = "visits many states"]
-fn if_horizons_are_not_forwarded_keys_look_deleted() {
-    without(&[Guard::HorizonIsForwarded], &CATCHING_UP, "invariant 9");
-}
-
-#[test]
-fn if_a_catch_up_ends_before_all_was_checked_deleted_keys_stay() {
-    without(&[Guard::EndsWhenChecked], &CATCHING_UP, "invariant 5");
-}
-
-#[test]
-#[ignore = "visits many states"]
-fn if_a_catch_up_ends_before_the_compaction_deleted_keys_come_back() {
-    let config = Config { misdelivery: true, widths: &[Width::Narrow], ..CATCHING_UP };
-    without(&[Guard::EndsWhenReached], &config, "invariant 5");
-}
-
-#[test]
-#[ignore = "visits many states"]
-fn if_a_catch_up_ends_without_compacting_deleted_keys_come_back() {
-    without(&[Guard::EndCompacts], &CATCHING_UP, "invariant 5");
-}
-
-#[test]
-fn without_generations_a_restart_goes_unnoticed() {
+fn the_rules_for_restarts_and_evictions_are_needed() {
+    // A restart would go unnoticed.
     without(&[Guard::Generations], &COMING_BACK, "invariant");
+    // Peers could overwrite the owner's map.
+    without(&[Guard::OwnStateIsRefused], &COMING_BACK, "invariant 7");
+    // The next message would undo an eviction, as in scylladb/scylladb#14991.
+    without(&[Guard::EvictionOutranks], &COMING_BACK, "invariant 4");
 }
 
 #[test]
@@ -131,22 +91,34 @@ fn a_generation_that_is_taken_twice_mixes_two_processes() {
     without(&[Guard::GenerationsAreNew], &COMING_BACK, "invariant 9");
 }
 
-/// Peers do not send an owner its own updates. So the owner must detect a newer generation of
-/// itself in their digests and sketches.
 #[test]
-fn an_owner_that_ignores_digests_never_learns_of_its_newer_generation() {
+fn the_rules_that_spread_a_newer_generation_are_needed() {
+    // Peers do not send an owner its own updates. So the owner must detect a newer generation of
+    // itself in their digests and sketches.
     let counts = Counts { sets: 2, setbacks: 1, ..Counts::NONE };
-    without(&[Guard::RequestsRevealConflicts], &Config { counts, ..CATCHING_UP }, "invariant 10");
+    without(&[Guard::RequestsRevealConflicts], &Config { counts, ..WIDE }, "invariant 10");
+    // An owner would not learn of a generation that only an unfinished copy has.
+    let counts = Counts { sets: 2, compacts: 1, setbacks: 1, ..Counts::NONE };
+    without(&[Guard::OwnerIsTold], &Config { counts, ..SKETCHES }, "invariant 10");
+    // A want with a version of an older generation would skip updates.
+    without(&[Guard::WantsNameOneGeneration], &SKETCHES_AFTER_RESTART, "invariant 10");
+    // A host would never learn of a generation without updates.
+    without(&[Guard::WantsGetNewGenerations], &SKETCHES_AFTER_RESTART, "invariant 10");
+    // A host that sends an older generation would keep it.
+    let counts = Counts { sets: 1, restarts: 1, deaths: 1, ..Counts::NONE };
+    without(&[Guard::OlderIsCorrected], &Config { counts, ..SKETCHES }, "invariant 10");
 }
 
 #[test]
-fn peers_could_overwrite_the_owners_map() {
-    without(&[Guard::OwnStateIsRefused], &COMING_BACK, "invariant 7");
-}
-
-#[test]
-fn without_its_rank_an_eviction_is_undone_by_the_next_message() {
-    without(&[Guard::EvictionOutranks], &COMING_BACK, "invariant 4");
+fn the_rules_for_unfinished_copies_are_needed() {
+    // A catch-up would never end.
+    without(&[Guard::CatchUpsAreDescribed], &SKETCHES, "invariant 10");
+    without(&[Guard::UnfinishedIsCompared], &SKETCHES, "invariant 10");
+    without(&[Guard::CatchUpsAreWanted], &SKETCHES, "invariant 10");
+    // An update in fragments would never be complete.
+    let counts = Counts { sets: 1, ..Counts::NONE };
+    let config = Config { widths: &[Width::Half], counts, ..SKETCHES };
+    without(&[Guard::FragmentsAreDescribed], &config, "invariant 10");
 }
 
 /// With one number undecoded, the owner infers a generation and version that never existed, and
@@ -187,49 +159,4 @@ fn a_keep_list_for_an_earlier_generation_would_cause_a_false_conflict() {
     let config = Config { misdelivery: true, counts, prelude, ..SKETCHES };
     assert!(explore(State::new(&config, Rules::ALL)).is_ok());
     without(&[Guard::EmptyDeltaProvesNothing], &config, "invariant 9");
-}
-
-#[test]
-fn a_want_with_a_version_of_an_older_generation_skips_updates() {
-    without(&[Guard::WantsNameOneGeneration], &SKETCHES_AFTER_RESTART, "invariant 10");
-}
-
-#[test]
-fn a_host_that_wants_a_generation_without_updates_never_learns_of_it() {
-    without(&[Guard::WantsGetNewGenerations], &SKETCHES_AFTER_RESTART, "invariant 10");
-}
-
-#[test]
-fn a_host_that_sends_an_older_generation_and_is_not_corrected_keeps_it() {
-    let counts = Counts { sets: 1, restarts: 1, deaths: 1, ..Counts::NONE };
-    let config = Config { counts, ..SKETCHES_AFTER_RESTART };
-    without(&[Guard::OlderIsCorrected], &config, "invariant 10");
-}
-
-#[test]
-fn a_catch_up_that_is_not_described_never_ends() {
-    without(&[Guard::CatchUpsAreDescribed], &SKETCHES, "invariant 10");
-}
-
-#[test]
-fn a_catch_up_that_is_not_compared_never_ends() {
-    without(&[Guard::UnfinishedIsCompared], &SKETCHES, "invariant 10");
-}
-
-#[test]
-fn a_catch_up_for_which_nothing_is_wanted_never_ends() {
-    without(&[Guard::CatchUpsAreWanted], &SKETCHES, "invariant 10");
-}
-
-#[test]
-fn an_owner_would_not_learn_of_a_generation_that_only_an_unfinished_copy_has() {
-    let counts = Counts { sets: 2, compacts: 1, setbacks: 1, ..Counts::NONE };
-    without(&[Guard::OwnerIsTold], &Config { counts, ..SKETCHES }, "invariant 10");
-}
-
-#[test]
-fn an_update_never_completes_if_its_fragment_is_not_reported() {
-    let counts = Counts { sets: 1, ..Counts::NONE };
-    let config = Config { widths: &[Width::Half], counts, ..SKETCHES };
-    without(&[Guard::FragmentsAreDescribed], &config, "invariant 10");
 }

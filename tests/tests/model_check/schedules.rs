@@ -15,7 +15,6 @@ use crate::state::State;
 
 /// Four hosts: the owner W, and A, B and C.
 const FOUR: Config = Config {
-    name: "schedule",
     hosts: 4,
     late: 2,
     widths: &[Narrow, Wide],

@@ -1,6 +1,8 @@
 //! A breadth-first search of all reachable states. It finds a shortest counterexample, if any.
 
 use std::collections::{HashSet, VecDeque};
+use std::fmt::Debug;
+use std::ops::Range;
 
 /// The search panics at this number of states, which no configuration should reach.
 const MAX_STATES: usize = 40_000_000;
@@ -8,9 +10,6 @@ const MAX_STATES: usize = 40_000_000;
 /// One state of a model, with its configuration and its rules.
 pub(crate) trait Model: Copy + PartialEq {
     type Action: Copy;
-
-    /// The name of the configuration, for log messages.
-    fn name(&self) -> &'static str;
 
     /// Returns the actions that are applied before the search starts.
     fn prelude(&self) -> &[Self::Action] {
@@ -42,6 +41,12 @@ pub(crate) trait Model: Copy + PartialEq {
     }
 }
 
+/// Returns each pair of different hosts, in both directions.
+pub(crate) fn pairs(hosts: Range<u8>) -> impl Iterator<Item = (u8, u8)> {
+    let all = hosts.clone().flat_map(move |from| hosts.clone().map(move |to| (from, to)));
+    all.filter(|(from, to)| from != to)
+}
+
 /// Visits all reachable states. Returns their number, or the trace of the first violation.
 pub(crate) fn explore<M: Model>(initial: M) -> Result<usize, String> {
     let mut start = initial;
@@ -55,7 +60,7 @@ pub(crate) fn explore<M: Model>(initial: M) -> Result<usize, String> {
     let mut queue = VecDeque::from([(0, start)]);
     let mut actions = Vec::new();
     while let Some((number, state)) = queue.pop_front() {
-        assert!(seen.len() < MAX_STATES, "{}: too many states", state.name());
+        assert!(seen.len() < MAX_STATES, "too many states");
         state.actions(&mut actions);
         for action in actions.drain(..) {
             let mut after = state;
@@ -105,13 +110,17 @@ pub(crate) fn trace<M: Model>(mut state: M, steps: &[M::Action]) -> String {
     text
 }
 
-/// Explores each model, prints its number of states, and returns their sum. Panics on a violation.
-pub(crate) fn explore_all(models: impl IntoIterator<Item = impl Model>) -> usize {
+/// Explores each configuration from its `start`, and returns the sum of their numbers of states.
+/// Panics on a violation.
+pub(crate) fn explore_all<'a, C: Debug, M: Model>(
+    configs: &'a [C],
+    start: impl Fn(&'a C) -> M,
+) -> usize {
     let mut total = 0;
-    for model in models {
-        let name = model.name();
-        let states = explore(model).unwrap_or_else(|trace| panic!("{name}:\n{trace}"));
-        println!("{name}: {states} states");
+    for config in configs {
+        println!("{config:?}");
+        let states = explore(start(config)).unwrap_or_else(|trace| panic!("{trace}"));
+        println!("    {states} states");
         total += states;
     }
     total

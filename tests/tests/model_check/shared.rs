@@ -28,7 +28,7 @@ const MIN_STATES: usize = 100_000;
 
 /// Checks every state of these configurations, and returns the number of states.
 fn check(configs: &[Config]) -> usize {
-    explore_all(configs.iter().map(|config| State::new(config, Rules::ALL)))
+    explore_all(configs, |config| State::new(config, Rules::ALL))
 }
 
 #[test]

@@ -57,8 +57,8 @@ pub(crate) fn assert_needed(
     prefix: &str,
     why: &str,
 ) {
-    let trace = explore(start).expect_err("disabling the rule should cause a violation");
-    assert!(trace.contains(&format!("violation: {why}")), "{trace}");
+    let Err(trace) = explore(start) else { panic!("there is no violation without {missing:?}") };
+    assert!(trace.contains(&format!("violation: {why}")), "without {missing:?}:\n{trace}");
     let mut text = String::from("# A shortest counterexample without these rules:\n");
     text.extend(missing.iter().map(|rule| format!("#   {rule}\n")));
     text += &format!("# README.md explains the notation.\n\n{trace}\n");

@@ -2,23 +2,22 @@
 
 use super::host::{KEYS, State, Write};
 use crate::fingerprint;
-use crate::search::Model;
+use crate::search::{Model, pairs};
+use crate::switches::{Switches, rules};
 
-/// The rule for a value that a host lacks. All but the first are wrong.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Rule {
-    /// The host refuses it if its ledger covers it.
-    Ledger,
-    /// The host accepts it, as earlier releases do.
-    AcceptAll,
-    /// The host refuses it if it is older than a forgotten delete.
-    RefuseOld,
-    /// Like `Ledger`, but a host takes a peer's ledger even if it lacks one of its values.
-    AlwaysInherit,
-    /// Like `Ledger`, but no host takes a peer's ledger.
-    NeverInherit,
-    /// Like `Ledger`, but every host covers all older values of a dead value's writer.
-    AnyoneJoins,
+rules! {
+    enum Rule {
+        /// A host refuses a value that its ledger covers.
+        CoveredIsRefused,
+        /// A host does not refuse a value only because it is older than a forgotten delete.
+        AgeProvesNothing,
+        /// A host takes the ledgers of its peers.
+        LedgersSpread,
+        /// A host takes a peer's ledger only if it lacks none of that peer's values.
+        ValuesComeFirst,
+        /// Only the writer of a dead value covers its older values of other keys too.
+        OnlyWritersJoin,
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -38,22 +37,25 @@ const fn key_name(key: u8) -> char {
     (b'x' + key) as char
 }
 
-/// One configuration of the model, and its state.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) struct Forgotten {
-    pub(crate) name: &'static str,
+/// The bounds of one search.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct Config {
     pub(crate) hosts: u8,
     /// The number of hosts that write.
     pub(crate) writers: u8,
     pub(crate) writes: u8,
-    pub(crate) rule: Rule,
-    pub(crate) state: State,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Forgotten {
+    config: Config,
+    rules: Switches<Rule>,
+    state: State,
 }
 
 impl Forgotten {
-    fn pairs(self) -> impl Iterator<Item = (u8, u8)> {
-        let all = (0..self.hosts).flat_map(move |from| (0..self.hosts).map(move |to| (from, to)));
-        all.filter(|(from, to)| from != to)
+    pub(crate) fn new(config: &Config, rules: Switches<Rule>) -> Forgotten {
+        Forgotten { config: *config, rules, state: State::default() }
     }
 
     /// Stores a write, and records the value that it replaces.
@@ -63,7 +65,7 @@ impl Forgotten {
         let old = host.gossiped(key);
         if state.is_value(old) {
             let writer = state.write(old).writer;
-            let joins = writer == at || self.rule == Rule::AnyoneJoins;
+            let joins = writer == at || self.rules.lacks(Rule::OnlyWritersJoin);
             host.covered |= state.values(|version, write| {
                 version <= old && (write.key == key || joins && write.writer == writer)
             });
@@ -80,11 +82,9 @@ impl Forgotten {
         if version <= host.gossiped(key) {
             return Ok(());
         }
-        let is_judged = match self.rule {
-            Rule::AcceptAll => false,
-            Rule::RefuseOld => version < host.forgotten,
-            _ => version < host.forgotten && host.covered & 1 << version != 0,
-        };
+        let covers = host.covered & 1 << version != 0 || self.rules.lacks(Rule::AgeProvesNothing);
+        let is_judged =
+            version < host.forgotten && covers && self.rules.has(Rule::CoveredIsRefused);
         let name = format_args!("{}@{version}", key_name(key));
         if state.is_value(version) && (is_judged || version <= host.held[key as usize]) {
             state.hosts[from as usize].aside |= 1 << version;
@@ -106,8 +106,9 @@ impl Forgotten {
         if lacked.clone().next().is_none() {
             taker.replaced |= giver.replaced;
         }
-        let may_take = self.rule == Rule::AlwaysInherit || !lacked.any(|one| state.is_value(one));
-        if may_take && self.rule != Rule::NeverInherit {
+        let may_take =
+            self.rules.lacks(Rule::ValuesComeFirst) || !lacked.any(|one| state.is_value(one));
+        if may_take && self.rules.has(Rule::LedgersSpread) {
             taker.covered |= giver.covered;
             taker.forgotten = taker.forgotten.max(giver.forgotten);
         }
@@ -118,17 +119,16 @@ impl Forgotten {
 impl Model for Forgotten {
     type Action = Action;
 
-    fn name(&self) -> &'static str {
-        self.name
-    }
-
     fn actions(&self, into: &mut Vec<Action>) {
         let state = &self.state;
-        for (at, host) in (0..self.hosts).zip(&state.hosts) {
+        for (at, host) in (0..self.config.hosts).zip(&state.hosts) {
             for key in 0..KEYS as u8 {
                 let held = host.held[key as usize];
                 // The keys are alike, so the first write needs to try only one.
-                if at < self.writers && state.count < self.writes && key <= state.count {
+                if at < self.config.writers
+                    && state.count < self.config.writes
+                    && key <= state.count
+                {
                     let write = |is_delete| Action::Write(Write { key, writer: at, is_delete });
                     into.push(write(false));
                     into.extend(state.is_value(held).then(|| write(true)));
@@ -137,11 +137,11 @@ impl Model for Forgotten {
                 into.extend(is_deleted.then_some(Action::Forget { at, key }));
             }
         }
-        for (from, to) in self.pairs() {
+        for (from, to) in pairs(0..self.config.hosts) {
             into.extend((0..KEYS as u8).map(|key| Action::Send { from, to, key }));
             into.push(Action::Vouch { from, to });
         }
-        into.extend((0..self.writers).map(|at| Action::Cover { at }));
+        into.extend((0..self.config.writers).map(|at| Action::Cover { at }));
     }
 
     fn apply(&mut self, action: Action) -> Result<(), String> {
@@ -177,10 +177,10 @@ impl Model for Forgotten {
     fn converge(&mut self) -> Result<(), String> {
         for _ in 0..4 {
             let gossiped = |at: u8| [0, 1].map(|key| self.state.hosts[at as usize].gossiped(key));
-            if (1..self.hosts).all(|at| gossiped(at) == gossiped(0)) {
+            if (1..self.config.hosts).all(|at| gossiped(at) == gossiped(0)) {
                 return Ok(());
             }
-            for (from, to) in self.pairs() {
+            for (from, to) in pairs(0..self.config.hosts) {
                 if (0..KEYS as u8).any(|key| self.send(from, to, key).is_err()) {
                     // The search reaches this violation too, and reports it with all its steps.
                     return Ok(());

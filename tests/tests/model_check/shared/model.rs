@@ -12,10 +12,6 @@ use crate::search::Model;
 impl Model for State<'_> {
     type Action = Action;
 
-    fn name(&self) -> &'static str {
-        self.config.name
-    }
-
     fn actions(&self, into: &mut Vec<Action>) {
         let Counts { sets, leases, sessions, frees, deletes, jumps, restarts } = self.counts;
         let writable_keys = if self.writes.contains(&None) { self.config.keys } else { 0 };

@@ -10,7 +10,7 @@ const HOSTS: usize = 3;
 const WRITES: usize = 8;
 
 /// The remaining number of actions of each kind. Actions of the network are unlimited.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Counts {
     /// A program sets a key.
     pub(crate) sets: u8,
@@ -30,9 +30,8 @@ pub(crate) struct Counts {
 }
 
 /// The bounds of one search.
-#[derive(PartialEq)]
+#[derive(PartialEq, Debug)]
 pub(crate) struct Config {
-    pub(crate) name: &'static str,
     /// The initial time at each host, or `None` for a host without a clock.
     pub(crate) clocks: &'static [Option<u8>],
     /// Whether hosts are durable: a write becomes visible only after `Action::Store`.
