@@ -53,7 +53,7 @@ pub(crate) struct Config {
     pub(crate) hosts: usize,
     /// The maximum number of messages in flight.
     pub(crate) late: usize,
-    /// The possible outcomes of decoding a request. They also select digests, sketches or both.
+    /// The possible outcomes of decoding a request. All are for digests, or all for sketches.
     pub(crate) readings: &'static [Reading],
     /// Whether sending a want is an action. The convergence check always uses wants.
     pub(crate) wants: bool,
@@ -69,27 +69,9 @@ pub(crate) struct Config {
 }
 
 impl Config {
-    /// Returns all ways in which a host can learn which updates its peer lacks.
-    fn discoveries(&self) -> impl Iterator<Item = Discovery> + use<> {
-        let wants: &[bool] = if self.wants { &[false, true] } else { &[false] };
-        let each = |reading: &'static Reading| {
-            wants.iter().map(|wants| Discovery { reading: *reading, wants: *wants })
-        };
-        self.readings.iter().flat_map(each)
-    }
-
-    /// Returns the enabled forms among digest and sketch.
-    fn forms(&self) -> impl Iterator<Item = Form> {
-        let is_read = |form: &Form| self.readings_of(*form).count() > 0;
-        [Form::Digest, Form::Sketch].into_iter().filter(is_read)
-    }
-
-    /// Returns the possible outcomes of decoding a request of this form.
-    fn readings_of(&self, form: Form) -> impl Iterator<Item = Reading> + use<> {
-        let is_want = form == Form::Want;
-        let readings = if is_want { &[] } else { self.readings };
-        let want = (is_want && self.wants).then_some(Reading::Exact);
-        readings.iter().copied().filter(move |reading| reading.form() == form).chain(want)
+    /// Returns whether the hosts describe their copies with digests or with sketches.
+    pub(crate) fn form(&self) -> Form {
+        self.readings[0].form()
     }
 }
 
@@ -138,7 +120,7 @@ pub(crate) enum Action {
     /// Like `Entry`, but the entry stays in flight.
     EntryLate(u8, u8),
     /// The given host sends a digest or sketch, which stays in flight.
-    Describe(u8, Form),
+    Describe(u8),
     /// Host `.0` decodes a digest or sketch of host `.1`, and sends a want that stays in flight.
     WantFrom(u8, u8, Reading),
     /// Host `.1` answers the in-flight request `.0` with a delta, which arrives at once.
@@ -162,61 +144,68 @@ impl State<'_> {
         if self.counts.evictions > 0 {
             into.push(Action::Evict);
         }
-        let has_free_slot = self.in_flight[..self.config.late].contains(&Message::None);
-        let first = usize::from(!self.alive) as u8;
-        let hosts = first..self.config.hosts as u8;
-        for to in hosts.clone() {
+        for to in self.living() {
             if self.copies[to as usize].fragment > 0 {
                 into.push(Action::GiveUp(to));
             }
-            if has_free_slot && self.config.late_requests && (to > 0 || self.config.wants) {
-                into.extend(self.config.forms().map(|form| Action::Describe(to, form)));
+            if self.free_slot().is_some()
+                && self.config.late_requests
+                && (to > 0 || self.config.wants)
+            {
+                into.push(Action::Describe(to));
             }
-            for from in hosts.clone().filter(|from| *from != to) {
-                self.actions_of_a_pair(has_free_slot, from, to, into);
+            for from in self.living().filter(|from| *from != to) {
+                self.actions_of_a_pair(from, to, into);
             }
         }
         if self.counts.forgets > 0 {
             let first = if self.config.counts.evictions > 0 { 2 } else { 1 };
-            into.extend((first..hosts.end).map(Action::Forget));
+            into.extend((first..self.living().end).map(Action::Forget));
         }
         for at in 0..self.config.late as u8 {
-            self.actions_of_a_message(at, first, into);
+            self.actions_of_a_message(at, into);
         }
     }
 
-    fn actions_of_a_pair(&self, has_free_slot: bool, from: u8, to: u8, into: &mut Vec<Action>) {
-        for discovery in self.config.discoveries() {
-            let (reader, of) = if discovery.wants { (to, from) } else { (from, to) };
-            let theirs = self.copies[of as usize].numbers();
-            if !self.is_distinct(discovery.reading, reader, theirs) {
-                continue;
-            }
-            for width in self.config.widths {
-                into.push(Action::Update(from, to, discovery, *width));
-                if has_free_slot {
-                    into.push(Action::UpdateLate(from, to, discovery, *width));
-                }
-            }
-            if has_free_slot && self.config.late_requests && discovery.wants {
-                into.push(Action::WantFrom(to, from, discovery.reading));
+    fn actions_of_a_pair(&self, from: u8, to: u8, into: &mut Vec<Action>) {
+        for &reading in self.config.readings {
+            self.updates(from, to, Discovery { reading, wants: false }, into);
+            if self.config.wants {
+                self.updates(from, to, Discovery { reading, wants: true }, into);
             }
         }
         if self.evictions_received[from as usize] > self.evictions_received[to as usize] {
             into.push(Action::Entry(from, to));
-            if has_free_slot {
+            if self.free_slot().is_some() {
                 into.push(Action::EntryLate(from, to));
             }
         }
     }
 
-    fn actions_of_a_message(&self, at: u8, first: u8, into: &mut Vec<Action>) {
-        let hosts = first..self.config.hosts as u8;
+    fn updates(&self, from: u8, to: u8, discovery: Discovery, into: &mut Vec<Action>) {
+        let (reader, of) = if discovery.wants { (to, from) } else { (from, to) };
+        if !self.is_distinct(discovery.reading, reader, self.copies[of as usize].numbers()) {
+            return;
+        }
+        for width in self.config.widths {
+            into.push(Action::Update(from, to, discovery, *width));
+            if self.free_slot().is_some() {
+                into.push(Action::UpdateLate(from, to, discovery, *width));
+            }
+        }
+        if self.free_slot().is_some() && self.config.late_requests && discovery.wants {
+            into.push(Action::WantFrom(to, from, discovery.reading));
+        }
+    }
+
+    fn actions_of_a_message(&self, at: u8, into: &mut Vec<Action>) {
         match &self.in_flight[at as usize] {
             Message::None => return,
             Message::Request(of, request) => {
-                for from in hosts.filter(|from| from != of) {
-                    for reading in self.config.readings_of(request.form) {
+                let is_want = request.form == Form::Want;
+                let readings = if is_want { &[Reading::Exact] } else { self.config.readings };
+                for from in self.living().filter(|from| from != of) {
+                    for &reading in readings {
                         if !self.is_distinct(reading, from, request.reached) {
                             continue;
                         }
@@ -224,14 +213,14 @@ impl State<'_> {
                             into.push(Action::Answer(at, from, reading, *width));
                             into.push(Action::AnswerLate(at, from, reading, *width));
                         }
-                        if self.config.wants && request.form != Form::Want {
+                        if self.config.wants && !is_want {
                             into.push(Action::Want(at, from, reading));
                         }
                     }
                 }
             }
             Message::Delta(to, _) | Message::Eviction(to, _) => {
-                let hosts = hosts.filter(|host| host == to || self.config.misdelivery);
+                let hosts = self.living().filter(|host| host == to || self.config.misdelivery);
                 into.extend(hosts.map(|host| Action::Deliver(at, host)));
             }
         }

@@ -2,8 +2,10 @@
 
 use crate::actions::Action;
 use crate::replica::Replica;
-use crate::round::{Opening, Round};
+use crate::requests::Form;
+use crate::round::Round;
 use crate::rules::Width;
+use crate::search::pairs;
 use crate::state::State;
 
 /// Hosts that still change after this many passes over all pairs are considered livelocked.
@@ -12,13 +14,16 @@ const MAX_PASSES: u32 = 40;
 /// Runs rounds between all pairs until nothing changes, and checks that the hosts are in sync.
 ///
 /// Messages in flight are ignored. Within each pair, the same host always initiates. The check is
-/// repeated for each possible [`Opening`], and with the pairs in the opposite order.
+/// repeated with sketches that are too small to decode, and with the pairs in the opposite order.
 pub(crate) fn converge(state: &mut State) -> Result<(), String> {
     let start = *state;
     for backwards in [false, true] {
-        for opening in Opening::all(start.config.readings) {
+        for is_too_small in [false, true] {
+            if is_too_small && start.config.form() == Form::Digest {
+                continue;
+            }
             *state = start;
-            match passes(state, *opening, backwards) {
+            match passes(state, is_too_small, backwards) {
                 Ok(()) => check_in_sync(state)?,
                 // With a guard disabled, the search reports safety violations, with their traces.
                 Err(why) if state.rules.has_all() || why == LIVELOCK => return Err(why),
@@ -32,15 +37,11 @@ pub(crate) fn converge(state: &mut State) -> Result<(), String> {
 const LIVELOCK: &str = "the hosts never stop changing";
 
 /// Runs rounds between all pairs until nothing changes.
-fn passes(state: &mut State, first: Opening, backwards: bool) -> Result<(), String> {
+fn passes(state: &mut State, is_too_small: bool, backwards: bool) -> Result<(), String> {
     let halves = state.config.widths.contains(&Width::Half);
     let narrow = if halves { Width::Half } else { Width::Narrow };
     let width = if backwards { Width::Wide } else { narrow };
-    let hosts = u8::from(!state.alive)..state.config.hosts as u8;
-    let mut pairs: Vec<(u8, u8)> = Vec::new();
-    for a in hosts.clone() {
-        pairs.extend((a + 1..hosts.end).map(|b| (a, b)));
-    }
+    let mut pairs = Vec::from_iter(pairs(state.living()).filter(|(a, b)| a < b));
     if backwards {
         pairs = pairs.into_iter().rev().map(|(a, b)| (b, a)).collect();
     }
@@ -48,10 +49,15 @@ fn passes(state: &mut State, first: Opening, backwards: bool) -> Result<(), Stri
     for _ in 0..MAX_PASSES {
         let mut moved = false;
         // A sketch that cannot be read is followed by a larger one.
-        let opening = if is_stalled { first.later() } else { first };
+        let is_decoded = !is_too_small || is_stalled;
         for &(a, b) in &pairs {
             let before = (state.copies, state.evictions_received);
-            Round { a, b, width }.run(state, opening)?;
+            let round = Round { a, b, width };
+            if is_decoded {
+                round.run(state)?;
+            } else {
+                round.run_undecodable(state)?;
+            }
             for (from, to) in [(a, b), (b, a)] {
                 if state.evictions_received[from as usize] > state.evictions_received[to as usize] {
                     state.step(Action::Entry(from, to))?;
@@ -64,7 +70,7 @@ fn passes(state: &mut State, first: Opening, backwards: bool) -> Result<(), Stri
             let held = state.copies.iter_mut().filter(|copy| copy.fragment > 0);
             moved = held.map(|copy| copy.fragment = 0).count() > 0;
         }
-        if !moved && (is_stalled || opening.later() == opening) {
+        if !moved && is_decoded {
             return Ok(());
         }
         is_stalled = !moved;

@@ -21,13 +21,9 @@ pub(crate) enum Op {
 }
 
 impl Op {
-    /// Returns whether the operation changes `key`.
-    fn concerns(self, key: usize) -> bool {
-        match self {
-            Op::Set(it) | Op::Delete(it) => it as usize == key,
-            Op::Start | Op::Compact(_) => false,
-            Op::Leave => true,
-        }
+    /// Returns whether the operation deletes `key`. Leaving deletes all keys.
+    fn deletes(self, key: usize) -> bool {
+        self == Op::Delete(key as u8) || self == Op::Leave
     }
 }
 
@@ -79,17 +75,14 @@ impl History {
     fn last(&self, generation: u8, key: usize) -> Option<(u8, Op)> {
         (1..VERSIONS as u8).rev().find_map(|version| {
             let op = self.op(generation, version)?;
-            op.concerns(key).then_some((version, op))
+            (op == Op::Set(key as u8) || op.deletes(key)).then_some((version, op))
         })
     }
 
-    /// Returns the version of the first delete of `key` after `version`. Leaving deletes all keys.
+    /// Returns the version of the first delete of `key` after `version`.
     fn deleted_after(&self, generation: u8, key: usize, version: u8) -> Option<u8> {
-        (version + 1..VERSIONS as u8).find(|later| match self.op(generation, *later) {
-            Some(Op::Delete(it)) => it as usize == key,
-            Some(Op::Leave) => true,
-            _ => false,
-        })
+        let deletes = |later: &u8| self.op(generation, *later).is_some_and(|op| op.deletes(key));
+        (version + 1..VERSIONS as u8).find(deletes)
     }
 
     /// Returns whether a correct copy can have this generation and version.
@@ -187,7 +180,7 @@ fn check_reader(
 /// change. A deleted key may stay visible only during a catch-up or as a suspect.
 fn check_prefix(copy: &Replica, key: usize, history: &History) -> Result<(), String> {
     let Some((version, op)) = history.last(copy.generation, key) else { return Ok(()) };
-    let (shown, name, is_suspect) = (copy.shown(key), name(key), copy.is_suspect(key));
+    let (shown, name, is_suspect) = (copy.shown(key), name(key), copy.log.keys[key].is_suspect);
     if matches!(op, Op::Set(_)) {
         if version <= copy.max_version && shown != version {
             return Err(format!("invariant 5: {name}@{version} is missing"));

@@ -15,6 +15,8 @@ pub(crate) struct Entry {
     pub(crate) version: u8,
     /// The entry is a tombstone.
     pub(crate) deleted: bool,
+    /// The entry of a copy was missing from a keep list.
+    pub(crate) is_suspect: bool,
 }
 
 /// The newest compaction entry. Version 0: there is none.
@@ -42,14 +44,18 @@ impl Log {
         (keys | (1 << self.compaction.version)) & !1
     }
 
-    /// Returns the entries whose versions are in the bit set `set`.
-    pub(crate) fn only(&self, set: u64) -> Log {
-        let mut log = *self;
-        for entry in &mut log.keys {
-            if set & (1 << entry.version) == 0 {
+    fn remove(&mut self, is_removed: impl Fn(Entry) -> bool) {
+        for entry in &mut self.keys {
+            if is_removed(*entry) {
                 *entry = Entry::default();
             }
         }
+    }
+
+    /// Returns the entries whose versions are in the bit set `set`.
+    pub(crate) fn only(&self, set: u64) -> Log {
+        let mut log = *self;
+        log.remove(|entry| set & (1 << entry.version) == 0);
         if set & (1 << log.compaction.version) == 0 {
             log.compaction = Compaction::default();
         }
@@ -85,8 +91,6 @@ pub(crate) struct Replica {
     pub(crate) max_version: u8,
     pub(crate) gc_version: u8,
     pub(crate) log: Log,
-    /// A bit set of the suspects: the keys whose entry was missing from a keep list.
-    pub(crate) suspects: u8,
     /// `Some` while the copy is catching up after a missed compaction.
     pub(crate) catch_up: Option<CatchUp>,
     /// The highest version that may have replaced a suspect. Suspects stay until it has arrived.
@@ -129,14 +133,10 @@ impl Replica {
         if entry.deleted { 0 } else { entry.version }
     }
 
-    pub(crate) fn is_suspect(&self, key: usize) -> bool {
-        self.suspects & (1 << key) != 0
-    }
-
     /// Sets or deletes a key in the owner's map.
     pub(crate) fn write(&mut self, key: usize, deleted: bool) {
         self.max_version += 1;
-        self.log.keys[key] = Entry { version: self.max_version, deleted };
+        self.log.keys[key] = Entry { version: self.max_version, deleted, is_suspect: false };
     }
 
     /// Compacts the owner's map.
@@ -153,11 +153,7 @@ impl Replica {
 
     fn remove_tombstones(&mut self, up_to: u8) {
         self.gc_version = self.gc_version.max(up_to);
-        for entry in &mut self.log.keys {
-            if entry.deleted && entry.version <= self.gc_version {
-                *entry = Entry::default();
-            }
-        }
+        self.log.remove(|entry| entry.deleted && entry.version <= self.gc_version);
     }
 
     /// Rule 4: once the catch-up has ended and the copy has reached its horizon, drops the suspects
@@ -165,12 +161,7 @@ impl Replica {
     pub(crate) fn drop_suspects(&mut self, rules: Rules) {
         let is_complete = self.max_version >= self.horizon && self.catch_up.is_none();
         if is_complete || rules.lacks(Guard::SuspectsWait) {
-            for key in 0..KEYS {
-                if self.is_suspect(key) {
-                    self.log.keys[key] = Entry::default();
-                }
-            }
-            self.suspects = 0;
+            self.log.remove(|entry| entry.is_suspect);
             self.remove_tombstones(self.log.compaction.up_to);
         }
     }
@@ -178,11 +169,9 @@ impl Replica {
     /// Returns the entries that may appear in deltas and keep lists: all but the suspects (rule 3).
     pub(crate) fn sendable(&self, rules: Rules) -> Log {
         let mut log = self.log;
-        for (key, entry) in log.keys.iter_mut().enumerate() {
-            if self.is_suspect(key) && rules.has(Guard::SuspectsAreNotSent) {
-                *entry = Entry::default();
-            }
-        }
+        log.remove(|entry| entry.is_suspect && rules.has(Guard::SuspectsAreNotSent));
+        // A delta cannot mark an entry as a suspect.
+        log.keys = log.keys.map(|entry| Entry { is_suspect: false, ..entry });
         log
     }
 }

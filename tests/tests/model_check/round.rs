@@ -5,35 +5,6 @@ use crate::requests::{Form, PeerCopy, Reading, Request};
 use crate::rules::{Width, answer};
 use crate::state::{Message, State};
 
-/// The content of the Syn.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Opening {
-    Digest,
-    /// A sketch that the responder can decode.
-    Sketch,
-    /// A sketch that the responder cannot decode. The responder then sends its own sketch, and the
-    /// round has four messages.
-    Undecodable,
-}
-
-impl Opening {
-    /// Returns the opening to use after a round without progress. An undecodable sketch is followed
-    /// by a larger, decodable one.
-    pub(crate) fn later(self) -> Opening {
-        if self == Opening::Undecodable { Opening::Sketch } else { self }
-    }
-
-    /// Returns the openings that a configuration with these readings allows.
-    pub(crate) fn all(readings: &[Reading]) -> &'static [Opening] {
-        let has = |form: Form| readings.iter().any(|reading| reading.form() == form);
-        match (has(Form::Digest), has(Form::Sketch)) {
-            (_, false) => &[Opening::Digest],
-            (false, true) => &[Opening::Sketch, Opening::Undecodable],
-            (true, true) => &[Opening::Digest, Opening::Sketch, Opening::Undecodable],
-        }
-    }
-}
-
 /// A round between the initiator `a` and the responder `b`.
 #[derive(Clone, Copy)]
 pub(crate) struct Round {
@@ -43,23 +14,21 @@ pub(crate) struct Round {
 }
 
 impl Round {
-    pub(crate) fn run(self, state: &mut State, opening: Opening) -> Result<(), String> {
-        let Round { a, b, .. } = self;
-        let reading = match opening {
-            Opening::Digest => Reading::Exact,
-            Opening::Sketch => Reading::Whole,
-            Opening::Undecodable => {
-                if state.rules.has(Guard::UnreadSketchIsAnswered) {
-                    let described = state.describe(b, Form::Sketch);
-                    self.end(state, Message::None, Message::Request(b, described))?;
-                }
-                return Ok(());
-            }
-        };
-        let syn = state.describe(a, reading.form());
-        let delta = self.answer(state, b, a, &syn, reading)?;
-        let want = state.want(b, &syn, reading);
+    /// Runs a round in which the responder decodes the whole digest or sketch.
+    pub(crate) fn run(self, state: &mut State) -> Result<(), String> {
+        let syn = state.describe(self.a);
+        let delta = self.answer(state, self.b, self.a, &syn)?;
+        let want = state.want(self.b, &syn, whole(&syn));
         self.end(state, delta, want)
+    }
+
+    /// Runs a round in which the responder cannot decode the sketch. The responder then sends its
+    /// own sketch, and the round has four messages.
+    pub(crate) fn run_undecodable(self, state: &mut State) -> Result<(), String> {
+        if state.rules.lacks(Guard::UnreadSketchIsAnswered) {
+            return Ok(());
+        }
+        self.end(state, Message::None, Message::Request(self.b, state.describe(self.b)))
     }
 
     /// Delivers the SynAck, which consists of `delta` and `request`, to `a`, and finishes the
@@ -72,12 +41,10 @@ impl Round {
         }
         let (mut answered, mut want) = (Message::None, Message::None);
         if let Message::Request(_, request) = request {
-            let is_sketch = request.form == Form::Sketch;
-            let reading = if is_sketch { Reading::Whole } else { Reading::Exact };
             if request.form != Form::Want {
-                want = state.want(a, &request, reading);
+                want = state.want(a, &request, whole(&request));
             }
-            answered = self.answer(state, a, b, &request, reading)?;
+            answered = self.answer(state, a, b, &request)?;
         }
         if answered == Message::None {
             answered = self.correct(state, &delta);
@@ -87,7 +54,7 @@ impl Round {
         }
         state.arrive(&answered)?;
         if let Message::Request(_, want) = want {
-            let last = self.answer(state, b, a, &want, Reading::Exact)?;
+            let last = self.answer(state, b, a, &want)?;
             state.arrive(&last)?;
         }
         Ok(())
@@ -100,11 +67,10 @@ impl Round {
         from: u8,
         to: u8,
         request: &Request,
-        reading: Reading,
     ) -> Result<Message, String> {
-        let delta = state.answer(from, to, request, reading, self.width);
+        let delta = state.answer(from, to, request, whole(request), self.width);
         if from == 0 {
-            state.learn(request, reading)?;
+            state.learn(request, whole(request))?;
         }
         Ok(delta)
     }
@@ -121,4 +87,9 @@ impl Round {
         let newer = answer(copy, &theirs, self.width, state.rules);
         newer.map_or(Message::None, |newer| Message::Delta(self.b, newer))
     }
+}
+
+/// Returns the outcome of decoding a request completely.
+fn whole(request: &Request) -> Reading {
+    if request.form == Form::Sketch { Reading::Whole } else { Reading::Exact }
 }

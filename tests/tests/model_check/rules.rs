@@ -260,8 +260,8 @@ fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> bool {
     }
     if let Some(keep) = delta.keep.filter(|keep| copy.is_continued_by(keep)) {
         let missing = within(keep.catch_up.checked_to, keep.end) & !keep.versions;
-        for (key, entry) in copy.log.keys.iter().enumerate() {
-            copy.suspects |= u8::from(missing & (1 << entry.version) != 0) << key;
+        for entry in &mut copy.log.keys {
+            entry.is_suspect |= missing & (1 << entry.version) != 0;
         }
         copy.catch_up = copy.catch_up.map(|mine| CatchUp { checked_to: keep.end, ..mine });
     }
@@ -291,7 +291,6 @@ fn append(copy: &mut Replica, entries: &Log, to: u8) {
     for (key, entry) in entries.keys.iter().enumerate() {
         if entry.version > before {
             copy.log.keys[key] = *entry;
-            copy.suspects &= !(1 << key);
         }
     }
     if entries.compaction.version > before {

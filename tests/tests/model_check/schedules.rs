@@ -7,7 +7,7 @@ use crate::configs::SMALL;
 use crate::guards::{Guard, Rules};
 use crate::replica::Replica;
 use crate::requests::{Form, Reading, Request, read};
-use crate::round::{Opening, Round};
+use crate::round::Round;
 use crate::rules::Width::{Narrow, Wide};
 use crate::rules::{Delta, Width, answer, receive};
 use crate::search::{Model, trace};
@@ -267,8 +267,9 @@ fn without_its_owner_a_copy_may_never_catch_up() {
 /// Runs a round from A to the up-to-date host B, which cannot decode the sketch of A.
 fn undecodable_round(rules: Rules) -> State<'static> {
     let mut state = play(&[Set(0), update(W, B, Wide)], rules);
+    state.config = &Config { readings: Reading::OF_SKETCHES, ..FOUR };
     let round = Round { a: A, b: B, width: Wide };
-    round.run(&mut state, Opening::Undecodable).expect("the round violates nothing");
+    round.run_undecodable(&mut state).expect("the round violates nothing");
     state
 }
 

@@ -1,11 +1,13 @@
 //! The state of the model of copies, and the effect of each action on it. The state consists of the
 //! owner (W in traces), a few hosts with copies of its map, and the messages in flight.
 
-use crate::actions::{Action, Config, Counts, Discovery};
+use std::ops::Range;
+
+use crate::actions::{Action, Config, Counts};
 use crate::guards::{Guard, Rules};
 use crate::invariants::{self, Disappeared, History, Op};
 use crate::replica::{KEYS, Replica};
-use crate::requests::{Form, Reading, Request, proven, read, want};
+use crate::requests::{Reading, Request, proven, read, want};
 use crate::rules::{Delta, Width, answer, receive};
 
 /// The maximum number of hosts. Host 0 is the owner, and only host 1 evicts it.
@@ -59,6 +61,7 @@ pub(crate) struct State<'a> {
 impl<'a> State<'a> {
     /// Creates the initial state, in which the owner has not written anything.
     pub(crate) fn new(config: &'a Config, rules: Rules) -> Self {
+        assert!(config.readings.iter().all(|it| it.form() == config.form()), "mixed forms");
         let mut copies = [Replica::default(); HOSTS];
         copies[0] = Replica::new(FIRST_GENERATION);
         State {
@@ -75,16 +78,31 @@ impl<'a> State<'a> {
         }
     }
 
+    /// Returns the hosts that are alive.
+    pub(crate) fn living(&self) -> Range<u8> {
+        u8::from(!self.alive)..self.config.hosts as u8
+    }
+
+    /// Returns the place for a further message in flight, if there is one.
+    pub(crate) fn free_slot(&self) -> Option<usize> {
+        self.in_flight[..self.config.late].iter().position(|message| *message == Message::None)
+    }
+
     /// Returns the message that an action sends or delivers.
     pub(crate) fn message(&self, action: Action) -> Message {
         match action {
             Action::Update(from, to, discovery, width)
             | Action::UpdateLate(from, to, discovery, width) => {
-                let Message::Request(_, request) = self.request(from, to, discovery) else {
-                    return Message::None;
-                };
-                let reading = if discovery.wants { Reading::Exact } else { discovery.reading };
-                self.answer(from, to, &request, reading, width)
+                let reading = discovery.reading;
+                if !discovery.wants {
+                    return self.answer(from, to, &self.describe(to), reading, width);
+                }
+                match self.want(to, &self.describe(from), reading) {
+                    Message::Request(_, want) => {
+                        self.answer(from, to, &want, Reading::Exact, width)
+                    }
+                    _ => Message::None,
+                }
             }
             Action::Answer(at, from, reading, width)
             | Action::AnswerLate(at, from, reading, width) => match &self.in_flight[at as usize] {
@@ -94,10 +112,8 @@ impl<'a> State<'a> {
             Action::Entry(_, to) | Action::EntryLate(_, to) => {
                 Message::Eviction(to, self.evictions_received[to as usize])
             }
-            Action::Describe(of, form) => Message::Request(of, self.describe(of, form)),
-            Action::WantFrom(host, of, reading) => {
-                self.request(of, host, Discovery { reading, wants: true })
-            }
+            Action::Describe(of) => Message::Request(of, self.describe(of)),
+            Action::WantFrom(host, of, reading) => self.want(host, &self.describe(of), reading),
             Action::Want(at, host, reading) => match &self.in_flight[at as usize] {
                 Message::Request(_, request) => self.want(host, request, reading),
                 _ => Message::None,
@@ -112,17 +128,8 @@ impl<'a> State<'a> {
     }
 
     /// Returns the digest or sketch of `host`.
-    pub(crate) fn describe(&self, host: u8, form: Form) -> Request {
-        Request::of(host, &self.copies[host as usize], form, self.rules)
-    }
-
-    /// Returns the request that `to` sends to get updates from `from`.
-    fn request(&self, from: u8, to: u8, discovery: Discovery) -> Message {
-        let form = discovery.reading.form();
-        if discovery.wants {
-            return self.want(to, &self.describe(from, form), discovery.reading);
-        }
-        Message::Request(to, self.describe(to, form))
+    pub(crate) fn describe(&self, host: u8) -> Request {
+        Request::of(host, &self.copies[host as usize], self.config.form(), self.rules)
     }
 
     /// Returns the want with which `host` replies to a request, or `Message::None`.
@@ -153,10 +160,9 @@ impl<'a> State<'a> {
         match action {
             Action::Update(from, to, discovery, _) | Action::UpdateLate(from, to, discovery, _) => {
                 let (reader, other) = if discovery.wants { (to, from) } else { (from, to) };
-                let read = (self.describe(other, discovery.reading.form()), discovery.reading);
-                (reader == 0).then_some(read)
+                (reader == 0).then(|| (self.describe(other), discovery.reading))
             }
-            Action::WantFrom(0, of, reading) => Some((self.describe(of, reading.form()), reading)),
+            Action::WantFrom(0, of, reading) => Some((self.describe(of), reading)),
             Action::Answer(at, 0, reading, _)
             | Action::AnswerLate(at, 0, reading, _)
             | Action::Want(at, 0, reading) => match self.in_flight[at as usize] {
@@ -193,8 +199,7 @@ impl<'a> State<'a> {
             | Action::Describe(..)
             | Action::WantFrom(..) => {
                 if !self.in_flight.contains(&message) {
-                    let free = self.in_flight.iter().position(|message| *message == Message::None);
-                    self.in_flight[free.expect("a free message slot")] = message;
+                    self.in_flight[self.free_slot().expect("a free message slot")] = message;
                 }
             }
             Action::AnswerLate(at, ..) | Action::Want(at, ..) => {

@@ -3,7 +3,7 @@
 
 use crate::actions::Action;
 use crate::invariants::name;
-use crate::replica::{CatchUp, KEYS, Log, Replica};
+use crate::replica::{CatchUp, Log, Replica};
 use crate::requests::{Form, Reading};
 use crate::rules::{Delta, Half};
 use crate::state::{Message, State};
@@ -15,8 +15,8 @@ fn host(number: u8) -> char {
 
 /// Formats the copy of each live host.
 pub(crate) fn hosts(state: &State) -> Vec<String> {
-    let living = u8::from(!state.alive)..state.config.hosts as u8;
-    living.map(|at| format!("    {}: {}\n", host(at), copy(&state.copies[at as usize]))).collect()
+    let line = |at| format!("    {}: {}\n", host(at), copy(&state.copies[at as usize]));
+    state.living().map(line).collect()
 }
 
 pub(crate) fn action(state: &State, action: Action) -> String {
@@ -34,7 +34,7 @@ pub(crate) fn action(state: &State, action: Action) -> String {
         Action::Forget(at) => format!("{} restarts without its copies", host(at)),
         Action::Lose(_) => "a message is lost".to_owned(),
         Action::GiveUp(at) => format!("{} discards its fragment", host(at)),
-        Action::Describe(of, _) => format!("{} describes its copy{message}", host(of)),
+        Action::Describe(of) => format!("{} describes its copy{message}", host(of)),
         Action::WantFrom(at, of, reading) => {
             format!("{} reads what {} holds{}{message}", host(at), host(of), how_read(reading))
         }
@@ -103,7 +103,7 @@ fn delta(delta: &Delta) -> String {
     if let Some(half) = delta.half {
         text += if half == Half::First { " first half of" } else { " second half of" };
     }
-    text += &entries(&delta.entries, 0);
+    text += &entries(&delta.entries);
     if generation != 2 {
         text += &format!(" of generation {generation}");
     }
@@ -118,13 +118,12 @@ fn delta(delta: &Delta) -> String {
 }
 
 /// Formats the entries of a log. Suspects get a question mark.
-fn entries(log: &Log, suspects: u8) -> String {
+fn entries(log: &Log) -> String {
     let mut text = String::new();
-    for key in 0..KEYS {
-        let entry = log.keys[key];
+    for (key, entry) in log.keys.iter().enumerate() {
         if entry.version > 0 {
             let sign = if entry.deleted { "-" } else { "" };
-            let mark = if suspects & (1 << key) != 0 { "?" } else { "" };
+            let mark = if entry.is_suspect { "?" } else { "" };
             text += &format!(" {sign}{}@{}{mark}", name(key), entry.version);
         }
     }
@@ -147,7 +146,7 @@ fn copy(copy: &Replica) -> String {
     if copy.left {
         return format!("{text}left @{max_version}");
     }
-    let entries = entries(&copy.log, copy.suspects);
+    let entries = entries(&copy.log);
     text += &format!("max {max_version}, gc {gc_version},{entries}");
     if horizon > max_version {
         text += &format!(", horizon {horizon}");

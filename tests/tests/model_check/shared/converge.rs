@@ -1,10 +1,11 @@
 //! Check 4: once the faults stop, hosts that keep gossiping get in sync. They then send no more
 //! writes, however much time passes.
 
-use super::host::{Clock, HOUR, YEAR};
+use super::host::{HOUR, YEAR};
 use super::rules::{Rule, Rules};
 use super::state::{Action, State};
 use super::write::{Kind, Write, order};
+use crate::search::pairs;
 
 /// Hosts that still send after this many passes over all pairs are considered livelocked.
 const MAX_PASSES: u32 = 12;
@@ -87,21 +88,23 @@ fn hidden_by_stub(mut state: State) -> Option<(String, State)> {
     if let Some(stub) = stubs.find(is_lacking) {
         return Some((format!("the {stub} does not reach every host"), state));
     }
-    let is_held = |value: &Write| hosts.iter().any(|host| host.held.contains(&Some(*value)));
-    let mut timed = hosts.iter().filter(|host| !matches!(host.clock, Clock::Unset(_)));
-    let hidden = timed.find_map(|host| {
-        let stubs = host.held.into_iter().flatten().filter(|held| held.kind == Kind::Stub);
-        stubs.map(Write::origin).filter(is_held).find(|value| host.shows(Some(*value)))
-    });
-    Some((format!("a stub keeps {} from a host at which it is live", hidden?), state))
+    let is_held = |value| hosts.iter().any(|host| host.held.contains(&Some(value)));
+    for host in hosts {
+        for write in host.held.into_iter().flatten() {
+            let value = write.origin();
+            if host.is_early_stub(write) && is_held(value) {
+                let why = format!("a stub keeps {value} from a host at which it is live");
+                return Some((why, state));
+            }
+        }
+    }
+    None
 }
 
 /// Runs one round between each pair of hosts. Returns the number of writes sent.
 fn pass(state: &mut State, form: Form, backwards: bool) -> Result<u32, String> {
     let State { config, rules, .. } = *state;
-    let hosts = config.clocks.len() as u8;
-    let mut pairs: Vec<(u8, u8)> =
-        (0..hosts).flat_map(|a| (a + 1..hosts).map(move |b| (a, b))).collect();
+    let mut pairs = Vec::from_iter(pairs(0..config.clocks.len() as u8).filter(|(a, b)| a < b));
     let mut keys: Vec<usize> = (0..config.keys.into()).collect();
     if backwards {
         pairs.reverse();

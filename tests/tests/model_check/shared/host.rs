@@ -114,7 +114,7 @@ impl Host {
     }
 
     /// Returns whether this is the stub of a value that is live by this host's clock.
-    fn is_early_stub(&self, write: Write) -> bool {
+    pub(crate) fn is_early_stub(&self, write: Write) -> bool {
         let has_clock = !matches!(self.clock, Clock::Unset(_));
         write.kind == Kind::Stub && has_clock && self.shows(Some(write.origin()))
     }
