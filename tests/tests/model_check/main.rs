@@ -8,7 +8,7 @@
 //! * `state.rs` and `actions.rs` define the state machine, and `configs.rs` bounds it.
 //! * `invariants.rs` checks safety after every step, and `converge.rs` checks liveness.
 //! * `guards.rs` names the conditions in the rules, and `necessity.rs` shows that they are needed.
-//! * `schedules.rs` replays known bugs of other systems.
+//! * `schedules.rs` shows results and limits of the rules that no invariant states.
 //!
 //! `cargo test -p plasmid-tests --test model_check -- --include-ignored` visits over ten million
 //! states. With `--skip deep::`, it visits about two million.

@@ -1,7 +1,6 @@
-//! Hand-written sequences of actions. Most replay a bug of another system, once with all guards and
-//! once without the guard that prevents it. The rest show the limits of the rules.
+//! Fixed sequences of actions, for results and limits of the rules that no invariant states.
 
-use crate::actions::Action::{Compact, Delete, Deliver, Die, Entry, Evict, Restart, Set};
+use crate::actions::Action::{Compact, Die, Evict, Set};
 use crate::actions::{Action, Config, Counts, Discovery};
 use crate::configs::SMALL;
 use crate::guards::{Guard, Rules};
@@ -16,17 +15,7 @@ use crate::state::State;
 /// Four hosts: the owner W, and A, B and C.
 const FOUR: Config = Config {
     hosts: 4,
-    late: 2,
-    widths: &[Narrow, Wide],
-    counts: Counts {
-        sets: 3,
-        deletes: 1,
-        compacts: 1,
-        restarts: 1,
-        deaths: 1,
-        evictions: 1,
-        ..Counts::NONE
-    },
+    counts: Counts { sets: 3, compacts: 1, deaths: 1, evictions: 1, ..Counts::NONE },
     ..SMALL
 };
 
@@ -40,14 +29,10 @@ const fn update(from: u8, to: u8, width: Width) -> Action {
     Action::Update(from, to, Discovery::DIGEST, width)
 }
 
-/// Returns the digest line of a copy.
-fn digest(copy: &Replica) -> Request {
-    Request::of(A, copy, Form::Digest, Rules::ALL)
-}
-
 /// Returns the next narrow delta that the owner sends to `reader`.
 fn next_delta(own: &Replica, reader: &Replica) -> Option<Delta> {
-    let theirs = read(own, &digest(reader), Reading::Exact, Rules::ALL)?;
+    let digest = Request::of(A, reader, Form::Digest, Rules::ALL);
+    let theirs = read(own, &digest, Reading::Exact, Rules::ALL)?;
     answer(own, &theirs, Narrow, Rules::ALL)
 }
 
@@ -61,139 +46,16 @@ fn play(steps: &[Action], rules: Rules) -> State<'static> {
     state
 }
 
-/// Asserts that the hosts get in sync, for both orders of rounds.
-fn assert_converges(mut state: State) {
-    assert_eq!(state.converge(), Ok(()), "{}", state.host_lines().concat());
-}
-
-/// Lets all live hosts gossip for long enough to reach a fixed point, and prints their copies.
-fn gossip(state: &mut State) {
-    for _ in 0..40 {
-        for from in u8::from(!state.alive)..4 {
-            for to in (u8::from(!state.alive)..4).filter(|to| *to != from) {
-                // Ignore violations, because callers check only the final state.
-                let _ = state.step(update(from, to, Narrow));
-                if state.evictions_received[from as usize] > state.evictions_received[to as usize] {
-                    let _ = state.step(Entry(from, to));
-                }
-            }
-        }
-    }
-    print!("{}", state.host_lines().concat());
-}
-
-/// The schedule of quickwit-oss/chitchat#110. C holds the key b. While C is offline, the owner
-/// deletes b and removes the tombstone. Then C gossips with A, whose catch-up has not reached b
-/// yet.
-const ZOMBIE: [Action; 7] = [
-    Set(0),
-    Set(1),
-    update(W, C, Wide),
-    Delete(1),
-    Compact(3),
-    update(W, A, Narrow),
-    update(C, A, Narrow),
-];
-
-#[test]
-fn a_zombie_key_does_not_come_back() {
-    let mut state = play(&ZOMBIE, Rules::ALL);
-    assert_eq!(state.copies[A as usize].shown(1), 0, "C has missed the compaction");
-    assert_converges(state);
-    gossip(&mut state);
-    for copy in state.copies {
-        assert_eq!((copy.shown(0), copy.shown(1), copy.max_version), (1, 0, 4));
-    }
-}
-
-#[test]
-fn without_rule_2_the_zombie_key_stays() {
-    let rules = Rules::without(&[Guard::MissedSendsNothing, Guard::MissedIsRefused]);
-    let mut state = play(&ZOMBIE, rules);
-    gossip(&mut state);
-    let own = state.copies[W as usize];
-    assert_eq!(own.shown(1), 0);
-    assert_eq!(state.copies[A as usize].shown(1), 2, "b is back at A");
-    for copy in state.copies {
-        assert!(digest(&copy) == digest(&own), "all digests are equal, so nothing repairs it");
-    }
-}
-
-/// The schedule of scylladb/scylladb#14991. A node is removed, and a peer that missed the removal
-/// reintroduces it at the other hosts, over and over.
-const REMOVED: [Action; 8] = [
-    Set(0),
-    update(W, A, Wide),
-    update(W, B, Wide),
-    Action::UpdateLate(B, C, Discovery::DIGEST, Wide),
-    Die,
-    Evict,
-    update(A, C, Wide),
-    Deliver(0, C),
-];
-
-#[test]
-fn a_removed_node_does_not_come_back() {
-    let mut state = play(&REMOVED, Rules::ALL);
-    assert_converges(state);
-    gossip(&mut state);
-    for host in [A, B, C] {
-        assert!(state.copies[host as usize].evicted);
-        let mut later = state;
-        later.step(Deliver(0, host)).expect("the late message violates nothing");
-        assert!(later == state, "the late message changes nothing");
-    }
-}
-
-#[test]
-fn if_evictions_have_no_rank_a_removed_node_keeps_coming_back() {
-    let rules = Rules::without(&[Guard::EvictionOutranks]);
-    let mut state = play(&REMOVED[..7], rules);
-    let mut returns = 0;
-    for _ in 0..100 {
-        for (from, to) in [(B, A), (C, B), (A, C)] {
-            let before = state.copies[to as usize];
-            let _ = state.step(update(from, to, Narrow));
-            returns += u32::from(before.evicted && !state.copies[to as usize].evicted);
-        }
-    }
-    assert!(returns >= 30, "it came back {returns} times");
-}
-
-/// A live owner that learns of its eviction rejoins in a higher generation.
+/// A live owner that learns of its eviction rejoins in a higher generation, and keeps its map.
 #[test]
 fn an_evicted_participant_that_is_alive_comes_back() {
     let steps = [Set(0), update(W, A, Wide), Evict, update(A, B, Wide), update(B, W, Wide), Set(1)];
     let mut state = play(&steps, Rules::ALL);
-    assert_converges(state);
-    gossip(&mut state);
+    state.converge().expect("the hosts get in sync");
     for copy in state.copies {
         let shown = (copy.generation, copy.evicted, copy.shown(0), copy.shown(1));
         assert_eq!(shown, (3, false, 1, 2));
     }
-}
-
-/// W writes a@1 and b@2, restarts without its state, and writes a@1 again.
-const RESTARTED: [Action; 6] =
-    [Set(0), Set(1), update(W, A, Wide), Restart, Set(0), update(A, B, Wide)];
-
-#[test]
-fn a_restart_with_the_same_id_replaces_the_old_copies() {
-    let mut state = play(&RESTARTED, Rules::ALL);
-    assert_converges(state);
-    gossip(&mut state);
-    for copy in state.copies {
-        assert_eq!((copy.generation, copy.shown(0), copy.shown(1)), (3, 1, 0));
-    }
-}
-
-#[test]
-fn without_generations_old_copies_survive_a_restart() {
-    let rules = Rules::without(&[Guard::Generations]);
-    let mut state = play(&RESTARTED, rules);
-    gossip(&mut state);
-    assert_eq!(state.copies[W as usize].shown(1), 0);
-    assert_eq!(state.copies[A as usize].shown(1), 2, "A still has the old b");
 }
 
 /// Lets a copy catch up with narrow deltas while the owner compacts every `pause` rounds, each time
@@ -254,13 +116,12 @@ fn without_its_owner_a_copy_may_never_catch_up() {
         Die,
     ];
     let mut state = play(&steps, Rules::ALL);
-    gossip(&mut state);
+    state.converge().expect("the hosts stop changing");
     assert!(state.copies[A as usize].catch_up.is_some());
     assert_eq!((state.copies[A as usize].shown(1), state.copies[B as usize].shown(1)), (2, 0));
     state.step(Evict).expect("an eviction violates nothing");
     assert!(!state.copies[B as usize].evicted);
-    assert_converges(state);
-    gossip(&mut state);
+    state.converge().expect("the hosts stop changing");
     assert!([A, B, C].iter().all(|host| state.copies[*host as usize].evicted));
 }
 
