@@ -3,7 +3,7 @@
 mod builds;
 mod code;
 mod docs;
-mod files;
+pub(crate) mod files;
 mod imports;
 mod platforms;
 mod reports;

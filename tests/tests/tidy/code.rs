@@ -1,15 +1,8 @@
 //! Checks the rules for source files: banned constructs, long lines and imports.
 
-use std::process::Command;
-use std::{env, fs};
-
-use crate::tidy::files::{File, root, sources};
+use crate::tidy::files::{File, read, sources, sources_in};
 
 const MAX_COLUMNS: usize = 100;
-
-fn core_sources() -> Vec<File> {
-    sources().into_iter().filter(|file| file.name.starts_with("core/src/")).collect()
-}
 
 /// Fails with a list of the lines for which `is_wrong` is true.
 fn check(files: &[File], rule: &str, is_wrong: impl Fn(&File, &str) -> bool) {
@@ -26,7 +19,7 @@ fn check(files: &[File], rule: &str, is_wrong: impl Fn(&File, &str) -> bool) {
 
 #[test]
 fn the_core_does_no_io_and_has_no_unsafe() {
-    let files = core_sources();
+    let files = sources_in("core/src/");
     let banned = [
         concat!("un", "safe "),
         "std::time",
@@ -43,9 +36,8 @@ fn the_core_does_no_io_and_has_no_unsafe() {
     check(&files, "the core has no I/O, no clock and no random numbers", |_, line| {
         banned.iter().any(|word| line.contains(word))
     });
-    let root =
-        files.iter().find(|file| file.name == "core/src/lib.rs").expect("the root of the crate");
-    assert!(root.text.contains("#![no_std]") && root.text.contains("#![forbid(unsafe_code)]"));
+    let root = read("core/src/lib.rs");
+    assert!(root.contains("#![no_std]") && root.contains("#![forbid(unsafe_code)]"));
 }
 
 #[test]
@@ -73,16 +65,21 @@ fn only_the_listed_files_contain_unsafe_code() {
 
 #[test]
 fn modules_of_the_core_import_from_the_module_that_defines_a_name() {
-    check(&core_sources(), "import from the module that defines the name", |file, line| {
-        let imported = line.trim_start().strip_prefix("use crate::");
-        let is_root = imported.is_some_and(|name| name.starts_with(|c: char| !c.is_lowercase()));
-        is_root && file.name != "core/src/lib.rs"
-    });
+    check(
+        &sources_in("core/src/"),
+        "import from the module that defines the name",
+        |file, line| {
+            let imported = line.trim_start().strip_prefix("use crate::");
+            let is_root =
+                imported.is_some_and(|name| name.starts_with(|c: char| !c.is_lowercase()));
+            is_root && file.name != "core/src/lib.rs"
+        },
+    );
 }
 
 #[test]
 fn the_parts_of_the_core_extend_neither_the_host_nor_its_state() {
-    let mut files = core_sources();
+    let mut files = sources_in("core/src/");
     files.retain(|file| !file.name.contains("/deprecated/"));
     let homes = [
         ("impl Host ", "host/ internal.rs stream.rs persist/snapshot.rs"),
@@ -156,42 +153,4 @@ fn no_test_in_rust_skips_itself() {
         let is_test = file.name.ends_with(".rs") && !file.name.starts_with("benches/");
         is_test && line.contains(concat!("\"SKIP", "PED: ")) && !line.contains("ignore = ")
     });
-}
-
-#[test]
-fn every_crate_contains_the_licence() {
-    let licence = fs::read(root().join("LICENSE")).expect("the licence");
-    let parents = [root(), root().join("deprecated")];
-    let entries = parents.iter().flat_map(|parent| fs::read_dir(parent).expect("a directory"));
-    let directories = entries.map(|entry| entry.expect("a file").path());
-    let crates: Vec<_> =
-        directories.filter(|directory| directory.join("Cargo.toml").exists()).collect();
-    assert!(crates.len() >= 7, "only {} crates were found", crates.len());
-    for directory in crates {
-        let name = directory.display();
-        assert!(fs::read(directory.join("LICENSE")).is_ok_and(|text| text == licence), "{name}");
-        let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-        let output = Command::new(cargo)
-            .args(["package", "--list", "--allow-dirty", "--offline"])
-            .current_dir(&directory)
-            .output()
-            .expect("cargo");
-        let packaged = String::from_utf8_lossy(&output.stdout);
-        assert!(packaged.lines().any(|file| file == "LICENSE"), "{name}: {output:?}");
-    }
-}
-
-/// Builds the core for a bare-metal target. `CC=false` makes any use of a C compiler fail.
-#[test]
-#[ignore = "needs `rustup target add thumbv7m-none-eabi`"]
-fn the_core_builds_without_std_and_without_a_c_compiler() {
-    const TARGET: &str = "thumbv7m-none-eabi";
-    let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let output = Command::new(cargo)
-        .args(["check", "--quiet", "-p", "plasmid-core", "--target", TARGET])
-        .env("CC", "false")
-        .current_dir(root())
-        .output()
-        .expect("cargo");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }

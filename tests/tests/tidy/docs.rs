@@ -3,9 +3,7 @@
 //! A code block after a marker such as `<!-- examples/member.py -->` is a copy of that file.
 //! `UPDATE=1` refreshes these copies.
 
-use std::{env, fs};
-
-use crate::tidy::files::{File, documents, read, root, sources};
+use crate::tidy::files::{File, assert_current, documents, read, root, sources};
 
 const MARKER: &str = "\n<!-- ";
 
@@ -31,10 +29,7 @@ fn marked_code_blocks_equal_their_files() {
             let (_, after) = rest.split_once("```\n").expect("the code block ends");
             expected += &format!("{MARKER}{path} -->\n{fence}\n{}```\n{after}", read(path));
         }
-        if text != expected {
-            assert!(env::var_os("UPDATE").is_some(), "{name} has old code: run with UPDATE=1");
-            fs::write(root().join(name), expected).expect("a writable document");
-        }
+        assert_current(&name, &expected);
     }
 }
 

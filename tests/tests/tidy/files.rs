@@ -1,7 +1,7 @@
 //! Reads the files of the repository, except for build outputs and hidden files.
 
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 pub(crate) struct File {
     /// The path from the root of the repository, with slashes.
@@ -16,6 +16,18 @@ pub(crate) fn root() -> PathBuf {
 /// Returns the text of one file.
 pub(crate) fn read(name: &str) -> String {
     fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
+/// Asserts that a document has the text `expected`. `UPDATE=1` rewrites it instead.
+pub(crate) fn assert_current(name: &str, expected: &str) {
+    if read(name) != expected {
+        assert!(env::var_os("UPDATE").is_some(), "{name} is outdated: run with UPDATE=1");
+        fs::write(root().join(name), expected).expect("a writable document");
+    }
+}
+
+pub(crate) fn sources_in(directory: &str) -> Vec<File> {
+    sources().into_iter().filter(|file| file.name.starts_with(directory)).collect()
 }
 
 pub(crate) fn sources() -> Vec<File> {

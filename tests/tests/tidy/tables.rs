@@ -1,10 +1,8 @@
 //! Checks the tables of the guide that come from the code. `UPDATE=1` rewrites them.
 
-use std::{env, fs};
-
 use plasmid::{Node, OptionInfo, OptionType, Settings};
 
-use crate::tidy::files::{read, root};
+use crate::tidy::files::{assert_current, read};
 
 const OPTIONS: &str = "docs/reference/options.md";
 
@@ -15,11 +13,7 @@ fn check_table(name: &str, head: &str, rows: impl Iterator<Item = String>) {
     let after = rest.find("\n\n").map_or("", |end| &rest[end + 1..]);
     let rule = "|---".repeat(head.matches('|').count() - 1);
     let rows: String = rows.map(|row| row + "\n").collect();
-    let expected = format!("{before}{head}\n{rule}|\n{rows}{after}");
-    if text != expected {
-        assert!(env::var_os("UPDATE").is_some(), "{name} has an old table: run with UPDATE=1");
-        fs::write(root().join(name), expected).expect("a writable document");
-    }
+    assert_current(name, &format!("{before}{head}\n{rule}|\n{rows}{after}"));
 }
 
 fn type_of(option: &OptionInfo) -> String {

@@ -1,8 +1,6 @@
 //! Every section and every rule of the wire format has a vector.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::path::Path;
 
 use plasmid_core::wire::Message;
 use plasmid_tests::craft::sections;
@@ -11,6 +9,7 @@ use plasmid_tests::fuzz::{grammar, host};
 use syn::{Expr, ExprLit, Item, Lit};
 
 use super::files::{bytes, number, vectors};
+use crate::tidy::files::{File, sources_in};
 
 /// Returns the name of each constant in the library's module `tag`, by its value.
 fn tags_of_the_library() -> BTreeMap<u64, String> {
@@ -71,13 +70,12 @@ fn every_section_has_a_vector_and_a_grammar() {
 fn every_rule_of_the_decoder_has_a_vector() {
     let vectors = vectors("refused.json");
     let has = |rule: &str| vectors.iter().any(|vector| vector["rule"] == rule);
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../core/src/wire");
     let mut rules = 0;
-    for source in sources(&directory) {
+    for File { text, .. } in sources_in("core/src/wire/") {
         let named =
-            source.split("Malformed(").skip(1).filter(|after| after.trim_start().starts_with('"'));
+            text.split("Malformed(").skip(1).filter(|after| after.trim_start().starts_with('"'));
         // Match calls of `require(condition, "the rule")`, but not the function's definition.
-        let required = source.split("require(").skip(1).filter(|after| !after.starts_with("holds"));
+        let required = text.split("require(").skip(1).filter(|after| !after.starts_with("holds"));
         for after in named.chain(required) {
             let rule = after.split('"').nth(1).expect("a rule in quotes");
             assert!(has(rule), "no vector in refused.json breaks the rule: {rule}");
@@ -85,16 +83,4 @@ fn every_rule_of_the_decoder_has_a_vector() {
         }
     }
     assert!(rules >= 40, "only {rules} rules were found in the sources");
-}
-
-/// Returns the contents of all files below a directory.
-fn sources(directory: &Path) -> Vec<String> {
-    let entries = fs::read_dir(directory).expect("the sources of the wire format");
-    let paths = entries.map(|entry| entry.expect("an entry").path());
-    paths
-        .flat_map(|path| match path.is_dir() {
-            true => sources(&path),
-            false => vec![fs::read_to_string(path).expect("text")],
-        })
-        .collect()
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use plasmid_core::wire::{self, Cell, Message};
 use plasmid_core::{Config, Host, Process};
 use plasmid_tests::craft::{Craft, EVICTED, set, sketch, tag, updates};
-use plasmid_tests::sketches::{Ahead, Copy, MAX_CELLS, fold};
+use plasmid_tests::sketches::{MAX_CELLS, fold};
 use serde_json::Value;
 
 use super::files::{bytes, number, text, vectors};
@@ -18,13 +18,6 @@ type CopyState = (Vec<u8>, u64, u64);
 
 /// The id, generation and version of the host under test.
 const OWN: (&[u8], u64, u64) = (b"me", 5, 2);
-
-fn copies(cluster: u64, held: &[CopyState]) -> Vec<Copy> {
-    let copy = |(id, generation, version): &CopyState| {
-        (wire::short_id(cluster, id), *generation, *version)
-    };
-    held.iter().map(copy).collect()
-}
 
 fn held_in(copies: &Value) -> Vec<CopyState> {
     let copies = copies.as_array().expect("copies").iter();
@@ -133,22 +126,15 @@ fn check_difference(vector: &Value) {
     let answer = answer_within(&mut host, &syn, BUDGET);
     let answer = Message::decode(&answer).expect("a valid message");
 
-    let mine: BTreeMap<u64, (u64, u64)> = copies(cluster, &mine)
-        .into_iter()
-        .map(|(short, generation, version)| (short, (generation, version)))
-        .collect();
-    let ahead = vector["differences"].as_array().expect("differences").iter();
-    let ahead = ahead.map(|one| -> Ahead {
-        let by = |field: &str| one[field].as_i64().expect("a number");
-        let short = u64::from_str_radix(text(one, "short_id"), 16).expect("hex");
-        (short, by("generation"), by("version"))
-    });
     let (mut sent, mut wanted) = (BTreeSet::new(), BTreeSet::new());
-    for (short, generation, version) in ahead {
-        let mine = mine.get(&short).copied().unwrap_or_default();
+    for difference in vector["differences"].as_array().expect("differences") {
+        let short = u64::from_str_radix(text(difference, "short_id"), 16).expect("hex");
+        let copy = mine.iter().find(|(id, ..)| wire::short_id(cluster, id) == short);
+        let mine = copy.map_or((0, 0), |(_, generation, version)| (*generation, *version));
+        let ahead = |field: &str| difference[field].as_i64().expect("a number");
         let theirs = (
-            mine.0.checked_add_signed(generation).expect("a generation"),
-            mine.1.checked_add_signed(version).expect("a version"),
+            mine.0.checked_add_signed(ahead("generation")).expect("a generation"),
+            mine.1.checked_add_signed(ahead("version")).expect("a version"),
         );
         let from = |other: (u64, u64), of: (u64, u64)| if other.0 == of.0 { other.1 } else { 0 };
         if mine > theirs {
