@@ -6,8 +6,6 @@ use std::collections::BTreeMap;
 use plasmid_core::Config;
 use plasmid_core::wire::Cell;
 
-use crate::checksum;
-
 /// The tags of sections.
 pub mod tag {
     /// The initiator only wants to receive.
@@ -93,6 +91,11 @@ pub fn varint(mut value: u64) -> Vec<u8> {
     out
 }
 
+/// Encodes several numbers as varints.
+pub fn varints(values: &[u64]) -> Vec<u8> {
+    values.iter().flat_map(|value| varint(*value)).collect()
+}
+
 /// Prefixes `bytes` with their length as a varint.
 pub fn prefixed(bytes: &[u8]) -> Vec<u8> {
     [&varint(bytes.len() as u64), bytes].concat()
@@ -104,9 +107,13 @@ pub fn answering() -> Config {
     Config { pad_datagrams: false, ..Config::default() }
 }
 
-/// A message under construction.
+/// A message under construction, in parts that a search can remove one by one.
 #[derive(Clone)]
-pub struct Craft(Vec<u8>);
+pub struct Craft {
+    head: Vec<u8>,
+    /// The parts of each body, by tag.
+    sections: BTreeMap<u64, Vec<Vec<u8>>>,
+}
 
 impl Craft {
     /// Starts a message from the sender `x`, with generation 1 and nonce 0. `kind` is 1 for a Syn,
@@ -117,31 +124,44 @@ impl Craft {
 
     /// Like [`Craft::new`], with the given sender.
     pub fn from(kind: u8, cluster: u64, id: &[u8], generation: u64, nonce: u64) -> Craft {
-        let head = Craft::raw(&[1, kind]).then(&cluster.to_be_bytes()).then(&prefixed(id));
-        head.then(&varint(generation)).then(&nonce.to_be_bytes())
+        let (cluster, nonce) = (cluster.to_be_bytes(), nonce.to_be_bytes());
+        let head = [&[1, kind][..], &cluster, &prefixed(id), &varint(generation), &nonce].concat();
+        Craft { head, sections: BTreeMap::new() }
     }
 
-    /// Starts a message with `bytes` instead of a header.
-    pub fn raw(bytes: &[u8]) -> Craft {
-        Craft(bytes.to_vec())
+    /// Appends a part to the body of a section.
+    pub fn add(&mut self, tag: u64, part: Vec<u8>) {
+        self.sections.entry(tag).or_default().push(part);
     }
 
-    /// Appends raw bytes.
-    pub fn then(mut self, bytes: &[u8]) -> Craft {
-        self.0.extend_from_slice(bytes);
+    /// Adds a section.
+    pub fn section(mut self, tag: u64, body: &[u8]) -> Craft {
+        self.add(tag, body.to_vec());
         self
     }
 
-    /// Appends a section.
-    pub fn section(self, tag: u64, body: &[u8]) -> Craft {
-        self.then(&varint(tag)).then(&prefixed(body))
+    /// Encodes the message, with its sections in the order of their tags.
+    pub fn finish(&self) -> Vec<u8> {
+        let mut bytes = self.head.clone();
+        for (tag, parts) in &self.sections {
+            bytes.extend([varint(*tag), prefixed(&parts.concat())].concat());
+        }
+        bytes.extend(crc32c::crc32c(&bytes).to_le_bytes());
+        bytes
     }
 
-    /// Appends the checksum, and returns the message.
-    pub fn finish(mut self) -> Vec<u8> {
-        self.0.extend_from_slice(&[0; 4]);
-        checksum::fix_checksum(&mut self.0);
-        self.0
+    /// Returns the variants of this message that lack one part. Some of them are malformed.
+    pub fn smaller(&self) -> Vec<Craft> {
+        let mut all = Vec::new();
+        for (tag, parts) in &self.sections {
+            for part in 0..parts.len() {
+                let mut less = self.clone();
+                less.sections.entry(*tag).or_default().remove(part);
+                less.sections.retain(|_, parts| !parts.is_empty());
+                all.push(less);
+            }
+        }
+        all
     }
 }
 
@@ -156,20 +176,15 @@ pub fn digest_of_range(first: u64, last: u64, lines: &[(u64, u64, u64)]) -> Vec<
     [vec![1], range, digest_lines(first, lines)].concat()
 }
 
-/// Encodes digest lines, each relative to the previous one.
+/// Encodes digest lines. The short id and the generation are relative to the previous line.
 fn digest_lines(first: u64, lines: &[(u64, u64, u64)]) -> Vec<u8> {
-    let mut before = (first, 0);
-    let lines = lines.iter().flat_map(|(short, generation, max_version)| {
-        let (last, older) = std::mem::replace(&mut before, (*short, *generation));
-        digest_line(short.wrapping_sub(last) / STEP, generation ^ older, *max_version)
-    });
-    lines.collect()
-}
-
-/// Encodes a digest line. `gap` is the distance from the previous short id divided by 16, and
-/// `generation` is XORed with the previous generation.
-pub fn digest_line(gap: u64, generation: u64, max_version: u64) -> Vec<u8> {
-    [varint(gap), varint(generation), varint(max_version)].concat()
+    let (mut last_short, mut last_generation, mut bytes) = (first, 0, Vec::new());
+    for &(short, generation, version) in lines {
+        let gap = short.wrapping_sub(last_short) / STEP;
+        bytes.extend(varints(&[gap, generation ^ last_generation, version]));
+        (last_short, last_generation) = (short, generation);
+    }
+    bytes
 }
 
 /// Encodes a want. Each line is a short id and the version that the sender holds.
@@ -199,20 +214,6 @@ pub fn push(flags: u8, direct: &[u64]) -> Vec<u8> {
     [flags].into_iter().chain(direct.iter().flat_map(|short| short.to_be_bytes())).collect()
 }
 
-/// Encodes a [`tag::QUESTION`] section. `cell` is an encoded [`cell`].
-pub fn question(number: u64, flags: u8, cell: &[u8], members: &[u64]) -> Vec<u8> {
-    let members = Vec::from_iter(members.iter().flat_map(|short| short.to_be_bytes()));
-    [&varint(number)[..], &[flags], cell, &members].concat()
-}
-
-/// Encodes a [`tag::RECEIPT`] section. Each line is a member, its verdict and the subject.
-pub fn receipt(number: u64, flags: u8, lines: &[(u64, u8, u64)]) -> Vec<u8> {
-    let lines = lines.iter().flat_map(|(member, verdict, subject)| {
-        [&member.to_be_bytes()[..], &[*verdict], &subject.to_be_bytes()].concat()
-    });
-    varint(number).into_iter().chain([flags]).chain(lines).collect()
-}
-
 /// Encodes the start of a [`tag::LEDGER`] section. A [`page`] can follow.
 pub fn outline(checksum: u64, count: u64) -> Vec<u8> {
     [&checksum.to_be_bytes()[..], &varint(count)].concat()
@@ -226,11 +227,6 @@ pub fn page(forgotten: u64, nonce: u64) -> Vec<u8> {
 /// Encodes a span of a ledger.
 pub fn span(key: u64, writer: u64, from: u64, to: u64) -> Vec<u8> {
     [&key.to_be_bytes()[..], &writer.to_be_bytes(), &varint(from), &varint(to - from)].concat()
-}
-
-/// Encodes a line of a [`tag::OBJECTIONS`] section.
-pub fn objection(key: u64, version: u64, before: u64, after: u64) -> Vec<u8> {
-    [&key.to_be_bytes()[..], &varint(version), &varint(before), &varint(after)].concat()
 }
 
 /// Encodes a sketch.
@@ -293,11 +289,11 @@ impl ParticipantDelta {
 
     /// Marks the id as a shared key.
     pub fn shared(self) -> ParticipantDelta {
-        self.option(SHARED_PART, b"")
+        self.option(16, b"")
     }
 
     /// Adds an optional part with the flag bit `part` and the content `bytes`.
-    pub fn option(mut self, part: u8, bytes: &[u8]) -> ParticipantDelta {
+    fn option(mut self, part: u8, bytes: &[u8]) -> ParticipantDelta {
         self.parts |= part;
         self.options.extend_from_slice(bytes);
         self
@@ -310,37 +306,21 @@ impl ParticipantDelta {
     }
 }
 
-/// Encodes the progress of a catch-up.
-pub fn catch_up(compacted_to: u64, checked_to: u64, check_until: u64) -> Vec<u8> {
-    [varint(compacted_to), varint(checked_to), varint(check_until)].concat()
-}
-
-/// Encodes a keep list. `progress` holds the arguments of [`catch_up`], `end` is the last version
-/// covered, and `gaps` are the distances between the listed versions.
+/// Encodes a keep list. `progress` is (`compacted_to`, `checked_to`, `check_until`), `end` is the
+/// last version covered, and `gaps` are the distances between the listed versions.
 pub fn keep_list(progress: (u64, u64, u64), end: u64, gaps: &[u64]) -> Vec<u8> {
-    let gaps = gaps.iter().flat_map(|gap| varint(*gap)).collect();
-    [catch_up(progress.0, progress.1, progress.2), varint(end), gaps].concat()
+    [varints(&[progress.0, progress.1, progress.2, end]), varints(gaps)].concat()
 }
 
 /// Encodes a line of a [`tag::CATCH_UP`] section.
 pub fn catch_up_line(short: u64, progress: (u64, u64, u64)) -> Vec<u8> {
-    [&short.to_be_bytes()[..], &catch_up(progress.0, progress.1, progress.2)].concat()
-}
-
-/// Encodes a line of a [`tag::FRAGMENTS`] section: the sender holds `len` bytes of an update.
-pub fn fragment_line(short: u64, version: u64, len: u64) -> Vec<u8> {
-    [&short.to_be_bytes()[..], &varint(version), &varint(len)].concat()
+    [&short.to_be_bytes()[..], &varints(&[progress.0, progress.1, progress.2])].concat()
 }
 
 /// Encodes a line of a [`tag::HEARD`] section: the participant was alive `age_ms` ago.
 pub fn heard_line(short: u64, generation: u16, age_ms: u64, version: u64) -> Vec<u8> {
     let generation = generation.to_be_bytes();
     [&short.to_be_bytes()[..], &generation, &varint(age_ms), &varint(version)].concat()
-}
-
-/// Encodes a [`tag::REFUSED`] section: the clock of `writer` is `ahead_ms` ahead.
-pub fn refused(writer: &[u8], ahead_ms: u64) -> Vec<u8> {
-    [prefixed(writer), varint(ahead_ms)].concat()
 }
 
 /// Encodes the value in the entry of a shared key. `has_value` is 1 for a set and 0 for a delete.
@@ -392,13 +372,16 @@ pub fn card(version: u64, text: &[u8]) -> Vec<u8> {
     entry(version, 7, text)
 }
 
-/// The flag bit that marks the id of a participant delta as a shared key.
-pub const SHARED_PART: u8 = 16;
-
 /// Encodes the entry of a shared key. `end_ms` is its expiry time, or 0 for none.
 pub fn shared(version: u64, writer: &[u8], end_ms: u64, value: Option<&[u8]>) -> Vec<u8> {
     let stored = shared_value(value.is_some().into(), end_ms, writer, value.unwrap_or_default());
     set(version, b"=", &stored)
+}
+
+/// Encodes a participant delta in which `p` sets or deletes a shared key.
+pub fn shared_write(key: &[u8], version: u64, end_ms: u64, value: Option<&[u8]>) -> Vec<u8> {
+    let entry = shared(version, b"p", end_ms, value);
+    ParticipantDelta::new(key, 0, 0, version).entries(&entry).shared().finish()
 }
 
 /// Returns the bodies of the sections of a valid message, by tag.

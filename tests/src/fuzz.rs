@@ -9,7 +9,6 @@ pub mod choices;
 pub mod connection;
 pub mod corpus;
 pub mod file;
-pub mod forgery;
 pub mod gossiper;
 pub mod grammar;
 pub mod host;

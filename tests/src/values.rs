@@ -2,7 +2,7 @@
 
 use plasmid_core::{Host, wire};
 
-use crate::craft::{self, Craft, ParticipantDelta, prefixed, tag, varint};
+use crate::craft::{self, Craft, prefixed, tag, varint};
 
 /// The key that holds the stamp of a sender's last message.
 pub const MARKER: &[u8] = b"\0plasmidlast";
@@ -56,20 +56,12 @@ pub fn sets(id: &[u8], generation: u64, from: u64, pairs: &[(Vec<u8>, Vec<u8>)])
     craft::updates(id, generation, from, from + pairs.len() as u64, &Vec::from_iter(entries))
 }
 
-/// Encodes a participant delta in which `p` sets a shared key that expires at `end_ms`.
-pub fn shared_set(key: &[u8], value: &[u8], version: u64, end_ms: u64) -> Vec<u8> {
-    let entry = craft::shared(version, b"p", end_ms, Some(value));
-    ParticipantDelta::new(key, 0, 0, version).entries(&entry).shared().finish()
-}
-
 /// The expiry time of a delete by the upkeep of totals.
 pub const UPKEEP_END_MS: u64 = 1;
 
 /// Lets a host receive a write of a shared key that `p` has made at `time_ms`.
 pub fn receive_write(host: &mut Host, key: &[u8], value: Option<&[u8]>, time_ms: u64, end_ms: u64) {
-    let version = time_ms << 18;
-    let entry = craft::shared(version, b"p", end_ms, value);
-    let delta = ParticipantDelta::new(key, 0, 0, version).entries(&entry).shared().finish();
+    let delta = craft::shared_write(key, time_ms << 18, end_ms, value);
     let ack = Craft::new(3, wire::cluster_hash(&host.config().cluster)).section(tag::DELTA, &delta);
     host.receive(&ack.finish(), 1200).expect("a valid message");
 }

@@ -1,10 +1,11 @@
 //! A hostile peer's stream to a host. Every call checks what the host does.
 
-use plasmid_core::wire::{Cell, Kind, cluster_hash};
+use plasmid_core::wire::{Cell, Kind};
 use plasmid_core::{Control, Error, Exchange, Host, Mode, Pusher, Rounds, Stream};
 
-use crate::craft::{Craft, frames, more, number, prefixed, sketch, tag};
+use crate::craft::{frames, more, number, prefixed, sketch, tag};
 use crate::fuzz::checks::{self, Observed};
+use crate::kit::from;
 use crate::seal::open;
 
 /// The secret of a host that has one. Hostile peers know it, so that their messages are decrypted.
@@ -174,21 +175,15 @@ impl Connection {
 
     /// Opens a stream with pushes and receipts, on which `message` is in turn, unless its kind does
     /// not suit the role. Sends it. Returns the stream and the answers, unless the host refuses it.
-    pub fn deliver(
-        host: &mut Host,
-        role: Role,
-        message: &[u8],
-    ) -> Option<(Connection, Vec<Vec<u8>>)> {
+    pub fn deliver(host: &mut Host, role: Role, message: &[u8]) -> Option<(Self, Vec<Vec<u8>>)> {
         let mut connection = Connection::new(host, role, Rounds::Many, 0);
         connection.enable_push(host, true);
         connection.read(host);
         // Each of these messages makes the host request something, so that an Ack is due.
+        let noise = Cell { sum: 1, places: 2, checks: 3 };
         let opening = match role {
-            Role::Initiator(_) => {
-                Craft::new(2, cluster_hash(b"")).section(tag::MORE, &more(1, Some(0)))
-            }
-            _ => Craft::new(1, cluster_hash(b""))
-                .section(tag::SKETCH, &sketch(&[Cell { sum: 1, places: 2, checks: 3 }])),
+            Role::Initiator(_) => from(b"x", 2).section(tag::MORE, &more(1, Some(0))),
+            _ => from(b"x", 1).section(tag::SKETCH, &sketch(&[noise])),
         };
         let opening = opening.section(tag::FEATURES, &[5]).finish();
         if message.get(1) != opening.get(1) {

@@ -90,7 +90,7 @@ fn forge(pick: &mut Choices, net: &Network<Member>) -> Vec<Vec<u8>> {
     let (role, member) = (pick.u8(..4), hosts[0].view().short_id(&name(1)).to_be_bytes());
     let rest = if role == 2 { member.to_vec() } else { vec![pick.u8(..20)] };
     message.add(tag::CALL, [&[role], &token[..], &rest].concat());
-    let bytes = message.bytes();
+    let bytes = message.finish();
     if pick.bool() {
         return vec![bytes];
     }

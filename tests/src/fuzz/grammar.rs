@@ -10,10 +10,10 @@ use std::collections::BTreeSet;
 use plasmid_core::wire::{self, Cell, Kind};
 use plasmid_core::{Host, Status};
 
-use crate::craft::{self, Craft, EVICTED, ParticipantDelta, tag, varint};
+use crate::craft::{self, Craft, EVICTED, ParticipantDelta, prefixed, tag, varint, varints};
 use crate::fuzz::choices::Choices;
-use crate::fuzz::forgery::Forgery;
 use crate::fuzz::{mutate, seeds};
+use crate::kit::{cluster, short};
 use crate::sketches::{Copy, Salt};
 
 /// The participants that a message can invent. The [`seeds`] have the same ids.
@@ -39,7 +39,7 @@ const UNKNOWN_TAG: u64 = 1 << 20;
 
 /// Generates a Syn, a SynAck, an Ack or a push for a host that has no peers.
 pub fn message(pick: &mut Choices, receiver: &Host) -> Vec<u8> {
-    Grammar::new(pick, receiver, &[]).any().bytes()
+    Grammar::new(pick, receiver, &[]).any().finish()
 }
 
 /// The generator of one message.
@@ -71,7 +71,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
     }
 
     /// Generates a Syn, a SynAck, an Ack or a push.
-    pub fn any(&mut self) -> Forgery {
+    pub fn any(&mut self) -> Craft {
         match self.one_of(&[Some(Kind::Syn), Some(Kind::SynAck), Some(Kind::Ack), None]) {
             Some(kind) => self.in_round(kind),
             None => self.push(),
@@ -79,30 +79,27 @@ impl<'a, 'b> Grammar<'a, 'b> {
     }
 
     /// Generates a message of a round.
-    pub fn in_round(&mut self, kind: Kind) -> Forgery {
+    pub fn in_round(&mut self, kind: Kind) -> Craft {
         self.message(kind, false)
     }
 
     /// Generates a push. Some have the wrong kind, ask for an answer, or have a broken section.
-    pub fn push(&mut self) -> Forgery {
+    pub fn push(&mut self) -> Craft {
         let kind =
             if self.chance(16) { self.one_of(&[Kind::Syn, Kind::SynAck]) } else { Kind::Ack };
         self.message(kind, true)
     }
 
     /// Generates a message that only evicts a participant.
-    pub fn eviction(&mut self) -> Forgery {
-        let mut message = Forgery::new(Craft::new(3, cluster()));
-        message.add(tag::DELTA, self.announcement(self.victim, EVICTED));
-        message
+    pub fn eviction(&mut self) -> Craft {
+        Craft::new(3, cluster()).section(tag::DELTA, &self.announcement(self.victim, EVICTED))
     }
 
-    fn message(&mut self, kind: Kind, is_push: bool) -> Forgery {
+    fn message(&mut self, kind: Kind, is_push: bool) -> Craft {
         let is_visitor = self.chance(8);
         let sender = if is_visitor { VISITOR } else { self.id() };
         let (generation, nonce) = (self.generation(sender), self.pick.u64(..4));
-        let mut message =
-            Forgery::new(Craft::from(kind as u8, cluster(), sender, generation, nonce));
+        let mut message = Craft::from(kind as u8, cluster(), sender, generation, nonce);
         if kind == Kind::Syn && self.chance(4) {
             message.add(tag::PULL, Vec::new());
         } else if self.chance(3) == (kind == Kind::Syn) {
@@ -149,13 +146,13 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::SCOPE, is_visitor, 1, Self::scope),
             (tag::RATES, kind != Kind::Ack, 2, Self::rates),
             (tag::LASTING, !is_push, 2, |_| Vec::new()),
-            (tag::UNHEARD, !is_push, 8, Self::unheard),
+            (tag::UNHEARD, !is_push, 8, |it| it.id_list(32)),
             (tag::SWEPT, kind != Kind::Ack, 4, Self::swept),
             (tag::CALL, !is_push, 16, Self::call),
             (tag::AGES, true, 4, Self::ages),
             (tag::PART, !is_push, 4, Self::part),
             (tag::STAGE, !is_push, 16, |it| vec![it.pick.u8(..3)]),
-            (tag::FAILED, !is_push, 16, Self::unheard),
+            (tag::FAILED, !is_push, 16, |it| it.id_list(32)),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -504,7 +501,8 @@ impl<'a, 'b> Grammar<'a, 'b> {
 
     fn fragment_lines(&mut self) -> Vec<u8> {
         let line = |it: &mut Self, id: &[u8]| {
-            craft::fragment_line(short(id), it.version(id).max(1), it.number(10, MAX_VARINT).max(1))
+            let (version, len) = (it.version(id).max(1), it.number(10, MAX_VARINT).max(1));
+            [&short(id).to_be_bytes()[..], &varints(&[version, len])].concat()
         };
         self.about_some(line).concat()
     }
@@ -526,7 +524,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
 
     fn refused(&mut self) -> Vec<u8> {
         let writer = self.one_of(&[self.receiver.id(), self.victim]);
-        craft::refused(writer, self.number(1000, MAX_VARINT))
+        [prefixed(writer), varint(self.number(1000, MAX_VARINT))].concat()
     }
 
     // The sections that the decoder skips, and that a host reads later.
@@ -556,14 +554,15 @@ impl<'a, 'b> Grammar<'a, 'b> {
 
     fn question(&mut self) -> Vec<u8> {
         let (number, flags) = (self.number(1, MAX_VARINT), self.pick.u8(..));
-        craft::question(number, flags, &self.cells(1), &self.short_ids(256))
+        [varint(number), vec![flags], self.cells(1), self.id_list(256)].concat()
     }
 
     fn receipt(&mut self) -> Vec<u8> {
         let members = self.short_ids(256).into_iter();
         let (verdict, subject) = (self.pick.u8(..4), short(self.id()));
-        let lines = Vec::from_iter(members.map(|member| (member, verdict, subject)));
-        craft::receipt(self.number(1, MAX_VARINT), self.pick.u8(..), &lines)
+        let line = |it: u64| [&it.to_be_bytes()[..], &[verdict], &subject.to_be_bytes()].concat();
+        let (number, flags) = (self.number(1, MAX_VARINT), self.pick.u8(..));
+        [varint(number), vec![flags], members.flat_map(line).collect()].concat()
     }
 
     fn ledger(&mut self) -> Vec<u8> {
@@ -584,7 +583,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         self.lines(|it| {
             let (key, version) = it.shared_version();
             let (before, after) = (it.number(0, version.max(1)), it.number(0, MAX_VERSION));
-            craft::objection(shared(key), version, before, after)
+            [&shared(key).to_be_bytes()[..], &varints(&[version, before, after])].concat()
         })
     }
 
@@ -605,8 +604,8 @@ impl<'a, 'b> Grammar<'a, 'b> {
         [&[self.pick.u8(..2)][..], self.one_of(&keys)].concat()
     }
 
-    fn unheard(&mut self) -> Vec<u8> {
-        self.short_ids(32).into_iter().flat_map(u64::to_be_bytes).collect()
+    fn id_list(&mut self, max: u64) -> Vec<u8> {
+        self.short_ids(max).into_iter().flat_map(u64::to_be_bytes).collect()
     }
 
     fn swept(&mut self) -> Vec<u8> {
@@ -645,14 +644,6 @@ impl<'a, 'b> Grammar<'a, 'b> {
         let rates = [0, 1, 1 << 20, MAX_RATE, MAX_RATE, MAX_RATE + 1];
         [0; 2].map(|_| varint(self.one_of(&rates))).concat()
     }
-}
-
-fn cluster() -> u64 {
-    wire::cluster_hash(b"")
-}
-
-fn short(id: &[u8]) -> u64 {
-    wire::short_id(cluster(), id)
 }
 
 fn shared(key: &[u8]) -> u64 {

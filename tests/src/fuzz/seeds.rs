@@ -1,11 +1,10 @@
 //! Seed messages that give the host under test a copy in each possible state.
 
-use plasmid_core::wire;
-
 use crate::craft::{
-    self, Craft, EVICTED, ParticipantDelta, batch, compact, delete, keep_list, leave, set, tag,
+    EVICTED, ParticipantDelta, batch, compact, delete, keep_list, leave, set, shared_write, tag,
     updates,
 };
+use crate::kit;
 
 /// The generation of all participants.
 pub const GENERATION: u64 = 5;
@@ -36,8 +35,8 @@ pub fn messages() -> Vec<Vec<u8>> {
         updates(b"s", GENERATION, 0, 6, &sets(1..=6)),
         updates(b"t", GENERATION, 0, 4, &sets(1..=4)),
         delta(b"u", 0, 0).horizon(1).fragment(1, set(1).len() as u64, 0, &set(1)[..5]).finish(),
-        shared(b"flag", Some(b"on")),
-        shared(b"mode", None),
+        shared_write(b"flag", VERSION, 0, Some(b"on")),
+        shared_write(b"mode", VERSION, 0, None),
     ];
     let catches_up = delta(b"s", 6, 7).gc_version(8).horizon(9);
     let catches_up = catches_up.keep(&keep_list((8, 0, 6), 3, &[1])).entries(&set(7));
@@ -45,15 +44,6 @@ pub fn messages() -> Vec<Vec<u8>> {
     let suspects = delta(b"t", 4, 6).gc_version(5).horizon(9);
     let suspects = suspects.keep(&keep_list((5, 0, 4), 4, &[3, 1])).entries(&compacted);
     let second = [catches_up.finish(), suspects.finish()];
-    let message = |deltas: &[Vec<u8>]| {
-        Craft::new(3, wire::cluster_hash(b"")).section(tag::DELTA, &deltas.concat()).finish()
-    };
-    vec![message(&first), message(&second)]
-}
-
-/// Encodes a delta in which `p` sets or deletes a shared key.
-fn shared(key: &[u8], value: Option<&[u8]>) -> Vec<u8> {
-    let entry = craft::shared(VERSION, b"p", 0, value);
-    let delta = ParticipantDelta::new(key, 0, 0, VERSION).entries(&entry);
-    delta.option(craft::SHARED_PART, b"").finish()
+    let ack = |delta: Vec<u8>| kit::from(b"x", 3).section(tag::DELTA, &delta).finish();
+    vec![ack(first.concat()), ack(second.concat())]
 }

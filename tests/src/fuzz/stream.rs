@@ -66,9 +66,9 @@ fn step(
     let (due, has_pushes, choice) = (connection.due(), connection.has_pushes(), pick.u8(..16));
     let mut grammar = Grammar::new(pick, host, &[]);
     let mut message = match (choice, due) {
-        (7..15, _) if has_pushes => grammar.push().bytes(),
-        (0..15, Some(kind)) => grammar.in_round(kind).bytes(),
-        _ => grammar.any().bytes(),
+        (7..15, _) if has_pushes => grammar.push().finish(),
+        (0..15, Some(kind)) => grammar.in_round(kind).finish(),
+        _ => grammar.any().finish(),
     };
     if pick.u8(..16) == 15 {
         message = mutate::input(pick, &[message]);

@@ -68,7 +68,7 @@ impl Program {
     fn receive(&mut self, pick: &mut Choices) {
         let is_next = pick.u8(..4) < 3;
         let mut grammar = Grammar::with_values(pick, &self.host);
-        let message = if is_next { grammar.next_updates() } else { grammar.any() }.bytes();
+        let message = if is_next { grammar.next_updates() } else { grammar.any() }.finish();
         checks::well_formed(&message);
         let totals = |host: &Host| TOTALS.map(|name| host.total(b"", name));
         let before = totals(&self.host);

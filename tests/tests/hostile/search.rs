@@ -8,10 +8,10 @@
 mod recovery;
 
 use plasmid_core::{Config, MIN_BUDGET, Mode};
+use plasmid_tests::craft::Craft;
 use plasmid_tests::fuzz::checks;
 use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::connection::{Connection, Role};
-use plasmid_tests::fuzz::forgery::Forgery;
 use plasmid_tests::fuzz::grammar::Grammar;
 use plasmid_tests::search;
 use plasmid_tests::seeds::{Coverage, catch, run_all};
@@ -26,7 +26,7 @@ const HOSTS: usize = 8;
 const PARTICIPANTS: u64 = 12;
 
 /// A forged message, after the host that receives it.
-type Sent = (usize, Forgery);
+type Sent = (usize, Craft);
 
 /// The forged messages of one attack, each with the second in which it is sent.
 type Attack = Vec<(usize, Sent)>;
@@ -102,7 +102,7 @@ fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Sent>) -> Cover
     for second in 0..seconds {
         if let Some((to, forgery)) = forge(second, &world) {
             // The host may answer or refuse the message.
-            let (host, bytes) = (&mut world[to], forgery.bytes());
+            let (host, bytes) = (&mut world[to], forgery.finish());
             if has_pushes(seed) {
                 let is_initiator = bytes[1] == 2 || bytes[1] == 3 && second.is_multiple_of(2);
                 let role =
@@ -140,7 +140,7 @@ fn shrink(seed: u64, mut attack: Attack, mut failure: String) -> String {
         (attack, failure) = shorter;
     }
     for (second, (to, forgery)) in attack {
-        let hex = String::from_iter(forgery.bytes().iter().map(|byte| format!("{byte:02x}")));
+        let hex = String::from_iter(forgery.finish().iter().map(|byte| format!("{byte:02x}")));
         failure += &format!("\nsecond {second}, to host {to}: {hex}");
     }
     let World { machines, workload, .. } = random_world(seed);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Host, wire};
 use plasmid_tests::craft::{
-    Craft, ParticipantDelta, answering, digest, outline, page, set, shared_value, span, tag,
+    Craft, ParticipantDelta, answering, digest, outline, page, shared_write, span, tag,
 };
 use plasmid_tests::kit::{answering_host, cluster, gossip, host_with, inject};
 
@@ -19,11 +19,6 @@ fn ticked(id: &[u8], config: Config) -> Host {
     host
 }
 
-fn send(host: &mut Host, deltas: impl Iterator<Item = ParticipantDelta>) {
-    let delta: Vec<u8> = deltas.flat_map(ParticipantDelta::finish).collect();
-    inject(host, &delta);
-}
-
 /// A peer fills the lists of remembered deletes with deletes that have future timestamps.
 #[test]
 fn deletes_from_the_future_do_not_undo_writes() {
@@ -31,15 +26,12 @@ fn deletes_from_the_future_do_not_undo_writes() {
     let (mut a, mut b) = (ticked(b"a", config.clone()), ticked(b"b", config));
     a.set_shared(b"flag", b"on", None).expect("within the limits");
     gossip(&mut a, &mut b, 1400);
+    let future = (NOW + AHEAD) << 18;
     for end in [0, 1] {
-        let stored = shared_value(0, end, b"w", b"");
-        let deletes = (0..8).map(|at| {
-            let version = ((NOW + AHEAD) << 18) + at;
-            let delta = ParticipantDelta::new(&[at as u8, end as u8], 0, 0, version);
-            delta.entries(&set(version, b"=", &stored)).shared()
-        });
-        send(&mut a, deletes.clone());
-        send(&mut b, deletes);
+        let delete = |at| shared_write(&[at as u8, end as u8], future + at, end, None);
+        let deletes = Vec::from_iter((0..8).flat_map(delete));
+        inject(&mut a, &deletes);
+        inject(&mut b, &deletes);
     }
     a.set_shared(b"lease", b"mine", Some(Duration::from_secs(30))).expect("within the limits");
     a.delete_shared(b"flag").expect("a delete needs no space");
@@ -88,11 +80,11 @@ fn large_values_with_equal_versions_converge() {
 fn the_number_of_unfinished_shared_keys_is_bounded() {
     let mut host = ticked(b"a", answering());
     for first in (0..100_000_u32).step_by(1000) {
-        let fragments = (first..first + 1000).map(|key| {
+        let fragments = (first..first + 1000).flat_map(|key| {
             let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
-            delta.fragment(1, 400, 0, &[1]).shared()
+            delta.fragment(1, 400, 0, &[1]).shared().finish()
         });
-        send(&mut host, fragments);
+        inject(&mut host, &Vec::from_iter(fragments));
     }
     assert!(host.view().held_count() <= 1025);
 }
@@ -102,11 +94,11 @@ fn the_number_of_unfinished_shared_keys_is_bounded() {
 #[test]
 fn unfinished_shared_keys_hold_up_no_others() {
     let (mut a, mut b) = (ticked(b"a", answering()), ticked(b"b", answering()));
-    let fragments = (0..2000_u32).map(|key| {
+    let fragments = (0..2000_u32).flat_map(|key| {
         let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
-        delta.fragment(1, 4000, 0, &[1; 400]).shared()
+        delta.fragment(1, 4000, 0, &[1; 400]).shared().finish()
     });
-    send(&mut a, fragments);
+    inject(&mut a, &Vec::from_iter(fragments));
     b.set_shared(b"large", &[2; 3000], None).expect("within the limits");
     let mut rounds = 0;
     while a.view().get_shared(b"large").is_none() {
@@ -125,10 +117,7 @@ fn a_future_write_does_not_block_a_key_without_a_clock() {
     for time in [NOW + 3 * year, end - year - 1, end - year, end - AHEAD, end] {
         let (mut a, mut b) = (answering_host("a"), answering_host("b"));
         a.set_shared(b"flag", b"on", None).expect("within the limits");
-        let version = time << 18;
-        let stored = shared_value(1, 0, b"w", b"forged");
-        let forged = ParticipantDelta::new(b"flag", 0, 0, version);
-        send(&mut a, [forged.entries(&set(version, b"=", &stored)).shared()].into_iter());
+        inject(&mut a, &shared_write(b"flag", time << 18, 0, Some(b"forged")));
         for round in 0..10u8 {
             for key in [&b"flag"[..], b"other"] {
                 let writer = if round % 2 == 0 { &mut a } else { &mut b };

@@ -2,14 +2,13 @@
 
 use plasmid_core::Host;
 use plasmid_tests::checksum;
-use plasmid_tests::craft::{self, ParticipantDelta, answering, prefixed, set, varint};
+use plasmid_tests::craft::{self, ParticipantDelta, answering, prefixed, set, varint, varints};
 use plasmid_tests::kit::{answering_host, cluster, inject, process};
 
 /// Encodes one participant's copy in the snapshot format.
 fn copy(id: &[u8], max_version: u64, suspects: &[u64], entries: &[u8]) -> Vec<u8> {
-    let versions = [varint(max_version), vec![0], varint(max_version)].concat();
-    let count = varint(suspects.len() as u64);
-    let suspects = suspects.iter().flat_map(|version| varint(*version)).collect();
+    let versions = varints(&[max_version, 0, max_version]);
+    let (count, suspects) = (varint(suspects.len() as u64), varints(suspects));
     [prefixed(id), vec![1, 0], versions, vec![0], count, suspects, prefixed(entries)].concat()
 }
 
@@ -40,7 +39,7 @@ fn a_host_that_holds_a_fragment_of_a_shared_key_is_restored() {
     let entry = craft::shared(1, b"p", 0, Some(b"value"));
     let delta = ParticipantDelta::new(b"flag", 0, 0, 0).horizon(1);
     let delta = delta.fragment(1, entry.len() as u64, 0, &entry[..5]);
-    inject(&mut host, &delta.option(craft::SHARED_PART, b"").finish());
+    inject(&mut host, &delta.shared().finish());
     let restored = restore(&host.snapshot()).expect("a snapshot");
     assert_eq!(restored.view().shared_len(), 0);
 }

@@ -5,7 +5,6 @@ use plasmid_core::Host;
 use super::{Grammar, MAX_VARINT, MAX_VERSION, cluster};
 use crate::craft::{self, Craft, tag};
 use crate::fuzz::choices::Choices;
-use crate::fuzz::forgery::Forgery;
 use crate::fuzz::{host, mutate, seeds};
 use crate::values;
 
@@ -36,8 +35,8 @@ impl<'a, 'b> Grammar<'a, 'b> {
     }
 
     /// Generates an Ack with a pack, or with the next updates of one map.
-    pub fn next_updates(&mut self) -> Forgery {
-        let (id, mut message) = (self.victim, Forgery::new(Craft::new(3, cluster())));
+    pub fn next_updates(&mut self) -> Craft {
+        let id = self.victim;
         let known = self.receiver.participant(id).map(|it| (it.generation(), it.max_version()));
         let (generation, from) = known.unwrap_or((seeds::GENERATION, 0));
         let to = from + self.pick.u64(1..5);
@@ -47,8 +46,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
             let entries = Vec::from_iter((from + 1..=to).flat_map(|at| self.entry_with_value(at)));
             craft::updates(id, generation, from, to, &entries)
         };
-        message.add(tag::DELTA, delta);
-        message
+        Craft::new(3, cluster()).section(tag::DELTA, &delta)
     }
 
     pub(super) fn entry_with_value(&mut self, version: u64) -> Vec<u8> {
@@ -80,7 +78,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         let key = values::share_key(b"hits/", self.pick.u64(..3));
         let version = self.number(self.now_ms() << 18, MAX_VERSION).max(1);
         let end_ms = self.number(self.now_ms() + 60_000, MAX_VARINT);
-        values::shared_set(&key, &self.maybe_damaged(value), version, end_ms)
+        craft::shared_write(&key, version, end_ms, Some(&self.maybe_damaged(value)))
     }
 
     fn record(&mut self) -> String {
