@@ -1,19 +1,16 @@
 //! Messages in each life.
 
 use plasmid_core::MemberState;
-use plasmid_tests::world::checkers::DeliveryRule::{
-    Freed, Fresh, LossesAreGaps, NoBacklog, NoGaps, Once,
-};
-use plasmid_tests::world::checkers::{Deliveries, DeliveryRule};
+use plasmid_tests::world::checkers::Deliveries;
 use plasmid_tests::world::{Call, Storage, World, lives, messages, steps};
 
 use super::cluster;
 use super::search::{
     EVICTIONS, FALSE_DEATHS, RENAMES, RESTARTS, SHORT_FAULTS, Search, Steps, TIME, UNSEEN_RESTARTS,
-    WRONG_CLOCKS,
+    WRONG_CLOCKS, holds_in,
 };
 
-const MESSAGES: Search<DeliveryRule, Deliveries> = Search {
+const MESSAGES: Search<Deliveries> = Search {
     calls: &[
         (12, messages::broadcast),
         (6, messages::send),
@@ -22,9 +19,8 @@ const MESSAGES: Search<DeliveryRule, Deliveries> = Search {
         (4, messages::read_some),
         (12, messages::read_all),
     ],
-    checker: Deliveries::new,
+    checker: Deliveries::default,
     gossiper_budget: None,
-    rules: &[Once, Fresh, LossesAreGaps, NoBacklog, Freed],
     minimums: &[("messages", 15.0), ("gaps", 0.2), ("lost pushes", 0.5)],
     ending: |world| {
         (0..6).for_each(|_| pass_ten_seconds(world));
@@ -47,15 +43,23 @@ fn pass_ten_seconds(world: &mut World) {
     world.all_rounds(1 << 16);
 }
 
-#[test]
-fn short_faults_lose_nothing() {
-    let (rules, minimums) = (&[Once, Fresh, LossesAreGaps, NoGaps], &[("messages", 30.0)]);
-    Search { rules, minimums, ending: |_| (), ..MESSAGES }.holds_in(&[SHORT_FAULTS]);
+holds_in! {
+    MESSAGES,
+    with_long_faults: [TIME],
+    with_restarts: [TIME, RESTARTS],
+    with_unseen_restarts: [TIME, UNSEEN_RESTARTS],
+    with_evictions: [TIME, EVICTIONS],
+    with_renames: [TIME, RENAMES],
+    with_restarts_in_steady_time: [STEADY_TIME, UNSEEN_RESTARTS, RENAMES],
+    with_false_deaths: [TIME, FALSE_DEATHS],
+    with_wrong_clocks: [TIME, WRONG_CLOCKS],
+    with_restarts_deaths_and_wrong_clocks: [TIME, UNSEEN_RESTARTS, FALSE_DEATHS, WRONG_CLOCKS],
 }
 
 #[test]
-fn with_long_faults() {
-    MESSAGES.holds_in(&[TIME]);
+fn short_faults_lose_nothing() {
+    let (checker, minimums) = (Deliveries::without_gaps, &[("messages", 30.0)]);
+    Search { checker, minimums, ending: |_| (), ..MESSAGES }.holds_in(&[SHORT_FAULTS]);
 }
 
 #[test]
@@ -65,49 +69,9 @@ fn with_gossipers() {
     search.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS]);
 }
 
-#[test]
-fn with_restarts() {
-    MESSAGES.holds_in(&[TIME, RESTARTS]);
-}
-
-#[test]
-fn with_unseen_restarts() {
-    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS]);
-}
-
-#[test]
-fn with_evictions() {
-    MESSAGES.holds_in(&[TIME, EVICTIONS]);
-}
-
-#[test]
-fn with_renames() {
-    MESSAGES.holds_in(&[TIME, RENAMES]);
-}
-
-#[test]
-fn with_restarts_in_steady_time() {
-    MESSAGES.holds_in(&[STEADY_TIME, UNSEEN_RESTARTS, RENAMES]);
-}
-
-#[test]
-fn with_false_deaths() {
-    MESSAGES.holds_in(&[TIME, FALSE_DEATHS]);
-}
-
-#[test]
-fn with_wrong_clocks() {
-    MESSAGES.holds_in(&[TIME, WRONG_CLOCKS]);
-}
-
-#[test]
-fn with_restarts_false_deaths_and_wrong_clocks() {
-    MESSAGES.holds_in(&[TIME, UNSEEN_RESTARTS, FALSE_DEATHS, WRONG_CLOCKS]);
-}
-
 /// Returns the hosts `a` and `b`, after `b` has read a message of `a`.
-fn pair(rule: DeliveryRule) -> World {
-    let mut world = cluster(Deliveries::new(&[rule]), 2, |_| ());
+fn pair() -> World {
+    let mut world = cluster(Deliveries::default(), 2, |_| ());
     world.workload.value_lens = vec![(1, 5000..=5000)];
     messages::broadcast(&mut world, 0);
     lives::settle(&mut world, 0);
@@ -116,7 +80,7 @@ fn pair(rule: DeliveryRule) -> World {
 
 #[test]
 fn the_messages_of_a_silent_sender_go() {
-    let world = &mut pair(Freed);
+    let world = &mut pair();
     for _ in 0..12 {
         world.now_ms += 10_000;
         world.tick(1);
@@ -127,7 +91,7 @@ fn the_messages_of_a_silent_sender_go() {
 
 #[test]
 fn a_rename_before_readiness_repeats_no_message() {
-    let world = &mut pair(Once);
+    let world = &mut pair();
     messages::close_readers(world, 0);
     world[0].set_searching(true);
     lives::rename(world, 0);
@@ -136,7 +100,7 @@ fn a_rename_before_readiness_repeats_no_message() {
 
 #[test]
 fn a_loss_after_a_gap_is_another_gap() {
-    let world = &mut pair(LossesAreGaps);
+    let world = &mut pair();
     world.call(1, Call::Mark(b"a".into(), MemberState::Failed));
     messages::read_all(world, 1);
     messages::broadcast(world, 0);
@@ -147,7 +111,7 @@ fn a_loss_after_a_gap_is_another_gap() {
 
 #[test]
 fn a_restart_with_a_file_keeps_the_messages() {
-    let checker = Deliveries::new(&[LossesAreGaps, NoGaps]);
+    let checker = Deliveries::without_gaps();
     let world = &mut cluster(checker, 2, |spec| spec.storage = Storage::Durable);
     world.machines[0].spec.generation_step = None;
     messages::broadcast(world, 0);
@@ -157,7 +121,7 @@ fn a_restart_with_a_file_keeps_the_messages() {
 
 #[test]
 fn messages_make_room_for_keys() {
-    let checker = Deliveries::new(&[Once, LossesAreGaps, NoGaps]);
+    let checker = Deliveries::without_gaps();
     let world = &mut cluster(checker, 3, |spec| spec.config.limits.state_bytes = 100_000);
     world.workload.value_lens = vec![(1, 1000..=1000)];
     (0..120).for_each(|number| messages::broadcast(world, number % 2));

@@ -75,11 +75,10 @@ fn pause(world: &mut World, _: usize) {
     world.advance(ms);
 }
 
-/// A kind of data, with the rules of type `R`.
-pub(super) struct Search<R: 'static, C> {
+/// A kind of data, with its checker.
+pub(super) struct Search<C> {
     pub(super) calls: Steps,
-    pub(super) checker: fn(&[R]) -> C,
-    pub(super) rules: &'static [R],
+    pub(super) checker: fn() -> C,
     /// The situations that an average run must have.
     pub(super) minimums: &'static [(&'static str, f64)],
     /// What happens after the hosts have settled.
@@ -88,24 +87,21 @@ pub(super) struct Search<R: 'static, C> {
     pub(super) gossiper_budget: Option<usize>,
 }
 
-impl<R: Sync, C: Checker + 'static> Search<R, C> {
+impl<C: Checker + 'static> Search<C> {
     /// Checks the rules in a life.
     pub(super) fn holds_in(&self, life: &[Steps]) {
+        let gossip = if self.gossiper_budget.is_some() { gossipers::STEPS } else { &[] };
+        let plain = [self.calls, NETWORK, gossip, &life.concat()].concat();
+        let with_pushes = steps::with_pushes(&plain);
         run_all(RUNS, self.minimums, |seed| {
-            self.schedule(life, seed).test(|schedule| self.run(schedule, seed))
+            let weights = if seed.is_multiple_of(3) { &with_pushes } else { &plain };
+            Schedule::random(seed, 30..300, weights).test(|schedule| self.run(schedule, seed))
         });
-    }
-
-    fn schedule(&self, life: &[Steps], seed: u64) -> Schedule {
-        let gossip = self.gossiper_budget.map_or(&[][..], |_| gossipers::STEPS);
-        let weights = [self.calls, NETWORK, gossip, &life.concat()].concat();
-        let weights = if seed.is_multiple_of(3) { steps::with_pushes(&weights) } else { weights };
-        Schedule::random(seed, 30..300, &weights)
     }
 
     fn run(&self, schedule: &Schedule, seed: u64) -> Coverage {
         let mut world = World::new(seed);
-        world.check((self.checker)(self.rules)).now_ms = START_MS;
+        world.check((self.checker)()).now_ms = START_MS;
         world.workload.value_lens = vec![(9, 0..=40), (1, 600..=1500), (1, 4100..=4200)];
         world.workload.max_ttl_ms = 50_000;
         let rng = &mut world.rng.fork();
@@ -125,3 +121,14 @@ impl<R: Sync, C: Checker + 'static> Search<R, C> {
         world.finish()
     }
 }
+
+/// Makes a test of each row, which has the name and the steps of a life.
+macro_rules! holds_in {
+    ($search:ident, $($name:ident: $life:expr,)*) => {$(
+        #[test]
+        fn $name() {
+            $search.holds_in(&$life);
+        }
+    )*};
+}
+pub(super) use holds_in;

@@ -6,25 +6,23 @@ use plasmid_core::MemberState;
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::reader::Reader;
 use plasmid_tests::values::{UPKEEP_END_MS, receive_write};
-use plasmid_tests::world::checkers::TotalRule::{Agreed, Clears, Ends, Freed, Lasts, Once, Small};
-use plasmid_tests::world::checkers::{TotalRule, Totals};
+use plasmid_tests::world::checkers::Totals;
 use plasmid_tests::world::totals::{self, add_to};
 use plasmid_tests::world::{Call, Source, Storage, World, lives, steps};
 
 use super::cluster;
 use super::search::{
     EVICTIONS, FALSE_DEATHS, RENAMES, RESTARTS, SHORT_FAULTS, Search, Steps, TIME, UNSEEN_RESTARTS,
-    WRONG_CLOCKS,
+    WRONG_CLOCKS, holds_in,
 };
 
 const MINUTE: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(86_400);
 
-const TOTALS: Search<TotalRule, Totals> = Search {
+const TOTALS: Search<Totals> = Search {
     calls: &[(24, totals::add), (2, totals::clear)],
-    checker: Totals::new,
+    checker: Totals::default,
     gossiper_budget: None,
-    rules: &[Once, Ends, Clears, Lasts, Agreed, Small, Freed],
     minimums: &[("settled adds that must count", 10.0), ("lost pushes", 0.5)],
     ending: |world| {
         world.all().for_each(|at| set_clock(world, at, 0));
@@ -35,6 +33,18 @@ const TOTALS: Search<TotalRule, Totals> = Search {
         }
     },
 };
+
+holds_in! {
+    TOTALS,
+    with_short_faults: [SHORT_FAULTS],
+    with_long_faults: [TIME],
+    with_restarts: [TIME, RESTARTS],
+    with_unseen_restarts: [TIME, UNSEEN_RESTARTS],
+    with_evictions: [TIME, EVICTIONS],
+    with_renames: [TIME, RENAMES],
+    with_false_deaths: [TIME, FALSE_DEATHS],
+    with_restarts_renames_and_false_deaths: [TIME, UNSEEN_RESTARTS, RENAMES, FALSE_DEATHS],
+}
 
 #[test]
 fn without_races() {
@@ -47,44 +57,9 @@ fn without_races() {
 }
 
 #[test]
-fn with_short_faults() {
-    TOTALS.holds_in(&[SHORT_FAULTS]);
-}
-
-#[test]
 fn with_gossipers() {
     let search = Search { gossiper_budget: Some(1200), ..TOTALS };
     search.holds_in(&[TIME, RESTARTS, RENAMES]);
-}
-
-#[test]
-fn with_long_faults() {
-    TOTALS.holds_in(&[TIME]);
-}
-
-#[test]
-fn with_restarts() {
-    TOTALS.holds_in(&[TIME, RESTARTS]);
-}
-
-#[test]
-fn with_unseen_restarts() {
-    TOTALS.holds_in(&[TIME, UNSEEN_RESTARTS]);
-}
-
-#[test]
-fn with_evictions() {
-    TOTALS.holds_in(&[TIME, EVICTIONS]);
-}
-
-#[test]
-fn with_renames() {
-    TOTALS.holds_in(&[TIME, RENAMES]);
-}
-
-#[test]
-fn with_false_deaths() {
-    TOTALS.holds_in(&[TIME, FALSE_DEATHS]);
 }
 
 #[test]
@@ -100,17 +75,19 @@ fn with_clocks_that_jump_ahead() {
 /// An end is then only as exact as the clocks.
 #[test]
 fn with_clocks_that_jump_both_ways() {
-    let rules = &[Once, Clears, Lasts, Agreed, Small, Freed];
-    Search { rules, ..TOTALS }.holds_in(&[TIME, WRONG_CLOCKS]);
-}
-
-#[test]
-fn with_restarts_renames_and_false_deaths() {
-    TOTALS.holds_in(&[TIME, UNSEEN_RESTARTS, RENAMES, FALSE_DEATHS]);
+    Search { checker: Totals::allowing_wrong_ends, ..TOTALS }.holds_in(&[TIME, WRONG_CLOCKS]);
 }
 
 fn hosts(count: u8) -> World {
-    cluster(Totals::new(TOTALS.rules), count, |_| ())
+    cluster(Totals::default(), count, |_| ())
+}
+
+/// Returns hosts that have settled after the first one has added to a total.
+fn after_an_add(count: u8, storage: Storage, ttl: Duration) -> World {
+    let mut world = cluster(Totals::default(), count, |spec| spec.storage = storage);
+    add_to(&mut world, 0, "alice", ttl);
+    lives::settle(&mut world, 0);
+    world
 }
 
 fn total_and_shares(host: &plasmid_core::Host) -> (Result<i64, plasmid_core::Error>, u64) {
@@ -158,9 +135,7 @@ fn the_state_does_not_grow_with_races() {
 
 #[test]
 fn the_state_does_not_grow_with_the_survivors() {
-    let world = &mut hosts(6);
-    add_to(world, 0, "alice", DAY);
-    lives::settle(world, 0);
+    let world = &mut after_an_add(6, Storage::Memory, DAY);
     for end_ms in [0, UPKEEP_END_MS] {
         delete_pack(world, 1, end_ms);
         world.all_rounds(1 << 16);
@@ -172,9 +147,7 @@ fn the_state_does_not_grow_with_the_survivors() {
 
 #[test]
 fn the_feed_reports_the_end_of_the_shares_of_a_failed_member() {
-    let (world, mut feed) = (&mut hosts(2), Reader::default());
-    add_to(world, 0, "alice", MINUTE);
-    lives::settle(world, 0);
+    let (world, mut feed) = (&mut after_an_add(2, Storage::Memory, MINUTE), Reader::default());
     world.call(1, Call::Mark(b"a".into(), MemberState::Failed));
     feed.catch_up(&mut world[1], 100);
     (0..12).for_each(|_| world.advance(10_000));
@@ -183,9 +156,7 @@ fn the_feed_reports_the_end_of_the_shares_of_a_failed_member() {
 
 #[test]
 fn a_clock_that_is_ahead_for_a_moment_lowers_no_total_elsewhere() {
-    let world = &mut hosts(2);
-    add_to(world, 0, "alice", MINUTE);
-    lives::settle(world, 0);
+    let world = &mut after_an_add(2, Storage::Memory, MINUTE);
     set_clock(world, 0, 3_600_000);
     add_to(world, 0, "alice", MINUTE);
     lives::meet(world, 0, 1);
@@ -193,9 +164,7 @@ fn a_clock_that_is_ahead_for_a_moment_lowers_no_total_elsewhere() {
 
 #[test]
 fn a_clock_that_is_ahead_for_a_moment_makes_no_writer_forget_its_adds() {
-    let world = &mut hosts(2);
-    add_to(world, 0, "alice", MINUTE);
-    lives::settle(world, 0);
+    let world = &mut after_an_add(2, Storage::Memory, MINUTE);
     set_clock(world, 0, 3_600_000);
     set_clock(world, 0, 0);
     assert_eq!(world[0].total(b"hits/", b"alice"), Ok(1));
@@ -203,9 +172,7 @@ fn a_clock_that_is_ahead_for_a_moment_makes_no_writer_forget_its_adds() {
 
 #[test]
 fn a_clock_that_is_ahead_for_a_moment_hides_no_adds_from_newcomers() {
-    let world = &mut hosts(2);
-    add_to(world, 0, "alice", MINUTE);
-    lives::settle(world, 0);
+    let world = &mut after_an_add(2, Storage::Memory, MINUTE);
     set_clock(world, 0, 3_600_000);
     lives::meet(world, 0, 1);
     lives::join(world, 1);
@@ -214,9 +181,7 @@ fn a_clock_that_is_ahead_for_a_moment_hides_no_adds_from_newcomers() {
 
 #[test]
 fn a_clock_that_is_ahead_for_a_moment_undoes_no_clear() {
-    let world = &mut hosts(2);
-    add_to(world, 0, "alice", MINUTE);
-    lives::settle(world, 0);
+    let world = &mut after_an_add(2, Storage::Memory, MINUTE);
     world.call(1, Call::Clear(Some("alice")));
     lives::settle(world, 0);
     set_clock(world, 1, 3_600_000);
@@ -226,17 +191,13 @@ fn a_clock_that_is_ahead_for_a_moment_undoes_no_clear() {
 
 #[test]
 fn the_first_round_with_a_survivor_brings_the_adds_of_a_killed_process() {
-    let first_round = |storage| {
-        let world = &mut cluster(Totals::new(TOTALS.rules), 2, |spec| spec.storage = storage);
-        add_to(world, 0, "alice", DAY);
-        lives::settle(world, 0);
+    for storage in [Storage::Memory, Storage::Durable] {
+        let world = &mut after_an_add(2, storage, DAY);
         lives::wipe(world, 0);
         world.round(0, 1, 1 << 16);
         let total = world.machines[0].host.read(|host| host.total(b"hits/", b"alice"));
         assert_eq!(total, Ok(1), "the first round lacks an add");
-    };
-    first_round(Storage::Memory);
-    first_round(Storage::Durable);
+    }
 }
 
 /// If both processes wrote their packs under one key, the older pack would win.
@@ -253,9 +214,7 @@ fn a_successor_whose_clock_is_a_little_behind_hands_its_adds_over() {
 
 #[test]
 fn an_old_file_takes_no_add_back_even_if_its_host_restarts_while_it_is_cut_off() {
-    let world = &mut cluster(Totals::new(TOTALS.rules), 2, |spec| spec.storage = Storage::Durable);
-    add_to(world, 0, "alice", DAY);
-    lives::settle(world, 0);
+    let world = &mut after_an_add(2, Storage::Durable, DAY);
     let backup = world.machines[0].disk.contents().expect("a file");
     add_to(world, 0, "alice", DAY);
     lives::settle(world, 0);
@@ -271,7 +230,7 @@ fn an_old_file_takes_no_add_back_even_if_its_host_restarts_while_it_is_cut_off()
 
 #[test]
 fn a_file_from_before_the_first_peer_takes_back_no_add_from_after_that() {
-    let world = &mut cluster(Totals::new(TOTALS.rules), 1, |spec| spec.storage = Storage::Durable);
+    let world = &mut cluster(Totals::default(), 1, |spec| spec.storage = Storage::Durable);
     add_to(world, 0, "alice", DAY);
     let backup = world.machines[0].disk.contents().expect("a file");
     lives::join(world, 0);
@@ -289,9 +248,7 @@ fn a_file_from_before_the_first_peer_takes_back_no_add_from_after_that() {
 
 #[test]
 fn a_restored_host_takes_no_add_back_by_meeting_a_peer_that_lacks_it() {
-    let world = &mut cluster(Totals::new(TOTALS.rules), 3, |spec| spec.storage = Storage::Durable);
-    add_to(world, 0, "alice", DAY);
-    lives::settle(world, 0);
+    let world = &mut after_an_add(3, Storage::Durable, DAY);
     let backup = world.machines[0].disk.contents().expect("a file");
     lives::reboot(world, 0);
     add_to(world, 0, "alice", DAY);
@@ -321,8 +278,8 @@ fn a_restored_file_takes_no_add_back_whatever_its_host_does_next() {
         }
     };
     for seed in 0..20 {
-        let (rng, checker) = (&mut fastrand::Rng::with_seed(seed), Totals::new(TOTALS.rules));
-        let world = &mut cluster(checker, 3, |spec| spec.storage = Storage::Durable);
+        let rng = &mut fastrand::Rng::with_seed(seed);
+        let world = &mut cluster(Totals::default(), 3, |spec| spec.storage = Storage::Durable);
         work(world, rng);
         let backup = world.machines[0].disk.contents().expect("a file");
         work(world, rng);

@@ -12,30 +12,19 @@ use crate::world::{Call, Checker, Event, Packet, Source, World};
 /// A message counts as in flight for this long: for a tick of its sender, and the error of a clock.
 const IN_FLIGHT_MS: u64 = 4_000;
 
-/// A rule for messages.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeliveryRule {
-    /// A reader gets only messages for it, unchanged, at most once, and in their sender's order.
-    Once,
-    /// A reader gets no message from before its start, unless that was on its way to the process.
-    Fresh,
-    /// Each loss is followed by a gap that names the sender or nobody, before its next message.
-    /// That needs a trace: a running process has had the message, or the reader has seen its
-    /// sender, which has not left.
-    LossesAreGaps,
-    /// There is no gap. This applies while faults are short, and no process breaks off.
-    NoGaps,
-    /// A process downloads at most 4 KiB of the messages of a sender that had spread before its
-    /// start.
-    NoBacklog,
-    /// A cluster that has been idle for a minute holds no messages.
-    Freed,
-}
-
-/// Checks some rules for messages. They must come from the [steps](crate::world::messages).
+/// Checks these rules for the messages that come from the [steps](crate::world::messages):
+///
+/// * A reader gets only messages for it, unchanged, at most once, and in their sender's order.
+/// * A reader gets no message from before its start, unless that was on its way to the process.
+/// * Each loss is followed by a gap that names the sender or nobody, before its next message. That
+///   needs a trace: a running process has had the message, or the reader has seen its sender,
+///   which has not left.
+/// * A process downloads at most 4 KiB of the messages of a sender that had spread before its
+///   start.
+/// * A cluster that has been idle for a minute holds no messages.
 #[derive(Default)]
 pub struct Deliveries {
-    rules: Vec<DeliveryRule>,
+    forbids_gaps: bool,
     /// All messages in the order of sending. A message is identified by its index here.
     posts: Vec<Post>,
     processes: Vec<Process>,
@@ -133,22 +122,24 @@ impl Checker for Deliveries {
                 }
             }
             Event::Called(Call::Post(member, topic, value), Ok(_)) => {
-                let (view, process) = (world.view(at), self.running[&at]);
-                let position = (view.generation(), own(&view).max_version());
-                let (sender, member, value) = (view.id().into(), member.clone(), value.clone());
-                self.on_post(
-                    world,
-                    Post {
-                        process,
-                        sender,
-                        position,
-                        member,
-                        topic,
-                        value,
-                        sent_ms: world.now_ms,
-                        unseen_ms: 0,
-                    },
-                );
+                let view = world.view(at);
+                let post = Post {
+                    process: self.running[&at],
+                    sender: view.id().into(),
+                    position: (view.generation(), own(&view).max_version()),
+                    member: member.clone(),
+                    topic,
+                    value: value.clone(),
+                    sent_ms: world.now_ms,
+                    unseen_ms: 0,
+                };
+                for ((at, _), reader) in &mut self.readers {
+                    if post.is_for(&world.machines[*at].spec.id, reader) {
+                        reader.owed.insert(self.posts.len());
+                    }
+                }
+                self.posts.push(post);
+                self.idle_since_ms = None;
             }
             Event::ReaderOpened(id, prefix) => {
                 let is_old = |post: &usize| {
@@ -176,12 +167,9 @@ impl Checker for Deliveries {
             }
             Event::Settled => {
                 let readers = self.readers.iter().filter(|(key, _)| key.0 == at);
-                self.check_no_loss(
-                    at,
-                    readers
-                        .flat_map(|(_, reader)| &reader.owed)
-                        .find(|post| self.has_trace(at, **post)),
-                );
+                let mut owed = readers.flat_map(|(_, reader)| &reader.owed);
+                let lost = owed.find(|post| self.has_trace(at, **post));
+                assert_eq!(lost, None, "{at} has lost a message without a gap");
                 self.spread = self.posts.len();
                 self.idle_since_ms.get_or_insert(world.now_ms);
                 self.check_freed(world, || world.machines[at].host.read(Host::snapshot));
@@ -192,9 +180,9 @@ impl Checker for Deliveries {
 }
 
 impl Deliveries {
-    /// Creates a checker of these rules.
-    pub fn new(rules: &[DeliveryRule]) -> Deliveries {
-        Deliveries { rules: rules.into(), ..Deliveries::default() }
+    /// Also checks that there is no gap. That holds if faults are short, and no process breaks off.
+    pub fn without_gaps() -> Deliveries {
+        Deliveries { forbids_gaps: true, ..Deliveries::default() }
     }
 
     fn process(&self, at: usize) -> &Process {
@@ -252,18 +240,8 @@ impl Deliveries {
             || self.running.values().any(|it| seen(&self.processes[*it]) >= Some(version))
     }
 
-    fn on_post(&mut self, world: &World, post: Post) {
-        for ((at, _), reader) in &mut self.readers {
-            if post.is_for(&world.machines[*at].spec.id, reader) {
-                reader.owed.insert(self.posts.len());
-            }
-        }
-        self.posts.push(post);
-        self.idle_since_ms = None;
-    }
-
     fn on_gap(&self, reader: &mut Reader, gap: &Message) {
-        assert!(!self.rules.contains(&DeliveryRule::NoGaps), "a needless gap: {gap:?}");
+        assert!(!self.forbids_gaps, "a needless gap: {gap:?}");
         let is_named = |process: &Process| {
             gap.sender().is_empty() || process.ids.iter().any(|id| id == gap.sender())
         };
@@ -276,40 +254,25 @@ impl Deliveries {
         let number = number.unwrap_or_else(|| panic!("nobody has sent {message:?}"));
         let post = &self.posts[number];
         let has_same_sender = |other: &&usize| self.posts[**other].process == post.process;
-        if self.rules.contains(&DeliveryRule::Once) {
-            assert!(!reader.taken.contains(&number), "{at} gets message {number} twice");
-            let later = reader.taken.range(number..).find(has_same_sender);
-            assert!(later.is_none(), "{at} gets message {number} out of order");
-            let is_for_it = self.process(at).ids.iter().any(|id| post.is_for(id, reader));
-            assert!(is_for_it, "{at} gets message {number}, which is for other readers");
-            let ids = &self.processes[post.process].ids;
-            assert!(ids.iter().any(|id| id == message.sender()), "a wrong sender: {message:?}");
-            assert_eq!(message.topic(), post.topic.as_bytes(), "a wrong topic");
-        }
-        if self.rules.contains(&DeliveryRule::Fresh) {
-            assert!(
-                !reader.old.contains(&number)
-                    && !post.is_before(self.process(at).started_ms, world),
-                "{at} gets message {number} from before its reader"
-            );
-        }
-        self.check_no_loss(at, reader.owed.range(..number).find(has_same_sender));
+        assert!(!reader.taken.contains(&number), "{at} gets message {number} twice");
+        let later = reader.taken.range(number..).find(has_same_sender);
+        assert!(later.is_none(), "{at} gets message {number} out of order");
+        let is_for_it = self.process(at).ids.iter().any(|id| post.is_for(id, reader));
+        assert!(is_for_it, "{at} gets message {number}, which is for other readers");
+        let ids = &self.processes[post.process].ids;
+        assert!(ids.iter().any(|id| id == message.sender()), "a wrong sender: {message:?}");
+        assert_eq!(message.topic(), post.topic.as_bytes(), "a wrong topic");
+        let started_ms = self.process(at).started_ms;
+        let is_old = reader.old.contains(&number) || post.is_before(started_ms, world);
+        assert!(!is_old, "{at} gets message {number} from before its reader");
+        let lost = reader.owed.range(..number).find(has_same_sender);
+        assert_eq!(lost, None, "{at} has lost a message without a gap");
         reader.owed.remove(&number);
         reader.taken.insert(number);
     }
 
-    fn check_no_loss(&self, at: usize, lost: Option<&usize>) {
-        if self.rules.contains(&DeliveryRule::LossesAreGaps)
-            && let Some(number) = lost
-        {
-            panic!("{at} has lost message {number} without a gap");
-        }
-    }
-
     fn check_backlog(&mut self, world: &World, Packet { from, to, bytes, .. }: &Packet) {
-        if self.asking.take() != Some(self.running[to])
-            || !self.rules.contains(&DeliveryRule::NoBacklog)
-        {
+        if self.asking.take() != Some(self.running[to]) {
             return;
         }
         // A sender that has no acknowledgement needs the new process as a carrier.
@@ -332,8 +295,7 @@ impl Deliveries {
     }
 
     fn check_freed(&self, world: &World, bytes: impl FnOnce() -> Vec<u8>) {
-        let is_idle = self.idle_since_ms.is_some_and(|since| since + 60_000 <= world.now_ms);
-        if is_idle && self.rules.contains(&DeliveryRule::Freed) {
+        if self.idle_since_ms.is_some_and(|since| since + 60_000 <= world.now_ms) {
             assert!(!has_any(&bytes(), &self.posts), "an idle cluster holds a message");
         }
     }

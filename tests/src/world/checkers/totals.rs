@@ -18,33 +18,23 @@ const CLOCK_ERROR_MS: u64 = 400;
 /// The bytes that the keys and values of one total may take for each machine: about three shares.
 const BYTES_PER_MACHINE: usize = 300;
 
-/// A rule for totals. [`Lasts`](TotalRule::Lasts) and [`Agreed`](TotalRule::Agreed) together make
-/// a total exact: each host counts every add that any running process has counted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TotalRule {
-    /// A total counts only true adds, each at most once. An add returns the new total.
-    Once,
-    /// A total ends a TTL after its first add, and other adds do not move that end. This
-    /// applies unless a process adds after its clock was set back.
-    Ends,
-    /// A clear works, and its adds never return at a process that knows of it.
-    Clears,
-    /// With a right clock, a process counts an add until its end or a clear. Its own adds also
-    /// survive in its durable file, and at the peer that it tells of its leaving.
-    Lasts,
-    /// Settled hosts with the same time have the same total, with the same end.
-    Agreed,
-    /// The keys of totals grow only with the numbers of totals and of machines. A process is a
-    /// new machine unless it has a durable file.
-    Small,
-    /// No key has a total that has ended a minute ago, by all clocks.
-    Freed,
-}
-
-/// Reads all totals of a host after each of its events, and checks some rules.
+/// Reads all totals of a host after each of its events, and checks these rules:
+///
+/// * A total counts only true adds, each at most once. An add returns the new total.
+/// * A total ends a TTL after its first add, and other adds do not move that end.
+/// * A clear works, and its adds never return at a process that knows of it.
+/// * With a right clock, a process counts an add until its end or a clear. Its own adds also
+///   survive in its durable file, and at the peer that it tells of its leaving.
+/// * Settled hosts with the same time have the same total, with the same end. So each of them
+///   counts every add that any running process has counted.
+/// * The keys of totals grow only with the numbers of totals and of machines. A process is a new
+///   machine unless it has a durable file.
+/// * No key has a total that has ended a minute ago, by all clocks.
+#[derive(Default)]
 pub struct Totals {
-    rules: Vec<TotalRule>,
-    names: BTreeMap<&'static str, Total>,
+    allows_wrong_ends: bool,
+    /// One for each of the [`NAMES`].
+    totals: [Total; NAMES.len()],
     /// The time of the last tick of each process.
     clocks: BTreeMap<usize, u64>,
     /// The restarts without a durable file.
@@ -80,20 +70,19 @@ struct Moment<'a> {
     at: usize,
     clock_ms: u64,
     newest_ms: u64,
-    rules: &'a [TotalRule],
+    allows_wrong_ends: bool,
 }
 
 impl Checker for Totals {
     fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
         match event {
             Event::Started(source, Some(previous)) => {
-                let has_left = own(&previous.view()).status() == Status::Left;
-                if has_left && self.rules.contains(&TotalRule::Lasts) {
-                    self.names.values().for_each(|total| total.check_handed_over(world, at));
+                if own(&previous.view()).status() == Status::Left {
+                    self.totals.iter().for_each(|total| total.check_handed_over(world, at));
                 }
                 let storage = world.machines[at].spec.storage;
                 let is_stored = source == Source::File && storage == Storage::Durable;
-                self.names.values_mut().for_each(|total| total.on_restart(at, is_stored));
+                self.totals.iter_mut().for_each(|total| total.on_restart(at, is_stored));
                 self.clocks.remove(&at);
                 self.new_machines += usize::from(!is_stored);
             }
@@ -104,10 +93,10 @@ impl Checker for Totals {
                 self.newest_ms = self.newest_ms.max(self.clocks.get(&at).copied().unwrap_or(0));
             }
             Event::Called(Call::Clear(_), Err(plasmid::Error::Host(Error::Limit { .. }))) => {
-                assert!(!self.rules.contains(&TotalRule::Clears), "a limit refuses a clear");
+                panic!("a limit refuses a clear");
             }
             Event::Settled => {
-                let clears = self.names.values_mut().flat_map(|total| total.history.clears());
+                let clears = self.totals.iter_mut().flat_map(|total| &mut total.history.clears);
                 clears.for_each(|clear| _ = clear.known_at.insert(at));
                 self.on_settled(world, at);
             }
@@ -116,9 +105,11 @@ impl Checker for Totals {
         if event.may_change_state()
             && let Some(&clock_ms) = self.clocks.get(&at)
         {
-            let moment =
-                Moment { world, at, clock_ms, newest_ms: self.newest_ms, rules: &self.rules };
-            self.names.iter_mut().for_each(|(name, total)| total.observe(name, moment, event));
+            let Totals { newest_ms, allows_wrong_ends, .. } = *self;
+            let moment = Moment { world, at, clock_ms, newest_ms, allows_wrong_ends };
+            for (name, total) in NAMES.iter().zip(&mut self.totals) {
+                total.observe(name, moment, event);
+            }
         }
     }
 }
@@ -127,66 +118,50 @@ impl Totals {
     /// The greatest error of a clock that counts as right.
     pub const CLOCK_ERROR_MS: i64 = CLOCK_ERROR_MS as i64;
 
-    /// Creates a checker of these rules.
-    pub fn new(rules: &[TotalRule]) -> Totals {
-        let names = NAMES.map(|name| (name, Total::default())).into();
-        Totals {
-            rules: rules.into(),
-            names,
-            newest_ms: 0,
-            clocks: BTreeMap::new(),
-            new_machines: 0,
-        }
+    /// Omits the rule for ends, which does not hold if a process adds after its clock was set back.
+    pub fn allowing_wrong_ends() -> Totals {
+        Totals { allows_wrong_ends: true, ..Totals::default() }
     }
 
     fn on_settled(&self, world: &mut World, at: usize) {
         let (view, mut kept) = (world.view(at), 0);
         let keys = keys_of_totals(&view);
         let slowest_ms = self.clocks.values().copied().fold(world.now_ms, u64::min);
-        for (name, total) in &self.names {
+        for (name, total) in NAMES.iter().zip(&self.totals) {
             let shown = |at| total.processes.get(&at).map(|it| (it.value, it.end_ms));
-            if self.rules.contains(&TotalRule::Agreed) {
-                for peer in world.all().filter(|peer| self.clocks[peer] == self.clocks[&at]) {
-                    assert_eq!(shown(at), shown(peer), "{at} and {peer} disagree on {name}");
-                }
+            for peer in world.all().filter(|peer| self.clocks[peer] == self.clocks[&at]) {
+                assert_eq!(shown(at), shown(peer), "{at} and {peer} disagree on {name}");
             }
             let owed = total.processes[&at].counted & !total.maybe_gone(world);
             (0..owed.count_ones()).for_each(|_| world.count("settled adds that must count"));
             if total.history.ended(slowest_ms - 60_000) != total.history.all() {
                 kept += 1;
-            } else if self.rules.contains(&TotalRule::Freed) {
+            } else {
                 let has_it =
                     |bytes: &[u8]| bytes.windows(name.len()).any(|it| it == name.as_bytes());
                 let stays = keys.iter().any(|it| has_it(it.key) || it.value.is_some_and(has_it));
                 assert!(!stays, "{at} keeps an ended total: {name}");
             }
         }
-        if self.rules.contains(&TotalRule::Freed) {
-            assert!(kept > 0 || keys.is_empty(), "{at} keeps an ended total: {keys:?}");
-        }
-        if self.rules.contains(&TotalRule::Small) {
-            let len = |it: &Update<'_>| it.key.len() + it.value.map_or(0, <[u8]>::len);
-            let bytes: usize = keys.iter().map(len).sum();
-            let max =
-                world.adds.len() * (world.machines.len() + self.new_machines) * BYTES_PER_MACHINE;
-            assert!(bytes <= max, "the totals take too much room: {bytes} bytes instead of {max}");
-        }
+        assert!(kept > 0 || keys.is_empty(), "{at} keeps an ended total: {keys:?}");
+        let len = |it: &Update<'_>| it.key.len() + it.value.map_or(0, <[u8]>::len);
+        let bytes: usize = keys.iter().map(len).sum();
+        let max = world.adds.len() * (world.machines.len() + self.new_machines) * BYTES_PER_MACHINE;
+        assert!(bytes <= max, "the totals take too much room: {bytes} bytes instead of {max}");
     }
 }
 
 impl Total {
     fn observe(&mut self, name: &str, moment: Moment<'_>, event: Event<'_>) {
-        let Moment { world, at, clock_ms, newest_ms, rules } = moment;
+        let Moment { world, at, clock_ms, newest_ms, .. } = moment;
         let (value, end_ms) = moment.read(name);
         let before = self.processes.get(&at).copied().unwrap_or_default();
         let mut known = Knowledge { value, end_ms, counted: before.counted | value, ..before };
         match event {
             Event::Called(Call::Add(to, amount, ttl), Ok(sum)) if *to == name => {
                 let expected_ms = before.end_ms.unwrap_or(clock_ms + ttl.as_millis() as u64);
-                if rules.contains(&TotalRule::Once) {
-                    assert_eq!([*sum, value], [before.value + amount; 2], "an add has a wrong sum");
-                }
-                if rules.contains(&TotalRule::Ends) {
+                assert_eq!([*sum, value], [before.value + amount; 2], "an add has a wrong sum");
+                if !moment.allows_wrong_ends {
                     assert_eq!(end_ms, Some(expected_ms), "an add gives {name} a wrong end");
                 }
                 let clears = self.history.clears_before(at, clock_ms);
@@ -194,7 +169,7 @@ impl Total {
                 known.own |= amount;
             }
             Event::Called(Call::Clear(of), Ok(_)) if of.is_none_or(|of| of == name) => {
-                self.history.clears().push(Clear { newest_ms, known_at: [at].into() });
+                self.history.clears.push(Clear { newest_ms, known_at: [at].into() });
                 known.own_cleared |= before.value;
                 known.cleared |= before.value;
             }
@@ -203,14 +178,13 @@ impl Total {
         if !moment.has_right_clock() {
             // The process can forget what has ended by its own clock. Its peers must not.
             let ended = self.history.maybe_ended(clock_ms);
-            for adds in
-                [&mut known.counted, &mut known.cleared, &mut known.own, &mut known.own_cleared]
-            {
-                *adds &= !ended;
-            }
+            known.counted &= !ended;
+            known.cleared &= !ended;
+            known.own &= !ended;
+            known.own_cleared &= !ended;
         }
         self.check(name, moment, known);
-        if rules.contains(&TotalRule::Lasts) && moment.has_right_clock() {
+        if moment.has_right_clock() {
             let gone = known.counted & !value & !self.maybe_ended(world);
             let lost = gone & !self.history.maybe_cleared();
             assert!(lost == 0, "the total falls: {at} has lost the adds {lost:#x} of {name}");
@@ -220,22 +194,19 @@ impl Total {
     }
 
     /// Checks that a process counts no more than it may.
-    fn check(&self, name: &str, Moment { at, rules, .. }: Moment<'_>, known: Knowledge) {
-        if rules.contains(&TotalRule::Once) {
-            let extra = known.value & !self.history.all();
-            assert!(extra == 0, "{at} counts {extra:#x} beyond the true adds of {name}");
-        }
-        if rules.contains(&TotalRule::Ends)
+    fn check(&self, name: &str, moment: Moment<'_>, known: Knowledge) {
+        let at = moment.at;
+        let extra = known.value & !self.history.all();
+        assert!(extra == 0, "{at} counts {extra:#x} beyond the true adds of {name}");
+        if !moment.allows_wrong_ends
             && let Some(end_ms) = known.end_ms
         {
             assert!(self.history.has_end(end_ms), "{at} has invented an end of {name}");
             let late = known.value & self.history.ended(end_ms - 1);
             assert!(late == 0, "{at} counts the adds {late:#x} of {name} beyond their end");
         }
-        if rules.contains(&TotalRule::Clears) {
-            let back = known.value & known.cleared;
-            assert!(back == 0, "{at} counts cleared adds of {name}: {back:#x}");
-        }
+        let back = known.value & known.cleared;
+        assert!(back == 0, "{at} counts cleared adds of {name}: {back:#x}");
     }
 
     fn check_handed_over(&self, world: &World, at: usize) {
@@ -246,7 +217,7 @@ impl Total {
     }
 
     fn on_restart(&mut self, at: usize, is_stored: bool) {
-        self.history.clears().iter_mut().for_each(|clear| _ = clear.known_at.remove(&at));
+        self.history.clears.iter_mut().for_each(|clear| _ = clear.known_at.remove(&at));
         let old = self.processes.remove(&at);
         if is_stored && let Some(old) = old {
             self.processes

@@ -12,7 +12,7 @@ pub(super) type Adds = u64;
 #[derive(Default)]
 pub(super) struct History {
     adds: Vec<Add>,
-    clears: Vec<Clear>,
+    pub(super) clears: Vec<Clear>,
 }
 
 /// A total that starts after a clear races with it only if its process can have missed the clear,
@@ -41,10 +41,6 @@ impl History {
         let start_ms = known().map(|add| add.start_ms).fold(now_ms, u64::min);
         let earlier_clears = known().map(|add| add.earlier_clears).fold(clears, usize::min);
         self.adds.push(Add { amount, start_ms, earlier_clears, end_ms });
-    }
-
-    pub(super) const fn clears(&mut self) -> &mut Vec<Clear> {
-        &mut self.clears
     }
 
     /// The number of clears before the first one with which a new total of a process would race.
