@@ -19,7 +19,6 @@ mod machine;
 pub mod messages;
 mod network;
 mod oracle;
-mod pushes;
 mod schedule;
 pub mod steps;
 mod streams;

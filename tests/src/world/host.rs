@@ -1,5 +1,6 @@
 //! One interface for hosts in memory and hosts with a file.
 
+use plasmid_core::wire::Message;
 use plasmid_core::{Answer, Error, Host, Participant, Status, Terms, View};
 
 use super::Call;
@@ -67,7 +68,9 @@ impl AnyHost {
             AnyHost::Stored(host) => host.receive(bytes, budget).map_err(core_error),
             AnyHost::Memory(host) if !is_staged => host.receive(bytes, budget),
             AnyHost::Memory(host) => {
-                staged_answer(host.view().datagram_terms(budget)?, host, bytes)
+                let mut terms = host.view().datagram_terms(budget)?;
+                let bytes = terms.unpack(bytes)?;
+                Ok(staged_answer(&terms, host, &terms.decode(&bytes)?))
             }
         }
     }
@@ -84,19 +87,13 @@ pub(super) fn staged_syn(terms: Terms, host: &mut Host) -> Result<Vec<u8>, Error
     Ok(host.view().clone().syn(&opening, &terms))
 }
 
-/// Handles a message in four separate calls, like a host that is shared between threads.
-pub(super) fn staged_answer(
-    mut terms: Terms,
-    host: &mut Host,
-    bytes: &[u8],
-) -> Result<Answer, Error> {
-    let bytes = terms.unpack(bytes)?;
-    let message = terms.decode(&bytes)?;
-    let applied = host.apply(&message);
+/// Handles a message in three separate calls, like a host that is shared between threads.
+pub(super) fn staged_answer(terms: &Terms, host: &mut Host, message: &Message<'_>) -> Answer {
+    let applied = host.apply(message);
     let view = host.view().clone();
-    let answer = view.answer(&message, applied, &terms);
-    host.learn(&message, &answer);
-    Ok(answer)
+    let answer = view.answer(message, applied, terms);
+    host.learn(message, &answer);
+    answer
 }
 
 /// Returns the host's own participant.

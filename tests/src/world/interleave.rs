@@ -33,10 +33,8 @@ impl World {
                 let mut proceed = |stage| pending.push((packet, budget, stage));
                 match stage {
                     Stage::Decoded => {
-                        proceed(Stage::Applied(
-                            host.apply(&message).into(),
-                            host.view().clone().into(),
-                        ));
+                        let applied = host.apply(&message);
+                        proceed(Stage::Applied(applied.into(), host.view().clone().into()));
                     }
                     Stage::Applied(applied, view) => {
                         proceed(Stage::Answered(view.answer(&message, *applied, &terms).into()));

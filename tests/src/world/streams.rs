@@ -1,12 +1,12 @@
-//! Byte streams between hosts.
+//! Byte streams between hosts, and the loss of their pushes.
 
 use plasmid_core::wire::{cluster_hash, short_id};
-use plasmid_core::{Answer, Error, Exchange, Host, Mode, Rounds, Stream, StreamTerms};
+use plasmid_core::{Answer, Applied, Error, Exchange, Host, Mode, Rounds, Stream, StreamTerms};
 
 use super::host::{staged_answer, staged_syn};
-use super::pushes::{Pushes, lose};
 use super::workload::flip_bit;
 use super::{Event, Machine, World, pick};
+use crate::craft::{Craft, push, tag};
 
 /// Both ends of a byte stream.
 pub(super) struct Connection {
@@ -14,9 +14,12 @@ pub(super) struct Connection {
     /// The initiator and the responder.
     pub(super) hosts: [usize; 2],
     pub(super) stream: Stream,
-    pub(super) exchange: Exchange,
+    exchange: Exchange,
     mode: Mode,
-    pub(super) pushes: Pushes,
+    /// Whether the initiator and the responder also push the changes of other participants.
+    relays: [bool; 2],
+    /// The share of the transfers whose pushes are lost, in percent.
+    loss: u8,
 }
 
 impl World {
@@ -28,25 +31,25 @@ impl World {
         if mode == Mode::PushPull {
             self.report(b, Event::Connected(self.serial, a));
         }
-        let pushes = Pushes::default();
-        Connection { number: self.serial, hosts: [a, b], stream, exchange, mode, pushes }
+        let (number, relays) = (self.serial, [false; 2]);
+        Connection { number, hosts: [a, b], stream, exchange, mode, relays, loss: 0 }
     }
 
     /// Enables pushes at the initiator, at the responder, or at both. None, some or all of the
     /// pushes will be lost.
     pub(super) fn enable_pushes(&mut self, connection: &mut Connection, ends: [bool; 2]) {
-        let Connection { hosts, stream, exchange, pushes, .. } = connection;
+        let Connection { hosts, stream, exchange, relays, loss, .. } = connection;
         let share = self.rng.u8(1..100);
-        pushes.loss = pick(&mut self.rng, &[0, 0, share, 100]);
+        *loss = pick(&mut self.rng, &[0, 0, share, 100]);
         for end in (0..2).filter(|end| ends[*end]) {
-            pushes.relays[end] = self.rng.u8(..3) == 0;
+            relays[end] = self.rng.u8(..3) == 0;
             self.machines[hosts[end]].host.change(|host| {
                 if end == 0 {
                     stream.enable_push(host)
                 } else {
                     exchange.enable_push(host)
                 }
-                if pushes.relays[end] {
+                if relays[end] {
                     host.set_relaying(true);
                 }
             });
@@ -54,11 +57,11 @@ impl World {
     }
 
     /// Lets the initiator (0) or the responder (1) queue a push, if it has enabled pushes.
-    pub(super) fn push(&mut self, connection: &mut Connection, end: usize) {
-        let Connection { hosts, stream, exchange, pushes, .. } = connection;
+    fn push(&mut self, connection: &mut Connection, end: usize) {
+        let Connection { hosts, stream, exchange, relays, .. } = connection;
         let peer = &self.machines[hosts[1 - end]].spec;
         let peer = short_id(cluster_hash(&peer.config.cluster), &peer.id);
-        self.machines[hosts[end]].host.change(|host| match (end, pushes.relays[end]) {
+        self.machines[hosts[end]].host.change(|host| match (end, relays[end]) {
             (0, false) => stream.push(host),
             (0, true) => {
                 stream.push_from(host, |origin| origin != peer);
@@ -79,7 +82,7 @@ impl World {
         max: usize,
         corrupts: bool,
     ) -> Option<usize> {
-        let Connection { number, hosts: [a, b], mode, pushes, .. } = *connection;
+        let Connection { number, hosts: [a, b], mode, loss, .. } = *connection;
         let rounds = [connection.stream.rounds(), connection.exchange.rounds()];
         self.push(connection, 0);
         let mut request = self.machines[a].transmit(&mut connection.stream, max);
@@ -91,24 +94,23 @@ impl World {
         if connection.exchange.pusher().is_some() && self.rng.bool() {
             self.push(connection, 1);
         }
-        let arrivals = &mut Arrivals { loses_pushes: pushes.are_lost(&mut self.rng), pushes: 0 };
-        let exchange = &mut connection.exchange;
-        let at_responder = self.machines[b].receive_request(exchange, &request, arrivals);
+        let loses_pushes = loss > 0 && self.rng.u8(..100) < loss;
+        let mut arrivals = Arrivals { loses_pushes, pushes: 0 };
+        let at_responder = arrivals.receive(self, connection, 1, &request);
         self.push(connection, 1);
-        let Connection { stream, exchange, .. } = connection;
-        let response = exchange.transmit(max);
+        let response = connection.exchange.transmit(max);
         if at_responder.is_err() {
-            let again = self.machines[b].receive_request(exchange, b"", arrivals);
+            let again = arrivals.receive(self, connection, 1, b"");
             assert!(again == at_responder && response.is_empty(), "a stream survives an error");
         }
-        if exchange.pusher().is_some() {
+        if connection.exchange.pusher().is_some() {
             // A push can make the responder take a new generation, which its answer to a Syn then
             // shows. The checkers must learn of that generation before the initiator has a copy.
             [a, b].into_iter().for_each(|at| self.report(at, Event::Streamed(&[], max)));
         }
-        let at_initiator = self.machines[a].receive_response(stream, &response, arrivals);
+        let at_initiator = arrivals.receive(self, connection, 0, &response);
         let result = at_responder.and(at_initiator);
-        let situation = if arrivals.loses_pushes { "lost pushes" } else { "staged pushes" };
+        let situation = if loses_pushes { "lost pushes" } else { "staged pushes" };
         (0..arrivals.pushes).for_each(|_| self.count(situation));
         self.report(a, Event::Streamed(&request, max));
         self.report(b, Event::Streamed(&response, max));
@@ -116,10 +118,10 @@ impl World {
             assert!(is_corrupted || a == b || !self.is_same_cluster(a, b), "{result:?}");
             return None;
         }
-        if stream.rounds() > rounds[0] {
+        if connection.stream.rounds() > rounds[0] {
             self.report(a, Event::RoundCompleted(number, b));
         }
-        if exchange.rounds() > rounds[1] && mode == Mode::PushPull {
+        if connection.exchange.rounds() > rounds[1] && mode == Mode::PushPull {
             self.report(b, Event::RoundCompleted(number, a));
         }
         Some(request.len() + response.len())
@@ -167,32 +169,6 @@ impl Machine {
                 .expect("creating a Syn cannot fail"),
         })
     }
-
-    fn receive_request(
-        &mut self,
-        exchange: &mut Exchange,
-        bytes: &[u8],
-        arrivals: &mut Arrivals,
-    ) -> Result<(), Error> {
-        self.host.change(|host| match self.spec.is_staged || arrivals.loses_pushes {
-            false => exchange.receive(host, bytes),
-            true => {
-                exchange.receive_with(bytes, |frame, terms| arrivals.answer(host, frame, terms))
-            }
-        })
-    }
-
-    fn receive_response(
-        &mut self,
-        stream: &mut Stream,
-        bytes: &[u8],
-        arrivals: &mut Arrivals,
-    ) -> Result<(), Error> {
-        self.host.change(|host| match self.spec.is_staged || arrivals.loses_pushes {
-            false => stream.receive(host, bytes),
-            true => stream.receive_with(bytes, |frame, terms| arrivals.answer(host, frame, terms)),
-        })
-    }
 }
 
 /// Handles the messages of one transfer in stages, and counts the pushes among them.
@@ -202,16 +178,39 @@ struct Arrivals {
 }
 
 impl Arrivals {
-    fn answer(
+    /// Passes bytes to the initiator (0) or the responder (1).
+    fn receive(
+        &mut self,
+        world: &mut World,
+        Connection { hosts, stream, exchange, .. }: &mut Connection,
+        end: usize,
+        bytes: &[u8],
+    ) -> Result<(), Error> {
+        let Machine { host, spec, .. } = &mut world.machines[hosts[end]];
+        host.change(|host| match (end, spec.is_staged || self.loses_pushes) {
+            (0, false) => stream.receive(host, bytes),
+            (_, false) => exchange.receive(host, bytes),
+            (0, true) => stream.receive_with(bytes, |it, terms| self.stage(host, it, terms)),
+            (_, true) => exchange.receive_with(bytes, |it, terms| self.stage(host, it, terms)),
+        })
+    }
+
+    fn stage(
         &mut self,
         host: &mut Host,
         frame: &[u8],
         terms: StreamTerms,
     ) -> Result<Answer, Error> {
-        let lost = if self.loses_pushes { lose(host, frame, terms)? } else { None };
-        let answer = match lost {
-            Some(answer) => answer,
-            None => staged_answer(host.view().stream_terms(terms), host, frame)?,
+        let mut terms = host.view().stream_terms(terms);
+        let bytes = terms.unpack(frame)?;
+        let message = terms.decode(&bytes)?;
+        let answer = if self.loses_pushes && terms.is_push(&message) {
+            // The stream gets the answer to an empty push, and the host stays as it is. So the
+            // other bytes of the stream keep their order and their splits.
+            let empty = Craft::new(3, message.cluster).section(tag::PUSH, &push(0, &[])).finish();
+            host.view().answer(&terms.decode(&empty)?, Applied::default(), &terms)
+        } else {
+            staged_answer(&terms, host, &message)
         };
         self.pushes += u64::from(answer.is_for_push());
         Ok(answer)

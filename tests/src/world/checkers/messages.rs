@@ -28,11 +28,8 @@ impl Checker for Messages {
                 if packet.message().kind == Kind::Syn {
                     self.awaits_ack.remove(&at);
                 }
-                check_contents(
-                    host.view(),
-                    self.pinnable.entry((at, packet.to)).or_default(),
-                    packet,
-                );
+                let pinnable = self.pinnable.entry((at, packet.to)).or_default();
+                check_contents(host.view(), pinnable, packet);
             }
             Event::Receiving(packet, _) => self.before = positions(host, &packet.message()),
             Event::Received(packet, budget, Ok(answer)) => {
@@ -42,14 +39,8 @@ impl Checker for Messages {
                     pinnable.push(host.view().clone());
                 }
                 let has_news = positions(host, &message) != self.before;
-                check_answer(
-                    host,
-                    &message,
-                    budget,
-                    answer,
-                    has_news,
-                    self.awaits_ack.entry(at).or_default(),
-                );
+                let awaits_ack = self.awaits_ack.entry(at).or_default();
+                check_answer(host, &message, budget, answer, has_news, awaits_ack);
             }
             _ => {}
         });
