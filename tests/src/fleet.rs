@@ -79,13 +79,12 @@ impl Timetable {
         Timetable { rng, turns, phases }
     }
 
-    /// Returns the initiator and the time of the `nth` round in a period.
-    fn turn(&self, period: u32, nth: usize) -> (usize, f64) {
-        (self.turns[nth], f64::from(period) + self.phases[nth])
-    }
-
-    fn other(&mut self, than: usize) -> usize {
-        (than + self.rng.usize(1..self.turns.len())) % self.turns.len()
+    /// Returns the initiator, the responder and the time of the `nth` round since the start.
+    fn round(&mut self, nth: usize) -> ([usize; 2], f64) {
+        let count = self.turns.len();
+        let (period, turn) = (nth / count, nth % count);
+        let responder = (self.turns[turn] + self.rng.usize(1..count)) % count;
+        ([self.turns[turn], responder], period as f64 + self.phases[turn])
     }
 }
 
@@ -112,29 +111,26 @@ pub fn spread(fleet: &mut impl Fleet, seed: u64) -> Spread {
     }
     let (mut spread, mut deliveries) = (Spread::default(), Vec::new());
     let (mut missing, mut open) = (vec![count - 1; count], count);
-    for period in 0.. {
-        for turn in 0..count {
-            let (initiator, now) = timetable.turn(period, turn);
-            let responder = timetable.other(initiator);
-            deliveries.clear();
-            spread.traffic.add(fleet.round(initiator, responder, &mut deliveries));
-            for delivery in &deliveries {
-                spread.mean += now;
-                missing[delivery.owner] -= 1;
-                if missing[delivery.owner] == 0 {
-                    open -= 1;
-                    spread.last += now;
-                    spread.all = now;
-                }
-            }
-            if open == 0 {
-                spread.last /= count as f64;
-                spread.mean /= (count * count - count) as f64;
-                return spread;
+    for nth in 0.. {
+        let ([initiator, responder], now) = timetable.round(nth);
+        deliveries.clear();
+        spread.traffic.add(fleet.round(initiator, responder, &mut deliveries));
+        for delivery in &deliveries {
+            spread.mean += now;
+            missing[delivery.owner] -= 1;
+            if missing[delivery.owner] == 0 {
+                open -= 1;
+                spread.last += now;
+                spread.all = now;
             }
         }
+        if open == 0 {
+            spread.last /= count as f64;
+            spread.mean /= (count * count - count) as f64;
+            return spread;
+        }
     }
-    unreachable!("there is always another period")
+    unreachable!("there is always another round")
 }
 
 /// The result of [`load`].
@@ -168,8 +164,7 @@ pub fn load(
                 fleet.write(owner);
                 lacking += count as u64 - 1;
             }
-            let initiator = timetable.turns[turn];
-            let responder = timetable.other(initiator);
+            let ([initiator, responder], _) = timetable.round(period * count + turn);
             deliveries.clear();
             let traffic = fleet.round(initiator, responder, &mut deliveries);
             lacking -= deliveries.iter().map(|delivery| delivery.versions).sum::<u64>();

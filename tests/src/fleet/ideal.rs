@@ -19,20 +19,17 @@ fn one_run(mut timetable: Timetable, count: usize) -> (f64, f64) {
     let mut has = vec![false; count];
     let (mut missing, mut sum) = (count - 1, 0.0);
     has[timetable.rng.usize(..count)] = true;
-    for period in 0.. {
-        for turn in 0..count {
-            let (initiator, now) = timetable.turn(period, turn);
-            let responder = timetable.other(initiator);
-            if has[initiator] == has[responder] {
-                continue;
-            }
-            (has[initiator], has[responder]) = (true, true);
-            sum += now;
-            missing -= 1;
-            if missing == 0 {
-                return (now, sum / (count - 1) as f64);
-            }
+    for nth in 0.. {
+        let ([initiator, responder], now) = timetable.round(nth);
+        if has[initiator] == has[responder] {
+            continue;
+        }
+        (has[initiator], has[responder]) = (true, true);
+        sum += now;
+        missing -= 1;
+        if missing == 0 {
+            return (now, sum / (count - 1) as f64);
         }
     }
-    unreachable!("there is always another period")
+    unreachable!("there is always another round")
 }
