@@ -4,13 +4,12 @@
 mod ends;
 mod gossipers;
 mod hosts;
-mod readers;
 mod refusal;
 mod value;
 
 use std::collections::BTreeMap;
 
-use plasmid::{Gossiper, Host, Messages};
+use plasmid::{Gossiper, Host, MessageKind, Messages};
 
 use crate::disk::SimDisk;
 use ends::End;
@@ -38,7 +37,7 @@ impl From<String> for Failure {
 }
 
 /// The result of a call.
-pub type Outcome = Result<Value, Failure>;
+pub type Outcome<T = Value> = Result<T, Failure>;
 
 /// A recording in progress, with the hosts and streams that it has created.
 #[derive(Default)]
@@ -79,8 +78,16 @@ impl Recorder {
         let Some(Object::Reader(reader)) = self.objects.get_mut(&on) else {
             return Err(Failure::Fault(format!("there is no reader @{on}")));
         };
-        let rows = readers::take(reader)?;
-        self.record(on, "take", &[rows.list().len().into()], &[], Ok(rows))
+        let mut rows = Vec::new();
+        while let Some(message) = reader.try_next()? {
+            let (kind, sender) = (message.kind(), message.sender());
+            let [topic, value] = match kind {
+                MessageKind::Gap => [Value::None, Value::None],
+                _ => [message.topic().into(), message.value().into()],
+            };
+            rows.push(Value::List(vec![kind.name().into(), sender.into(), topic, value]));
+        }
+        self.record(on, "take", &[rows.len().into()], &[], Ok(Value::List(rows)))
     }
 
     fn record(
@@ -104,12 +111,7 @@ impl Recorder {
     }
 
     /// Like [`Recorder::call`], for a method that returns bytes.
-    pub fn bytes(
-        &mut self,
-        on: usize,
-        verb: &str,
-        arguments: &[Value],
-    ) -> Result<Vec<u8>, Failure> {
+    pub fn bytes(&mut self, on: usize, verb: &str, arguments: &[Value]) -> Outcome<Vec<u8>> {
         match self.call(on, verb, arguments, &[])? {
             Value::Bytes(bytes) | Value::Answer(bytes, _) => Ok(bytes),
             other => Err(Failure::Fault(format!("{verb} returns {other}"))),
@@ -123,7 +125,7 @@ impl Recorder {
         verb: &str,
         arguments: &[Value],
         options: &[Setting<'_>],
-    ) -> Result<usize, Failure> {
+    ) -> Outcome<usize> {
         match self.call(on, verb, arguments, options)? {
             Value::Object(object) => Ok(object),
             other => Err(Failure::Fault(format!("{verb} returns {other}"))),

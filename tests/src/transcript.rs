@@ -61,10 +61,8 @@ pub fn run(script: &str, storage: Storage) -> Result<Run, String> {
 /// The result of a command.
 enum Output {
     Lines(Vec<String>),
-    /// Bytes. Their size is printed.
-    Bytes(Vec<u8>),
-    /// Bytes, and the lines to print instead of their size.
-    BytesWithLines(Vec<u8>, Vec<String>),
+    /// Bytes, and the lines to print.
+    Bytes(Vec<u8>, Vec<String>),
     /// A new host, stream or reader.
     Object(usize),
 }
@@ -105,31 +103,21 @@ impl Interpreter {
             _ => (None, &words[..]),
         };
         match self.command(command) {
-            Ok(output) => self.finish(name, output),
+            Ok(Output::Lines(lines)) => Ok(lines),
+            Ok(Output::Bytes(bytes, lines)) => {
+                if let Some(name) = name {
+                    self.buffers.insert(name.to_owned(), bytes);
+                }
+                Ok(lines)
+            }
+            Ok(Output::Object(object)) => {
+                let name = name.ok_or("a stream or a reader needs a name")?;
+                self.ends.insert(name.to_owned(), object);
+                Ok(Vec::new())
+            }
             Err(Failure::Refused(reason)) => Ok(vec![format!("error {reason}")]),
             Err(Failure::Fault(fault)) => Err(fault),
         }
-    }
-
-    /// Assigns the bytes or the stream in `output` to `name`. Returns the lines to print.
-    fn finish(&mut self, name: Option<&str>, output: Output) -> Result<Vec<String>, String> {
-        let (bytes, lines) = match output {
-            Output::Lines(lines) => return Ok(lines),
-            Output::Object(object) => {
-                self.ends
-                    .insert(name.ok_or("a stream or a reader needs a name")?.to_owned(), object);
-                return Ok(Vec::new());
-            }
-            Output::BytesWithLines(bytes, lines) => (bytes, lines),
-            Output::Bytes(bytes) => {
-                let size = show::size(&bytes);
-                (bytes, vec![size])
-            }
-        };
-        if let Some(name) = name {
-            self.buffers.insert(name.to_owned(), bytes);
-        }
-        Ok(lines)
     }
 
     fn command(&mut self, words: &[&str]) -> Outcome {
@@ -160,19 +148,12 @@ impl Interpreter {
     ) -> Outcome {
         Ok(match (verb, self.recorder.call(on, verb, arguments, options)?) {
             (_, Value::Object(object)) => Output::Object(object),
-            (_, Value::Answer(bytes, again)) => {
-                let size = show::size(&bytes);
-                Output::BytesWithLines(
-                    bytes,
-                    vec![if again { format!("{size} again") } else { size }],
-                )
-            }
-            ("initiate" | "transmit" | "snapshot", Value::Bytes(bytes)) => Output::Bytes(bytes),
-            ("tick" | "close" | "gossip" | "receive", Value::None) => Output::Lines(Vec::new()),
-            ("broadcast" | "send" | "total_clear" | "total_clear_all", Value::None) => {
+            (_, Value::Answer(bytes, again)) => sized(bytes, again),
+            ("initiate" | "transmit" | "snapshot", Value::Bytes(bytes)) => sized(bytes, false),
+            ("tick" | "close" | "gossip" | "receive" | "add_seed" | "mark", Value::None)
+            | ("broadcast" | "send" | "total_clear" | "total_clear_all", Value::None) => {
                 Output::Lines(Vec::new())
             }
-            ("add_seed" | "mark", Value::None) => Output::Lines(Vec::new()),
             (_, value) => Output::Lines(show::lines(&value)),
         })
     }
@@ -221,4 +202,10 @@ fn not_understood(words: &[&str]) -> Failure {
 
 fn line(text: impl ToString) -> Output {
     Output::Lines(vec![text.to_string()])
+}
+
+/// Returns bytes whose size is printed.
+fn sized(bytes: Vec<u8>, again: bool) -> Output {
+    let size = if bytes.is_empty() { "nothing".into() } else { format!("{} bytes", bytes.len()) };
+    Output::Bytes(bytes, vec![if again { format!("{size} again") } else { size }])
 }

@@ -2,6 +2,8 @@
 
 use plasmid::{Exchange, Host, Mode, Rounds, Stream};
 
+use self::End::{Initiator, Responder};
+use super::Value::{Bytes, Flag, Number, Word};
 use super::{Failure, Outcome, Setting, Value, unknown};
 
 /// One end of a stream.
@@ -12,13 +14,13 @@ pub(super) enum End {
 
 impl End {
     /// Executes `create_stream` or `exchange`.
-    pub(super) fn new(host: &Host, verb: &str, options: &[Setting<'_>]) -> Result<End, Failure> {
+    pub(super) fn new(host: &Host, verb: &str, options: &[Setting<'_>]) -> Outcome<End> {
         let (mut rounds, mut mode) = (Rounds::One, Mode::Pull);
         for (name, value) in options {
             match (*name, value) {
-                ("one_round", Value::Flag(true)) => {}
-                ("one_round", Value::Flag(false)) => rounds = Rounds::Many,
-                ("mode", Value::Word(word)) if verb == "create_stream" => match &**word {
+                ("one_round", Flag(true)) => {}
+                ("one_round", Flag(false)) => rounds = Rounds::Many,
+                ("mode", Word(word)) if verb == "create_stream" => match &**word {
                     "pull" => {}
                     "push-pull" => mode = Mode::PushPull,
                     _ => return Err(Failure::Fault(format!("there is no mode {word}"))),
@@ -27,35 +29,29 @@ impl End {
             }
         }
         Ok(match verb {
-            "create_stream" => End::Initiator(host.create_stream(rounds, mode)?),
-            _ => End::Responder(host.exchange(rounds)?),
+            "create_stream" => Initiator(host.create_stream(rounds, mode)?),
+            _ => Responder(host.exchange(rounds)?),
         })
     }
 
     pub(super) fn call(&mut self, verb: &str, arguments: &[Value]) -> Outcome {
         Ok(match (self, verb, arguments) {
-            (End::Initiator(stream), "gossip", []) => {
+            (Initiator(stream), "gossip", []) => {
                 stream.gossip();
                 Value::None
             }
-            (End::Initiator(stream), "receive", [Value::Bytes(bytes)]) => {
-                stream.receive(bytes)?;
-                Value::None
-            }
-            (End::Responder(exchange), "receive", [Value::Bytes(bytes)]) => {
-                exchange.receive(bytes)?;
-                Value::None
-            }
-            (End::Initiator(stream), "transmit", [Value::Number(max)]) => {
+            (Initiator(stream), "receive", [Bytes(bytes)]) => stream.receive(bytes)?.into(),
+            (Responder(exchange), "receive", [Bytes(bytes)]) => exchange.receive(bytes)?.into(),
+            (Initiator(stream), "transmit", [Number(max)]) => {
                 stream.transmit(*max as usize)?.into()
             }
-            (End::Responder(exchange), "transmit", [Value::Number(max)]) => {
+            (Responder(exchange), "transmit", [Number(max)]) => {
                 exchange.transmit(*max as usize)?.into()
             }
-            (End::Initiator(stream), "finished", []) => stream.is_finished().into(),
-            (End::Responder(exchange), "finished", []) => exchange.is_finished().into(),
-            (End::Initiator(stream), "rounds", []) => stream.rounds().into(),
-            (End::Responder(exchange), "rounds", []) => exchange.rounds().into(),
+            (Initiator(stream), "finished", []) => stream.is_finished().into(),
+            (Responder(exchange), "finished", []) => exchange.is_finished().into(),
+            (Initiator(stream), "rounds", []) => stream.rounds().into(),
+            (Responder(exchange), "rounds", []) => exchange.rounds().into(),
             _ => return Err(unknown(verb, arguments)),
         })
     }

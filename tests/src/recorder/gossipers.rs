@@ -4,15 +4,11 @@ use std::time::Duration;
 
 use plasmid::{Gossiper, GossiperConfig, Host};
 
-use super::value::Value::{Bytes, List, None as Nothing, Number};
+use super::value::Value::{Bytes, List, Number};
 use super::{Failure, Outcome, Setting, Value, unknown};
 
 /// Executes `gossiper ADDRESS SEED ...`.
-pub(super) fn new(
-    host: &Host,
-    arguments: &[Value],
-    options: &[Setting<'_>],
-) -> Result<Gossiper, Failure> {
+pub(super) fn new(host: &Host, arguments: &[Value], options: &[Setting<'_>]) -> Outcome<Gossiper> {
     let [Bytes(address), seeds @ ..] = arguments else {
         return Err(unknown("gossiper", arguments));
     };
@@ -37,9 +33,9 @@ pub(super) fn new(
 
 pub(super) fn call(gossiper: &mut Gossiper, verb: &str, arguments: &[Value]) -> Outcome {
     Ok(match (verb, arguments) {
-        ("add_seed", [Bytes(address)]) => gossiper.add_seed(address).map(|()| Nothing)?,
+        ("add_seed", [Bytes(address)]) => gossiper.add_seed(address)?.into(),
         ("receive", [Bytes(datagram), Bytes(sender), Number(now)]) => {
-            gossiper.receive_at(datagram, sender, Duration::from_millis(*now)).map(|()| Nothing)?
+            gossiper.receive_at(datagram, sender, Duration::from_millis(*now))?.into()
         }
         ("transmit", [Number(now)]) => {
             let all = gossiper.transmit_at(Duration::from_millis(*now))?;

@@ -8,7 +8,7 @@ use plasmid::{
     Update,
 };
 
-use super::value::Value::{Bytes, Flag, List, None as Nothing, Number, Signed, Word};
+use super::value::Value::{Bytes, Flag, List, Number, Signed, Word};
 use super::{Failure, Object, Outcome, Recorder, Setting, Value, unknown};
 
 impl Recorder {
@@ -95,11 +95,9 @@ pub(super) fn call(
         ("batch", writes, []) => host.commit(&batch(writes)?)?.into(),
         ("compact", [], []) => host.change(|host| host.compact(None))??.into(),
         ("compact", [Number(up_to)], []) => host.change(|host| host.compact(Some(*up_to)))??.into(),
-        ("broadcast", [Bytes(topic), Bytes(value)], []) => {
-            host.broadcast(topic, value).map(|()| Nothing)?
-        }
+        ("broadcast", [Bytes(topic), Bytes(value)], []) => host.broadcast(topic, value)?.into(),
         ("send", [Bytes(member), Bytes(topic), Bytes(value)], []) => {
-            host.send(member, topic, value).map(|()| Nothing)?
+            host.send(member, topic, value)?.into()
         }
         ("total_add", [Bytes(prefix), Bytes(name), Signed(amount)], [("ttl_ms", Number(ttl))]) => {
             Signed(host.totals(prefix).add(name, *amount, Duration::from_millis(*ttl))?)
@@ -109,24 +107,19 @@ pub(super) fn call(
             host.totals(prefix).ttl(name)?.map(|ttl| ttl.as_millis() as u64).into()
         }
         ("total_clear", [Bytes(prefix), Bytes(name)], []) => {
-            host.totals(prefix).clear(name).map(|()| Nothing)?
+            host.totals(prefix).clear(name)?.into()
         }
-        ("total_clear_all", [Bytes(prefix)], []) => {
-            host.totals(prefix).clear_all().map(|()| Nothing)?
-        }
+        ("total_clear_all", [Bytes(prefix)], []) => host.totals(prefix).clear_all()?.into(),
         ("leave", [], []) => host.leave()?.into(),
         ("evict", [Bytes(id)], []) => host.evict(id)?.into(),
         ("mark", [Bytes(id), Word(name)], []) => {
             use MemberState::{Alive, Failed, Stopped, Suspect};
             let state = [Alive, Suspect, Failed, Stopped].into_iter().find(|it| it.name() == name);
-            host.mark(id, state.ok_or_else(|| unknown(verb, arguments))?).map(|()| Nothing)?
+            host.mark(id, state.ok_or_else(|| unknown(verb, arguments))?)?.into()
         }
         ("member_state", [Bytes(id)], []) => host.member_state(id)?.map(MemberState::name).into(),
         ("renew", [], []) => host.renew()?.into(),
-        ("tick", [Number(now)], []) => {
-            host.tick_at(Duration::from_millis(*now))?;
-            Nothing
-        }
+        ("tick", [Number(now)], []) => host.tick_at(Duration::from_millis(*now))?.into(),
         ("initiate", [Number(budget)], []) => host.initiate(*budget as usize)?.into(),
         ("receive", [Bytes(message), Number(budget)], []) => {
             let answer = host.receive(message, *budget as usize)?;
@@ -139,7 +132,7 @@ pub(super) fn call(
 }
 
 /// Parses the arguments of `batch set KEY VALUE delete KEY ...`.
-fn batch(mut words: &[Value]) -> Result<Batch, Failure> {
+fn batch(mut words: &[Value]) -> Outcome<Batch> {
     let mut batch = Batch::new();
     while let [Word(verb), Bytes(key), rest @ ..] = words {
         words = match (&**verb, rest) {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::words::digits;
+
 /// An argument or a result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
@@ -43,24 +45,20 @@ impl fmt::Display for Value {
             Value::Number(number) => write!(f, "{number}"),
             Value::Signed(number) => write!(f, "{number}"),
             Value::Word(word) => f.write_str(word),
-            Value::Bytes(bytes) | Value::Answer(bytes, false) => f.write_str(&hex(bytes)),
-            Value::Answer(bytes, true) => write!(f, "{} again", hex(bytes)),
+            Value::Bytes(bytes) | Value::Answer(bytes, false) => write!(f, "x{}", digits(bytes)),
+            Value::Answer(bytes, true) => write!(f, "x{} again", digits(bytes)),
             Value::List(values) => {
-                f.write_str("[")?;
-                for (place, value) in values.iter().enumerate() {
-                    let comma = if place > 0 { "," } else { "" };
-                    write!(f, "{comma}{value}")?;
-                }
-                f.write_str("]")
+                write!(f, "[{}]", Vec::from_iter(values.iter().map(Value::to_string)).join(","))
             }
             Value::Object(number) => write!(f, "@{number}"),
         }
     }
 }
 
-/// Formats bytes as `x` followed by hex digits.
-fn hex(bytes: &[u8]) -> String {
-    format!("x{}", crate::words::digits(bytes))
+impl From<()> for Value {
+    fn from((): ()) -> Self {
+        Value::None
+    }
 }
 
 impl From<bool> for Value {

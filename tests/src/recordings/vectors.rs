@@ -7,14 +7,14 @@ use std::{fs, io};
 
 use serde_json::Value as Vector;
 
-use crate::recorder::{Failure, PLASMID, Recorder, Setting, Value};
+use crate::recorder::{Failure, Outcome, PLASMID, Recorder, Setting, Value};
 use crate::words::hex;
 
 /// A budget that is large enough for every vector.
 const BUDGET: Value = Value::Number(8192);
 
 /// A function that records one file of vectors.
-type Record = fn(&mut Recorder, &[Vector]) -> Result<(), Failure>;
+type Record = fn(&mut Recorder, &[Vector]) -> Outcome<()>;
 
 /// The files of vectors, each with the function that records it.
 const FILES: [(&str, Record); 5] = [
@@ -61,7 +61,7 @@ fn host(
     id: &Value,
     nonce: u64,
     options: &[Setting<'_>],
-) -> Result<usize, Failure> {
+) -> Outcome<usize> {
     let [one, no] = [Value::Number(1), Value::Flag(false)];
     let process = [("generation", one.clone()), ("nonce", nonce.into()), ("seed", one)];
     let options = [&process, options, &[("pad_datagrams", no)]].concat();
@@ -72,12 +72,12 @@ fn word(text: &str) -> Value {
     text.as_bytes().into()
 }
 
-fn set(recorder: &mut Recorder, host: usize, key: &str, value: &str) -> Result<(), Failure> {
+fn set(recorder: &mut Recorder, host: usize, key: &str, value: &str) -> Outcome<()> {
     recorder.call(host, "set", &[word(key), word(value)], &[]).map(drop)
 }
 
 /// Records calls that read the whole state of a host.
-fn read_all(recorder: &mut Recorder, host: usize) -> Result<(), Failure> {
+fn read_all(recorder: &mut Recorder, host: usize) -> Outcome<()> {
     let ids = recorder.call(host, "participants", &[], &[("status", "all".into())])?;
     for id in ids.list() {
         for verb in ["status", "generation_of", "max_version", "gc_version", "updates"] {
@@ -91,7 +91,7 @@ fn read_all(recorder: &mut Recorder, host: usize) -> Result<(), Failure> {
 }
 
 /// Checks that a call was refused with the error that the vector specifies.
-fn must_refuse(outcome: Result<Value, Failure>, vector: &Vector) -> Result<(), Failure> {
+fn must_refuse(outcome: Outcome, vector: &Vector) -> Outcome<()> {
     match outcome {
         Err(Failure::Refused(reason)) if reason == text(vector, "error")? => Ok(()),
         other => Err(Failure::Fault(format!("{other:?} instead of {vector}"))),
@@ -99,7 +99,7 @@ fn must_refuse(outcome: Result<Value, Failure>, vector: &Vector) -> Result<(), F
 }
 
 /// Feeds each message to a new host. Then checks that two hosts reproduce four of the messages.
-fn messages(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
+fn messages(recorder: &mut Recorder, vectors: &[Vector]) -> Outcome<()> {
     for vector in vectors {
         let cluster = word(text(vector, "cluster_name")?);
         let reader = host(recorder, &word("reader"), 77, &[("cluster", cluster)])?;
@@ -127,7 +127,7 @@ fn messages(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> 
 }
 
 /// Checks that a host refuses each message, and records its unchanged state after each.
-fn refused(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
+fn refused(recorder: &mut Recorder, vectors: &[Vector]) -> Outcome<()> {
     let [reader, peer] = streams::hosts(recorder, ["smallest"; 2])?;
     let syn = recorder.bytes(reader, "initiate", &[BUDGET])?;
     let answer = recorder.bytes(peer, "receive", &[syn.into(), BUDGET])?;
@@ -146,7 +146,7 @@ fn refused(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
 
 /// Checks that a host with the secret opens or refuses each message as specified. Then checks that
 /// two hosts reproduce the first two messages.
-fn sealed(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
+fn sealed(recorder: &mut Recorder, vectors: &[Vector]) -> Outcome<()> {
     let nothing = Value::Number(0);
     for vector in vectors {
         let secret = bytes(vector, "secret")?;
@@ -173,7 +173,7 @@ fn sealed(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
 }
 
 /// Records the first Syn of a host for each vector. It contains the cluster hash and the short id.
-fn hashes(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
+fn hashes(recorder: &mut Recorder, vectors: &[Vector]) -> Outcome<()> {
     for vector in vectors {
         let options = [("cluster", bytes(vector, "cluster_name")?), ("digests", "plain".into())];
         match host(recorder, &bytes(vector, "id")?, 1, &options) {

@@ -1,17 +1,15 @@
 //! The transcript commands that build and edit buffers: `hex`, `join`, `cut`, `flip` and
 //! `fix_checksum`.
 
-use super::{Interpreter, Outcome, Output, not_understood, number};
+use super::{Interpreter, Outcome, Output, not_understood, number, sized};
 use crate::checksum;
 use crate::words::hex;
 
 impl Interpreter {
     pub(super) fn edit(&self, words: &[&str]) -> Outcome {
         let mut bytes = match *words {
-            ["hex", ref digits @ ..] => return Ok(Output::Bytes(hex(&digits.concat())?)),
-            ["join", a, b] => {
-                return Ok(Output::Bytes([self.buffer(a)?, self.buffer(b)?].concat()));
-            }
+            ["hex", ref digits @ ..] => return Ok(sized(hex(&digits.concat())?, false)),
+            ["join", a, b] => return Ok(sized([self.buffer(a)?, self.buffer(b)?].concat(), false)),
             [_, b, ..] => self.buffer(b)?.to_vec(),
             _ => return Err(not_understood(words)),
         };
@@ -29,6 +27,6 @@ impl Interpreter {
             ["fix_checksum", _] => checksum::fix_checksum(&mut bytes),
             _ => return Err(not_understood(words)),
         }
-        Ok(Output::BytesWithLines(bytes, Vec::new()))
+        Ok(Output::Bytes(bytes, Vec::new()))
     }
 }

@@ -1,6 +1,6 @@
 //! The transcript commands that run gossipers, on a network without loss or delay.
 
-use super::{Failure, Interpreter, Outcome, Output, lookup, not_understood};
+use super::{Failure, Interpreter, Outcome, Output, lookup, not_understood, sized};
 use crate::recorder::{Setting, Value};
 use crate::words;
 
@@ -34,8 +34,8 @@ impl Interpreter {
                 self.call(gossiper, "receive", &[datagram.into(), sender.into(), self.now()], &[])
             }
             ["transmit"] => match self.transmit(gossiper)?.list().first().map(Value::list) {
-                Some([_, Value::Bytes(it)]) => Ok(Output::BytesWithLines(it.clone(), Vec::new())),
-                _ => Ok(Output::Bytes(Vec::new())),
+                Some([_, Value::Bytes(it)]) => Ok(Output::Bytes(it.clone(), Vec::new())),
+                _ => Ok(sized(Vec::new(), false)),
             },
             _ => Err(not_understood(words)),
         }

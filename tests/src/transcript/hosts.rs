@@ -24,7 +24,9 @@ impl Interpreter {
         let mut from = given.remove("id").unwrap_or(Value::None);
         if let Some(Value::Word(snapshot)) = given.remove("restore") {
             let snapshot = Value::from(self.buffer(&snapshot)?);
-            let restored = self.create_host("restore", snapshot.clone(), &given)?;
+            let options = Vec::from_iter(given.clone());
+            let from_snapshot = std::slice::from_ref(&snapshot);
+            let restored = self.recorder.object(PLASMID, "restore", from_snapshot, &options)?;
             if file[0].is_none() {
                 return self.replace(name, restored);
             }
@@ -34,20 +36,8 @@ impl Interpreter {
             given.insert("content", snapshot);
         }
         given.extend(file.into_iter().flatten());
-        let host = self.create_host("host", from, &given)?;
+        let host = self.recorder.object(PLASMID, "host", &[from], &Vec::from_iter(given))?;
         self.replace(name, host)
-    }
-
-    /// Creates a host. `from` is the id for the verb `host`, and the snapshot for `restore`.
-    fn create_host(
-        &mut self,
-        verb: &str,
-        from: Value,
-        options: &BTreeMap<&str, Value>,
-    ) -> Result<usize, Failure> {
-        let options: Vec<Setting<'_>> =
-            options.iter().map(|(name, value)| (*name, value.clone())).collect();
-        self.recorder.object(PLASMID, verb, &[from], &options)
     }
 
     /// Binds `name` to a new host, and closes the previous host of that name.
@@ -136,7 +126,7 @@ impl Interpreter {
         match page.list() {
             [changes, Value::Bytes(cursor)] => {
                 let lines = changes.list().iter().map(show::change).collect();
-                Ok(Output::BytesWithLines(cursor.clone(), show::lines(&lines)))
+                Ok(Output::Bytes(cursor.clone(), show::lines(&lines)))
             }
             _ => Err(Failure::Fault(format!("{page} is not a page of changes"))),
         }

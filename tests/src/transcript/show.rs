@@ -3,10 +3,6 @@
 use crate::recorder::Value;
 use crate::words;
 
-pub(super) fn size(bytes: &[u8]) -> String {
-    if bytes.is_empty() { "nothing".to_owned() } else { format!("{} bytes", bytes.len()) }
-}
-
 /// Formats a value as one line, or a list as one line per element. An empty list is `none`.
 pub(super) fn lines(value: &Value) -> Vec<String> {
     match value {

@@ -3,13 +3,13 @@
 use serde_json::Value as Vector;
 
 use super::{BUDGET, check, host, must_refuse, read_all, set, text, word};
-use crate::recorder::{Failure, Recorder, Value};
+use crate::recorder::{Outcome, Recorder, Value};
 use crate::words::hex;
 
 /// The chunk sizes in which the bytes of each vector are transferred.
 const CHUNK_SIZES: [usize; 3] = [1, 3, 4096];
 
-pub(super) fn all(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
+pub(super) fn all(recorder: &mut Recorder, vectors: &[Vector]) -> Outcome<()> {
     for chunk in CHUNK_SIZES {
         for vector in vectors {
             match vector["turns"].as_array() {
@@ -22,7 +22,7 @@ pub(super) fn all(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Fai
 }
 
 /// Creates two hosts with one update each. `kinds` are their values for the option `digests`.
-pub(super) fn hosts(recorder: &mut Recorder, kinds: [&str; 2]) -> Result<[usize; 2], Failure> {
+pub(super) fn hosts(recorder: &mut Recorder, kinds: [&str; 2]) -> Outcome<[usize; 2]> {
     let [kind_a, kind_b] = kinds.map(|kind| [("digests", kind.into())]);
     let a = host(recorder, &word("a"), 1, &kind_a)?;
     let b = host(recorder, &word("b"), 2, &kind_b)?;
@@ -32,7 +32,7 @@ pub(super) fn hosts(recorder: &mut Recorder, kinds: [&str; 2]) -> Result<[usize;
 }
 
 /// Creates the initiator's and the responder's end of a stream with any number of rounds.
-fn ends(recorder: &mut Recorder, [a, b]: [usize; 2], mode: &str) -> Result<[usize; 2], Failure> {
+fn ends(recorder: &mut Recorder, [a, b]: [usize; 2], mode: &str) -> Outcome<[usize; 2]> {
     let many = ("one_round", Value::Flag(false));
     let stream =
         recorder.object(a, "create_stream", &[], &[many.clone(), ("mode", mode.into())])?;
@@ -40,12 +40,7 @@ fn ends(recorder: &mut Recorder, [a, b]: [usize; 2], mode: &str) -> Result<[usiz
 }
 
 /// Moves all pending bytes from one end to the other, and returns them.
-fn carry(
-    recorder: &mut Recorder,
-    from: usize,
-    to: usize,
-    chunk: usize,
-) -> Result<Vec<u8>, Failure> {
+fn carry(recorder: &mut Recorder, from: usize, to: usize, chunk: usize) -> Outcome<Vec<u8>> {
     let mut all = Vec::new();
     loop {
         let bytes = recorder.bytes(from, "transmit", &[chunk.into()])?;
@@ -63,7 +58,7 @@ fn conversation(
     vector: &Vector,
     turns: &[Vector],
     chunk: usize,
-) -> Result<(), Failure> {
+) -> Outcome<()> {
     let hosts = hosts(recorder, [text(vector, "initiator")?, text(vector, "responder")?])?;
     let [stream, exchange] = ends(recorder, hosts, text(vector, "mode")?)?;
     for turn in turns {
@@ -88,7 +83,7 @@ fn conversation(
 }
 
 /// Checks that a stream refuses the vector's bytes in its first round, and then fails permanently.
-fn out_of_turn(recorder: &mut Recorder, vector: &Vector, chunk: usize) -> Result<(), Failure> {
+fn out_of_turn(recorder: &mut Recorder, vector: &Vector, chunk: usize) -> Outcome<()> {
     let hosts = hosts(recorder, ["smallest"; 2])?;
     let [stream, exchange] = ends(recorder, hosts, "push-pull")?;
     let (end, host) = match text(vector, "to")? {
