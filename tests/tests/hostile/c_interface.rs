@@ -14,9 +14,6 @@ use crate::hostile::fuzz::{input, samples};
 /// An owned `plasmid_host`.
 struct CHost(*mut plasmid_host);
 
-/// An owned `plasmid_exchange`.
-struct CExchange(*mut plasmid_exchange);
-
 impl CHost {
     fn new() -> CHost {
         let mut host = null_mut();
@@ -28,29 +25,12 @@ impl CHost {
 
     /// Returns the status, and the length of the answer in `out`.
     fn receive(&self, data: &[u8], out: &mut [u8]) -> (plasmid_status, usize) {
-        let mut len = 0;
-        let (to, capacity) = (out.as_mut_ptr().cast(), out.len());
+        let (from, to, mut len) = (data.as_ptr().cast(), out.as_mut_ptr().cast(), 0);
         // SAFETY: the handle is live, the slices outlive the call.
         let status = unsafe {
-            plasmid_host_receive(
-                self.0,
-                data.as_ptr().cast(),
-                data.len(),
-                to,
-                capacity,
-                &mut len,
-                null_mut(),
-            )
+            plasmid_host_receive(self.0, from, data.len(), to, out.len(), &mut len, null_mut())
         };
         (status, len)
-    }
-
-    fn exchange(&self) -> CExchange {
-        let mut exchange = null_mut();
-        // SAFETY: the handle is live, the local outlives the call.
-        let status = unsafe { plasmid_exchange_new(self.0, 0, &mut exchange) };
-        assert_eq!(status, PLASMID_OK);
-        CExchange(exchange)
     }
 }
 
@@ -61,43 +41,27 @@ impl Drop for CHost {
     }
 }
 
-impl CExchange {
-    fn receive(&self, data: &[u8]) -> plasmid_status {
-        // SAFETY: the handle is live, the slice outlives the call.
-        unsafe { plasmid_exchange_receive(self.0, data.as_ptr().cast(), data.len()) }
-    }
-
-    /// Returns the status, and the number of bytes written to `out`.
-    fn transmit(&self, out: &mut [u8]) -> (plasmid_status, usize) {
-        let mut len = 0;
-        // SAFETY: the handle is live, the slice outlives the call.
-        let status = unsafe {
-            plasmid_exchange_transmit(self.0, out.as_mut_ptr().cast(), out.len(), &mut len)
-        };
-        (status, len)
-    }
-}
-
-impl Drop for CExchange {
-    fn drop(&mut self) {
-        // SAFETY: the handle is not used any more.
-        unsafe { plasmid_exchange_free(self.0) };
-    }
-}
-
 /// Sends `bytes` to a new responder in random chunks, first with a length prefix and then without.
 fn receive_on_stream(pick: &mut Choices, host: &CHost, bytes: &[u8]) {
-    let (exchange, mut failed) = (host.exchange(), PLASMID_OK);
+    let (mut exchange, mut failed, mut out) = (null_mut(), PLASMID_OK, [0_u8; 1 << 16]);
+    // SAFETY: the handle is live, the local outlives the call.
+    assert_eq!(unsafe { plasmid_exchange_new(host.0, 0, &mut exchange) }, PLASMID_OK);
     for message in [prefixed(&[pick.u8(..3)]), prefixed(bytes), bytes.to_vec()] {
         for chunk in message.chunks(1 + pick.usize(..=message.len())) {
-            let status = exchange.receive(chunk);
+            // SAFETY: the handle is live, the slice outlives the call.
+            let status =
+                unsafe { plasmid_exchange_receive(exchange, chunk.as_ptr().cast(), chunk.len()) };
             assert!(failed == PLASMID_OK || status == failed, "a stream error is permanent");
             failed = assert_expected(status);
         }
-        let (status, len) = exchange.transmit(&mut [0; 1 << 16]);
+        let (to, mut len) = (out.as_mut_ptr().cast(), 0);
+        // SAFETY: the handle is live, the array outlives the call.
+        let status = unsafe { plasmid_exchange_transmit(exchange, to, out.len(), &mut len) };
         assert_eq!(status, PLASMID_OK);
         assert!(failed == PLASMID_OK || len == 0, "a stream that has failed sends nothing");
     }
+    // SAFETY: the handle is not used any more.
+    unsafe { plasmid_exchange_free(exchange) };
 }
 
 fn assert_expected(status: plasmid_status) -> plasmid_status {

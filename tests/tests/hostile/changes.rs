@@ -2,15 +2,13 @@
 
 use plasmid_core::Filter;
 use plasmid_tests::craft::{ParticipantDelta, batch, compact, keep_list, set, updates};
-use plasmid_tests::kit::{answering_host, inject};
+use plasmid_tests::kit::{answering_host, fill, inject};
 use plasmid_tests::reader::Reader;
 
 #[test]
 fn more_is_set_if_changes_arrive_between_pages() {
     let mut host = answering_host("me");
-    for key in 0..4u8 {
-        host.set(&[key], b"v").expect("a small value");
-    }
+    fill(&mut host, 4, 1);
     let page = host.changes(None, 2, Filter::default());
     let (mut cursor, mut more) = (page.cursor, page.more);
     inject(&mut host, &updates(b"p", 1, 0, 1, &set(1, b"k", b"v")));

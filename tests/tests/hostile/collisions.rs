@@ -9,14 +9,9 @@ use plasmid_tests::kit::{MAX_DATAGRAM, cluster, id, ids, short, teach, version};
 use plasmid_tests::sketches::{MAX_CELLS, Salt};
 use plasmid_tests::world::{Packet, Spec, World};
 
+use crate::hostile::hiding::{DIGEST_EVERY, DIGEST_LEN, LINE_LEN};
+
 const UPDATES: usize = 25;
-
-/// One in `DIGEST_EVERY` rounds starts with a digest of at most `DIGEST_LEN` bytes.
-const DIGEST_EVERY: usize = 67;
-const DIGEST_LEN: usize = 2048;
-
-/// The maximum size of a digest line in these tests.
-const LINE_LEN: usize = 11;
 
 /// Searches `tries` ids for pairs whose versions share all cells in a sketch of `size` cells, and
 /// therefore in smaller ones. Returns the pairs, flattened.
@@ -116,12 +111,7 @@ fn colliding_ids_hardly_delay_honest_updates() {
     // These ids collide in sketches of up to 384 cells, so one larger sketch does not help.
     let all = colliding_pairs(384, 400_000);
     for (participants, pairs) in [(300, 1), (300, 8), (300, 50), (3_000, 16), (3_000, 50)] {
-        let mut fleet = Fleet::new(8, participants);
-        let baseline = fleet.cost(&[]);
-        fleet.cost(&all[..2 * pairs]);
-        let attacked = fleet.cost(&all[..2 * pairs]);
-        println!("{participants} participants, {pairs} pairs: {baseline:?}, attacked {attacked:?}");
-        check(participants, pairs, &baseline, &attacked);
+        assert_cheap(participants, &all[..2 * pairs]);
     }
 }
 
@@ -132,15 +122,16 @@ fn ids_that_collide_in_every_sketch_are_no_worse() {
     // Two ids collide with a probability of 1 in 768⁴.
     let all = colliding_pairs(MAX_CELLS, 2_000_000);
     assert!(all.len() >= 6, "{} ids", all.len());
-    let mut fleet = Fleet::new(8, 3_000);
-    let baseline = fleet.cost(&[]);
-    fleet.cost(&all);
-    let attacked = fleet.cost(&all);
-    println!("{} ids: {baseline:?}, attacked {attacked:?}", all.len());
-    check(3_000, all.len() / 2, &baseline, &attacked);
+    assert_cheap(3_000, &all);
 }
 
-fn check(participants: usize, pairs: usize, baseline: &Cost, attacked: &Cost) {
+/// Compares the cost of honest updates before and during an attack with pairs of colliding ids.
+fn assert_cheap(participants: usize, attackers: &[[u8; 8]]) {
+    let (mut fleet, pairs) = (Fleet::new(8, participants), attackers.len() / 2);
+    let baseline = fleet.cost(&[]);
+    fleet.cost(attackers);
+    let attacked = fleet.cost(attackers);
+    println!("{participants} participants, {pairs} pairs: {baseline:?}, attacked {attacked:?}");
     assert!(attacked.time <= baseline.time * 1.5, "{attacked:?}, {baseline:?}");
     assert!(attacked.retries <= 1.0, "{attacked:?}");
     // The attack adds at most one sketch of four times the size, or a digest, to each round, plus

@@ -1,53 +1,43 @@
 //! Compressed messages that are corrupt, or declare a false length.
 
 use plasmid::ZSTD;
-use plasmid_core::{Config, Error, Host, Mode, Rounds, Stream};
+use plasmid_core::{Config, Error, Mode, Rounds};
 use plasmid_tests::craft::{frames, prefixed, varint};
 use plasmid_tests::dump::Dump;
-use plasmid_tests::kit::host_with;
+use plasmid_tests::kit::{A, B, Link, host_with, set};
 
 /// The maximum size of a message on a stream.
 const MAX_MESSAGE: u64 = 256 << 10;
 
-fn host(id: &[u8]) -> Host {
-    host_with(id, Config { compression: Some(ZSTD), ..Config::default() })
-}
-
-/// Starts a pull from a peer with compressible updates. Returns the initiator, its stream, and the
-/// peer's undelivered hello and answer.
-fn pull() -> (Host, Stream, [Vec<u8>; 2]) {
-    let mut sender = host(b"sender");
-    for number in 0..100 {
-        sender.set(format!("key-{number}").as_bytes(), &[b'v'; 60]).expect("a small value");
-    }
-    let mut receiver = host(b"receiver");
-    let mut stream = receiver.create_stream(Rounds::One, Mode::Pull);
-    let mut exchange = sender.exchange(Rounds::One);
-    let syn = stream.transmit(&mut receiver, usize::MAX);
-    exchange.receive(&mut sender, &syn).expect("an honest Syn");
-    let bytes = exchange.transmit(usize::MAX);
-    let [hello, answer] = frames(&bytes)[..] else {
-        panic!("a hello and an answer");
-    };
-    (receiver, stream, [hello.to_vec(), answer.to_vec()])
+/// Starts a pull from a peer with compressible updates, and delivers the peer's hello. Returns the
+/// link and the undelivered answer.
+fn pull() -> (Link, Vec<u8>) {
+    let config = Config { compression: Some(ZSTD), ..Config::default() };
+    let hosts = ["receiver", "sender"].map(|id| host_with(id, config.clone()));
+    let mut link = Link::new(hosts, Rounds::One, Mode::Pull);
+    (0..100).for_each(|number| set(&mut link.hosts[B], format!("key-{number}"), [b'v'; 60]));
+    link.send(A);
+    let bytes = link.transmit(B, usize::MAX);
+    let [hello, answer] = frames(&bytes)[..] else { panic!("a hello and an answer") };
+    link.receive(A, &prefixed(hello));
+    (link, answer.to_vec())
 }
 
 /// Delivers `frame` instead of the real answer. Asserts that a refused frame changes nothing.
 fn receive(frame: &[u8]) -> Result<(), Error> {
-    let (mut receiver, mut stream, [hello, _]) = pull();
-    let before = Dump::of(&receiver);
-    stream.receive(&mut receiver, &prefixed(&hello)).expect("an honest hello");
-    let result = stream.receive(&mut receiver, &prefixed(frame));
+    let mut link = pull().0;
+    let before = Dump::of(&link.hosts[A]);
+    let result = link.try_receive(A, &prefixed(frame));
     if result.is_err() {
-        assert_eq!(Dump::of(&receiver), before);
-        assert_eq!(stream.receive(&mut receiver, b""), result, "an error of a stream is final");
+        assert_eq!(Dump::of(&link.hosts[A]), before);
+        assert_eq!(link.try_receive(A, b""), result, "an error of a stream is final");
     }
     result
 }
 
 /// Returns the frame of a valid compressed message.
 fn compressed() -> Vec<u8> {
-    let (_, _, [_, frame]) = pull();
+    let frame = pull().1;
     assert_eq!(frame[0], 0, "the answer is compressed");
     assert!(frame.len() < 1_000, "{} bytes", frame.len());
     frame

@@ -35,6 +35,7 @@ fn a_snapshot_contains_everything(runs: u64) {
         let restored = Host::restore(&host.snapshot(), NEXT_PROCESS, config).expect("a snapshot");
         let (mut before, mut after) = (Dump::of(&host), Dump::of(&restored));
         assert!(after.generation > before.generation, "a restore starts a new generation");
+        assert_eq!(after.copies[OWN].updates, before.copies[OWN].updates);
         // Ignore the counters, which restart at zero, and the new generation. Fragments are not
         // stored either, so copies at version 0 are ignored below.
         (before.counts, before.generation) = (after.counts, after.generation);
@@ -50,11 +51,6 @@ fn a_snapshot_contains_everything(runs: u64) {
             dump.copies.retain(|_, copy| copy.max_version > 0 || copy.status != Status::Present);
         }
         assert_eq!(after, before);
-        let own =
-            |host: &Host| host.participant(OWN).map(|own| Dump::of(host).copies[own.id()].clone());
-        let (before, after) =
-            (own(&host).expect("the own map"), own(&restored).expect("the own map"));
-        assert_eq!(after.updates, before.updates);
     }
 }
 search!(a_snapshot_contains_everything, quick: 60, long: 1_200);

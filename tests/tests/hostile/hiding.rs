@@ -2,18 +2,18 @@
 //! appear to be in sync. This is the worst case of any id collision. The periodic digests must
 //! still reveal an update within a bounded number of rounds.
 
-use plasmid_core::Host;
 use plasmid_core::wire::Message;
-use plasmid_tests::kit::{finish_round, id, ids, teach, version};
+use plasmid_core::{Digests, Host};
+use plasmid_tests::kit::{finish_round, id, teach, version};
 
-use crate::hostile::sketches::sketching;
+use crate::hostile::sketches::knowing;
 
 /// One in this many rounds starts with a digest.
-const DIGEST_EVERY: usize = 67;
+pub(crate) const DIGEST_EVERY: usize = 67;
 
 /// The maximum sizes of a periodic digest, and of a digest line in these tests.
-const DIGEST_LEN: usize = 2048;
-const LINE_LEN: usize = 11;
+pub(crate) const DIGEST_LEN: usize = 2048;
+pub(crate) const LINE_LEN: usize = 11;
 
 const BUDGET: usize = 1 << 20;
 
@@ -33,10 +33,7 @@ fn hidden(from: &mut Host, to: &mut Host) -> Vec<u8> {
 
 /// Returns the number of rounds until the initiator's hidden update arrives. Panics after `max`.
 fn rounds_until_found(participants: usize, max: usize) -> usize {
-    let (mut a, mut b) = (sketching("a"), sketching("b"));
-    for host in [&mut a, &mut b] {
-        teach(host, &ids(participants), 1);
-    }
+    let [mut a, mut b] = ["a", "b"].map(|id| knowing(id, Digests::Sketch, participants));
     let changed = id(participants / 2);
     teach(&mut a, &[changed], 2);
     for count in 1..=max {

@@ -5,21 +5,13 @@ use std::time::Duration;
 use plasmid_core::wire::Message;
 use plasmid_core::{Batch, Config, Filter, Limits, LocalState, Ordering, Status};
 use plasmid_tests::craft::{
-    self, Craft, EVICTED, ParticipantDelta, answering, catch_up_line, compact, digest, entry,
-    heard_line, keep_list, leave, prefixed, set, tag, updates,
+    self, EVICTED, ParticipantDelta, answering, catch_up_line, compact, digest, entry, heard_line,
+    keep_list, leave, prefixed, set, tag, updates,
 };
-use plasmid_tests::kit::{
-    answering_host, cluster, gossip, host_with, inject, short, value, version,
-};
+use plasmid_tests::kit::{answering_host, from, gossip, host_with, inject, short, value, version};
 use plasmid_tests::memory;
 
 use crate::hostile::cost::assert_linear;
-
-/// Builds an Ack from the sender `x` with the given `(tag, body)` sections.
-fn ack(sections: &[(u64, &[u8])]) -> Vec<u8> {
-    let message = Craft::new(3, cluster());
-    sections.iter().fold(message, |message, (tag, body)| message.section(*tag, body)).finish()
-}
 
 #[test]
 fn fragments_of_other_updates_never_overflow_a_counter() {
@@ -82,8 +74,8 @@ fn a_large_batch_uses_memory_proportional_to_its_size() {
     for number in 0..3 {
         // Vary the number of entries, to cover logs with and without an index.
         let sets = (0..20 * number).flat_map(|at| set(at + 2, &[at as u8], b"v"));
-        let entries: Vec<u8> = entries.iter().copied().chain(sets).collect();
-        let message = ack(&[(tag::DELTA, &updates(b"p", 1, 0, 100, &entries))]);
+        let delta = updates(b"p", 1, 0, 100, &[entries.clone(), sets.collect()].concat());
+        let message = from(b"x", 3).section(tag::DELTA, &delta).finish();
         let mut host = answering_host("me");
         let (_, peak) = memory::measure(|| host.receive(&message, 0).map(drop));
         assert_eq!(host.skipped(), 0);
@@ -97,7 +89,7 @@ fn a_peer_that_claims_to_be_evicted_causes_no_invalid_message() {
     host.tick(Duration::from_secs(1_000));
     inject(&mut host, &updates(b"x", 1, 0, 1, &set(1, b"k", b"v")));
     let lines = digest(&[(short(b"x"), 1, EVICTED)]);
-    let syn = Craft::new(1, cluster()).section(tag::DIGEST, &lines).finish();
+    let syn = from(b"x", 1).section(tag::DIGEST, &lines).finish();
     host.receive(&syn, 0).expect("a valid message");
     let syn = host.initiate(4096).expect("a valid budget");
     assert_eq!(Message::decode(&syn).map(drop), Ok(()));
@@ -146,15 +138,15 @@ fn forged_senders_do_not_block_acknowledgements() {
     let limits = Limits { participants: 4, ..Limits::default() };
     let mut host = host_with(b"me", Config { limits, ..answering() });
     host.set(b"k", b"v").expect("a small value");
-    let from = |sender: &[u8]| {
+    let ack_of = |sender: &[u8]| {
         let delta = updates(sender, 1, 0, 1, &set(1, b"k", b"v"));
-        let message = Craft::from(3, cluster(), sender, 1, 0).section(tag::DELTA, &delta);
+        let message = from(sender, 3).section(tag::DELTA, &delta);
         message.section(tag::ACKED, &craft::acked(1, 1, 0)).finish()
     };
     for number in 0..100u8 {
-        host.receive(&from(&[number]), 0).expect("a valid message");
+        host.receive(&ack_of(&[number]), 0).expect("a valid message");
     }
-    host.receive(&from(b"honest"), 0).expect("a valid message");
+    host.receive(&ack_of(b"honest"), 0).expect("a valid message");
     assert_eq!(host.acked_version(b"honest"), Some(1));
 }
 
@@ -165,7 +157,7 @@ fn a_participant_that_left_is_not_alive() {
     let left = updates(b"p", 1, 0, 1, &leave(1));
     inject(&mut host, &left);
     let heard = heard_line(short(b"p"), 1, 5, 1);
-    let message = ack(&[(tag::DELTA, &left), (tag::HEARD, &heard)]);
+    let message = from(b"x", 3).section(tag::DELTA, &left).section(tag::HEARD, &heard).finish();
     host.receive(&message, 0).expect("a valid message");
     let p = host.participant(b"p").expect("the host remembers it");
     assert_eq!((p.status(), p.last_heard()), (Status::Left, None));
@@ -206,7 +198,7 @@ fn a_keep_list_that_does_not_fit_causes_no_invalid_message() {
             inject(&mut host, &updates(&[number], 1, 0, 1, &set(1, b"k", &value)));
         }
         let lines = digest(&[(short(b"t"), 1, 9)]);
-        let syn = Craft::new(1, cluster()).section(tag::DIGEST, &lines);
+        let syn = from(b"x", 1).section(tag::DIGEST, &lines);
         let syn = syn.section(tag::CATCH_UP, &catch_up_line(short(b"t"), (5, 1, 4))).finish();
         for _ in 0..300 {
             let answer = host.receive(&syn, 512).expect("a valid message").message;
@@ -223,7 +215,8 @@ fn forged_ages_do_not_hide_a_forged_value() {
     owner.set(b"k", b"true").expect("a write");
     let delta = updates(b"owner", owner.generation(), 0, 1, &set(1, b"k", b"false"));
     let ages = [&[0, 0], &short(b"owner").to_be_bytes()[..], &[1, 0, 0, 0]].concat();
-    peer.receive(&ack(&[(tag::DELTA, &delta), (tag::AGES, &ages)]), 0).expect("a valid message");
+    let message = from(b"x", 3).section(tag::DELTA, &delta).section(tag::AGES, &ages).finish();
+    peer.receive(&message, 0).expect("a valid message");
     (0..5).for_each(|_| gossip(&mut owner, &mut peer, 1200));
     assert_eq!(value(&peer, b"owner", b"k"), Some(&b"true"[..]));
 }

@@ -4,15 +4,15 @@
 use plasmid_core::wire::{Cell, Message};
 use plasmid_core::{Config, Digests, Host};
 use plasmid_tests::craft::{answering, more, sketch, tag};
-use plasmid_tests::kit::{
-    MAX_DATAGRAM, answering_host, from, gossip, host_with, id, ids, round, teach, version,
-};
+use plasmid_tests::kit::{MAX_DATAGRAM, from, gossip, host_with, id, ids, round, teach, version};
 
 const SIZES: [usize; 8] = [1, 4, 8, 32, 96, 384, 1536, 3072];
 
-/// Creates a host that sends sketches even if a digest is smaller.
-pub(crate) fn sketching(id: &str) -> Host {
-    host_with(id, Config { digests: Digests::Sketch, ..answering() })
+/// Creates a host that has one update of each of so many participants.
+pub(crate) fn knowing(id: &str, digests: Digests, participants: usize) -> Host {
+    let mut host = host_with(id, Config { digests, ..answering() });
+    teach(&mut host, &ids(participants), 1);
+    host
 }
 
 /// Returns the number of cells in a message's sketch, if it has one.
@@ -34,23 +34,22 @@ fn any_cell(rng: &mut fastrand::Rng) -> Cell {
     Cell { sum, places: rng.u64(..(1 << 61) - 1), checks: rng.u32(..u32::MAX - 4) }
 }
 
-/// Builds a message whose sketch consists of random cells.
-fn noise(rng: &mut fastrand::Rng, kind: u8, size: usize) -> Vec<u8> {
+/// Sends the host a sketch of random cells, and returns its answer.
+fn send_noise(host: &mut Host, rng: &mut fastrand::Rng, kind: u8, size: usize) -> Option<Vec<u8>> {
     let cells: Vec<Cell> = (0..size).map(|_| any_cell(rng)).collect();
-    from(b"x", kind).section(tag::SKETCH, &sketch(&cells)).finish()
+    let message = from(b"x", kind).section(tag::SKETCH, &sketch(&cells)).finish();
+    host.receive(&message, MAX_DATAGRAM).expect("a valid message").message
 }
 
 #[test]
 fn one_message_at_most_doubles_the_next_sketch() {
     let mut rng = fastrand::Rng::with_seed(1);
-    let mut victim = sketching("a");
-    teach(&mut victim, &ids(2_000), 1);
+    let mut victim = knowing("a", Digests::Sketch, 2_000);
     let mut before = next(&mut victim);
     for _ in 0..600 {
         let (kind, size) = (rng.u8(1..3), SIZES[rng.usize(..SIZES.len())]);
-        let answer =
-            victim.receive(&noise(&mut rng, kind, size), MAX_DATAGRAM).expect("a valid message");
-        assert!(answer.message.is_none_or(|answer| Message::decode(&answer).is_ok()));
+        let answer = send_noise(&mut victim, &mut rng, kind, size);
+        assert!(answer.is_none_or(|answer| Message::decode(&answer).is_ok()));
         let now = next(&mut victim);
         // The doubled size is rounded up to a valid one, which adds at most 50%.
         assert!(now <= 3 * before.max(32), "{before} cells, then {now}");
@@ -59,20 +58,19 @@ fn one_message_at_most_doubles_the_next_sketch() {
     assert_eq!(victim.view().participants().len(), 2_001, "no participant was invented");
 }
 
-/// Builds a message that claims the maximum number of remaining differences.
-fn claim() -> Vec<u8> {
-    from(b"x", 2).section(tag::MORE, &more((1 << 63) - 1, None)).finish()
+/// Creates a host to which a peer has often claimed the maximum number of remaining differences.
+fn misled(digests: Digests, participants: usize) -> Host {
+    let mut host = knowing("a", digests, participants);
+    let claim = from(b"x", 2).section(tag::MORE, &more((1 << 63) - 1, None)).finish();
+    for _ in 0..200 {
+        host.receive(&claim, 0).expect("a valid message");
+    }
+    host
 }
 
 #[test]
 fn claims_that_much_differs_are_soon_forgotten() {
-    let (mut a, mut b) = (sketching("a"), sketching("b"));
-    for host in [&mut a, &mut b] {
-        teach(host, &ids(2_000), 1);
-    }
-    for _ in 0..200 {
-        a.receive(&claim(), 0).expect("a valid message");
-    }
+    let (mut a, mut b) = (misled(Digests::Sketch, 2_000), knowing("b", Digests::Sketch, 2_000));
     assert_eq!(next(&mut a), 3072, "the largest sketch");
     let rounds = (1..=64).find(|_| {
         let messages = round(&mut a, &mut b, MAX_DATAGRAM);
@@ -84,10 +82,7 @@ fn claims_that_much_differs_are_soon_forgotten() {
 /// Not an attack: a partition can leave more differences than the largest sketch can decode.
 #[test]
 fn more_differences_than_a_sketch_shows_are_found_with_digests() {
-    let (mut a, mut b) = (answering_host("a"), answering_host("b"));
-    for host in [&mut a, &mut b] {
-        teach(host, &ids(20_000), 1);
-    }
+    let [mut a, mut b] = ["a", "b"].map(|id| knowing(id, Digests::Smallest, 20_000));
     for _ in 0..10 {
         gossip(&mut a, &mut b, MAX_DATAGRAM);
     }
@@ -100,27 +95,14 @@ fn more_differences_than_a_sketch_shows_are_found_with_digests() {
     assert!(rounds.is_some());
 }
 
-/// Creates a host with `participants` copies that expects the maximum number of differences.
-fn misled(participants: usize) -> Host {
-    let mut host = answering_host("a");
-    teach(&mut host, &ids(participants), 1);
-    for _ in 0..200 {
-        host.receive(&claim(), 0).expect("a valid message");
-    }
-    host
-}
-
 #[test]
 fn an_unreadable_sketch_is_answered_with_one_of_four_times_the_size() {
     let mut rng = fastrand::Rng::with_seed(2);
-    let mut naive = answering_host("b");
-    teach(&mut naive, &ids(20_000), 1);
+    let naive = knowing("b", Digests::Smallest, 20_000);
     // The size of the answer does not depend on the host's estimate of the differences.
-    for mut host in [misled(20_000), naive] {
+    for mut host in [misled(Digests::Smallest, 20_000), naive] {
         for (size, again) in [(1, 32), (4, 32), (8, 32), (32, 128), (96, 384), (384, 1536)] {
-            let answer =
-                host.receive(&noise(&mut rng, 1, size), MAX_DATAGRAM).expect("a valid message");
-            let answer = answer.message.expect("every Syn is answered");
+            let answer = send_noise(&mut host, &mut rng, 1, size).expect("every Syn is answered");
             assert_eq!(sketch_in(&answer), Some(again), "{size} cells");
         }
     }
@@ -134,11 +116,8 @@ fn a_full_sketch_is_answered_with_a_digest_if_it_is_not_much_larger() {
     // A digest takes 3 KB for 300 participants, and 160 KB for 20,000.
     let cases = [(300, 16, false), (300, 32, true), (20_000, 384, false), (20_000, 768, true)];
     for (participants, size, has_digest) in cases {
-        let mut host = answering_host("b");
-        teach(&mut host, &ids(participants), 1);
-        let answer =
-            host.receive(&noise(&mut rng, 1, size), MAX_DATAGRAM).expect("a valid message");
-        let answer = answer.message.expect("every Syn is answered");
+        let mut host = knowing("b", Digests::Smallest, participants);
+        let answer = send_noise(&mut host, &mut rng, 1, size).expect("every Syn is answered");
         assert_eq!(sketch_in(&answer).is_none(), has_digest, "{participants}, {size} cells");
     }
 }
@@ -147,7 +126,7 @@ fn a_full_sketch_is_answered_with_a_digest_if_it_is_not_much_larger() {
 /// peer's claims never make it send one in a Syn.
 #[test]
 fn no_claim_makes_a_syn_larger_than_the_largest_sketch() {
-    let mut host = misled(20_000);
+    let mut host = misled(Digests::Smallest, 20_000);
     for _ in 0..200 {
         let syn = host.initiate(1 << 20).expect("a valid budget");
         assert!(syn.len() < 20 * 3072 + 200, "{} bytes", syn.len());

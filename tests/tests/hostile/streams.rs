@@ -3,12 +3,13 @@
 //! forward on the ring of short ids.
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Error, Exchange, Host, Mode, Rounds, Stream};
+use plasmid_core::{Digests, Error, Host, Mode, Rounds, Stream};
 use plasmid_tests::craft::{ParticipantDelta, digest, frames, more, prefixed, set, tag, updates};
 use plasmid_tests::dump::Dump;
-use plasmid_tests::kit::{self, answering_host, from, ids, process, short, teach, version};
+use plasmid_tests::kit::{self, answering_host, from, ids, process, short, version};
 
 use crate::hostile::cost::assert_linear;
+use crate::hostile::sketches::knowing;
 
 /// The maximum size of a message on a stream.
 const MAX_MESSAGE: usize = 256 << 10;
@@ -27,19 +28,24 @@ fn ack(sections: &[(u64, &[u8])]) -> Vec<u8> {
     prefixed(&ack.finish())
 }
 
-/// Creates a host with 100 copies, and its responder's end of a stream.
-fn victim(rounds: Rounds) -> (Host, Exchange) {
-    let mut victim = answering_host("me");
-    victim.set(b"k", b"v").expect("a small value");
-    teach(&mut victim, &ids(100), 1);
-    let exchange = victim.exchange(rounds);
-    (victim, exchange)
+/// Creates a host with a key and 100 copies.
+fn victim() -> Host {
+    let mut victim = knowing("me", Digests::Smallest, 100);
+    kit::set(&mut victim, "k", "v");
+    victim
+}
+
+/// Asserts that `bytes` have exactly one message, within the limit. Returns it.
+fn only_answer(bytes: &[u8]) -> &[u8] {
+    let [answer] = frames(bytes)[..] else { panic!("{} answers", frames(bytes).len()) };
+    assert!(answer.len() <= MAX_MESSAGE, "{} bytes", answer.len());
+    answer
 }
 
 /// A host refuses any Syn with its own id, but counts a conflict only if another process sent it.
 #[test]
 fn a_syn_with_the_id_of_the_host_ends_the_stream() {
-    let (mut victim, _) = victim(Rounds::One);
+    let mut victim = victim();
     let before = Dump::of(&victim);
     let call = |syn: &[u8], victim: &mut Host| {
         let refused = Err(Error::Malformed("the peer has the same id as this host"));
@@ -59,7 +65,8 @@ fn a_syn_with_the_id_of_the_host_ends_the_stream() {
 /// The host buffers one answer, and refuses the next request until that answer has been read.
 #[test]
 fn a_peer_that_never_reads_gets_one_answer() {
-    let (mut victim, mut exchange) = victim(Rounds::Many);
+    let mut victim = victim();
+    let mut exchange = victim.exchange(Rounds::Many);
     let requests = [HELLO.to_vec(), syn().repeat(1_000)].concat();
     let result = exchange.receive(&mut victim, &requests);
     assert_eq!(result, Err(Error::Malformed("a message arrived out of turn")));
@@ -82,8 +89,7 @@ struct Attacked {
 
 impl Attacked {
     fn new(mode: Mode) -> Attacked {
-        let mut victim = answering_host("me");
-        teach(&mut victim, &ids(5_000), 1);
+        let mut victim = knowing("me", Digests::Smallest, 5_000);
         let mut stream = victim.create_stream(Rounds::One, mode);
         assert!(!stream.transmit(&mut victim, usize::MAX).is_empty());
         stream.receive(&mut victim, &HELLO).expect("a hello");
@@ -94,11 +100,7 @@ impl Attacked {
     fn send(&mut self, message: &[u8]) -> bool {
         self.stream.receive(&mut self.victim, message).expect("a message in turn");
         let bytes = self.stream.transmit(&mut self.victim, usize::MAX);
-        let [answer] = frames(&bytes)[..] else {
-            panic!("{} answers to one message", frames(&bytes).len());
-        };
-        assert!(answer.len() <= MAX_MESSAGE, "{} bytes", answer.len());
-        let digest = Message::decode(answer).expect("a valid message").digest;
+        let digest = Message::decode(only_answer(&bytes)).expect("a valid message").digest;
         self.asked = digest.map(|digest| digest.range().unwrap_or((0, u64::MAX)));
         assert_eq!(self.stream.is_finished(), digest.is_none(), "a host asks, or the round ends");
         digest.is_some()
@@ -159,8 +161,7 @@ fn an_endless_participant_is_read_only_to_its_first_horizon() {
 /// before the next. The host's state does not change.
 #[test]
 fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
-    let mut victim = answering_host("me");
-    teach(&mut victim, &ids(5_000), 1);
+    let mut victim = knowing("me", Digests::Smallest, 5_000);
     let mut exchange = victim.exchange(Rounds::One);
     exchange.receive(&mut victim, &[HELLO.to_vec(), syn()].concat()).expect("a Syn");
     exchange.transmit(usize::MAX);
@@ -170,11 +171,7 @@ fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
     assert_linear("answering", 100_000, || {
         for (tag, body) in requests.iter().cycle().take(60) {
             exchange.receive(&mut victim, &ack(&[(*tag, body)])).expect("a message in turn");
-            let bytes = exchange.transmit(usize::MAX);
-            let [answer] = frames(&bytes)[..] else {
-                panic!("{} answers to one message", frames(&bytes).len());
-            };
-            assert!(answer.len() <= MAX_MESSAGE, "{} bytes", answer.len());
+            only_answer(&exchange.transmit(usize::MAX));
         }
     });
     assert_eq!(Dump::of(&victim), dump);
