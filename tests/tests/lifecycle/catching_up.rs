@@ -1,41 +1,50 @@
 //! Copies that lag behind their owner.
 
-use plasmid_core::Config;
-use plasmid_tests::world::World;
+use plasmid_core::{Config, Digests};
+use plasmid_tests::kit::{answer, gossip, host_with, process, set, start};
 
-use crate::lifecycle::{DATAGRAM, LARGE, receive, values, world_of};
-
-const KEYS: u64 = 300;
-
-fn key(number: u64) -> Vec<u8> {
-    format!("key{number}").into_bytes()
-}
+use crate::lifecycle::{DATAGRAM, LARGE, values};
 
 /// A copy that has missed a compaction has all updates after the first round, but must still be
 /// compared with a keep list that spans several datagrams.
 #[test]
 fn repeating_rounds_while_again_is_set_completes_a_catch_up() {
     let config = Config { auto_compact: false, ..Config::default() };
-    let (mut world, [owner, reader]) = world_of(1, ["owner", "reader"], config);
-    for number in 0..2 * KEYS {
-        world[owner].set(&key(number), b"v").expect("the value is small");
-    }
-    world.round(reader, owner, LARGE);
-    world[owner].delete(&key(7)).expect("there is no limit");
-    world[owner].compact(None).expect("the host can write");
-    let mut rounds = 1;
-    while pull(&mut world, reader, owner) {
-        rounds += 1;
-        assert!(rounds < 20, "the reader never stops");
-    }
-    assert!(rounds > 1, "the list fits into one datagram");
-    assert_eq!(values(&world[reader], b"owner"), values(&world[owner], b"owner"));
+    let [mut owner, mut reader] = ["owner", "reader"].map(|id| host_with(id, config.clone()));
+    (0..600).for_each(|number| set(&mut owner, format!("key{number}"), "v"));
+    gossip(&mut reader, &mut owner, LARGE);
+    owner.delete(b"key7").expect("there is no limit");
+    owner.compact(None).expect("the host can write");
+    let rounds = (1..20).find(|_| {
+        let answer = answer(&mut reader, &mut owner, DATAGRAM);
+        !reader.receive(&answer, DATAGRAM).expect("a valid answer").again
+    });
+    assert!(rounds.expect("the reader stops") > 1, "the list fits into one datagram");
+    assert_eq!(values(&reader, b"owner"), values(&owner, b"owner"));
 }
 
-/// Sends a Syn from the reader, and delivers the answer. Returns `again`.
-fn pull(world: &mut World, reader: usize, owner: usize) -> bool {
-    let syn = world[reader].initiate(DATAGRAM).expect("the budget is large enough");
-    let syn_ack =
-        receive(&mut world[owner], &syn, DATAGRAM).message.expect("every Syn is answered");
-    receive(&mut world[reader], &syn_ack, DATAGRAM).again
+/// The clock of the writer was set back. The only copy of its earlier state is catching up, so its
+/// host sends none of it. That host must still report the higher generation to the writer.
+#[test]
+fn a_writer_learns_of_its_earlier_generation_from_a_copy_that_is_catching_up() {
+    for digests in [Digests::Plain, Digests::Smallest, Digests::Sketch] {
+        let config = Config { digests, ..Config::default() };
+        let mut reader = host_with("reader", config.clone());
+        let mut writer = start("writer", process(9, 1), config.clone());
+        writer.set(b"a", &[0; 300]).expect("the value is small");
+        writer.set(b"b", &[0; 300]).expect("the value is small");
+        writer.delete(b"b").expect("there is no limit");
+        writer.set(b"b", &[0; 300]).expect("the value is small");
+        writer.compact(None).expect("the host can write");
+        gossip(&mut writer, &mut reader, DATAGRAM);
+        assert_eq!(values(&reader, b"writer").len(), 1, "the copy is not complete: {digests:?}");
+
+        let mut writer = start("writer", process(8, 2), config);
+        writer.set(b"c", b"new").expect("the value is small");
+        for _ in 0..2 {
+            gossip(&mut writer, &mut reader, LARGE);
+        }
+        assert!(writer.generation() > 9, "{digests:?}");
+        assert_eq!(values(&reader, b"writer"), values(&writer, b"writer"), "{digests:?}");
+    }
 }

@@ -1,12 +1,22 @@
 //! Repeated restarts, processes with the same id, and owners that never stop writing.
 
-use plasmid_core::{Config, Error, Host, Status};
-use plasmid_tests::kit::value;
+use plasmid_core::{Error, Host, Status};
+use plasmid_tests::dump::Copy;
+use plasmid_tests::kit::{gossip, host, value};
 use plasmid_tests::memory;
-use plasmid_tests::world::World;
 use plasmid_tests::world::checkers::in_sync;
+use plasmid_tests::world::{Source, World};
 
-use crate::lifecycle::{LARGE, converge, join, reached, restart, values, world_of};
+use crate::lifecycle::{LARGE, join, values};
+
+/// Gossips until the hosts are in sync. Panics after 100 rounds per host.
+fn converge(world: &mut World) {
+    let gossip = |_| {
+        world.gossip(LARGE);
+        in_sync(world).is_ok()
+    };
+    assert!((0..100).any(gossip), "{:?}", in_sync(world));
+}
 
 #[test]
 fn a_thousand_restarts_of_fifty_ids_leave_fifty_participants() {
@@ -34,7 +44,8 @@ fn a_thousand_restarts_of_fifty_ids_leave_fifty_participants() {
         // Real generations consist of a time in milliseconds and random bits, so two processes that
         // start in the same millisecond can have them in any order.
         let generation = ((1 + number / 2) << 16) | u64::from(world.rng.u16(..));
-        restart(&mut world, at, generation);
+        world.machines[at].spec.generation = generation;
+        world.restart(at, Source::Empty);
         world[at].set(b"restart", number.to_string().as_bytes()).expect("a small value");
         meet_peer(&mut world, at);
         meet_peer(&mut world, at);
@@ -109,11 +120,10 @@ fn endless_overwriting_with_history_takes_limited_memory() {
     const VALUE: usize = 4096;
     const WRITES: usize = 100_000;
     // The host `gone` meets the owner, acknowledges its map, and never returns.
-    let (mut world, [owner, reader, gone]) =
-        world_of(1, ["owner", "reader", "gone"], Config::default());
-    assert!(world[owner].config().state.history && world[owner].config().auto_compact);
-    world.round(gone, owner, LARGE);
-    world.round(gone, owner, LARGE);
+    let [mut owner, mut reader, mut gone] = ["owner", "reader", "gone"].map(host);
+    assert!(owner.config().state.history && owner.config().auto_compact);
+    gossip(&mut gone, &mut owner, LARGE);
+    gossip(&mut gone, &mut owner, LARGE);
 
     let before = memory::live();
     let held = |host: &Host| -> usize {
@@ -122,12 +132,10 @@ fn endless_overwriting_with_history_takes_limited_memory() {
     };
     let mut max = 0;
     for write in 0..WRITES {
-        world[owner]
-            .set(&[(write % 10) as u8], &vec![write as u8; VALUE])
-            .expect("no limit is reached");
+        owner.set(&[(write % 10) as u8], &vec![write as u8; VALUE]).expect("no limit is reached");
         if write % 100 == 0 {
-            world.round(reader, owner, LARGE);
-            max = max.max(held(&world[owner])).max(held(&world[reader]));
+            gossip(&mut reader, &mut owner, LARGE);
+            max = max.max(held(&owner)).max(held(&reader));
         }
     }
     // There are ten newest values, replaced ones of four times as many bytes, and those that were
@@ -136,10 +144,7 @@ fn endless_overwriting_with_history_takes_limited_memory() {
     // The owner wrote 400 MB.
     let grown = memory::live() - before;
     assert!(grown < 64 << 20, "{grown} bytes allocated");
-    world.round(reader, owner, LARGE);
-    let (copy, own) = (world[reader].participant(b"owner"), world[owner].participant(b"owner"));
-    let (copy, own) = copy.zip(own).expect("both hosts know the owner");
-    assert!(copy.updates().eq(own.updates()));
-    assert_eq!(copy.gc_version(), own.gc_version());
-    assert_eq!(reached(&world[reader], b"owner"), reached(&world[owner], b"owner"));
+    gossip(&mut reader, &mut owner, LARGE);
+    let [copy, own] = [&reader, &owner].map(|it| it.participant(b"owner").expect("a known id"));
+    assert!(Copy::of(copy) == Copy::of(own), "{copy:?} differs from {own:?}");
 }
