@@ -9,6 +9,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -164,24 +165,29 @@ def in_child(work: Callable[..., None], *arguments: object) -> int | None:
 
 
 def run_concurrently(*works: Callable[[], None]) -> None:
-    """Run functions in threads at the same time. Raises the first of their exceptions."""
-    errors: list[BaseException] = []
+    """Run functions in threads at the same time. Raises the exception of one that fails."""
     barrier = threading.Barrier(len(works))
+    with ThreadPoolExecutor(len(works), initializer=barrier.wait) as threads:
+        for result in [threads.submit(work) for work in works]:
+            result.result()
 
-    def run(work: Callable[[], None]) -> None:
-        barrier.wait()
+
+@contextmanager
+def repeating(step: Callable[[], object]) -> Iterator[None]:
+    """Repeat a step in another thread until the block ends. Its exception is raised then."""
+    is_over = threading.Event()
+
+    def repeat() -> None:
+        while not is_over.is_set():
+            step()
+
+    with ThreadPoolExecutor(1) as thread:
+        result = thread.submit(repeat)
         try:
-            work()
-        except BaseException as error:
-            errors.append(error)
-
-    threads = [threading.Thread(target=run, args=(work,)) for work in works]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    if errors:
-        raise errors[0]
+            yield
+        finally:
+            is_over.set()
+            result.result()
 
 
 def wait_until(condition: Callable[[], bool]) -> None:
@@ -194,5 +200,6 @@ def wait_until(condition: Callable[[], bool]) -> None:
 
 async def until(condition: Callable[[], bool]) -> None:
     """Wait until a condition is true, without blocking the event loop."""
-    while not condition():
-        await asyncio.sleep(0.002)
+    async with asyncio.timeout(TIMEOUT):
+        while not condition():
+            await asyncio.sleep(0.002)

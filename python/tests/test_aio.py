@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager
 
 import pytest
-from common import TIMEOUT, state, until
+from common import state, until
 
 import plasmid
 from plasmid.aio import Traffic, pull, serve
@@ -197,5 +197,4 @@ async def test_failed_connections_are_freed_without_the_garbage_collector(
             for _ in range(5):
                 connect_and_reset(server.sockets[0].getsockname(), data)
             expected += 5
-            async with asyncio.timeout(TIMEOUT):
-                await until(is_over)
+            await until(is_over)

@@ -1,6 +1,7 @@
 """Threads that share a host or a stream. No test measures time."""
 
 import gc
+import itertools
 import sys
 import threading
 import time
@@ -8,7 +9,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 import pytest
-from common import TIMEOUT, exchange, run_concurrently, state, wait_until
+from common import exchange, repeating, run_concurrently, state, wait_until
 
 import plasmid
 
@@ -62,7 +63,7 @@ def test_many_threads_can_use_a_host() -> None:
 def test_a_reader_follows_while_others_write() -> None:
     host = plasmid.Host("shared")
     rounds = 200
-    done = threading.Event()
+    cursor: bytes | None = None
     mirror: dict[str | None, str | None] = {}
 
     def write(number: int) -> None:
@@ -77,31 +78,24 @@ def test_a_reader_follows_while_others_write() -> None:
                 host.tick(1_700_000_000_000 + count)
                 assert plasmid.Host.restore(host.snapshot()).max_version() >= batch.version
 
-    def read() -> None:
-        cursor = None
-        while True:
-            over = done.is_set()
-            changes, cursor = host.changes(cursor, limit=10)
-            for change in changes:
-                if change.kind == "set":
-                    mirror[change.key] = change.value
-                elif change.kind == "delete":
-                    mirror.pop(change.key, None)
-                elif change.kind == "replace":
-                    mirror.clear()
-            for number in range(THREADS):
-                # A reader never sees only a part of a batch.
-                assert mirror.get(f"{number} a") == mirror.get(f"{number} b")
-            if over and not changes:
-                return
+    def read_page() -> int:
+        nonlocal cursor
+        changes, cursor = host.changes(cursor, limit=10)
+        for change in changes:
+            if change.kind == "set":
+                mirror[change.key] = change.value
+            elif change.kind == "delete":
+                mirror.pop(change.key, None)
+            elif change.kind == "replace":
+                mirror.clear()
+        for number in range(THREADS):
+            # A reader never sees only a part of a batch.
+            assert mirror.get(f"{number} a") == mirror.get(f"{number} b")
+        return len(changes)
 
-    reader = threading.Thread(target=lambda: run_concurrently(read))
-    reader.start()
-    try:
-        run_concurrently(*(lambda number=number: write(number) for number in range(THREADS)))
-    finally:
-        done.set()
-        reader.join()
+    with repeating(read_page):
+        run_concurrently(*(partial(write, number) for number in range(THREADS)))
+    wait_until(lambda: read_page() == 0)
     assert mirror == dict(host)
 
 
@@ -178,41 +172,30 @@ def test_threads_read_and_write_during_long_rounds() -> None:
                 batch.set(key + 1, "the other of the two")
         exchange(holder, peer)
     newcomers = [plasmid.Host(f"newcomer {number}") for number in range(5)]
-    host, done = newcomers[0], threading.Event()
+    host = newcomers[0]
+    reads, writes = itertools.count(), itertools.count()
     written: dict[str, int] = {}
 
     def read() -> None:
-        number = 0
-        while not done.is_set():
-            number = (number + 1) % peers
-            here, peer = host, f"peer {number}"
-            seen = here.items(peer)
-            assert len(seen) % 2 == 0
-            assert len(here.updates(peer)) >= len(seen)
-            assert len(here.participants()) >= 1 + bool(seen)
-            value = here.get(0, participant=peer)
-            assert value is None or here.get(1, participant=peer) is not None
+        here, peer = host, f"peer {next(reads) % peers}"
+        seen = here.items(peer)
+        assert len(seen) % 2 == 0
+        assert len(here.updates(peer)) >= len(seen)
+        assert len(here.participants()) >= 1 + bool(seen)
+        value = here.get(0, participant=peer)
+        assert value is None or here.get(1, participant=peer) is not None
 
     def write() -> None:
-        count = 0
-        while not done.is_set():
-            count += 1
-            here, name = host, host.id
-            version = here.set("count", count)
-            assert here.get("count") == str(count)
-            assert here.max_version() >= version > written.get(name, 0)
-            written[name] = version
+        here, count = host, next(writes)
+        version = here.set("count", count)
+        assert here.get("count") == str(count)
+        assert here.max_version() >= version > written.get(here.id, 0)
+        written[here.id] = version
 
-    def gossip() -> None:
-        nonlocal host
-        try:
-            for host in newcomers:
-                for _ in range(3):
-                    run_round(host, holder)
-        finally:
-            done.set()
-
-    run_concurrently(gossip, write, read, read)
+    with repeating(read), repeating(read), repeating(write):
+        for host in newcomers:
+            for _ in range(3):
+                run_round(host, holder)
     for one in newcomers:
         exchange(one, holder)
         exchange(one, holder)
@@ -262,28 +245,26 @@ def compact() -> Callable[[], object]:
 def test_other_threads_run_during_long_calls(prepare: Callable[[], Callable[[], object]]) -> None:
     # A thread now runs until it releases the GIL voluntarily.
     sys.setswitchinterval(1000)
-    inside = seen = False
-    done = threading.Event()
+    is_inside = False
+    was_seen = threading.Event()
 
-    def run() -> None:
-        nonlocal inside
-        # On a busy machine, the other thread can miss a call.
-        end = time.monotonic() + TIMEOUT
-        while not seen and time.monotonic() < end:
-            work = prepare()
-            inside = True
-            work()
-            inside = False
-        done.set()
-
-    thread = threading.Thread(target=run)
-    thread.start()
-    # Preemption is disabled. So this thread only sees `inside` as true if `work` releases the GIL.
-    while not seen and not done.is_set():
-        seen = inside
+    def watch() -> None:
+        # Preemption is disabled. So this is only true if `work` releases the GIL.
+        if is_inside:
+            was_seen.set()
         time.sleep(0.001)
-    thread.join()
-    assert seen
+
+    def is_seen_in_a_call() -> bool:
+        nonlocal is_inside
+        work = prepare()
+        is_inside = True
+        work()
+        is_inside = False
+        return was_seen.is_set()
+
+    # On a busy machine, the other thread can miss a call.
+    with repeating(watch):
+        wait_until(is_seen_in_a_call)
 
 
 def test_a_second_thread_on_a_stream_gets_a_busy_error() -> None:
@@ -291,7 +272,6 @@ def test_a_second_thread_on_a_stream_gets_a_busy_error() -> None:
     for key in range(2000):
         full[key] = "x" * 100
     receiving = interrupted = plasmid.Host("idle").create_stream()
-    is_over = threading.Event()
 
     def is_busy(call: Callable[[], object]) -> bool:
         try:
@@ -300,29 +280,23 @@ def test_a_second_thread_on_a_stream_gets_a_busy_error() -> None:
             return True
         return False
 
-    # This thread never pauses, so even a single core interrupts it within some `receive`.
-    def keep_receiving() -> None:
+    def receive_all() -> None:
         nonlocal receiving
-        while not is_over.is_set():
-            host = plasmid.Host("reader")
-            stream, responder = host.create_stream(), full.exchange()
-            responder.receive(stream.transmit())
-            receiving, data = stream, responder.transmit()
-            while is_busy(partial(stream.receive, data)):
-                pass  # Nothing has changed, so try again.
-            assert host.max_version("full") == 2000
-
-    def interrupt() -> None:
-        try:
-            wait_until(lambda: is_busy(count_rounds))
-        finally:
-            is_over.set()
+        host = plasmid.Host("reader")
+        stream, responder = host.create_stream(), full.exchange()
+        responder.receive(stream.transmit())
+        receiving, data = stream, responder.transmit()
+        while is_busy(partial(stream.receive, data)):
+            pass  # Nothing has changed, so try again.
+        assert host.max_version("full") == 2000
 
     def count_rounds() -> int:
         nonlocal interrupted
         interrupted = receiving
         return interrupted.rounds
 
-    run_concurrently(keep_receiving, interrupt)
-    # The first thread's `receive` has succeeded, and the stream still works.
+    # The other thread never pauses, so even a single core interrupts it within some `receive`.
+    with repeating(receive_all):
+        wait_until(lambda: is_busy(count_rounds))
+    # The other thread's `receive` has succeeded, and the stream still works.
     assert interrupted.rounds == 1

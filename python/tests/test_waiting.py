@@ -5,11 +5,11 @@ import signal
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 import pytest
-from common import TIMEOUT, exchange, run_concurrently, until, wait_until
+from common import TIMEOUT, exchange, pump, repeating, run_concurrently, until, wait_until
 
 import plasmid
 
@@ -32,27 +32,16 @@ def two_signals(is_ready: Callable[[], bool], is_handled: Callable[[], bool]) ->
         thread.join()
 
 
-@contextmanager
-def rounds(a: plasmid.Host, b: plasmid.Host) -> Iterator[None]:
+def rounds(a: plasmid.Host, b: plasmid.Host) -> AbstractContextManager[None]:
     """Let two hosts gossip over one connection, in another thread."""
-    is_over = threading.Event()
+    stream = a.create_stream(one_round=False, mode="push-pull")
+    responder = b.exchange(one_round=False)
 
     def gossip() -> None:
-        stream = a.create_stream(one_round=False, mode="push-pull")
-        responder = b.exchange(one_round=False)
-        while not is_over.is_set():
-            stream.gossip()
-            while there := stream.transmit():
-                responder.receive(there)
-                stream.receive(responder.transmit())
+        stream.gossip()
+        pump(stream, responder)
 
-    thread = threading.Thread(target=gossip)
-    thread.start()
-    try:
-        yield
-    finally:
-        is_over.set()
-        thread.join()
+    return repeating(gossip)
 
 
 def test_a_loop_gets_every_change_until_the_host_is_closed() -> None:
@@ -118,9 +107,7 @@ async def test_async_for_waits_in_the_event_loop() -> None:
     cancelled = asyncio.create_task(follow())
     for number in range(3):
         host[number] = "v"
-        async with asyncio.timeout(TIMEOUT):
-            while seen.count(str(number)) < 4:
-                await asyncio.sleep(0.001)
+        await until(lambda: seen.count(str(number)) >= 4)  # noqa: B023
     cancelled.cancel()
     with pytest.raises(asyncio.CancelledError):
         await cancelled
