@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
+from subprocess import CompletedProcess
 from typing import Any
 
 import pytest
@@ -104,11 +105,11 @@ def open_files() -> list[str]:
     return sorted(os.readlink(file) for file in directory.iterdir() if file.exists())
 
 
-def run_python(*arguments: str | Path, **options: Any) -> "subprocess.CompletedProcess[str]":
-    """Run Python in a new process, which must succeed. The options go to `subprocess.run`."""
+def run_python(*arguments: str | Path, status: int = 0, **options: Any) -> CompletedProcess[str]:
+    """Run Python in a new process, which must end with `status`. The options go to `Popen`."""
     command = [sys.executable, *arguments]
     result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, **options)
-    assert result.returncode == 0, result.stdout + result.stderr
+    assert result.returncode == status, result.stdout + result.stderr
     return result
 
 

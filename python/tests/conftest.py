@@ -4,6 +4,7 @@ import importlib
 import os
 import signal
 import uuid
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -47,6 +48,15 @@ def cluster() -> str:
     With a common name, the nodes of different tests on this machine would find each other.
     """
     return f"test {uuid.uuid4()}"
+
+
+@pytest.fixture
+def node(cluster: str) -> Iterator[object]:
+    """Return a running node of the test's cluster. Its id is "test"."""
+    import plasmid  # Without a build, `pytest_configure` must fail before any import does.
+
+    with plasmid.Node(cluster, "test") as node:
+        yield node
 
 
 @pytest.fixture

@@ -11,7 +11,6 @@ _NEED_LINUX = {
     "test_node.py::test_a_node_finds_seeds": "the address 127.0.0.2",
 }
 _NEED_UNIX = {
-    "test_adapter_servers.py": "servers that fork",
     "test_adapters.py::test_a_raised_signal": "signals",
     "test_aio.py::test_failed_connections": "a server that survives a reset before its accept",
     "test_durable_files.py": "resource limits, fork and symbolic links",
@@ -20,7 +19,6 @@ _NEED_UNIX = {
     "test_log.py::test_a_file_that_fails": "to delete a directory with an open file",
     "test_nats.py": "signals",
     "test_recipes.py": "signals",
-    "test_reloads.py": "servers that fork",
     "test_repr.py::test_a_forked_child": "fork",
     "test_runtimes.py": "servers that fork",
     "test_servers.py": "servers that fork",

@@ -1,10 +1,8 @@
 """What the adapters share: the start and the end of their node, and their supported versions."""
 
 import importlib.metadata
-import os
 import signal
 import socket
-import subprocess
 import sys
 import threading
 import tomllib
@@ -14,7 +12,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from common import ROOT, TIMEOUT, wait_until
+from common import ROOT, run_python, wait_until
 from limits.aio.strategies import STRATEGIES as ASYNC_STRATEGIES
 from limits.storage import storage_from_string
 from limits.strategies import STRATEGIES, FixedWindowRateLimiter
@@ -192,8 +190,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 def test_the_members_have_the_clear_of_a_job_when_it_returns(cluster: str) -> None:
     worker = PlasmidStorage(f"plasmid://{cluster}")
     worker.incr("key", 3600)
-    command = [sys.executable, "-c", KILLED_JOB, f"plasmid://{cluster}"]
-    assert subprocess.run(command, timeout=TIMEOUT).returncode == -signal.SIGKILL
+    run_python("-c", KILLED_JOB, f"plasmid://{cluster}", status=-signal.SIGKILL)
     assert worker.get("key") == 0
     worker.close()
 
@@ -226,10 +223,9 @@ signal.raise_signal(signal.SIGTERM)
 def test_a_raised_signal_keeps_its_effect_and_closes_the_node_if_it_is_fatal(
     cluster: str, tmp_path: Path
 ) -> None:
-    command = [sys.executable, "-uc", RAISES, f"plasmid://{cluster}", os.fspath(tmp_path)]
     for count in (1, 2):
-        done = subprocess.run(command, stdout=subprocess.PIPE, text=True, timeout=TIMEOUT)
-        assert (done.returncode, done.stdout) == (-signal.SIGTERM, f"handled\n{count}\n")
+        done = run_python("-uc", RAISES, f"plasmid://{cluster}", tmp_path, status=-signal.SIGTERM)
+        assert done.stdout == f"handled\n{count}\n"
 
 
 @pytest.mark.parametrize(

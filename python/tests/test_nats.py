@@ -6,12 +6,12 @@ import socket
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from subprocess import PIPE, Popen
 
 import pytest
-from common import ROOT
+from common import ROOT, running
 
 # A member with a value that does not fit into one message.
 LARGE = """
@@ -22,17 +22,19 @@ asyncio.run(nats_member.run(host))
 """
 
 
-class Fleet:
+class Fleet(ExitStack):
     """The running member processes. The output of each goes to its own file."""
 
     def __init__(self, directory: Path) -> None:
+        super().__init__()
         self.directory = directory
         self.members: dict[str, Popen[bytes]] = {}
 
     def start(self, name: str, *command: str) -> None:
         command = (sys.executable, "-u", *(command or ("nats_member.py", name)))
         with (self.directory / name).open("wb") as output:
-            self.members[name] = Popen(command, cwd=ROOT / "examples", stdout=output)
+            member = running(*command, cwd=ROOT / "examples", stdout=output)
+            self.members[name] = self.enter_context(member)
 
     def leave(self, name: str) -> None:
         self.members[name].send_signal(signal.SIGINT)
@@ -65,11 +67,8 @@ class Fleet:
 
 @pytest.fixture
 def fleet(tmp_path: Path) -> Iterator[Fleet]:
-    fleet = Fleet(tmp_path)
-    yield fleet
-    for member in fleet.members.values():
-        member.kill()
-        member.wait()
+    with Fleet(tmp_path) as fleet:
+        yield fleet
 
 
 @pytest.fixture
@@ -83,15 +82,12 @@ def port(monkeypatch: pytest.MonkeyPatch) -> int:
 
 @contextmanager
 def broker(port: int) -> Iterator[None]:
-    """Run a broker until the block ends."""
-    command = ["nats-server", "--addr", "127.0.0.1", "--port", str(port)]
-    with Popen(command, stderr=PIPE) as process:
+    """Run a broker until the block ends, and then let it crash."""
+    with running("nats-server", "--addr", "127.0.0.1", "--port", port, stderr=PIPE) as process:
         assert process.stderr
-        try:
-            assert any(b"Server is ready" in line for line in process.stderr)
-            yield
-        finally:
-            process.kill()
+        assert any(b"Server is ready" in line for line in process.stderr)
+        yield
+        process.kill()
 
 
 @pytest.mark.skipif(

@@ -1,15 +1,14 @@
-"""Real Gunicorn, uWSGI and Celery: workers share a flag, and leave when they end."""
+"""Nodes and adapters under real servers and Celery: a clean stop loses nothing, and all leave."""
 
 import socket
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from subprocess import check_call
 from urllib.request import urlopen
 
 import pytest
-from common import TIMEOUT, server, wait_until
+from common import TIMEOUT, run_python, server, wait_until
 
 import plasmid
 
@@ -19,7 +18,7 @@ pytestmark = pytest.mark.deep
 APPLICATION = """
 import os, plasmid
 
-node = plasmid.Node(CLUSTER)
+node = plasmid.Node.from_env()
 
 def application(request, start):
     key = request["PATH_INFO"].strip("/")
@@ -35,6 +34,31 @@ def application(request, start):
     return [answer]
 """
 
+
+ADAPTERS = """
+import asgiref.sync, plasmid.channels, plasmid.limits
+
+layer, storage = plasmid.channels.ChannelLayer(), plasmid.limits.PlasmidStorage()
+
+async def use_async():
+    storage.incr("hits", 3600)
+    await layer.group_send("room", {"type": "line"})
+
+def use():
+    asgiref.sync.async_to_sync(use_async)()
+
+async def asgi(scope, receive, send):
+    assert scope["type"] == "http", "like Django, this has no lifespan"
+    await use_async()
+    await send({"type": "http.response.start", "status": 204})
+    await send({"type": "http.response.body"})
+
+def wsgi(environ, start):
+    use()
+    start("204 No Content", [])
+    return []
+"""
+
 TASKS = """
 import functools, sys, billiard.util, celery.signals, plasmid
 
@@ -42,7 +66,7 @@ app = celery.Celery(broker="filesystem://")
 app.conf.broker_transport_options = {
     "data_folder_in": ".", "data_folder_out": ".", "polling_interval": 0.05,
 }
-node = functools.cache(lambda: plasmid.Node(CLUSTER))
+node = functools.cache(plasmid.Node.from_env)
 
 # Celery asks Linux to kill a worker when the thread that forked it ends. With this broker, that
 # thread ends early in the shutdown. If a worker then holds a lock of the pool, Celery hangs.
@@ -57,12 +81,25 @@ def work(number):
 """
 
 
-@pytest.fixture
-def node(cluster: str, tmp_path: Path) -> Iterator[plasmid.Node]:
-    for name, code in {"app.py": APPLICATION, "tasks.py": TASKS}.items():
-        (tmp_path / name).write_text(f"CLUSTER = {cluster!r}\n{code}")
-    with plasmid.Node(cluster, "test") as node:
-        yield node
+# RQ needs Redis. It runs each job like this.
+JOB = """
+import os, web
+
+if os.fork() == 0:
+    web.use()
+    os._exit(0)
+os.wait()
+"""
+
+
+@pytest.fixture(autouse=True)
+def programs(cluster: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PLASMID_CLUSTER", cluster)
+    monkeypatch.chdir(tmp_path)
+    Path("app.py").write_text(APPLICATION)
+    Path("web.py").write_text(ADAPTERS)
+    Path("tasks.py").write_text(TASKS)
+    Path("web_tasks.py").write_text(TASKS + "import web; use = app.task(web.use)")
 
 
 @contextmanager
@@ -76,23 +113,23 @@ def all_have_left(node: plasmid.Node) -> bool:
     return [member.id for member in node.members()] == ["test"]
 
 
-GUNICORN = "gunicorn --bind fd://FD --no-control-socket --timeout 300 app:application"
+GUNICORN = "gunicorn --bind fd://FD --no-control-socket --timeout 300"
 UWSGI = f"uwsgi --master --die-on-term --http-socket fd://FD --wsgi-file app.py -H {sys.prefix}"
 
 
 @pytest.mark.parametrize(
     "command",
     [
-        f"{GUNICORN} --worker-class sync --workers 2",
-        f"{GUNICORN} --worker-class gthread --threads 2",
-        f"{GUNICORN} --worker-class gevent",
+        f"{GUNICORN} --worker-class sync --workers 2 app",
+        f"{GUNICORN} --worker-class gthread --threads 2 app",
+        f"{GUNICORN} --worker-class gevent app",
         f"{UWSGI} --processes 2 --lazy-apps",
         f"{UWSGI} --threads 2 --lazy-apps",
     ],
     ids=["sync", "gthread", "gevent", "uwsgi", "uwsgi with threads"],
 )
-def test_two_requests_wait_at_once(command: str, node: plasmid.Node, tmp_path: Path) -> None:
-    with server(command, cwd=tmp_path) as port, request(port, "a") as first:
+def test_two_requests_wait_at_once(command: str, node: plasmid.Node) -> None:
+    with server(command) as port, request(port, "a") as first:
         wait_until(lambda: "a" in node.shared)
         with request(port, "b") as second:
             wait_until(lambda: "b" in node.shared)
@@ -105,19 +142,56 @@ def test_two_requests_wait_at_once(command: str, node: plasmid.Node, tmp_path: P
 
 # One worker is enough. A second one could still be starting at the end, and then misses SIGTERM.
 @pytest.mark.usefixtures("node")
-@pytest.mark.parametrize("command", [f"{GUNICORN} --preload", UWSGI], ids=["gunicorn", "uwsgi"])
-def test_an_inherited_node_refuses_writes(command: str, tmp_path: Path) -> None:
-    with (
-        server(command, cwd=tmp_path) as port,
-        urlopen(f"http://127.0.0.1:{port}/a", timeout=TIMEOUT) as answer,
-    ):
+@pytest.mark.parametrize("command", [f"{GUNICORN} --preload app", UWSGI], ids=["gunicorn", "uwsgi"])
+def test_an_inherited_node_refuses_writes(command: str) -> None:
+    with server(command) as port, urlopen(f"http://127.0.0.1:{port}/a", timeout=TIMEOUT) as answer:
         assert answer.read() == b"refused"
 
 
-def test_the_recycled_workers_of_celery_leave(node: plasmid.Node, tmp_path: Path) -> None:
-    send = "import tasks; [tasks.work.delay(number) for number in range(5)]"
-    check_call([sys.executable, "-c", send], cwd=tmp_path)
+def test_the_recycled_workers_of_celery_leave(node: plasmid.Node) -> None:
+    run_python("-c", "import tasks; [tasks.work.delay(number) for number in range(5)]")
     quiet = "--without-gossip --without-mingle --without-heartbeat"
-    with server(f"celery -A tasks worker -c 2 --max-tasks-per-child 2 {quiet}", cwd=tmp_path):
+    with server(f"celery -A tasks worker -c 2 --max-tasks-per-child 2 {quiet}"):
         wait_until(lambda: len(node.shared) == 5)
     wait_until(lambda: all_have_left(node))
+
+
+@contextmanager
+def one_clean_use(node: plasmid.Node) -> Iterator[None]:
+    """The block must use both adapters once, in processes that then leave."""
+    node.wait_ready(TIMEOUT)
+    messages = node.messages("channels/", timeout=TIMEOUT)
+    yield
+    assert next(messages).topic == "channels/group/room"
+    wait_until(lambda: [one.id for one in node.members() if one.state == "alive"] == ["test"])
+    assert all_have_left(node)
+    assert node.totals("limits/").get("hits") == 1
+    node.close()
+    assert list(messages) == []
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "uvicorn --fd FD web:asgi",
+        "uvicorn --fd FD --workers 2 --timeout-worker-healthcheck 300 web:asgi",
+        "daphne --fd FD web:asgi",
+        f"{GUNICORN} --preload web:wsgi",
+        f"{GUNICORN} -k uvicorn.workers.UvicornWorker web:asgi",
+    ],
+)
+def test_the_adapters_under_a_web_server(node: plasmid.Node, command: str) -> None:
+    with one_clean_use(node), server(command) as port:
+        urlopen(f"http://127.0.0.1:{port}", timeout=TIMEOUT).close()
+
+
+def test_the_adapters_under_celery(node: plasmid.Node) -> None:
+    run_python("-c", "import web_tasks; web_tasks.use.delay()")
+    worker = "celery -A web_tasks worker -c 1 --without-mingle --without-gossip"
+    with one_clean_use(node), server(worker):
+        wait_until(lambda: node.totals("limits/").get("hits") == 1)
+
+
+def test_the_adapters_in_a_forked_child(node: plasmid.Node) -> None:
+    with one_clean_use(node):
+        run_python("-c", JOB)

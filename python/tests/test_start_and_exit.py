@@ -2,22 +2,20 @@
 
 import asyncio
 import socket
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
-from common import TIMEOUT, wait_until
+from common import TIMEOUT, run_python, wait_until
 
 import plasmid
 import plasmid.aio
 
 
-def script(cluster: str, code: str, options: str = "") -> "subprocess.CompletedProcess[str]":
-    """Run `code` in a new process that has a `node`."""
+def script(cluster: str, code: str, options: str = "", status: int = 0) -> str:
+    """Run `code` in a new process that has a `node`. Return its standard error."""
     start = f"import os, threading, time, plasmid\nnode = plasmid.Node({cluster!r}, {options})\n"
-    command = [sys.executable, "-c", start + code]
-    return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+    return run_python("-c", start + code, status=status).stderr
 
 
 def test_the_first_node_finds_no_state_and_the_second_has_it(cluster: str) -> None:
@@ -47,9 +45,10 @@ def test_a_silent_seed_is_named_and_a_sibling_is_no_substitute(cluster: str) -> 
 
 def test_a_write_survives_kill_9_and_a_delete_stays(cluster: str, tmp_path: Path) -> None:
     options = f"data_dir={str(tmp_path / 'new' / 'data')!r}"
+    # On Windows, the number of the signal becomes the exit code.
+    killed = 9 if sys.platform == "win32" else -9
     for code in ["node.shared.update(a=1, b=2)", "del node.shared['a']"]:
-        # On Windows, the number of the signal becomes the exit code.
-        assert abs(script(cluster, code + "; os.kill(os.getpid(), 9)", options).returncode) == 9
+        script(cluster, code + "; os.kill(os.getpid(), 9)", options, status=killed)
     with plasmid.Node(cluster, data_dir=tmp_path / "new" / "data") as node:
         assert dict(node.shared) == {"b": "2"}
         assert node.wait_ready(TIMEOUT) is True
@@ -57,7 +56,7 @@ def test_a_write_survives_kill_9_and_a_delete_stays(cluster: str, tmp_path: Path
 
 def test_a_data_directory_keeps_the_writes_of_other_nodes(cluster: str, tmp_path: Path) -> None:
     with plasmid.Node(cluster, data_dir=tmp_path):
-        assert script(cluster, "node.wait_seen(node.shared.set('sale', 'on'))").stderr == ""
+        assert script(cluster, "node.wait_seen(node.shared.set('sale', 'on'))") == ""
         wait_until(lambda: any(b"sale" in file.read_bytes() for file in tmp_path.glob("*.keys")))
 
 
@@ -73,16 +72,16 @@ BUSY_THREAD = "threading.Thread(target=threading.Event().wait, daemon=True).star
 
 @pytest.mark.parametrize("end", ["", "node.close()", "node.close(); os._exit(0)", BUSY_THREAD])
 def test_a_write_that_nobody_has_received_gives_one_warning(cluster: str, end: str) -> None:
-    result = script(cluster, "node.shared['sale'] = 'on'\n" + end)
-    assert result.stderr.count(LOST_WRITE) == 1
+    warnings = script(cluster, "node.shared['sale'] = 'on'\n" + end)
+    assert warnings.count(LOST_WRITE) == 1
 
 
 def test_a_node_that_python_never_drops_leaves_at_exit(cluster: str) -> None:
     with plasmid.Node(cluster) as watcher:
         code = f"{BUSY_THREAD}\nimport atexit; atexit.register(node.shared.set, 'last', 'word')"
-        result = script(cluster, f"node.wait_joined()\n{code}", "'script'")
+        warnings = script(cluster, f"node.wait_joined()\n{code}", "'script'")
         # The script warns if the confirmation takes more than two seconds.
-        assert [line for line in result.stderr.splitlines() if LOST_WRITE not in line] == []
+        assert [line for line in warnings.splitlines() if LOST_WRITE not in line] == []
         wait_until(lambda: watcher.shared.get("last") == "word")
         wait_until(lambda: watcher.host.participants(status="left") == ["script"])
 
@@ -103,7 +102,7 @@ with plasmid.Node({cluster!r}, data_dir={str(tmp_path)!r}) as node:
         resource.setrlimit(resource.RLIMIT_FSIZE, limit)
         node.shared["new"] = "on"
 """
-    assert subprocess.check_output([sys.executable, "-c", code], timeout=TIMEOUT) == b"on\n"
+    assert run_python("-c", code).stdout == "on\n"
     with plasmid.Node(cluster, data_dir=tmp_path) as node:
         assert dict(node.shared) == {"sale": "off", "new": "on"}
 

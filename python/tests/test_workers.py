@@ -2,11 +2,10 @@
 
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-from common import TIMEOUT, wait_until
+from common import run_python, wait_until
 
 import plasmid
 
@@ -14,8 +13,7 @@ import plasmid
 def run(code: str, cluster: str, directory: Path) -> "subprocess.CompletedProcess[str]":
     """Run `code` from a file, as `multiprocessing` needs it."""
     (directory / "main.py").write_text(f"CLUSTER = {cluster!r}\n{code}")
-    command = [sys.executable, "main.py"]
-    return subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=TIMEOUT)
+    return run_python("main.py", cwd=directory)
 
 
 def test_a_fork_by_native_code_is_noticed(cluster: str, tmp_path: Path) -> None:
@@ -114,8 +112,7 @@ if __name__ == "__main__":
 )
 def test_workers_deliver_their_writes_and_leave(call: str, cluster: str, tmp_path: Path) -> None:
     with plasmid.Node(cluster, "test") as node:
-        result = run(WORKER + call, cluster, tmp_path)
-        assert result.returncode == 0, result.stderr
+        run(WORKER + call, cluster, tmp_path)
         wait_until(lambda: sorted(node.shared) == [f"task/{number}" for number in range(6)])
         wait_until(lambda: [member.id for member in node.members()] == ["test"])
 
@@ -233,5 +230,4 @@ is_inside.wait()
 # This keeps the interpreter shutting down until the thread has woken up.
 logging.last = Last()
 """
-    result = run(code, cluster, tmp_path)
-    assert (result.returncode, result.stderr) == (0, "")
+    assert run(code, cluster, tmp_path).stderr == ""
