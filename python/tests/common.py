@@ -8,9 +8,9 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import asynccontextmanager, contextmanager
 from functools import partial
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -28,6 +28,7 @@ TIMEOUT = 240.0
 NOW = 1_700_000_000_000
 
 State = dict[str, list[tuple[int, str, str | None]]]
+End = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 # The calls that change a host. It should have the key "k", and know the participant "peer".
@@ -84,6 +85,22 @@ def pump(stream: plasmid.Stream, responder: plasmid.Exchange) -> None:
         stream.receive(back)
         if not there and not back:
             return
+
+
+@asynccontextmanager
+async def connection() -> AsyncIterator[tuple[End, End]]:
+    """Yield the readers and writers of both ends of a connection with small buffers."""
+    sockets = socket.socketpair()
+    for one in sockets:
+        one.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16384)
+    near, far = [await asyncio.open_connection(sock=one) for one in sockets]
+    try:
+        async with asyncio.timeout(TIMEOUT):
+            yield near, far
+    finally:
+        for _, writer in (near, far):
+            writer.transport.abort()
+        await asyncio.sleep(0)
 
 
 def state(host: plasmid.Host[Any]) -> State:

@@ -1,16 +1,15 @@
 """Every duration takes a `timedelta`."""
 
-import asyncio
 import contextlib
 import inspect
 import re
-import socket
 import time
 from collections.abc import Iterator
 from datetime import timedelta
 from typing import Any
 
 import pytest
+from common import connection
 from public import PUBLIC, samples
 
 import plasmid
@@ -51,17 +50,14 @@ async def test_every_duration_takes_a_timedelta(
     name: str, method: str, argument: str, objects: dict[str, Any], cluster: str
 ) -> None:
     async def call(duration: object) -> None:
-        async with contextlib.AsyncExitStack() as stack:
+        async with contextlib.AsyncExitStack() as stack, connection() as ((reader, writer), far):
+            far[1].write_eof()
             owner = objects.get(name)
             if method == "leave":
                 owner = stack.enter_context(plasmid.Node(cluster, listen=""))
             elif method and name in DEPRECATED:
                 owner = await stack.enter_async_context(PUBLIC["Gossip"](plasmid.Host("a")))
             function = getattr(owner, method) if method else PUBLIC[name]
-            ours, theirs = socket.socketpair()
-            theirs.close()
-            reader, writer = await asyncio.open_connection(sock=ours)
-            stack.callback(writer.close)
             host = plasmid.Host("a")
             known = {"host": host, "node": objects["Node"], "data": host.snapshot()}
             known |= {"reader": reader, "writer": writer, "cluster": cluster}

@@ -2,20 +2,17 @@
 
 import asyncio
 import os
-import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from common import TIMEOUT, open_files, until
+from common import TIMEOUT, connection, open_files, until
 
 import plasmid
 from plasmid import Host
 from plasmid.aio import Traffic, pull, serve, sync
-
-End = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 # An interval that ends in no test, so that only the first round starts.
 NEVER = 100 * TIMEOUT
@@ -33,22 +30,6 @@ def test_push_needs_many_rounds_and_a_bool(method: str) -> None:
             create(push=True, **options)
     with pytest.raises(TypeError, match="bool"):
         create(one_round=False, push="yes")
-
-
-@asynccontextmanager
-async def connection() -> AsyncIterator[tuple[End, End]]:
-    """Yield the readers and writers of both ends of a connection with small buffers."""
-    sockets = socket.socketpair()
-    for one in sockets:
-        one.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16384)
-    near, far = [await asyncio.open_connection(sock=one) for one in sockets]
-    try:
-        async with asyncio.timeout(TIMEOUT):
-            yield near, far
-    finally:
-        for _, writer in (near, far):
-            writer.transport.abort()
-        await asyncio.sleep(0)
 
 
 @asynccontextmanager
