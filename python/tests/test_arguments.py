@@ -2,7 +2,9 @@
 
 import array
 import enum
+import re
 from collections.abc import Callable
+from operator import setitem
 from typing import Any
 
 import pytest
@@ -10,8 +12,11 @@ from common import exchange
 
 import plasmid
 
-MAKE: Any = plasmid.Host
-HOST: Any = plasmid.Host("a")
+# Without their types, these also take the arguments that a type checker refuses.
+Host: Any = plasmid.Host
+Node: Any = plasmid.Node
+HOST = Host("a")
+SNAPSHOT = HOST.snapshot()
 
 
 class Shape(enum.IntEnum):
@@ -71,6 +76,7 @@ class Real(float):
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
+        (b"", ""),
         (0.93, "0.93"),
         (1e100, "1e+100"),
         (-0.0, "-0.0"),
@@ -81,38 +87,13 @@ class Real(float):
         (False, "false"),
     ],
 )
-def test_values_can_also_be_floats_and_bools(given: float, expected: str) -> None:
+def test_values_can_also_be_empty_or_floats_or_bools(given: Any, expected: str) -> None:
     host = plasmid.Host("a")
     host["k"] = given
     assert host["k"] == expected
     with host.batch() as batch:
         batch.set("l", given)
     assert host["l"] == expected
-
-
-@pytest.mark.parametrize(
-    ("wrong", "hint"),
-    [
-        (None, r"to delete a key, call delete\(key\)"),
-        ({"a": 1}, r"convert it to text, as with json.dumps\(\) or str\(\)"),
-    ],
-)
-def test_the_error_for_an_unsupported_value_type_has_a_hint(wrong: Any, hint: str) -> None:
-    host = plasmid.Host("a")
-    with pytest.raises(TypeError, match=f"not {type(wrong).__name__}: {hint}"):
-        host["k"] = wrong
-    with pytest.raises(TypeError, match=r"not float: convert it to text, as with str\(\)"):
-        host.get(0.5)  # type: ignore[call-overload]
-
-
-def test_a_value_can_be_empty_but_a_key_cannot() -> None:
-    host = plasmid.Host("a")
-    host["k"] = b""
-    assert host["k"] == ""
-    with pytest.raises(plasmid.LimitError, match="a key has at least 1 byte"):
-        host[""] = "v"
-    with pytest.raises(plasmid.LimitError, match="id_bytes"):
-        plasmid.Host("")
 
 
 def test_a_program_can_change_its_buffers_after_a_call() -> None:
@@ -127,34 +108,24 @@ def test_a_program_can_change_its_buffers_after_a_call() -> None:
 
 @pytest.mark.parametrize("wrong", [None, True, 1.5, ["k"], object(), array.array("I", [1])])
 def test_other_types_are_refused(wrong: Any) -> None:
-    host = plasmid.Host("a")
-    calls: list[Callable[[], object]] = [
-        lambda: plasmid.Host(wrong),
-        lambda: host.set(wrong, "v"),
-        lambda: host.get_from_all(wrong),
-        lambda: host.get(wrong),
-        lambda: host[wrong],
-        lambda: wrong in host,
-        lambda: host.delete(wrong),
-        lambda: host.__delitem__(wrong),
-        lambda: batch.set(wrong, "v"),
-        lambda: batch.delete(wrong),
-        lambda: host.evict(wrong),
-        lambda: host.status(wrong),
-        lambda: host.generation_of(wrong),
-        lambda: host.last_heard(wrong),
-        lambda: host.staleness(wrong),
-        lambda: host.acked_version(wrong),
-        lambda: plasmid.Host.restore(wrong),
-        lambda: host.receive(wrong),
-        lambda: host.exchange().receive(wrong),
-        lambda: host.create_stream().receive(wrong),
-    ]
-    with host.batch() as batch:
+    host = Host("a")
+
+    def check(calls: list[Callable[..., object]], expected: str, *arguments: object) -> None:
         for call in calls:
-            with pytest.raises(TypeError, match=f"expected .*, not {type(wrong).__name__}"):
-                call()
-    assert host.max_version() == 0
+            with pytest.raises(TypeError, match=f"expected {expected}, not {type(wrong).__name__}"):
+                call(wrong, *arguments)
+
+    text = "str, bytes.* or .*"
+    for keys in host, host.shared:
+        check([keys.get, keys.__getitem__, keys.__contains__, keys.delete, keys.__delitem__], text)
+        check([keys.set, keys.__setitem__, keys.pop], text, "v")
+    with host.batch() as batch:
+        check([batch.set, host.shared.setdefault], text, "v")
+        check([batch.delete, host.get_from_all], text)
+    check([Host, host.evict, host.status, host.generation_of], text)
+    check([host.last_heard, host.staleness, host.acked_version], text)
+    check([Host.restore, host.receive, host.exchange().receive, host.create_stream().receive], ".*")
+    assert (host.max_version(), host.shared) == (0, {})
 
 
 @pytest.mark.parametrize("wrong", ["k", 1, memoryview(array.array("I", [1]))])
@@ -165,18 +136,13 @@ def test_messages_cursors_and_snapshots_must_be_bytes(wrong: Any) -> None:
             call(wrong)
 
 
-def test_text_that_cannot_be_encoded_is_refused() -> None:
-    # `surrogateescape` can only encode the surrogates U+DC80 to U+DCFF.
-    with pytest.raises(UnicodeEncodeError):
-        plasmid.Host("a").set("\ud800", "v")
-
-
 NUMBERS: list[tuple[str, Callable[[Any], object]]] = [
-    ("seed", lambda number: MAKE("a", seed=number)),
-    ("nonce", lambda number: MAKE("a", nonce=number)),
-    ("generation", lambda number: MAKE("a", generation=number)),
-    ("value_bytes", lambda number: MAKE("a", value_bytes=number)),
+    ("seed", lambda number: Host("a", seed=number)),
+    ("nonce", lambda number: Host("a", nonce=number)),
+    ("generation", lambda number: Host("a", generation=number)),
+    ("value_bytes", lambda number: Host("a", value_bytes=number)),
     ("ttl_ms", lambda number: plasmid.Host("a").set("k", "v", number)),
+    ("ttl_ms", lambda number: plasmid.Host("a").shared.set("k", "v", ttl_ms=number)),
     ("now_ms", lambda number: plasmid.Host("a").tick(number)),
     ("up_to", lambda number: plasmid.Host("a").compact(number)),
     ("limit", lambda number: plasmid.Host("a").changes(limit=number)),
@@ -190,8 +156,9 @@ def test_numbers_are_ints_of_64_bits(name: str, call: Callable[[Any], object]) -
             call(wrong)
         assert mistyped.value.__notes__ == [f"while processing '{name}'"]
     for wrong in (-1, 2**64):
-        with pytest.raises(ValueError, match=r"expected an int from 0 to 2\*\*64 - 1"):
+        with pytest.raises(ValueError, match=r"expected an int from 0 to 2\*\*64 - 1") as outside:
             call(wrong)
+        assert outside.value.__notes__ == [f"while processing '{name}'"]
     call(0)
     if name not in ("up_to", "generation", "value_bytes"):
         call(2**64 - 1)
@@ -200,18 +167,16 @@ def test_numbers_are_ints_of_64_bits(name: str, call: Callable[[Any], object]) -
 @pytest.mark.parametrize(
     ("name", "call"),
     [
-        ("id", lambda: MAKE(None)),
-        ("seed", lambda: MAKE("a", seed=-1)),
-        ("value_bytes", lambda: MAKE("a", value_bytes=2**64)),
-        ("state_bytes", lambda: MAKE("a", state_bytes="1")),
-        ("ordering", lambda: MAKE("a", ordering=1)),
-        ("digests", lambda: MAKE("a", digests=0)),
-        ("state", lambda: MAKE("a", state=True)),
-        ("auto_compact", lambda: MAKE("a", auto_compact=None)),
-        ("cluster", lambda: MAKE("a", cluster=1.5)),
-        ("tombstone_age_ms", lambda: MAKE("a", tombstone_age_ms=None)),
-        ("departed", lambda: MAKE.restore(HOST.snapshot(), departed=-1)),
-        ("data", lambda: MAKE.restore(None)),
+        ("id", lambda: Host(None)),
+        ("state_bytes", lambda: Host("a", state_bytes="1")),
+        ("ordering", lambda: Host("a", ordering=1)),
+        ("digests", lambda: Host("a", digests=0)),
+        ("state", lambda: Host("a", state=True)),
+        ("auto_compact", lambda: Host("a", auto_compact=None)),
+        ("cluster", lambda: Host("a", cluster=1.5)),
+        ("tombstone_age_ms", lambda: Host("a", tombstone_age_ms=None)),
+        ("departed", lambda: Host.restore(SNAPSHOT, departed=-1)),
+        ("data", lambda: Host.restore(None)),
         ("status", lambda: HOST.participants(1)),
         ("prefix", lambda: HOST.changes(prefix=1.5)),
         ("participant", lambda: HOST.changes(participant=[])),
@@ -231,31 +196,94 @@ def test_errors_name_the_wrong_argument(name: str, call: Callable[[], object]) -
     assert caught.value.__notes__ == [f"while processing '{name}'"]
 
 
-def test_unknown_options_are_refused() -> None:
-    with pytest.raises(TypeError, match=r"argument 'colour'; see help\(plasmid.Host\)"):
-        MAKE("a", colour="red")
-    for option in ("history", "relaxed"):
-        with pytest.raises(TypeError, match=f"argument '{option}': pass state=LocalState"):
-            MAKE("a", **{option: False})
-    with pytest.raises(ValueError, match="ordering is 'depth' or 'breadth', not 'width'"):
-        MAKE("a", ordering="width")
-    with pytest.raises(ValueError, match="digests is 'smallest' or 'plain' or 'sketch', not 'all'"):
-        MAKE("a", digests="all")
-    with pytest.raises(TypeError):
-        MAKE("a", state=True)
-    with pytest.raises(TypeError):
-        MAKE("a", "breadth")
-    with pytest.raises(TypeError):
-        MAKE()
-    with pytest.raises(ValueError, match="mode is 'pull' or 'push-pull', not 'push'"):
-        HOST.create_stream(mode="push")
+# The wrong calls by their exception, each with a pattern for its text.
+REFUSALS: dict[type[Exception], list[tuple[Callable[[], object], str]]] = {
+    TypeError: [
+        (lambda: Host(), ""),
+        (lambda: Host("a", "breadth"), ""),
+        (lambda: Host("a", text=1), ""),
+        (lambda: Host("a", state=True), ""),
+        (lambda: Host("a", colour="red"), r"argument 'colour'; see help\(plasmid.Host\)"),
+        (lambda: Host("a", valueBytes=1), r"Did you mean 'value_bytes'\?$"),
+        (lambda: Host("a", history=False), "argument 'history': pass state=LocalState"),
+        (lambda: Host("a", relaxed=False), "argument 'relaxed': pass state=LocalState"),
+        (lambda: Host("a", path="state"), "argument 'path': pass state="),
+        (lambda: Host("a", seeds=[]), "unexpected keyword argument 'seeds'"),
+        (lambda: Host("a", seeds=[]), r"Did you mean to create a plasmid.Node\?$"),
+        (lambda: Host("a", encoding="json", text=False), "got both 'encoding' and 'text'"),
+        (lambda: Host("a", secrets=[None]), "expected str or bytes as a secret, not NoneType"),
+        (lambda: Host.restore(), ""),
+        (lambda: Host.restore(SNAPSHOT, "b"), ""),
+        (lambda: Host.restore(SNAPSHOT, id="b"), r"Host.restore\(\) got an unexpected .* 'id'"),
+        (lambda: Host.restore(SNAPSHOT, colour="red"), "unexpected keyword argument 'colour'"),
+        (lambda: Node("shop", seeds="127.0.0.1"), "expected a list of str, not str"),
+        (lambda: Node("shop", seeds=[7527]), "expected str, not int"),
+        (lambda: Node("shop", path=7), "str"),
+        (lambda: Node("shop", state=HOST.state), "unexpected keyword argument 'state': pass path="),
+        (lambda: Node("shop", ports=1), "unexpected keyword argument 'ports'; see help"),
+        (lambda: Node("shop", seed=[]), r"keyword argument 'seed'.* Did you mean 'seeds'\?$"),
+        (lambda: Node("shop", secret="x"), r"help\(plasmid.Node\). Did you mean 'secrets'\?$"),
+        (lambda: Node.from_env("shop", port=1), r"Did you mean 'listen'\?$"),
+        (lambda: HOST.get("k", "default", "a"), ""),
+        (lambda: HOST.get(0.5), r"not float: convert it to text, as with str\(\)"),
+        (lambda: setitem(HOST, "k", None), r"not NoneType: to delete a key, call delete\(key\)"),
+        (
+            lambda: setitem(HOST, "k", {}),
+            r"not dict: convert it to text, as with json.dumps\(\) or str\(\)",
+        ),
+        (lambda: HOST.shared.set("k", {}), "expected str, bytes.* or .*, not dict"),
+        (lambda: HOST.shared.setdefault("k", None), "expected str, bytes.* or .*, not NoneType"),
+        (lambda: HOST.changes("load"), "pass prefix=$"),
+        (lambda: HOST.wait_seen(0.5), "pass timeout=$"),
+        (lambda: HOST.wait_seen(peers="b"), ""),
+        (lambda: HOST.wait_seen(timeout="1"), ""),
+        (lambda: HOST.initiate(type("int", (), {"__module__": "other"})()), "not other.int$"),
+        (lambda: HOST.exchange(read_only="no"), "bool"),
+        # These classes have no public constructor.
+        (plasmid.Batch, ""),
+        (plasmid.Exchange, ""),
+        (plasmid.SharedMap, ""),
+        (plasmid.Stream, ""),
+    ],
+    ValueError: [
+        (lambda: Host("a", ordering="width"), "ordering is 'depth' or 'breadth', not 'width'"),
+        (lambda: Host("a", digests="x"), "digests is 'smallest' or 'plain' or 'sketch', not 'x'"),
+        (lambda: Host("a", encoding="xml"), "encoding is 'utf8' or 'bytes' or 'json', not 'xml'"),
+        (lambda: Node.from_env(), "set PLASMID_CLUSTER"),
+        (lambda: HOST.create_stream(mode="push"), "mode is 'pull' or 'push-pull', not 'push'"),
+        (lambda: HOST.participants(""), "status is 'present' or 'left' or 'evicted', not ''"),
+        (lambda: HOST.participants("gone"), "status is .*, not 'gone'"),
+        (lambda: HOST.participants("Present"), "status is .*, not 'Present'"),
+        (lambda: HOST.wait_seen(version=-1), ""),
+        (lambda: HOST.wait_seen(timeout=-1), ""),
+    ],
+    # `surrogateescape` can only encode the surrogates U+DC80 to U+DCFF.
+    UnicodeEncodeError: [(lambda: HOST.set("\ud800", "v"), "")],
+    plasmid.LimitError: [
+        (lambda: Host(""), "id_bytes"),
+        (lambda: Node("shop", "x" * 200), ""),
+        (lambda: setitem(HOST, "", "v"), "a key has at least 1 byte"),
+    ],
+    plasmid.UnknownParticipantError: [
+        (lambda: HOST.evict("nobody"), "^this host has never heard of the participant 'nobody'$")
+    ],
+    plasmid.OwnParticipantError: [
+        (lambda: HOST.evict("a"), "^a host cannot evict itself, but it can leave$")
+    ],
+}
 
 
-def test_streams_and_batches_have_no_public_constructor() -> None:
-    for end in (plasmid.Stream, plasmid.Exchange, plasmid.Batch):
-        make: Any = end
-        with pytest.raises(TypeError):
-            make()
+@pytest.mark.parametrize(
+    ("error", "call", "pattern"), [(error, *row) for error in REFUSALS for row in REFUSALS[error]]
+)
+def test_a_wrong_call_says_why_and_changes_nothing(
+    error: type[Exception], call: Callable[[], object], pattern: str
+) -> None:
+    with pytest.raises(error) as caught:
+        call()
+    # Unlike `match`, this leaves out the notes of the exception.
+    assert re.search(pattern, str(caught.value))
+    assert (HOST.max_version(), HOST.shared) == (0, {})
 
 
 @pytest.mark.parametrize(
@@ -272,11 +300,11 @@ def test_streams_and_batches_have_no_public_constructor() -> None:
     ],
 )
 def test_options_have_ranges(limit: str, minimum: int, maximum: int) -> None:
-    MAKE("a", **{limit: minimum})
-    MAKE("a", **{limit: maximum})
+    Host("a", **{limit: minimum})
+    Host("a", **{limit: maximum})
     for value in {max(minimum, 1) - 1, maximum + 1} - {minimum}:
         with pytest.raises(plasmid.LimitError) as caught:
-            MAKE("a", **{limit: value})
+            Host("a", **{limit: value})
         assert caught.value.limit == limit
         assert caught.value.value == value
         assert caught.value.max == (minimum if value < minimum else maximum)

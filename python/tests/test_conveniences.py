@@ -1,16 +1,11 @@
 """The calls that adapters for frameworks need, and the errors for their first mistakes."""
 
 import asyncio
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 from common import exchange
 
 import plasmid
-
-Node: Any = plasmid.Node
-Host: Any = plasmid.Host
 
 
 async def test_a_node_has_the_calls_of_its_host_and_closes_in_asyncio(cluster: str) -> None:
@@ -62,25 +57,6 @@ def test_a_host_says_that_its_clock_keeps_it_from_learning(
     a.tick(60_000)
     exchange(a, b)
     assert "host 'a': this host learns nothing from its peers, because its clock" in caplog.text
-
-
-@pytest.mark.parametrize(
-    ("slip", "fix"),
-    [
-        (lambda: Node("shop", secret="x"), "help(plasmid.Node). Did you mean 'secrets'?"),
-        (lambda: Node("shop", seed=[]), "Did you mean 'seeds'?"),
-        (lambda: Node.from_env("shop", port=1), "Did you mean 'listen'?"),
-        (lambda: Host("a", valueBytes=1), "Did you mean 'value_bytes'?"),
-        (lambda: Host("a", seeds=[]), "Did you mean to create a plasmid.Node?"),
-        (lambda: Host("a").changes("load"), "pass prefix="),
-        (lambda: Host("a").wait_seen(0.5), "pass timeout="),
-        (lambda: Host("a").initiate(type("int", (), {"__module__": "other"})()), "not other.int"),
-    ],
-)
-def test_the_error_for_a_slip_names_the_fix(slip: Callable[[], object], fix: str) -> None:
-    with pytest.raises(TypeError) as caught:
-        slip()
-    assert str(caught.value).endswith(fix)
 
 
 @pytest.mark.parametrize("slip", ["literal", "literal in asyncio", "unwritten"])

@@ -25,9 +25,6 @@ def test_get_has_a_default_like_that_of_a_dict() -> None:
     assert host.get("limit", 100, participant="nobody") == 100
     host["limit"] = 7
     assert host.get("limit", "100") == "7"
-    get: Any = host.get
-    with pytest.raises(TypeError):
-        get("limit", "100", "a")
 
 
 def test_one_call_returns_a_key_of_every_participant() -> None:
@@ -81,14 +78,6 @@ def test_an_evicted_participant_does_not_count_as_present() -> None:
     a.evict("b")
     assert a.participants("present") == ["a"]
     assert repr(a).endswith("participants=1)")
-
-
-@pytest.mark.parametrize("status", ["", "gone", "Present"])
-def test_an_unknown_status_is_refused(status: str) -> None:
-    host = plasmid.Host("a")
-    text = f"status is 'present' or 'left' or 'evicted', not '{status}'"
-    with pytest.raises(ValueError, match=text):
-        host.participants(status)  # type: ignore[arg-type]
 
 
 def test_the_generation_grows_with_time_and_is_an_option() -> None:
@@ -165,12 +154,3 @@ def test_restore_takes_the_options_of_a_host() -> None:
         host["k"] = "12345"
     host["n"], host["n"] = "1", "2"
     assert [value for _, value in host.history("n")] == ["2"]
-    restore: Any = plasmid.Host.restore
-    for wrong in ({"id": "b"}, {"colour": "red"}):
-        text = rf"Host.restore\(\) got an unexpected keyword argument '{next(iter(wrong))}'"
-        with pytest.raises(TypeError, match=text):
-            restore(SNAPSHOT, **wrong)
-    with pytest.raises(TypeError):
-        restore(SNAPSHOT, "b")
-    with pytest.raises(TypeError):
-        restore()

@@ -214,8 +214,3 @@ started.wait()
 def test_the_other_encodings_are_the_values_of_text() -> None:
     assert plasmid.Host("a", encoding="utf8").id == "a"
     assert plasmid.Host("a", encoding="bytes").id == b"a"
-    make: Any = plasmid.Host
-    with pytest.raises(ValueError, match="encoding is 'utf8' or 'bytes' or 'json', not 'xml'"):
-        make("a", encoding="xml")
-    with pytest.raises(TypeError, match="got both 'encoding' and 'text'"):
-        make("a", encoding="json", text=False)

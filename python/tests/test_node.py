@@ -5,7 +5,6 @@ import logging
 import socket
 import threading
 from pathlib import Path
-from typing import Any
 
 import pytest
 from common import TIMEOUT, open_files, run_concurrently, wait_until
@@ -256,22 +255,8 @@ def test_addresses_that_cannot_be_used_are_refused(cluster: str) -> None:
         node.join("127.0.0.1", "a b")
 
 
-def test_wrong_arguments_are_refused(cluster: str) -> None:
-    wrong: list[tuple[dict[str, Any], str]] = [
-        ({"seeds": "10.0.0.7"}, "expected a list of str, not str"),
-        ({"seeds": [7527]}, "expected str, not int"),
-        ({"state": plasmid.LocalState()}, "unexpected keyword argument 'state': pass path="),
-        ({"seed": "10.0.0.7"}, "unexpected keyword argument 'seed'"),
-        ({"ports": 1}, "unexpected keyword argument 'ports'; see help"),
-        ({"path": 7}, "str"),
-    ]
-    for arguments, text in wrong:
-        with pytest.raises(TypeError, match=text):
-            plasmid.Node(cluster, **arguments)
-    with pytest.raises(plasmid.LimitError):
-        plasmid.Node(cluster, "x" * 200)
-    with plasmid.Node(cluster) as node:
-        with pytest.raises(ValueError, match="non-negative number of seconds"):
-            node.wait_joined(-1)
-        with pytest.raises(TypeError, match="expected seconds, not str"):
-            node.wait_joined("1")  # type: ignore[arg-type]
+def test_wrong_timeouts_are_refused(node: plasmid.Node) -> None:
+    with pytest.raises(ValueError, match="non-negative number of seconds"):
+        node.wait_joined(-1)
+    with pytest.raises(TypeError, match="expected seconds, not str"):
+        node.wait_joined("1")  # type: ignore[arg-type]

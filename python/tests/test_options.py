@@ -2,7 +2,6 @@
 
 import re
 from pathlib import Path
-from typing import Any
 
 import pytest
 from common import TIMEOUT, exchange
@@ -29,14 +28,6 @@ def test_the_documentation_has_defaults_that_python_accepts() -> None:
     assert "0 means never. Default: 0. For a node: 3600000 (1h)." in text
     assert "- `history`: Keep and send replaced values too. Default: False." in text
     assert 'Default: "depth".' in text
-
-
-def test_a_host_refuses_the_options_of_a_node() -> None:
-    make: Any = plasmid.Host
-    with pytest.raises(TypeError, match="unexpected keyword argument 'seeds'"):
-        make("a", seeds=[])
-    with pytest.raises(TypeError, match="argument 'path': pass state="):
-        make("a", path="state")
 
 
 def test_secrets_can_come_from_a_file(tmp_path: Path) -> None:
@@ -94,8 +85,3 @@ def test_only_from_env_refuses_an_invalid_variable(
     with pytest.raises(ValueError, match=name):
         plasmid.Node.from_env(cluster)
     plasmid.Node(cluster).close()
-
-
-def test_from_env_needs_a_cluster_name() -> None:
-    with pytest.raises(ValueError, match="set PLASMID_CLUSTER"):
-        plasmid.Node.from_env()

@@ -165,11 +165,6 @@ async def test_sync_refuses_bad_arguments() -> None:
         await served
 
 
-def test_read_only_needs_a_bool() -> None:
-    with pytest.raises(TypeError, match="bool"):
-        Host("a").exchange(read_only="no")  # type: ignore[arg-type]
-
-
 async def test_asyncio_pushes_only_towards_a_follower() -> None:
     host, follower = Host("host"), Host("follower")
     host["color"], host.shared["sale"] = "red", "on"

@@ -79,8 +79,6 @@ def test_wrong_secrets_are_refused() -> None:
     for one in (OLD, NEW, 7):
         with pytest.raises(TypeError, match="expected a list of secrets, not"):
             plasmid.Host("a", secrets=one)  # type: ignore[arg-type]
-    with pytest.raises(TypeError, match="expected str or bytes as a secret, not NoneType"):
-        plasmid.Host("a", secrets=[None])  # type: ignore[list-item]
     a, b = host("a", OLD), host("b", OLD)
     with pytest.raises(ValueError, match="32 random bytes"):
         a.set_secrets([NEW, "short"])

@@ -106,32 +106,6 @@ def test_a_host_can_return_bytes() -> None:
     assert shared.popitem() == (b"k", b"0.5")
 
 
-@pytest.mark.parametrize("wrong", [None, True, 1.5, ["k"]])
-def test_other_types_are_refused(wrong: Any) -> None:
-    shared = plasmid.Host("a").shared
-    calls: list[Callable[[], object]] = [
-        lambda: shared.set(wrong, "v"),
-        lambda: shared.__setitem__(wrong, "v"),
-        lambda: shared.delete(wrong),
-        lambda: shared.__delitem__(wrong),
-        lambda: shared.get(wrong),
-        lambda: shared[wrong],
-        lambda: wrong in shared,
-        lambda: shared.pop(wrong, None),
-        lambda: shared.setdefault(wrong, "v"),
-        lambda: shared.set("k", {}),  # type: ignore[arg-type]
-        lambda: shared.setdefault("k", None),  # type: ignore[arg-type]
-    ]
-    for call in calls:
-        with pytest.raises(TypeError, match=r"expected str, bytes.* or .*, not"):
-            call()
-    for ttl in (1.0, "1"):
-        with pytest.raises(TypeError, match="expected int, not") as caught:
-            shared.set("k", "v", ttl_ms=ttl)  # type: ignore[arg-type]
-        assert caught.value.__notes__ == ["while processing 'ttl_ms'"]
-    assert shared == {}
-
-
 @pytest.mark.parametrize("relaxed", [False, True])
 def test_a_file_keeps_the_shared_map(path: Path, relaxed: bool) -> None:
     state = plasmid.DurableState(path, relaxed=relaxed)
@@ -204,9 +178,6 @@ def test_a_shared_map_keeps_its_host_alive_and_cannot_be_copied() -> None:
     for copier in (copy.copy, copy.deepcopy, pickle.dumps, hash):
         with pytest.raises(TypeError):
             copier(shared)
-    make: Any = plasmid.SharedMap
-    with pytest.raises(TypeError):
-        make()
 
 
 def delete_item(shared: Any) -> None:

@@ -2,7 +2,6 @@
 
 from typing import Any
 
-import pytest
 from common import exchange, pump
 
 import plasmid
@@ -68,5 +67,3 @@ def test_generic_classes_can_be_subscripted() -> None:
     assert repr(plasmid.Node[bytes]) == "plasmid.Node[bytes]"
     change: Any = plasmid.Change
     assert "SetChange[bytes]" in repr(change[bytes])
-    with pytest.raises(TypeError):
-        plasmid.Host("a", text=1)  # type: ignore[call-overload]

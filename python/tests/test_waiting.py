@@ -181,19 +181,3 @@ def test_the_timeout_of_wait_seen_names_an_unconfirmed_peer() -> None:
     a.close()
     with pytest.raises(plasmid.ClosedError):
         a.wait_seen()
-
-
-@pytest.mark.parametrize(
-    ("arguments", "error"),
-    [
-        ({"version": -1}, ValueError),
-        ({"peers": "b"}, TypeError),
-        ({"timeout": -1}, ValueError),
-        ({"timeout": "1"}, TypeError),
-    ],
-)
-def test_wait_seen_refuses_wrong_arguments(
-    arguments: dict[str, int], error: type[Exception]
-) -> None:
-    with pytest.raises(error):
-        plasmid.Host("a").wait_seen(**arguments)

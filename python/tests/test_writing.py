@@ -87,19 +87,6 @@ def test_a_host_can_have_several_open_batches() -> None:
     assert host.history("k") == [(3, "outer"), (2, "inner"), (1, "direct")]
 
 
-def test_evict_refuses_unknown_participants_and_the_host_itself() -> None:
-    host = plasmid.Host("a")
-    with pytest.raises(plasmid.UnknownParticipantError) as unknown:
-        host.evict("nobody")
-    assert isinstance(unknown.value, KeyError)
-    with pytest.raises(plasmid.OwnParticipantError) as own:
-        host.evict("a")
-    assert isinstance(own.value, ValueError)
-    assert str(unknown.value) == "this host has never heard of the participant 'nobody'"
-    assert str(own.value) == "a host cannot evict itself, but it can leave"
-    assert host.max_version() == 0
-
-
 def test_tick_refuses_seconds() -> None:
     host = plasmid.Host("a")
     with pytest.raises(ValueError, match=r"looks like seconds: call tick\(\) for the time of the"):

@@ -69,6 +69,8 @@ def a_host() -> None:
     plasmid.Host(bytearray(b"b"), keys_per_participant=5, participant_bytes=6, state_bytes=7)
     plasmid.Host("id", ordering="width")  # type: ignore[call-overload]
     plasmid.Host("id", colour="red")  # type: ignore[call-overload]
+    plasmid.Host("id", text=1)  # type: ignore[call-overload]
+    plasmid.Host("id", secrets=[None])  # type: ignore[list-item]
     plasmid.Host(None)  # type: ignore[call-overload]
     plasmid.Host("id", state=True)  # type: ignore[call-overload]
 
@@ -77,6 +79,7 @@ def a_host() -> None:
     assert_type(host.get("key", participant="participant"), str | None)
     assert_type(host.get("key", "default"), str)
     assert_type(host.get("key", 0, participant="participant"), str | int)
+    host.get(0.5)  # type: ignore[call-overload]
     host.get("key", "default", "participant")  # type: ignore[call-overload]
     assert_type(host.get_from_all("key"), dict[str, str])
     assert_type(host["key"], str)
@@ -166,6 +169,9 @@ def shared_map(host: plasmid.Host, other: plasmid.Host[bytes]) -> None:
     shared["flag"] = "on"
     shared["flag"] = True
     shared["flag"] = None  # type: ignore[assignment]
+    shared.set("flag", {})  # type: ignore[arg-type]
+    shared.set("flag", "on", ttl_ms=1.0)  # type: ignore[arg-type]
+    shared.setdefault("flag", None)  # type: ignore[arg-type]
     assert_type(shared["flag"], str)
     assert_type(shared.get("flag"), str | None)
     assert_type(shared.get("flag", "off"), str)
@@ -243,6 +249,7 @@ def change_feed(host: plasmid.Host) -> None:
 def streams(host: plasmid.Host) -> None:
     stream = host.create_stream(one_round=False, mode="push-pull", push=True)
     responder = host.exchange(one_round=True)
+    host.exchange(read_only="no")  # type: ignore[arg-type]
     assert_type(stream, plasmid.Stream)
     assert_type(responder, plasmid.Exchange)
     for end in (stream, responder):
