@@ -54,6 +54,11 @@ def calls_that_need_an_open_host(host: plasmid.Host) -> list[Callable[[], object
     return [
         *(partial(write, host) for write in WRITES.values()),
         lambda: host.__delitem__("absent"),
+        lambda: host.shared.set("flag", "off"),
+        lambda: host.shared.delete("flag"),
+        lambda: host.shared.pop("flag"),
+        lambda: host.shared.update(flag="off"),
+        host.shared.clear,
         host.batch,
         lambda: batch.__exit__(None, None, None),
         host.__enter__,

@@ -67,6 +67,13 @@ def test_ids_keys_and_values_can_be_text_bytes_or_ints(given: Any, expected: str
     assert host.last_heard(given) is host.staleness(given) is None
     assert host.evict(given) == 5
 
+    shared = plasmid.Host("a").shared
+    shared[given] = given
+    assert given in shared
+    assert shared[given] == shared.get(given) == shared.setdefault(given, "other") == expected
+    assert shared == {expected: expected}
+    assert shared.pop(given) == expected
+
 
 class Real(float):
     def __repr__(self) -> str:

@@ -189,15 +189,16 @@ def test_a_closed_host_can_only_be_read(path: Path, storage: str) -> None:
     with Host("a", state=LocalState() if storage == "in memory" else durable) as host:
         host["k"] = "v"
         exchange(host, peer)
+        host.shared["flag"] = "on"
         cursor = host.changes()[1]
         calls = calls_that_need_an_open_host(host)
     for call in calls:
         with pytest.raises(plasmid.ClosedError, match="the host is closed"):
             call()
-    assert host["k"] == "v"
+    assert (host["k"], dict(host.shared)) == ("v", {"flag": "on"})
     assert state(host) == {"a": [(1, "k", "v")], "peer": [(1, "p", "v")]}
     assert host.changes(cursor)[0] == []
-    assert len(host.changes()[0]) == 4
+    assert len(host.changes()[0]) == 5
     assert Host.restore(host.snapshot()).get("p", participant="peer") == "v"
     host.close()
     if storage != "in memory":

@@ -2,29 +2,13 @@
 
 import copy
 import pickle
+from collections.abc import Callable
 from typing import Any
 
 import pytest
 from common import exchange
 
 import plasmid
-
-
-def test_a_missing_key_is_none_or_raises_a_key_error() -> None:
-    host = plasmid.Host("a")
-    assert host.get("absent") is None
-    assert host.get("absent", participant="nobody") is None
-    with pytest.raises(KeyError) as caught:
-        host["absent"]
-    assert caught.value.args == ("absent",)
-
-
-def test_get_has_a_default_like_that_of_a_dict() -> None:
-    host = plasmid.Host("a")
-    assert host.get("limit", "100") == "100"
-    assert host.get("limit", 100, participant="nobody") == 100
-    host["limit"] = 7
-    assert host.get("limit", "100") == "7"
 
 
 def test_one_call_returns_a_key_of_every_participant() -> None:
@@ -41,9 +25,6 @@ def test_a_host_is_a_mapping_of_its_own_keys() -> None:
     assert host  # even if it is empty
     host["l"] = "2"
     host["k"] = "1"
-    assert host["k"] == "1"
-    assert "k" in host
-    assert "absent" not in host
     assert len(host) == 2
     assert list(host) == host.keys() == ["k", "l"]
     assert host.values() == ["1", "2"]
@@ -62,12 +43,14 @@ def test_a_host_can_change_during_an_iteration() -> None:
     assert len(host) == 2
 
 
-def test_the_empty_id_belongs_to_no_participant() -> None:
+@pytest.mark.parametrize("id", ["nobody", "", b""])
+def test_an_unknown_or_empty_id_has_no_keys(id: str | bytes) -> None:
     host = plasmid.Host("a")
     host["k"] = "1"
-    assert host.get("k", participant=b"") is None
-    assert host.items("") == []
-    assert host.updates("") == []
+    assert host.get("k", participant=id) is None
+    assert host.get("k", 100, participant=id) == 100
+    assert host.items(id) == []
+    assert host.updates(id) == []
 
 
 def test_an_evicted_participant_does_not_count_as_present() -> None:
@@ -99,14 +82,14 @@ def test_a_host_cannot_be_pickled(protocol: int) -> None:
         pickle.dumps(plasmid.Host("a"), protocol)
 
 
-def test_hosts_and_streams_cannot_be_copied() -> None:
+@pytest.mark.parametrize("copier", [copy.copy, copy.deepcopy, pickle.dumps])
+def test_a_host_and_its_parts_cannot_be_copied(copier: Callable[[object], object]) -> None:
     host = plasmid.Host("a")
-    for copier in (copy.copy, copy.deepcopy):
-        with pytest.raises(TypeError, match="cannot be pickled or copied"):
-            copier(host)
-    for end in (host.create_stream(), host.exchange()):
+    with pytest.raises(TypeError, match="cannot be pickled or copied"):
+        copier(host)
+    for part in (host.shared, host.create_stream(), host.exchange()):
         with pytest.raises(TypeError):
-            pickle.dumps(end)
+            copier(part)
 
 
 def test_local_state_has_value_semantics() -> None:

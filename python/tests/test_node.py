@@ -16,15 +16,7 @@ import plasmid.aio
 def test_a_node_is_used_like_the_map_of_its_host(cluster: str) -> None:
     with plasmid.Node(cluster) as node:
         node["load"] = 17
-        assert node["load"] == node.get("load") == node.host["load"] == "17"
-        assert "load" in node
-        del node["load"]
-        assert "load" not in node
-        assert node.get("load", "0") == "0"
-        with pytest.raises(KeyError, match="load"):
-            node["load"]
-        with pytest.raises(KeyError, match="load"):
-            del node["load"]
+        assert node.host["load"] == "17"
         with pytest.raises(TypeError, match="not iterable"):
             list(node)  # type: ignore[call-overload]
         assert isinstance(node.host, plasmid.Host)

@@ -1,8 +1,6 @@
 """`Host.shared`: the map that every host can write."""
 
 import contextlib
-import copy
-import pickle
 import threading
 import time
 from collections.abc import Callable, MutableMapping
@@ -37,30 +35,9 @@ def test_the_shared_map_is_a_mutable_mapping() -> None:
             assert value == "true"
         case _:
             pytest.fail("a pattern for mappings does not match")
-    assert "k" in shared
-    assert shared.get("k") == shared["k"] == "true"
-    assert shared.get("absent") is None
-    assert shared.get("absent", 7) == 7
     shared.clear()
     assert shared == {}
-
-
-def test_a_missing_key_raises_a_key_error() -> None:
-    shared = plasmid.Host("a").shared
-    shared["gone"] = "v"
-    del shared["gone"]
-    calls: list[Callable[[], object]] = [
-        lambda: shared["gone"],
-        lambda: shared.__delitem__("gone"),
-        lambda: shared.pop("gone"),
-    ]
-    for call in calls:
-        with pytest.raises(KeyError) as caught:
-            call()
-        assert caught.value.args == ("gone",)
-    assert shared.delete("gone") is None
-    assert shared.pop("gone", None) is None
-    assert shared.pop("gone", default=7) == 7
+    assert shared.delete("k") is None
     with pytest.raises(KeyError, match="the shared map is empty"):
         shared.popitem()
 
@@ -85,27 +62,6 @@ def test_several_keys_can_be_read_and_written_at_once() -> None:
     assert shared["c"] == "4"
 
 
-@pytest.mark.parametrize(
-    ("given", "expected"), [("ü", "ü"), (b"\xff\0", "\udcff\0"), (bytearray(b"k"), "k"), (-7, "-7")]
-)
-def test_keys_and_values_have_the_types_of_the_own_map(given: Any, expected: str) -> None:
-    host = plasmid.Host("a")
-    host.shared[given] = given
-    assert given in host.shared
-    assert host.shared[given] == host.shared.get(given) == expected
-    assert host.shared.setdefault(given, "other") == expected
-    assert host.shared == {expected: expected}
-    assert host.shared.pop(given) == expected
-
-
-def test_a_host_can_return_bytes() -> None:
-    shared = plasmid.Host("a", text=False).shared
-    shared["k"] = 0.5
-    assert shared["k"] == shared.get("k") == shared.setdefault("k", "v") == b"0.5"
-    assert shared == {b"k": b"0.5"}
-    assert shared.popitem() == (b"k", b"0.5")
-
-
 @pytest.mark.parametrize("relaxed", [False, True])
 def test_a_file_keeps_the_shared_map(path: Path, relaxed: bool) -> None:
     state = plasmid.DurableState(path, relaxed=relaxed)
@@ -116,24 +72,6 @@ def test_a_file_keeps_the_shared_map(path: Path, relaxed: bool) -> None:
         assert host.shared.setdefault("flag", "off") == "on"
     with plasmid.Host("a", state=state) as again:
         assert again.shared == {"flag": "on"}
-
-
-def test_the_shared_map_of_a_closed_host_is_read_only() -> None:
-    host = plasmid.Host("a")
-    shared = host.shared
-    shared["flag"] = "on"
-    host.close()
-    writes: list[Callable[[], object]] = [
-        lambda: shared.set("flag", "off"),
-        lambda: shared.delete("flag"),
-        lambda: shared.pop("flag"),
-        lambda: shared.update(flag="off"),
-        lambda: shared.clear(),
-    ]
-    for write in writes:
-        with pytest.raises(plasmid.ClosedError):
-            write()
-    assert shared == {"flag": "on"}
 
 
 def test_a_clock_that_is_far_ahead_is_reported_once(caplog: pytest.LogCaptureFixture) -> None:
@@ -170,14 +108,13 @@ def test_threads_see_one_order_of_writes() -> None:
     assert sorted(owners) == sorted(taken * 8)
 
 
-def test_a_shared_map_keeps_its_host_alive_and_cannot_be_copied() -> None:
+def test_a_shared_map_keeps_its_host_alive_and_has_no_hash() -> None:
     shared = plasmid.Host("a").shared
     shared["k"] = "v"
     assert repr(shared) == "plasmid.SharedMap(keys=1)"
     assert repr(plasmid.SharedMap[bytes]) == "plasmid._native.SharedMap[bytes]"
-    for copier in (copy.copy, copy.deepcopy, pickle.dumps, hash):
-        with pytest.raises(TypeError):
-            copier(shared)
+    with pytest.raises(TypeError):
+        hash(shared)
 
 
 def delete_item(shared: Any) -> None:

@@ -52,6 +52,10 @@ def test_a_host_can_return_bytes() -> None:
     host["own"] = 1
     assert list(host) == [b"own"]
     assert host["own"] == b"1"
+    host.shared["k"] = 0.5
+    assert host.shared["k"] == host.shared.get("k") == host.shared.setdefault("k", "v") == b"0.5"
+    assert host.shared == {b"k": b"0.5"}
+    assert host.shared.popitem() == (b"k", b"0.5")
 
 
 def test_the_option_text_is_not_stored_in_files_or_snapshots(tmp_path: object) -> None:

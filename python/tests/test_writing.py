@@ -9,14 +9,12 @@ from common import exchange, observable_state
 import plasmid
 
 
-def test_del_raises_a_key_error_for_a_missing_key() -> None:
+def test_del_writes_nothing_for_a_missing_key() -> None:
     host = plasmid.Host("a")
     host["k"] = "v"
     del host["k"]
-    assert host.max_version() == 2
-    with pytest.raises(KeyError) as caught:
+    with pytest.raises(KeyError):
         del host["k"]
-    assert caught.value.args == ("k",)
     assert host.max_version() == 2
 
 

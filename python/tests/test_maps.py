@@ -1,4 +1,4 @@
-"""Hosts and nodes have the same methods for their own keys."""
+"""The own keys of hosts and nodes, and the shared map, have the same methods."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,6 +16,29 @@ Owner = plasmid.Host[Any] | plasmid.Node[Any]
 def owner(request: pytest.FixtureRequest, cluster: str) -> Iterator[Owner]:
     with request.param(cluster, encoding="json") as owner:
         yield owner
+
+
+@pytest.fixture(params=["host", "node", "shared"])
+def keys(request: pytest.FixtureRequest) -> Any:
+    if request.param == "node":
+        return request.getfixturevalue("node")
+    host = plasmid.Host("a")
+    return host.shared if request.param == "shared" else host
+
+
+def test_a_key_comes_and_goes_as_in_a_dict(keys: Any) -> None:
+    keys["k"] = 17
+    assert "k" in keys
+    assert keys["k"] == keys.get("k") == keys.get("k", "default") == "17"
+    del keys["k"]
+    for missing in "k", "never set":
+        assert missing not in keys
+        assert keys.get(missing) is keys.pop(missing, None) is None
+        assert keys.get(missing, 7) == keys.pop(missing, default=7) == 7
+        for call in keys.__getitem__, keys.__delitem__, keys.pop:
+            with pytest.raises(KeyError) as caught:
+                call(missing)
+            assert caught.value.args == (missing,)
 
 
 def test_update_works_as_for_a_dict(owner: Owner) -> None:
@@ -41,8 +64,6 @@ def test_pop_works_as_for_a_dict(owner: Owner) -> None:
     owner.update(a=1, b=None)
     assert (owner.pop("a"), owner.pop("b", 2)) == (1, None)
     assert (owner.pop("a", None), owner.pop("b", 2)) == (None, 2)
-    with pytest.raises(KeyError, match="a"):
-        owner.pop("a")
 
 
 def test_batch_and_delete_return_versions(owner: Owner) -> None:
