@@ -165,11 +165,12 @@ async def test_another_channel_outlives_its_task_and_a_timeout(layers: list[Chan
     assert await asyncio.wait_for(layer.receive(channel), TIMEOUT) == {"type": "kept"}
 
 
-def test_the_node_of_a_layer_ends_with_overridden_settings(cluster: str) -> None:
+def test_the_node_of_a_layer_ends_with_overridden_settings(
+    node: plasmid.Node, cluster: str
+) -> None:
     layer = {"BACKEND": "plasmid.channels.ChannelLayer", "CONFIG": {"cluster": cluster}}
-    with plasmid.Node(cluster) as watcher:
-        threads = set(threading.enumerate())
-        with override_settings(CHANNEL_LAYERS={"default": layer}):
-            async_to_sync(get_channel_layer().group_send)("room", {"type": "line"})
-            wait_until(lambda: len(watcher.members()) == 2)
-        wait_until(lambda: len(watcher.members()) == 1 and set(threading.enumerate()) <= threads)
+    threads = set(threading.enumerate())
+    with override_settings(CHANNEL_LAYERS={"default": layer}):
+        async_to_sync(get_channel_layer().group_send)("room", {"type": "line"})
+        wait_until(lambda: len(node.members()) == 2)
+    wait_until(lambda: len(node.members()) == 1 and set(threading.enumerate()) <= threads)

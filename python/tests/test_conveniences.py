@@ -29,17 +29,16 @@ def test_shared_keys_have_a_prefix_and_a_remaining_ttl() -> None:
         host.shared.ttl_ms("cache/a")
 
 
-async def test_an_iterator_survives_its_timeout(cluster: str) -> None:
-    with plasmid.Node(cluster) as node:
-        changes = node.changes(prefix="k", participant="nobody", timeout=0.01)
-        diffs = node.shared.live("k").diffs(timeout=0.01)
-        for iterator in changes, diffs:
-            with pytest.raises(plasmid.TimedOutError):
-                next(iterator)
-            with pytest.raises(plasmid.TimedOutError):
-                await anext(iterator)
-        node.shared["key"] = "value"
-        assert next(diffs).added == {"key": "value"}
+async def test_an_iterator_survives_its_timeout(node: plasmid.Node) -> None:
+    changes = node.changes(prefix="k", participant="nobody", timeout=0.01)
+    diffs = node.shared.live("k").diffs(timeout=0.01)
+    for iterator in changes, diffs:
+        with pytest.raises(plasmid.TimedOutError):
+            next(iterator)
+        with pytest.raises(plasmid.TimedOutError):
+            await anext(iterator)
+    node.shared["key"] = "value"
+    assert next(diffs).added == {"key": "value"}
 
 
 def test_a_prefix_is_no_cursor(cluster: str, caplog: pytest.LogCaptureFixture) -> None:

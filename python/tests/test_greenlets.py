@@ -96,7 +96,7 @@ def test_closing_lets_other_greenlets_run(library: str, cluster: str) -> None:
         assert process.read_line() == "interrupted"
 
 
-def test_a_node_that_starts_before_the_patch_cooperates(cluster: str) -> None:
+def test_a_node_that_starts_before_the_patch_cooperates(node: plasmid.Node, cluster: str) -> None:
     code = f"""
 import plasmid
 node = plasmid.Node({cluster!r})
@@ -105,6 +105,5 @@ spawn(node.shared.set, "sale", "on")
 assert "on" in (change.value for change in node.changes(prefix="sale"))
 node.wait_seen()
 """
-    with plasmid.Node(cluster) as node:
-        run_python("-c", code)
-        assert node.shared["sale"] == "on"
+    run_python("-c", code)
+    assert node.shared["sale"] == "on"

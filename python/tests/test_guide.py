@@ -50,12 +50,11 @@ def test_the_assertions_of_an_example_hold(start: Start, name: str) -> None:
     assert process.returncode == 0
 
 
-def test_the_shortest_program_publishes_both_keys(start: Start, cluster: str) -> None:
-    with plasmid.Node(cluster) as node:
-        process = start("shortest.py")
-        wait_until(lambda: node.shared.get("sale") == "on")
-        wait_until(lambda: list(node.host.get_from_all("load").values()) == ["17"])
-        assert "Change(" in process.read_line()
+def test_the_shortest_program_publishes_both_keys(start: Start, node: plasmid.Node) -> None:
+    process = start("shortest.py")
+    wait_until(lambda: node.shared.get("sale") == "on")
+    wait_until(lambda: list(node.host.get_from_all("load").values()) == ["17"])
+    assert "Change(" in process.read_line()
 
 
 def test_three_members_share_a_flag(start: Start, cluster: str) -> None:

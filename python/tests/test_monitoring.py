@@ -34,9 +34,8 @@ def test_stats_and_metrics_count_members_and_keys(cluster: str, tmp_path: Path) 
 
 
 @pytest.mark.skipif(not shutil.which("promtool"), reason="promtool is not installed")
-def test_promtool_accepts_the_metrics(cluster: str) -> None:
-    with plasmid.Node(cluster) as node:
-        text = node.metrics()
+def test_promtool_accepts_the_metrics(node: plasmid.Node) -> None:
+    text = node.metrics()
     assert "plasmid_members" in text
     command = ["promtool", "check", "metrics"]
     run = subprocess.run(command, input=text, capture_output=True, text=True, timeout=TIMEOUT)

@@ -13,19 +13,18 @@ import plasmid
 import plasmid.aio
 
 
-def test_a_node_is_used_like_the_map_of_its_host(cluster: str) -> None:
-    with plasmid.Node(cluster) as node:
-        node["load"] = 17
-        assert node.host["load"] == "17"
-        with pytest.raises(TypeError, match="not iterable"):
-            list(node)  # type: ignore[call-overload]
-        assert isinstance(node.host, plasmid.Host)
-        assert node.host.state == plasmid.LocalState(history=False)
-        with node.host.batch() as batch:
-            batch.set("k", "v")
-        assert node["k"] == "v"
-    with plasmid.Node(cluster, b"\xff", text=False) as node:
-        assert node.id == b"\xff"
+def test_a_node_is_used_like_the_map_of_its_host(node: plasmid.Node, cluster: str) -> None:
+    node["load"] = 17
+    assert node.host["load"] == "17"
+    with pytest.raises(TypeError, match="not iterable"):
+        list(node)  # type: ignore[call-overload]
+    assert isinstance(node.host, plasmid.Host)
+    assert node.host.state == plasmid.LocalState(history=False)
+    with node.host.batch() as batch:
+        batch.set("k", "v")
+    assert node["k"] == "v"
+    with plasmid.Node(cluster, b"\xff", text=False) as binary:
+        assert binary.id == b"\xff"
 
 
 def test_a_node_chooses_its_id_and_its_port(cluster: str) -> None:
@@ -37,25 +36,19 @@ def test_a_node_chooses_its_id_and_its_port(cluster: str) -> None:
         assert a.id != b.id
         assert repr(a) == f"plasmid.Node('{a.id}', address='{a.address}')"
     assert repr(a) == f"plasmid.Node('{a.id}', closed)"
-    with plasmid.Node(cluster, listen="") as silent:
-        assert silent.address is None
 
 
-def test_members_have_an_id_a_state_and_an_address(cluster: str) -> None:
+def test_members_have_a_state_an_address_a_machine_and_a_zone(cluster: str) -> None:
     with plasmid.Node(cluster + " alone", "b", listen="") as b:
         assert b.members() == [plasmid.Member("b", "alive", None)]
-    with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b", listen="") as b:
+        assert b.address is None
+    with plasmid.Node(cluster, "a", zone="eu-1a") as a, plasmid.Node(cluster, "b", listen="") as b:
         b.wait_joined(TIMEOUT)
         wait_until(lambda: len(a.members()) == 2 and a.members() == b.members())
-        members = {member.id: (member.state, member.address) for member in a.members()}
-        assert members == {"a": ("alive", a.address), "b": ("alive", None)}
-
-
-def test_members_have_a_machine_and_a_zone(cluster: str) -> None:
-    with plasmid.Node(cluster, "a", zone="eu-1a") as a, plasmid.Node(cluster, "b"):
-        wait_until(lambda: len(a.members()) == 2)
         first, second = a.members()
-        assert (first.zone, second.zone, len(first)) == ("eu-1a", None, 3)
+        assert (first.id, first.state, first.address) == tuple(first) == ("a", "alive", a.address)
+        assert tuple(second) == ("b", "alive", None)
+        assert (first.zone, second.zone) == ("eu-1a", None)
         assert first.machine is not None
         assert first.machine == second.machine
 
@@ -105,20 +98,19 @@ async def test_a_node_waits_for_all_members_or_for_another_machine(cluster: str)
                 await plasmid.aio.wait_seen(b, timeout=0.1, machines=1)
 
 
-def test_a_closed_node_has_handed_over_its_writes(cluster: str) -> None:
-    with plasmid.Node(cluster, "a") as a:
-        with plasmid.Node(cluster, "b") as b:
-            b.wait_joined(TIMEOUT)
-            b.shared["result"] = "42"
-        wait_until(lambda: a.shared.get("result") == "42" and a.host.status("b") == "left")
-        assert b.shared["result"] == "42"
-        with pytest.raises(plasmid.ClosedError):
-            b["k"] = "v"
-        with pytest.raises(plasmid.ClosedError):
-            b.wait_joined(TIMEOUT)
-        with pytest.raises(plasmid.ClosedError):
-            b.__enter__()
-        b.close()
+def test_a_closed_node_has_handed_over_its_writes(node: plasmid.Node, cluster: str) -> None:
+    with plasmid.Node(cluster, "b") as b:
+        b.wait_joined(TIMEOUT)
+        b.shared["result"] = "42"
+    wait_until(lambda: node.shared.get("result") == "42" and node.host.status("b") == "left")
+    assert b.shared["result"] == "42"
+    with pytest.raises(plasmid.ClosedError):
+        b["k"] = "v"
+    with pytest.raises(plasmid.ClosedError):
+        b.wait_joined(TIMEOUT)
+    with pytest.raises(plasmid.ClosedError):
+        b.__enter__()
+    b.close()
 
 
 def test_leave_waits_until_peers_confirm(cluster: str) -> None:
@@ -143,14 +135,13 @@ def test_a_node_with_a_file_continues_after_a_restart(cluster: str, path: Path) 
         assert (node.id, node["k"], node.shared["flag"]) == (id, "v", "on")
 
 
-def test_the_host_keeps_its_node_running(cluster: str) -> None:
+def test_the_host_keeps_its_node_running(node: plasmid.Node, cluster: str) -> None:
     host = plasmid.Node(cluster, "a").host
-    with plasmid.Node(cluster, "b") as b:
-        b.wait_joined(TIMEOUT)
-        host["k"] = "v"
-        wait_until(lambda: b.get("k", participant="a") == "v")
-        host.close()
-        wait_until(lambda: b.host.status("a") == "left")
+    node.wait_joined(TIMEOUT)
+    host["k"] = "v"
+    wait_until(lambda: node.get("k", participant="a") == "v")
+    host.close()
+    wait_until(lambda: node.host.status("a") == "left")
 
 
 def test_closed_nodes_leave_no_thread_and_no_descriptor(cluster: str) -> None:
@@ -215,16 +206,11 @@ def test_stats_are_numbers(cluster: str) -> None:
         assert stats["bytes_in"] > 0
         assert stats["bytes_out"] > 0
         wait_until(lambda: a.stats()["peers"] > 0)
-        assert {name: count for name, count in stats.items() if name.startswith("refused_")} == {
-            "refused_malformed": 0,
-            "refused_foreign": 0,
-            "refused_too_large": 0,
-            "refused_unsealed": 0,
-            "refused_unknown_secret": 0,
-        }
+        refused = {name: count for name, count in stats.items() if name.startswith("refused_")}
+        assert refused == {f"refused_{reason}": 0 for reason in b.host.refused_messages}
 
 
-def test_addresses_that_cannot_be_used_are_refused(cluster: str) -> None:
+def test_addresses_that_cannot_be_used_are_refused(node: plasmid.Node, cluster: str) -> None:
     with pytest.raises(plasmid.AddressError, match='cannot listen on "x y"') as caught:
         plasmid.Node(cluster, listen="x y")
     assert isinstance(caught.value, ValueError)
@@ -240,10 +226,7 @@ def test_addresses_that_cannot_be_used_are_refused(cluster: str) -> None:
         port = server.getsockname()[1]
         with pytest.raises(OSError, match="another program uses the port"):
             plasmid.Node(cluster, listen=f"127.0.0.1:{port}")
-    with (
-        plasmid.Node(cluster) as node,
-        pytest.raises(plasmid.AddressError, match="is not an address"),
-    ):
+    with pytest.raises(plasmid.AddressError, match="is not an address"):
         node.join("127.0.0.1", "a b")
 
 

@@ -76,14 +76,13 @@ def test_a_write_that_nobody_has_received_gives_one_warning(cluster: str, end: s
     assert warnings.count(LOST_WRITE) == 1
 
 
-def test_a_node_that_python_never_drops_leaves_at_exit(cluster: str) -> None:
-    with plasmid.Node(cluster) as watcher:
-        code = f"{BUSY_THREAD}\nimport atexit; atexit.register(node.shared.set, 'last', 'word')"
-        warnings = script(cluster, f"node.wait_joined()\n{code}", "'script'")
-        # The script warns if the confirmation takes more than two seconds.
-        assert [line for line in warnings.splitlines() if LOST_WRITE not in line] == []
-        wait_until(lambda: watcher.shared.get("last") == "word")
-        wait_until(lambda: watcher.host.participants(status="left") == ["script"])
+def test_a_node_that_python_never_drops_leaves_at_exit(node: plasmid.Node, cluster: str) -> None:
+    code = f"{BUSY_THREAD}\nimport atexit; atexit.register(node.shared.set, 'last', 'word')"
+    warnings = script(cluster, f"node.wait_joined()\n{code}", "'script'")
+    # The script warns if the confirmation takes more than two seconds.
+    assert [line for line in warnings.splitlines() if LOST_WRITE not in line] == []
+    wait_until(lambda: node.shared.get("last") == "word")
+    wait_until(lambda: node.host.participants(status="left") == ["script"])
 
 
 def test_a_node_starts_with_its_saved_keys_on_a_full_disk(cluster: str, tmp_path: Path) -> None:
