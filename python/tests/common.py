@@ -114,11 +114,6 @@ def state(host: plasmid.Host[Any]) -> State:
     return {participant: updates for participant, updates in held.items() if updates}
 
 
-def observable_state(host: plasmid.Host[Any]) -> tuple[State, list[str], int, int, int]:
-    """Return a host's updates, participants and counters, to check that nothing has changed."""
-    return state(host), host.participants(), host.conflicts, host.skipped, host.room_needed
-
-
 def open_files() -> list[str]:
     """Return the paths of the files that this process has open."""
     directory = Path("/proc/self/fd")

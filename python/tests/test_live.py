@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import threading
 
 import pytest
 from common import ROOT, Program, exchange
@@ -67,13 +66,6 @@ async def test_a_difference_that_is_ready_lets_other_tasks_run() -> None:
     asyncio.get_running_loop().call_soon(has_run.set)
     await anext(host.live("").diffs())
     assert has_run.is_set()
-
-
-def test_a_thread_waits_for_a_difference() -> None:
-    host = plasmid.Host("a")
-    diffs = host.live("").diffs()
-    threading.Timer(0.05, host.set, ["load", "1"]).start()
-    assert next(diffs).added == {("a", "load"): "1"}
 
 
 @pytest.mark.parametrize(

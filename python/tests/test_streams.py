@@ -14,8 +14,9 @@ def test_gossip_does_nothing_at_the_responder() -> None:
     assert responder.transmit() == b""
 
 
-def test_repr_contains_the_number_of_rounds() -> None:
+def test_an_end_keeps_its_host_alive_and_shows_its_rounds() -> None:
     stream, responder = plasmid.Host("a").create_stream(), plasmid.Host("b").exchange()
+    gc.collect()
     assert repr(stream) == "plasmid.Stream(rounds=0, finished=False)"
     pump(stream, responder)
     assert repr(stream) == "plasmid.Stream(rounds=1, finished=True)"
@@ -38,13 +39,6 @@ def test_a_frame_above_the_limit_is_refused_at_its_first_bytes() -> None:
         host.exchange().receive(b"\x81\x80\x10")
     error = caught.value
     assert (error.limit, error.value, error.max) == ("message_bytes", 262_145, 262_144)
-
-
-def test_a_stream_keeps_its_host_alive() -> None:
-    ends = plasmid.Host("a").create_stream(), plasmid.Host("b").exchange()
-    gc.collect()
-    pump(*ends)
-    assert ends[0].finished
 
 
 @pytest.mark.parametrize("end", [True, False])

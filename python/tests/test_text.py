@@ -40,6 +40,7 @@ def test_a_host_can_return_bytes() -> None:
     assert host.participants() == [b"a", b"b"]
     assert host.get("l", participant="b") == value
     assert host.get_from_all("l") == {b"b": value}
+    assert host.get_from_all("absent") == {}
     assert host.keys("b") == [b"l"]
     assert host.values("b") == [value]
     assert host.items("b") == [(b"l", value)]

@@ -4,7 +4,7 @@ import time
 from collections.abc import Callable
 
 import pytest
-from common import exchange, observable_state
+from common import exchange
 
 import plasmid
 
@@ -36,7 +36,6 @@ def test_a_batch_counts_its_keys_and_writes_at_the_end_of_its_block() -> None:
 def test_a_failed_block_writes_nothing() -> None:
     host = plasmid.Host("a", value_bytes=4)
     host["k"] = "v"
-    before = observable_state(host)
     with pytest.raises(ZeroDivisionError), host.batch() as failed:
         failed.set("k", "w")
         _ = 1 / 0
@@ -44,13 +43,12 @@ def test_a_failed_block_writes_nothing() -> None:
         refused.set("k", "w")
         refused.set("l", "12345")
     assert caught.value.limit == "value_bytes"
-    assert observable_state(host) == before
     for batch in (failed, refused):
         with pytest.raises(RuntimeError, match="this batch is not written"):
             _ = batch.version
     # A second `__exit__`, without an exception, writes nothing either.
     assert failed.__exit__(None, None, None) is None  # type: ignore[func-returns-value]
-    assert observable_state(host) == before
+    assert (host.updates(), host.max_version()) == ([(1, "k", "v")], 1)
 
 
 def test_a_batch_works_only_in_its_block() -> None:
