@@ -2,7 +2,7 @@
 
 import random
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Self
 
 from remote import Build, Remote
@@ -92,16 +92,20 @@ class Cluster:
                     raise
             time.sleep(0.05)
 
-    def wait_for_states(self, **others: str) -> None:
-        """Wait until each node sees all running nodes alive, and the `others` in their states."""
+    def wait_for_value(self, code: str, expected: object, ids: Collection[str]) -> None:
+        """Wait until an expression has the expected value in each of these processes."""
 
         def check() -> None:
-            expected = dict.fromkeys(self.running, "alive") | others
-            for id, process in self.running.items():
-                states = process.run("member.states()")
-                assert states == expected, f"{id} sees {states}"
+            for id in ids:
+                found = self.running[id].run(code)
+                assert found == expected, f"`{code}` is {found} in {id}"
 
         self.wait(check)
+
+    def wait_for_states(self, **others: str) -> None:
+        """Wait until each node sees all running nodes alive, and the `others` in their states."""
+        expected = dict.fromkeys(self.running, "alive") | others
+        self.wait_for_value("member.states()", expected, self.running)
 
     def wait_for_keys(self) -> None:
         """Wait until each node has exactly the expected keys."""

@@ -73,10 +73,7 @@ def test_a_command_manages_a_cluster_of_all_versions(fleet, build):
     fleet.wait(check_failed)
     command.output("evict", victim)
 
-    def check_evicted():
-        # A node of 737c5e8 lists a failed member for another minute after its eviction.
-        for id in (f"{one}/{number}" for one in COMMANDS for number in [1, 2]):
-            assert victim not in fleet.running[id].run("member.states()"), id
-
-    fleet.wait(check_evicted)
+    # A node of 737c5e8 lists a failed member for another minute after its eviction.
+    later = [f"{one}/{number}" for one in COMMANDS for number in [1, 2]]
+    fleet.wait_for_value(f"{victim!r} in member.states()", False, later)
     assert fleet.take_failed() <= {victim}

@@ -56,13 +56,6 @@ class Gossipers(Cluster):
         self.check_refusals()
         check()
 
-    def wait_for_value(self, code, expected, ids):
-        def check():
-            for id in ids:
-                assert self.running[id].run(code) == expected, id
-
-        self.wait(check)
-
 
 @pytest.fixture
 def members(secrets):
