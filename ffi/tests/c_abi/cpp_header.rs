@@ -1,15 +1,12 @@
 //! Generates include/plasmid.hpp from ffi/plasmid.hpp.in and the topics in ffi/cpp, and checks it.
 
 use std::collections::BTreeSet;
-use std::fs;
 
-use crate::toolchain::{CPP17, check_generated, compile, read, repository};
+use crate::toolchain::{CPP17, check_generated, compile, files_in, read};
 
 /// The names of the headers in ffi/cpp.
 fn topics() -> BTreeSet<String> {
-    let files = fs::read_dir(repository().join("ffi/cpp")).expect("ffi/cpp");
-    let names = files.map(|file| file.expect("a file").file_name().to_string_lossy().into_owned());
-    names.filter(|name| name.ends_with(".hpp")).collect()
+    files_in("ffi/cpp").into_iter().filter(|name| name.ends_with(".hpp")).collect()
 }
 
 /// Whether a topic has this line only so that it compiles alone.

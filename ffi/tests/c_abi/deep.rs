@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use plasmid_tests::transcript::Storage;
 
 use crate::install::pkg_config_in;
-use crate::programs::{EXAMPLES, PROGRAMS, build_examples};
+use crate::programs::{EXAMPLES, build_examples, build_programs};
 use crate::recordings::{recorded, replay_all};
 use crate::toolchain::{
     C99, Language, Linking, build, build_with, compiler, install, make, prefix, repository, run,
@@ -53,8 +53,8 @@ fn valgrind_finds_no_errors_in_replays() {
 #[ignore = "slow, and needs valgrind"]
 fn valgrind_finds_no_errors_in_the_programs() {
     let _alone = run_alone();
-    for (source, language) in PROGRAMS.into_iter().chain(EXAMPLES) {
-        let program = build(source, language, Linking::Shared, &[]);
+    let examples = EXAMPLES.map(|(source, language)| build(source, language, Linking::Shared, &[]));
+    for program in build_programs().into_iter().chain(examples) {
         run_in_valgrind(&program, &[&scratch("files")]);
     }
 }

@@ -17,12 +17,10 @@ fn warns(family: &str, source: &str, language: Language, advice: &[&str]) {
     }
 }
 
-fn current_names_cause_no_warning(family: &str) {
+fn warns_only_of_old_names(family: &str) {
     warns(family, "tests/c/arguments.c", C99, &[]);
     warns(family, "tests/c/wrapper.cpp", CPP17, &[]);
-}
 
-fn old_c_names_warn_with_their_replacement(family: &str) {
     let advice = [
         "use plasmid_config_set_compression",
         "use plasmid_config_set_max_key_bytes",
@@ -33,9 +31,7 @@ fn old_c_names_warn_with_their_replacement(family: &str) {
         "handle PLASMID_CHANGE_RESET",
     ];
     warns(family, "tests/c/deprecated.c", C99, &advice);
-}
 
-fn old_cpp_names_warn_with_their_replacement(family: &str) {
     let advice = [
         "use Presence",
         "use Participant::id",
@@ -51,15 +47,11 @@ fn old_cpp_names_warn_with_their_replacement(family: &str) {
 
 #[test]
 fn gcc_warns_only_of_old_names() {
-    current_names_cause_no_warning("gcc");
-    old_c_names_warn_with_their_replacement("gcc");
-    old_cpp_names_warn_with_their_replacement("gcc");
+    warns_only_of_old_names("gcc");
 }
 
 #[test]
 #[ignore = "needs clang"]
 fn clang_warns_only_of_old_names() {
-    current_names_cause_no_warning("clang");
-    old_c_names_warn_with_their_replacement("clang");
-    old_cpp_names_warn_with_their_replacement("clang");
+    warns_only_of_old_names("clang");
 }

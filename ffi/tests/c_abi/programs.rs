@@ -1,54 +1,38 @@
 //! Builds and runs the C and C++ programs in tests/c and examples. A program reports a failed check
 //! through its exit status.
 
+use std::path::PathBuf;
 use std::process::Command;
 
 use crate::toolchain::{
-    C11, C99, CPP17, CPP20, Language, Linking, build, build_with, compiler, compiler_of, output_of,
-    prefix, run, scratch,
+    C11, C99, CPP17, CPP20, Language, Linking, build, build_with, compiler, compiler_of, files_in,
+    output_of, prefix, read, run, scratch,
 };
 
-/// The programs in tests/c. Each is passed a scratch directory as its argument.
-pub(crate) const PROGRAMS: [(&str, Language); 38] = [
-    ("tests/c/arguments.c", C99),
-    ("tests/c/arguments_of_nodes.c", C99),
-    ("tests/c/arguments_of_state.c", C99),
-    ("tests/c/batch.c", C99),
-    ("tests/c/bindings.c", C99),
-    ("tests/c/budget.c", C99),
-    ("tests/c/changes.c", C99),
-    ("tests/c/deprecated.c", C99),
-    ("tests/c/deprecated.cpp", CPP17),
-    ("tests/c/durable.c", C11),
-    ("tests/c/event_loop.c", C99),
-    ("tests/c/failed.c", C99),
-    ("tests/c/fork.c", C99),
-    ("tests/c/gossiper.c", C99),
-    ("tests/c/host.c", C99),
-    ("tests/c/live.c", C99),
-    ("tests/c/messages.c", C99),
-    ("tests/c/totals.c", C99),
-    ("tests/c/mistakes.c", C99),
-    ("tests/c/monitoring.c", C99),
-    ("tests/c/news.c", C99),
-    ("tests/c/node.c", C99),
-    ("tests/c/node_exit.c", C99),
-    ("tests/c/node_fork.c", C99),
-    ("tests/c/node_signals.c", C99),
-    ("tests/c/options.c", C99),
-    ("tests/c/presence.c", C99),
-    ("tests/c/secrets.c", C99),
-    ("tests/c/shared.c", C99),
-    ("tests/c/snapshot.c", C99),
-    ("tests/c/stream.c", C99),
-    ("tests/c/threads.c", C11),
-    ("tests/c/uninterrupted.c", C99),
-    ("tests/c/warnings.c", C99),
-    ("tests/c/wrapper.cpp", CPP17),
-    ("tests/c/wrapper_of_node.cpp", CPP17),
-    ("tests/c/wrapper_of_ranges.cpp", CPP20),
-    ("tests/c/wrapper_of_state.cpp", CPP17),
-];
+/// The programs in tests/c that have a test of their own.
+const SPECIAL: [&str; 7] =
+    ["neighbours", "no_exceptions", "node_starts", "panic", "plugin_loader", "replay", "sanitized"];
+
+/// Builds all other programs in tests/c. Each takes a scratch directory as its argument.
+pub(crate) fn build_programs() -> Vec<PathBuf> {
+    let mut programs = Vec::new();
+    for file in files_in("tests/c") {
+        let language = match file.split_once('.') {
+            Some((name, _)) if SPECIAL.contains(&name) => continue,
+            Some(("durable" | "threads", "c")) => C11,
+            Some(("wrapper_of_ranges", "cpp")) => CPP20,
+            Some((_, "c")) => C99,
+            Some((_, "cpp")) => CPP17,
+            _ => continue,
+        };
+        let source = format!("tests/c/{file}");
+        if read(&source).contains("int main(") {
+            programs.push(build(&source, language, Linking::Shared, &[]));
+        }
+    }
+    assert!(programs.len() > 30, "only {} programs were found", programs.len());
+    programs
+}
 
 pub(crate) const EXAMPLES: [(&str, Language); 2] =
     [("examples/two_hosts.c", C99), ("examples/two_hosts.cpp", CPP17)];
@@ -57,13 +41,12 @@ const MEMBERS: [(&str, Language); 2] = [("examples/member.c", C99), ("examples/m
 
 #[test]
 fn programs_succeed_with_the_shared_library() {
-    for (source, language) in PROGRAMS {
-        let program = build(source, language, Linking::Shared, &[]);
+    for program in build_programs() {
         run(Command::new(program).arg(scratch("files")));
     }
 }
 
-/// This program is not in `PROGRAMS`, because valgrind would distort the memory that it measures.
+/// This program is in `SPECIAL`, because valgrind would distort the memory that it measures.
 #[test]
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), ignore = "needs Linux and glibc")]
 fn nodes_leak_nothing() {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-use crate::toolchain::{output_of, prefix, read};
+use crate::toolchain::{files_in, output_of, prefix, read};
 
 /// Every function that `text` declares or calls: a name `plasmid_...` before a parenthesis.
 fn functions(text: &str) -> BTreeSet<String> {
@@ -44,18 +44,11 @@ fn exported_symbols_are_those_of_the_header() {
 #[test]
 fn every_function_is_called_with_wrong_arguments() {
     let mut called = BTreeSet::new();
-    for name in [
-        "arguments",
-        "arguments_of_nodes",
-        "arguments_of_state",
-        "deprecated",
-        "gossiper",
-        "live",
-        "messages",
-        "totals",
-    ] {
-        let file = &format!("tests/c/{name}.c");
-        called.extend(functions(&read(file)));
+    for file in files_in("tests/c") {
+        let others = ["deprecated.c", "gossiper.c", "live.c", "messages.c", "totals.c"];
+        if file.starts_with("arguments") || others.contains(&&*file) {
+            called.extend(functions(&read(&format!("tests/c/{file}"))));
+        }
     }
     let missing: Vec<_> = declared().difference(&called).cloned().collect();
     assert!(missing.is_empty(), "no test of invalid arguments calls {missing:?}");

@@ -1,5 +1,6 @@
 //! Helpers that install libplasmid, and that compile and run C and C++ programs against it.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -54,6 +55,12 @@ pub(crate) fn repository() -> &'static Path {
 /// The text of a file of the repository.
 pub(crate) fn read(path: &str) -> String {
     fs::read_to_string(repository().join(path)).expect(path)
+}
+
+/// The names of the files in a directory of the repository.
+pub(crate) fn files_in(path: &str) -> BTreeSet<String> {
+    let files = fs::read_dir(repository().join(path)).expect(path);
+    files.map(|file| file.expect(path).file_name().to_string_lossy().into_owned()).collect()
 }
 
 /// Checks that a file of the repository has the `generated` text. `UPDATE=1` writes it first.
