@@ -1,7 +1,6 @@
 // Helpers for testing calls with invalid arguments.
 
-#ifndef PLASMID_TEST_ARGUMENTS_H
-#define PLASMID_TEST_ARGUMENTS_H
+#pragma once
 
 #include "check.h"
 
@@ -28,5 +27,3 @@ static const size_t TOO_LONG = (size_t)PTRDIFF_MAX + 1;
   INVALID(function(__VA_ARGS__, NULL, 1, &len));       \
   INVALID(function(__VA_ARGS__, out, TOO_LONG, &len)); \
   INVALID(function(__VA_ARGS__, out, sizeof out, NULL))
-
-#endif

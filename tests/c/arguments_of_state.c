@@ -175,6 +175,13 @@ static void check_snapshots(void) {
   OK(plasmid_host_snapshot(host, &bytes));
   INVALID(plasmid_bytes_data(NULL, &all));
   INVALID(plasmid_bytes_data(bytes, NULL));
+
+  // A restored host cannot have a file.
+  plasmid_config *config = new_config();
+  OK(plasmid_config_set_path(config, BYTES("f")));
+  OK(plasmid_bytes_data(bytes, &all));
+  FAILS(host, plasmid_host_restore(all.data, all.len, config, &created));
+  plasmid_config_free(config);
   plasmid_bytes_free(bytes);
 
   FAILS(host, plasmid_host_restore(NULL, 1, NULL, &created));
@@ -193,26 +200,6 @@ static void check_files(void) {
   INVALID(plasmid_config_set_relaxed(NULL, 1));
   INVALID(plasmid_config_set_relaxed(config, 2));
   INVALID(plasmid_host_close(NULL));
-
-  // An empty path resets the option, so no file is created.
-  plasmid_config_free(config);
-  OK(plasmid_config_new(&config));
-  plasmid_host *in_memory = NULL;
-  OK(plasmid_config_set_path(config, BYTES("f")));
-  OK(plasmid_config_set_path(config, NULL, 0));
-  OK(plasmid_host_new(BYTES("f"), config, &in_memory));
-  plasmid_host_free(in_memory);
-  FILE *file = fopen("f", "r");
-  CHECK(file == NULL);
-
-  // A restored host cannot have a file.
-  plasmid_bytes *bytes = NULL;
-  plasmid_slice all;
-  OK(plasmid_host_snapshot(host, &bytes));
-  OK(plasmid_bytes_data(bytes, &all));
-  OK(plasmid_config_set_path(config, BYTES("f")));
-  FAILS(host, plasmid_host_restore(all.data, all.len, config, &created));
-  plasmid_bytes_free(bytes);
   plasmid_config_free(config);
 }
 

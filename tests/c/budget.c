@@ -1,9 +1,8 @@
 // Budgets: the capacity of the output buffer limits the size of a message.
 
-#include "hosts.h"
+#include "fixture.h"
 
 static void the_capacity_is_the_budget(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
   len = 0;
   CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_host_initiate(a, NULL, 0, &len));
@@ -38,13 +37,10 @@ static void the_capacity_is_the_budget(void) {
   CHECK(len == 0);
   OK(plasmid_host_get_from(b, BYTES("a"), BYTES("k"), out, sizeof out, &len));
   CHECK(IS("v", out, len));
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 // The answer can overwrite any part of the message.
 static void out_may_overlap_data(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
   char syn[512], alone[512];
   size_t syn_len = 0, alone_len = 0;
@@ -56,12 +52,10 @@ static void out_may_overlap_data(void) {
     OK(plasmid_host_receive(b, out + 10, syn_len, out + at, 512, &len, NULL));
     CHECK(len == alone_len && memcmp(out + at, alone, len) == 0);
   }
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 int main(void) {
-  the_capacity_is_the_budget();
-  out_may_overlap_data();
+  run(the_capacity_is_the_budget);
+  run(out_may_overlap_data);
   return 0;
 }

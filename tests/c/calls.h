@@ -1,8 +1,7 @@
 // Replays recorded calls on a host. Each function parses the arguments of one call, runs it, and
 // prints the result.
 
-#ifndef PLASMID_TEST_CALLS_H
-#define PLASMID_TEST_CALLS_H
+#pragma once
 
 #include "words.h"
 
@@ -208,20 +207,6 @@ static plasmid_status acked_by(plasmid_host *host) {
   return with_number(plasmid_host_acked_by(host, next_number(), &number));
 }
 
-static plasmid_status room_needed(plasmid_host *host) {
-  size_t needed = 0;
-  OK(plasmid_host_room_needed(host, &needed));
-  number = needed;
-  return with_number(PLASMID_OK);
-}
-
-static plasmid_status shared_len(plasmid_host *host) {
-  size_t len = 0;
-  OK(plasmid_shared_key_count(host, &len));
-  number = len;
-  return with_number(PLASMID_OK);
-}
-
 // Print `[KIND,ID,KEY,VALUE,VERSION,GENERATION,SHARED]`.
 static void print_change(const plasmid_change *change) {
   static const char *const kinds[] = {"",      "set",     "delete",   "join",  "leave",
@@ -366,6 +351,7 @@ static const struct {
   plasmid_status (*change)(plasmid_host *, uint64_t *);
   plasmid_status (*change_of)(plasmid_host *, const void *, size_t, uint64_t *);
   plasmid_status (*read)(const plasmid_host *, uint64_t *);
+  plasmid_status (*read_size)(const plasmid_host *, size_t *);
   plasmid_status (*read_of)(const plasmid_host *, const void *, size_t, uint64_t *);
 } calls[] = {
     {"acked_by", .call = acked_by},
@@ -394,14 +380,14 @@ static const struct {
     {"participants", .call = participants},
     {"receive", .call = receive},
     {"renew", .change = plasmid_host_renew},
-    {"room_needed", .call = room_needed},
+    {"room_needed", .read_size = plasmid_host_room_needed},
     {"send", .call = send_to},
     {"set", .call = set},
     {"shared_delete", .call = shared_delete},
     {"shared_entries", .call = shared_entries},
     {"shared_get", .call = shared_get},
     {"shared_last_refusal", .call = shared_last_refusal},
-    {"shared_len", .call = shared_len},
+    {"shared_len", .read_size = plasmid_shared_key_count},
     {"shared_refusals", .read = plasmid_shared_refusals},
     {"shared_set", .call = shared_set},
     {"skipped", .read = plasmid_host_skipped},
@@ -425,9 +411,12 @@ static plasmid_status call_host(plasmid_host *host, const char *name) {
   if (calls[i].call) return calls[i].call(host);
   if (calls[i].change) return with_number(calls[i].change(host, &number));
   if (calls[i].read) return with_number(calls[i].read(host, &number));
+  if (calls[i].read_size) {
+    OK(calls[i].read_size(host, &out_len));
+    number = out_len;
+    return with_number(PLASMID_OK);
+  }
   const plasmid_slice of = next_bytes();
   if (calls[i].change_of) return with_number(calls[i].change_of(host, of.data, of.len, &number));
   return or_none(with_number(calls[i].read_of(host, of.data, of.len, &number)));
 }
-
-#endif

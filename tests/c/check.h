@@ -1,7 +1,6 @@
 // Assertion macros, and shorthands for string literals and configs.
 
-#ifndef PLASMID_TEST_CHECK_H
-#define PLASMID_TEST_CHECK_H
+#pragma once
 
 #include <plasmid.h>
 #include <stdio.h>
@@ -53,5 +52,3 @@ static inline plasmid_config *new_config(void) {
   OK(plasmid_config_new(&config));
   return config;
 }
-
-#endif

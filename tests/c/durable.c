@@ -1,31 +1,21 @@
-// Hosts with a file. The only argument is the directory in which to create the files.
+// Hosts with a file. The only argument is an empty directory in which to create the files.
 
 #define _POSIX_C_SOURCE 200809L
 
-#include <pthread.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "hosts.h"
+#include "thread_group.h"
 
 enum { WRITERS = 16, WRITES = 20 };
 
-static const char *dir;
-static char path[1024];
-
-static const char *path_of(const char *name) {
-  CHECK((size_t)snprintf(path, sizeof path, "%s/%s", dir, name) < sizeof path);
-  return path;
-}
-
-// Open the host `id` from the file `name` in the test directory. On failure, `*host` is NULL.
+// Open the host `id` from the file `name`. On failure, `*host` is NULL.
 static plasmid_status open_host(const char *id, const char *name, int relaxed,
                                 plasmid_host **host) {
   plasmid_config *config = new_config();
-  const char *file = path_of(name);
-  OK(plasmid_config_set_path(config, file, strlen(file)));
+  OK(plasmid_config_set_path(config, PLASMID_TEXT(name)));
   OK(plasmid_config_set_relaxed(config, (uint32_t)relaxed));
   const plasmid_status status = plasmid_host_new(id, strlen(id), config, host);
   if (status != PLASMID_OK) {
@@ -50,18 +40,12 @@ static uint64_t generation_of(const plasmid_host *host) {
   return generation;
 }
 
-static int byte_at(const char *name, long at) {
-  FILE *file = fopen(path_of(name), "rb");
+static void flip_bits(const char *name, long at, int bits) {
+  FILE *file = fopen(name, "r+b");
   CHECK(file && fseek(file, at, SEEK_SET) == 0);
-  int byte = fgetc(file);
-  CHECK(byte != EOF && fclose(file) == 0);
-  return byte;
-}
-
-static void change_byte(const char *name, long at, int to) {
-  FILE *file = fopen(path_of(name), "r+b");
-  CHECK(file && fseek(file, at, SEEK_SET) == 0 && fputc(to, file) == to);
-  CHECK(fclose(file) == 0);
+  const int byte = fgetc(file);
+  CHECK(byte != EOF && fseek(file, at, SEEK_SET) == 0);
+  CHECK(fputc(byte ^ bits, file) != EOF && fclose(file) == 0);
 }
 
 static void a_closed_host_releases_its_file_before_it_is_freed(void) {
@@ -83,11 +67,11 @@ static void files_are_refused(void) {
   plasmid_host_free(host);
   CHECK_STATUS(PLASMID_FOREIGN, open_host("b", "refused", 0, &other));
   CHECK_STATUS(PLASMID_STORE, open_host("a", "no such dir/file", 0, &other));
-  // Byte 16 of the file is the format version.
-  change_byte("refused", 16, 3);
+  // Byte 16 of the file is the format version, which this changes from 2 to 3 and back.
+  flip_bits("refused", 16, 1);
   CHECK_STATUS(PLASMID_MALFORMED, open_host("a", "refused", 0, &other));
-  change_byte("refused", 16, 2);
-  change_byte("refused", 90, byte_at("refused", 90) ^ 0xff);
+  flip_bits("refused", 16, 1);
+  flip_bits("refused", 90, 0xff);
   CHECK_STATUS(PLASMID_MALFORMED, open_host("a", "refused", 0, &other));
   CHECK(other == NULL);
 }
@@ -98,7 +82,7 @@ static plasmid_host *shared;
 static _Atomic uint64_t newest;
 
 static void *write_some(void *number) {
-  const char key = (char)('A' + *(const int *)number);
+  const char key = (char)('A' + (intptr_t)number);
   uint64_t version = 0;
   for (int i = 0; i < WRITES; i++) {
     OK(plasmid_host_set(shared, &key, 1, BYTES("v"), NULL));
@@ -122,14 +106,9 @@ static void check_newest(void) {
 }
 
 static void threads_share_a_file(void) {
-  pthread_t threads[WRITERS];
-  int numbers[WRITERS];
   shared = opened("threads");
-  for (int i = 0; i < WRITERS; i++) {
-    numbers[i] = i;
-    CHECK(pthread_create(&threads[i], NULL, write_some, &numbers[i]) == 0);
-  }
-  for (int i = 0; i < WRITERS; i++) CHECK(pthread_join(threads[i], NULL) == 0);
+  start_threads(WRITERS, write_some);
+  join_threads();
   check_newest();
   plasmid_host_free(shared);
   shared = opened("threads");
@@ -166,8 +145,6 @@ static void killed_processes_lose_nothing(void) {
   }
 }
 
-static atomic_int should_stop;
-
 static void *write_until_stopped(void *argument) {
   (void)argument;
   while (!atomic_load(&should_stop)) OK(plasmid_host_set(shared, BYTES("k"), BYTES("v"), NULL));
@@ -178,10 +155,8 @@ static void *write_until_stopped(void *argument) {
 // must fail instead of deadlocking.
 static void a_forked_child_does_not_wait_for_locks(void) {
   enum { FORKS = 40 };
-  pthread_t threads[4];
   shared = opened("waits");
-  for (int i = 0; i < 4; i++)
-    CHECK(pthread_create(&threads[i], NULL, write_until_stopped, NULL) == 0);
+  start_threads(4, write_until_stopped);
   for (int i = 0; i < FORKS; i++) {
     const pid_t pid = fork();
     CHECK(pid >= 0);
@@ -198,17 +173,13 @@ static void a_forked_child_does_not_wait_for_locks(void) {
     CHECK(waitpid(pid, &status, 0) == pid);
     CHECK(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
   }
-  atomic_store(&should_stop, 1);
-  for (int i = 0; i < 4; i++) CHECK(pthread_join(threads[i], NULL) == 0);
+  join_threads();
   OK(plasmid_host_close(shared));
   plasmid_host_free(shared);
 }
 
 int main(int argc, char **argv) {
-  CHECK(argc == 2);
-  dir = argv[1];
-  const char *names[] = {"again", "refused", "threads", "killed", "relaxed", "waits"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) (void)remove(path_of(names[i]));
+  CHECK(argc == 2 && chdir(argv[1]) == 0);
   a_closed_host_releases_its_file_before_it_is_freed();
   files_are_refused();
   threads_share_a_file();

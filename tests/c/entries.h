@@ -1,7 +1,6 @@
 // Assertions for plasmid_entries iterators.
 
-#ifndef PLASMID_TEST_ENTRIES_H
-#define PLASMID_TEST_ENTRIES_H
+#pragma once
 
 #include "check.h"
 
@@ -24,5 +23,3 @@ static void check_end_and_free(plasmid_entries *entries) {
   CHECK(SLICE_IS("k", entry.key) && SLICE_IS("v", entry.value) && entry.version == 77);
   plasmid_entries_free(entries);
 }
-
-#endif

@@ -2,9 +2,7 @@
 // every other function returns the original status.
 
 #include "arguments.h"
-
-static char out[512];
-static size_t len;
+#include "hosts.h"
 
 #define LIMIT(call) CHECK_STATUS(PLASMID_LIMIT, call)
 
@@ -87,8 +85,7 @@ static void config_errors_are_sticky(void) {
   CHECK(ERROR_HAS("zero byte", host, host, PLASMID_INVALID_ARGUMENT));
   INVALID(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
   plasmid_host_free(host);
-  INVALID(plasmid_host_restore(BYTES("torn"), config, &host));
-  plasmid_host_free(host);
+  FAILS(host, plasmid_host_restore(BYTES("torn"), config, &created));
   plasmid_config_free(config);
 }
 

@@ -1,11 +1,9 @@
-// Gossipers and marks: invalid arguments, short buffers, threads, forks and ownership.
+// Gossipers and marks: invalid arguments, short buffers, threads and ownership.
 
 #define _POSIX_C_SOURCE 200809L
 
 #include <pthread.h>
-#include <sys/wait.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "arguments.h"
 #include "hosts.h"
@@ -86,12 +84,6 @@ static void threads_do_not_speed_up_the_clock(plasmid_host *host) {
   OK(plasmid_host_get(host, BYTES("lease"), out, sizeof out, &len));
 }
 
-static void a_child_cannot_gossip(void) {
-  int status;
-  if (fork() == 0) _exit(into_out(now, out, sizeof out, &len) != PLASMID_CONFLICT);
-  CHECK(wait(&status) > 0 && status == 0);
-}
-
 static void members_outlive_their_gossiper(void) {
   uint64_t alive;
   plasmid_members *members;
@@ -101,16 +93,16 @@ static void members_outlive_their_gossiper(void) {
   plasmid_gossiper_free(gossiper);
   OK(plasmid_members_next(members, &own));
   CHECK(alive == 1 && IS("here", own.address.data, own.address.len));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_members_next(members, &own));
   plasmid_members_free(members);
 }
 
 int main(void) {
-  plasmid_host *host = host_of("a", NULL);
+  plasmid_host *host = new_host("a", NULL);
   now = (uint64_t)time(NULL) * 1000;
   OK(plasmid_gossiper_new(host, BYTES("here"), NULL, &gossiper));
   wrong_arguments(host);
   a_short_buffer_loses_nothing();
-  a_child_cannot_gossip();
   threads_do_not_speed_up_the_clock(host);
 
   OK(plasmid_host_close(host));

@@ -1,7 +1,6 @@
 // Replays the recorded calls that create and use gossipers.
 
-#ifndef PLASMID_TEST_GOSSIPER_CALLS_H
-#define PLASMID_TEST_GOSSIPER_CALLS_H
+#pragma once
 
 #include "words.h"
 
@@ -68,5 +67,3 @@ static plasmid_status call_gossiper(plasmid_gossiper *on, const char *name) {
   fputs(flag ? "true" : "false", printed);
   return PLASMID_OK;
 }
-
-#endif

@@ -1,7 +1,8 @@
-// A host: values, versions, buffers, errors, options and iterators.
+// A host: values, versions, buffers, errors, options, iterators and snapshots.
 
+#include "arguments.h"
 #include "entries.h"
-#include "hosts.h"
+#include "fixture.h"
 
 static uint64_t conflicts(const plasmid_host *host) {
   uint64_t count = 0;
@@ -10,60 +11,47 @@ static uint64_t conflicts(const plasmid_host *host) {
 }
 
 static void unknown_participants_and_empty_values(void) {
-  plasmid_host *host = host_of("a", NULL);
   uint64_t version = 77;
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_max_version(host, BYTES("b"), &version));
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_key_count(host, BYTES("b"), &len));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_max_version(a, BYTES("b"), &version));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_key_count(a, BYTES("b"), &len));
   CHECK(version == 77);
 
   // Keys, ids and values can be any bytes, and a value can be empty.
-  OK(plasmid_host_set(host, BYTES("\0\xff\0"), NULL, 0, NULL));
-  OK(plasmid_host_get(host, BYTES("\0\xff\0"), NULL, 0, &len));
+  OK(plasmid_host_set(a, BYTES("\0\xff\0"), NULL, 0, NULL));
+  OK(plasmid_host_get(a, BYTES("\0\xff\0"), NULL, 0, &len));
   CHECK(len == 0);
-  plasmid_host_free(host);
 }
 
 static void short_buffers(void) {
-  plasmid_host *host = host_of("a", NULL);
-  OK(plasmid_host_set(host, BYTES("k"), BYTES("12345"), NULL));
+  OK(plasmid_host_set(a, BYTES("k"), BYTES("12345"), NULL));
   memset(out, 'x', sizeof out);
   for (size_t capacity = 0; capacity < 5; capacity++) {
     len = 0;
-    CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_host_get(host, BYTES("k"), out, capacity, &len));
+    CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_host_get(a, BYTES("k"), out, capacity, &len));
     CHECK(len == 5 && out[0] == 'x');
   }
   len = 0;
-  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_host_get(host, BYTES("k"), NULL, 0, &len));
+  CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_host_get(a, BYTES("k"), NULL, 0, &len));
   CHECK(len == 5);
-  OK(plasmid_host_get(host, BYTES("k"), out, 5, &len));
+  OK(plasmid_host_get(a, BYTES("k"), out, 5, &len));
   CHECK(IS("12345", out, len) && out[5] == 'x');
-  plasmid_host_free(host);
 }
 
 static void a_copy_can_be_read_as_bytes(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(a, BYTES("color"), BYTES("red"), NULL));
   OK(plasmid_host_set(b, BYTES("shape"), BYTES("round"), NULL));
   exchange(a, b);
-  plasmid_bytes *value = NULL;
-  plasmid_slice color;
-  OK(plasmid_host_get_bytes_from(b, BYTES("a"), BYTES("color"), &value));
-  OK(plasmid_bytes_data(value, &color));
-  CHECK(SLICE_IS("red", color));
-  plasmid_bytes_free(value);
-  CHECK_STATUS(PLASMID_NOT_FOUND,
-               plasmid_host_get_bytes_from(b, BYTES("a"), BYTES("shape"), &value));
-  plasmid_bytes_free(value);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
+  const char *color = take(plasmid_host_get_bytes_from(b, BYTES("a"), BYTES("color"), &bytes));
+  CHECK(IS("red", color, len));
+  FAILS_WITH(PLASMID_NOT_FOUND, bytes,
+             plasmid_host_get_bytes_from(b, BYTES("a"), BYTES("shape"), &created));
 }
 
 static void foreign_malformed_and_over_a_limit(void) {
-  plasmid_config *config = new_config();
   OK(plasmid_config_set_cluster(config, BYTES("other")));
   OK(plasmid_config_set_max_key_bytes(config, 3));
   OK(plasmid_config_set_max_value_bytes(config, 3));
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", config);
+  recreate(&b, "b");
   size_t length = 77;
   OK(plasmid_host_error(b, PLASMID_FOREIGN, NULL, 0, &length));
   CHECK(length == 0);
@@ -113,93 +101,78 @@ static void foreign_malformed_and_over_a_limit(void) {
   CHECK(ERROR_HAS("value_bytes", host, b, PLASMID_LIMIT) && version == 77);
   OK(plasmid_host_max_version(b, BYTES("b"), &version));
   CHECK(version == 0);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-  plasmid_config_free(config);
 }
 
 static void every_host_gets_a_new_generation(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("a", NULL);
+  recreate(&b, "a");
   uint64_t generation_a = 0, generation_b = 0;
   OK(plasmid_host_generation(a, &generation_a));
   OK(plasmid_host_generation(b, &generation_b));
   // The upper bits of a generation are a timestamp, here between 2020 and 2100.
   CHECK(generation_a >> 16 > 1577836800000 && generation_a >> 16 < 4102444800000);
   CHECK(generation_a != generation_b);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 // A Syn of 512 bytes cannot list 80 participants, so the host picks a random subset. The two hosts
 // differ only in their default seed, so different Syns show that the seeds differ.
 static void every_host_gets_a_new_seed(void) {
-  plasmid_host *crowd = host_of("crowd", NULL);
+  plasmid_host *crowd = new_host("crowd", NULL);
   for (int i = 0; i < 80; i++) {
     char id[8];
     snprintf(id, sizeof id, "p%d", i);
-    plasmid_host *participant = host_of(id, NULL);
-    OK(plasmid_host_set(participant, BYTES("k"), BYTES("v"), NULL));
-    exchange(crowd, participant);
-    plasmid_host_free(participant);
+    recreate(&a, id);
+    OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
+    exchange(crowd, a);
   }
-  plasmid_config *config = new_config();
   OK(plasmid_config_set_nonce(config, 1));
   OK(plasmid_config_set_generation(config, 1));
-  plasmid_host *a = host_of("a", config), *same = host_of("a", config);
-  plasmid_config_free(config);
+  recreate(&a, "a");
+  recreate(&b, "a");
   exchange(a, crowd);
-  exchange(same, crowd);
-  CHECK(version_of(a, "p79") == 1 && version_of(same, "p79") == 1);
+  exchange(b, crowd);
+  CHECK(version_of(a, "p79") == 1 && version_of(b, "p79") == 1);
 
   int differ = 0;
   for (int attempt = 0; attempt < 8; attempt++) {
     char other[PLASMID_MIN_BUDGET];
     size_t other_len = 0;
     OK(plasmid_host_initiate(a, out, PLASMID_MIN_BUDGET, &len));
-    OK(plasmid_host_initiate(same, other, sizeof other, &other_len));
+    OK(plasmid_host_initiate(b, other, sizeof other, &other_len));
     differ += len != other_len || memcmp(out, other, len) != 0;
   }
   CHECK(differ > 0);
-  plasmid_host_free(a);
-  plasmid_host_free(same);
   plasmid_host_free(crowd);
 }
 
 // The two hosts differ only in their default nonce, so a conflict shows that the nonces differ.
 static void every_host_gets_a_new_nonce(void) {
-  plasmid_config *config = new_config();
   OK(plasmid_config_set_seed(config, 1));
   OK(plasmid_config_set_generation(config, 1));
-  plasmid_host *a = host_of("twin", config), *b = host_of("twin", config);
-  plasmid_config_free(config);
+  recreate(&a, "twin");
+  recreate(&b, "twin");
   exchange(a, b);
   exchange(b, a);
   CHECK(conflicts(a) > 0 && conflicts(b) > 0);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 // Every value of `state_bytes` is valid. With 0, the host stores no copies of other maps.
 static void the_state_can_have_any_limit(void) {
   const uint64_t limits[] = {0, 1, UINT64_MAX};
   for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
-    plasmid_config *config = new_config();
     OK(plasmid_config_set_max_state_bytes(config, limits[i]));
-    plasmid_host *a = host_of("a", NULL), *b = host_of("b", config);
-    plasmid_config_free(config);
+    free_early(&a);
+    a = new_host("a", NULL);
+    recreate(&b, "b");
     OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
     OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
     exchange(a, b);
     CHECK(version_of(a, "b") == 1 && version_of(b, "b") == 1);
     CHECK(version_of(b, "a") == (limits[i] == UINT64_MAX));
-    plasmid_host_free(a);
-    plasmid_host_free(b);
   }
 }
 
 // Iterators are unaffected by later changes to the host, and by freeing the host.
 static void iteration(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(a, BYTES("z"), BYTES("1"), NULL));
   OK(plasmid_host_set(a, BYTES("y"), BYTES("2"), NULL));
   OK(plasmid_host_set(a, BYTES("z"), BYTES("3"), NULL));
@@ -224,8 +197,8 @@ static void iteration(void) {
   OK(plasmid_host_get_from_all(b, BYTES("unknown"), &no_values));
   OK(plasmid_host_set(a, BYTES("later"), BYTES("4"), NULL));
   exchange(b, a);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
+  free_early(&a);
+  free_early(&b);
 
   plasmid_participant next;
   OK(plasmid_participants_next(participants, &next));
@@ -262,15 +235,37 @@ static void iteration(void) {
   check_end_and_free(none);
 }
 
+static void a_snapshot_outlives_its_host_and_can_be_restored_again(void) {
+  plasmid_slice all;
+  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
+  OK(plasmid_host_snapshot(a, &bytes));
+  OK(plasmid_bytes_data(bytes, &all));
+  for (int again = 0; again < 2; again++) {
+    free_early(&a);
+    OK(plasmid_host_restore(all.data, all.len, NULL, &a));
+  }
+
+  // Restoring checks the limits of its config.
+  free_early(&b);
+  OK(plasmid_config_set_max_message_bytes(config, 1));
+  CHECK_STATUS(PLASMID_LIMIT, plasmid_host_restore(all.data, all.len, config, &b));
+  CHECK(ERROR_HAS("message_bytes", host, b, PLASMID_LIMIT));
+
+  plasmid_bytes_free(bytes);
+  OK(plasmid_host_get(a, BYTES("k"), out, sizeof out, &len));
+  CHECK(IS("v", out, len));
+}
+
 int main(void) {
-  unknown_participants_and_empty_values();
-  short_buffers();
-  a_copy_can_be_read_as_bytes();
-  foreign_malformed_and_over_a_limit();
-  every_host_gets_a_new_generation();
-  every_host_gets_a_new_seed();
-  every_host_gets_a_new_nonce();
-  the_state_can_have_any_limit();
-  iteration();
+  run(unknown_participants_and_empty_values);
+  run(short_buffers);
+  run(a_copy_can_be_read_as_bytes);
+  run(foreign_malformed_and_over_a_limit);
+  run(every_host_gets_a_new_generation);
+  run(every_host_gets_a_new_seed);
+  run(every_host_gets_a_new_nonce);
+  run(the_state_can_have_any_limit);
+  run(iteration);
+  run(a_snapshot_outlives_its_host_and_can_be_restored_again);
   return 0;
 }

@@ -1,14 +1,13 @@
-// Helpers that create hosts, run rounds between them, and read versions.
+// Helpers that create hosts, run rounds between them, and read their results.
 
-#ifndef PLASMID_TEST_HOSTS_H
-#define PLASMID_TEST_HOSTS_H
+#pragma once
 
 #include "check.h"
 
 static char out[4096];
 static size_t len;
 
-static inline plasmid_host *host_of(const char *id, const plasmid_config *config) {
+static inline plasmid_host *new_host(const char *id, const plasmid_config *config) {
   plasmid_host *host = NULL;
   OK(plasmid_host_new(id, strlen(id), config, &host));
   return host;
@@ -47,4 +46,17 @@ static inline uint64_t version_of(const plasmid_host *host, const char *particip
   return version;
 }
 
-#endif
+static plasmid_bytes *bytes;
+
+// Free `bytes`, whose creation has returned `status`. Returns a copy as a string of length `len`.
+static inline const char *take(plasmid_status status) {
+  static char copy[1 << 17];
+  plasmid_slice slice;
+  OK(status);
+  OK(plasmid_bytes_data(bytes, &slice));
+  CHECK(slice.data != NULL && slice.len < sizeof copy);
+  memcpy(copy, slice.data, len = slice.len);
+  copy[len] = 0;
+  plasmid_bytes_free(bytes);
+  return copy;
+}

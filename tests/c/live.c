@@ -23,7 +23,7 @@ static void wrong_arguments(plasmid_host *host, plasmid_live *live, plasmid_diff
 }
 
 int main(void) {
-  plasmid_host *host = host_of("a", NULL);
+  plasmid_host *host = new_host("a", NULL);
   plasmid_live *live;
   plasmid_diffs *diffs;
   OK(plasmid_host_live(host, BYTES("k"), &live));

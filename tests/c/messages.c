@@ -14,7 +14,7 @@ static void wrong_arguments(plasmid_host *host, plasmid_messages *messages) {
 }
 
 int main(void) {
-  plasmid_host *a = host_of("a", NULL);
+  plasmid_host *a = new_host("a", NULL);
   plasmid_messages *messages;
   OK(plasmid_host_messages(a, BYTES("chat/"), &messages));
   CHECK_STATUS(PLASMID_TIMED_OUT, plasmid_messages_next(messages, 1, &message));

@@ -6,20 +6,16 @@
 #include <pthread.h>
 #include <time.h>
 
+#include "hosts.h"
 #include "nodes.h"
 #include "printed.h"
-
-static char out[4096];
-static size_t len;
 
 static void says(const plasmid_host *host, plasmid_status status, const char *part) {
   CHECK(ERROR_HAS(part, host, host, status));
 }
 
 static void check_seconds_and_truncation(void) {
-  plasmid_host *a = NULL, *b = NULL;
-  OK(plasmid_host_new(BYTES("a"), NULL, &a));
-  OK(plasmid_host_new(BYTES("b"), NULL, &b));
+  plasmid_host *a = new_host("a", NULL), *b = new_host("b", NULL);
   CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_tick(a, (uint64_t)time(NULL)));
   says(a, PLASMID_INVALID_ARGUMENT, "looks like seconds");
   OK(plasmid_host_initiate(a, out, sizeof out, &len));

@@ -27,7 +27,7 @@ int main(void) {
   memset(value, 'v', sizeof value);
   plasmid_config *config = new_config();
   OK(plasmid_config_set_compression(config, 1));
-  plasmid_host *a = host_of("a", config), *b = host_of("b", config);
+  plasmid_host *a = new_host("a", config), *b = new_host("b", config);
   plasmid_config_free(config);
   OK(plasmid_host_set(b, BYTES("k"), value, sizeof value, NULL));
 
@@ -35,11 +35,11 @@ int main(void) {
   plasmid_exchange *exchange = NULL;
   OK(plasmid_stream_new(a, 1, &stream));
   OK(plasmid_exchange_new(b, 1, &exchange));
-  const size_t bytes = transfer(stream, exchange);
+  const size_t sent = transfer(stream, exchange);
 
   OK(plasmid_host_get_from(a, BYTES("b"), BYTES("k"), read, sizeof read, &len));
   CHECK(len == sizeof value && memcmp(read, value, len) == 0);
-  CHECK(bytes < sizeof value / 10);  // so the value was compressed
+  CHECK(sent < sizeof value / 10);  // so the value was compressed
   CHECK(calls == 0);
   CHECK(ZSTD_compress() == 1);
 

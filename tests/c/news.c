@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
-#include "hosts.h"
+#include "fixture.h"
 #include "uninterrupted.h"
 
 #define TIMED_OUT(call) CHECK_STATUS(PLASMID_TIMED_OUT, call)
@@ -26,12 +26,11 @@ static int is_readable(int fd) {
 }
 
 static void a_change_is_news_after_everything_was_read(void) {
-  plasmid_host *host = host_of("a", NULL);
   plasmid_news *news = NULL;
   plasmid_changes *changes = NULL;
   int fd = -1;
-  OK(plasmid_news_new(host, &news));
-  OK(plasmid_host_changes(host, NULL, &changes));
+  OK(plasmid_news_new(a, &news));
+  OK(plasmid_host_changes(a, NULL, &changes));
   OK(plasmid_news_fd(news, &fd));
   for (int i = 0; i < 3; i++) {
     CHECK(is_readable(fd));
@@ -39,34 +38,30 @@ static void a_change_is_news_after_everything_was_read(void) {
     CHECK(!is_readable(fd));
     read_all(changes);
     TIMED_OUT(plasmid_news_wait(news, 1));
-    OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
+    OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
   }
   // An event loop can also drain the descriptor directly.
   CHECK(read(fd, out, sizeof out) > 0 && !is_readable(fd));
   read_all(changes);
 
-  OK(plasmid_host_close(host));
+  OK(plasmid_host_close(a));
   OK(plasmid_news_wait(news, 0));
   CHECK_STATUS(PLASMID_CLOSED, plasmid_news_wait(news, UINT64_MAX));
-  plasmid_host_free(host);
+  free_early(&a);
   plasmid_changes_free(changes);
   plasmid_news_free(news);
 }
 
 static void a_signal_ends_a_wait(void) {
-  plasmid_host *host = host_of("a", NULL);
   plasmid_news *news = NULL;
-  OK(plasmid_news_new(host, &news));
+  OK(plasmid_news_new(a, &news));
   OK(plasmid_news_wait(news, 0));
   const pthread_t sender = start_signals();
   TIMED_OUT(plasmid_news_wait(news, UINT64_MAX));
-  TIMED_OUT(plasmid_host_wait_seen(host, 0, 0, UINT64_MAX));
+  TIMED_OUT(plasmid_host_wait_seen(a, 0, 0, UINT64_MAX));
   stop_signals(sender);
   plasmid_news_free(news);
-  plasmid_host_free(host);
 }
-
-static plasmid_host *a, *b;
 
 static void *wait_for_everything(void *unused) {
   OK(plasmid_host_wait_seen(a, 0, 0, TIMEOUT_MS));
@@ -75,7 +70,6 @@ static void *wait_for_everything(void *unused) {
 }
 
 static void other_hosts_have_everything(void) {
-  a = host_of("a", NULL), b = host_of("b", NULL);
   uint64_t version = 0;
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), &version));
   OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
@@ -110,13 +104,11 @@ static void other_hosts_have_everything(void) {
   CHECK_STATUS(PLASMID_CLOSED, plasmid_host_wait_seen(a, 0, 0, 0));
   plasmid_stream_free(stream);
   plasmid_exchange_free(end);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 int main(void) {
-  a_change_is_news_after_everything_was_read();
-  a_signal_ends_a_wait();
-  other_hosts_have_everything();
+  run(a_change_is_news_after_everything_was_read);
+  run(a_signal_ends_a_wait);
+  run(other_hosts_have_everything);
   return 0;
 }

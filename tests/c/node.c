@@ -1,9 +1,8 @@
-// Nodes: members, closing, options and monitoring.
+// Nodes: closing, options and monitoring.
 
+#include "arguments.h"
+#include "hosts.h"
 #include "nodes.h"
-
-static char out[4096];
-static size_t len;
 
 static void a_node_describes_its_cluster_and_closes(void) {
   plasmid_node *a = start("a", cluster_config()), *b = start("b", cluster_config());
@@ -11,21 +10,8 @@ static void a_node_describes_its_cluster_and_closes(void) {
   OK(plasmid_node_wait_joined(a, TIMEOUT_MS));
   OK(plasmid_node_wait_joined(b, TIMEOUT_MS));
   OK(plasmid_host_wait_seen(host_b, 0, 1, TIMEOUT_MS));
-
-  // The member list contains both nodes.
-  plasmid_members *members = NULL;
-  plasmid_member member;
-  OK(plasmid_node_members(a, &members));
-  for (int i = 0; i < 2; i++) {
-    OK(plasmid_members_next(members, &member));
-    CHECK(member.id.len == 1 && *member.id.data == "ab"[i]);
-    CHECK(member.state == PLASMID_MEMBER_ALIVE);
-    CHECK(member.address.len > 10 && memcmp(member.address.data, "127.0.0.1:", 10) == 0);
-  }
   OK(plasmid_node_address(b, out, sizeof out, &len));
-  CHECK(len == member.address.len && memcmp(out, member.address.data, len) == 0);
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_members_next(members, &member));
-  plasmid_members_free(members);
+  CHECK(len > 10 && memcmp(out, "127.0.0.1:", 10) == 0);
 
   // A program that was compiled for an earlier version has a shorter struct.
   plasmid_stats stats = {0};
@@ -134,14 +120,12 @@ static void a_data_directory_keeps_the_shared_keys(const char *dir) {
   for (uint32_t run = 0; run < 2; run++) {
     plasmid_config *config = cluster_config();
     OK(plasmid_config_set_data_dir(config, dir, strlen(dir)));
-    plasmid_host *host = NULL;
-    CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_new(BYTES("a"), config, &host));
-    plasmid_host_free(host);
+    FAILS(host, plasmid_host_new(BYTES("a"), config, &created));
     plasmid_node *node = start("a", config);
     uint32_t has_state = 7;
     OK(plasmid_node_wait_ready(node, TIMEOUT_MS, &has_state));
     CHECK(has_state == run);
-    host = host_of(node);
+    plasmid_host *host = host_of(node);
     if (run == 0) OK(plasmid_shared_set(host, BYTES("flag"), BYTES("on"), NULL));
     OK(plasmid_shared_get(host, BYTES("flag"), out, sizeof out, &len));
     plasmid_host_free(host);

@@ -2,11 +2,8 @@
 
 #define _POSIX_C_SOURCE 200809L
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "nodes.h"
@@ -67,12 +64,7 @@ int main(void) {
   char address[64], byte;
   pid_t child = 0;
   CHECK(read(to_main[0], address, sizeof address) == sizeof address);
-  struct sockaddr_in parent_address = {0};
-  parent_address.sin_family = AF_INET;
-  parent_address.sin_port = htons((uint16_t)atoi(strrchr(address, ':') + 1));
-  parent_address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const int connection = socket(AF_INET, SOCK_STREAM, 0);
-  CHECK(connect(connection, (struct sockaddr *)&parent_address, sizeof parent_address) == 0);
+  const int connection = connect_to(address);
   plasmid_node *witness = start("witness", cluster_config());
   CHECK(read(to_main[0], &child, sizeof child) == sizeof child);
 

@@ -3,12 +3,9 @@
 
 #define _POSIX_C_SOURCE 200809L
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <sys/socket.h>
 
 #include "nodes.h"
 
@@ -28,33 +25,17 @@ static void reset(int fd) {
   CHECK(close(fd) == 0);
 }
 
-static struct sockaddr_in loopback(int port) {
-  struct sockaddr_in address = {0};
-  address.sin_family = AF_INET;
-  address.sin_port = htons((uint16_t)port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  return address;
-}
-
 int main(void) {
   main_thread = pthread_self();
   signal(SIGPIPE, SIG_DFL);
 
   // A fake peer. The node connects to it because it is configured as a seed.
-  struct sockaddr_in own = loopback(0);
-  socklen_t size = sizeof own;
-  const int peer = socket(AF_INET, SOCK_STREAM, 0);
-  CHECK(bind(peer, (struct sockaddr *)&own, sizeof own) == 0 && listen(peer, 8) == 0);
-  CHECK(getsockname(peer, (struct sockaddr *)&own, &size) == 0);
-  char seed[32], address[64];
-  snprintf(seed, sizeof seed, "127.0.0.1:%d", ntohs(own.sin_port));
   plasmid_config *config = cluster_config();
-  OK(plasmid_config_add_seed(config, PLASMID_TEXT(seed)));
+  const int peer = add_silent_seed(config);
   plasmid_node *node = start("a", config);
+  char address[64] = {0};
   size_t len = 0;
   OK(plasmid_node_address(node, address, sizeof address - 1, &len));
-  address[len] = 0;
-  const struct sockaddr_in node_address = loopback(atoi(strrchr(address, ':') + 1));
 
   // The kernel delivers a process-directed signal to any thread that does not block it. So if a
   // handler runs while the main thread blocks these signals, it ran in one of the node's threads.
@@ -70,8 +51,7 @@ int main(void) {
 
   for (int turn = 0; turn < 20; turn++) {
     // Reset an inbound connection of the node.
-    const int client = socket(AF_INET, SOCK_STREAM, 0);
-    CHECK(connect(client, (const struct sockaddr *)&node_address, sizeof node_address) == 0);
+    const int client = connect_to(address);
     CHECK(send(client, "hello", 5, MSG_NOSIGNAL) == 5);
     reset(client);
     // Reset an outbound connection of the node in the middle of a round.

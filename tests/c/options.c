@@ -3,33 +3,19 @@
 #define _POSIX_C_SOURCE 200809L
 
 #include "arguments.h"
+#include "hosts.h"
 #include "nodes.h"
 
 #define SECRET "0123456789abcdef0123456789abcdeffedcba9876543210fedcba9876543210"
 #define OTHER_SECRET "ffeeddccbbaa99887766554433221100112233445566778899aabbccddeeff00"
 
-static char out[4096];
-static size_t len;
-
-// Create a host. This frees the config.
-static plasmid_host *new_host(const char *id, plasmid_config *config) {
-  plasmid_host *host = NULL;
-  OK(plasmid_host_new(PLASMID_TEXT(id), config, &host));
-  plasmid_config_free(config);
-  return host;
-}
-
-static uint64_t message_bytes(const plasmid_host *host) {
-  uint64_t bytes = 0;
-  OK(plasmid_host_max_message_bytes(host, &bytes));
-  return bytes;
-}
-
 // Check the id and one limit of a node, and free it.
-static void check_node(plasmid_node *node, const char *id, uint64_t bytes) {
+static void check_node(plasmid_node *node, const char *id, uint64_t message_bytes) {
+  uint64_t limit = 0;
   plasmid_host *host = host_of(node);
   OK(plasmid_host_id(host, out, sizeof out, &len));
-  CHECK(len == strlen(id) && memcmp(out, id, len) == 0 && message_bytes(host) == bytes);
+  OK(plasmid_host_max_message_bytes(host, &limit));
+  CHECK(len == strlen(id) && memcmp(out, id, len) == 0 && limit == message_bytes);
   plasmid_host_free(host);
   plasmid_node_free(node);
 }
@@ -70,6 +56,7 @@ static plasmid_status received_with(const char *secret, plasmid_host *sender) {
   plasmid_config *config = new_config();
   OK(plasmid_config_add_secret(config, PLASMID_TEXT(secret)));
   plasmid_host *host = new_host("receiver", config);
+  plasmid_config_free(config);
   OK(plasmid_host_initiate(sender, out, PLASMID_DATAGRAM_BYTES, &len));
   const plasmid_status status = plasmid_host_receive(host, out, len, NULL, 0, &len, NULL);
   plasmid_host_free(host);
@@ -87,6 +74,7 @@ static void secrets_come_from_a_file_or_keep_their_order(const char *dir) {
   OK(plasmid_config_add_secret(configs[1], BYTES(OTHER_SECRET)));
   for (size_t i = 0; i < 2; i++) {
     plasmid_host *host = new_host("a", configs[i]);
+    plasmid_config_free(configs[i]);
     OK(received_with(SECRET, host));
     CHECK_STATUS(PLASMID_UNKNOWN_SECRET, received_with(OTHER_SECRET, host));
     plasmid_host_free(host);
@@ -100,9 +88,7 @@ static void a_host_ignores_addresses_and_an_empty_text_is_the_default(void) {
   OK(plasmid_config_set_advertise(config, BYTES("a name")));
   OK(plasmid_config_set_path(config, BYTES("/dev/null/state")));
   OK(plasmid_config_set_path(config, NULL, 0));
-  plasmid_host *host = NULL;
-  OK(plasmid_host_new(BYTES("a"), config, &host));
-  plasmid_host_free(host);
+  plasmid_host_free(new_host("a", config));
   OK(plasmid_config_set_advertise(config, NULL, 0));
   plasmid_node_free(start("a", config));
 }

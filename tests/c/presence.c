@@ -1,21 +1,6 @@
 // The outputs of the calls about presence. The recordings check their results.
 
-#include "hosts.h"
-
-// Check that each kind of write fails with `status`, and leaves its output unchanged.
-static void check_writes_return(plasmid_status status, plasmid_host *host) {
-  uint64_t version = 77;
-  CHECK_STATUS(status, plasmid_host_set(host, BYTES("k"), BYTES("w"), &version));
-  CHECK_STATUS(status, plasmid_host_set_expiring(host, BYTES("k"), BYTES("w"), 1, &version));
-  CHECK_STATUS(status, plasmid_host_delete(host, BYTES("k"), &version));
-  plasmid_batch *batch = NULL;
-  OK(plasmid_batch_new(host, &batch));
-  OK(plasmid_batch_set(batch, BYTES("k"), BYTES("w")));
-  CHECK_STATUS(status, plasmid_batch_commit(batch, &version));
-  plasmid_batch_free(batch);
-  OK(plasmid_host_error(host, status, out, sizeof out, &len));
-  CHECK(version == 77 && len > 0);
-}
+#include "fixture.h"
 
 static void check_first_participant(const plasmid_host *host, uint32_t presence) {
   plasmid_participants *participants = NULL;
@@ -27,7 +12,6 @@ static void check_first_participant(const plasmid_host *host, uint32_t presence)
 }
 
 static void versions_are_optional_and_participants_have_a_presence(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
   exchange(a, b);
   OK(plasmid_host_evict(b, BYTES("a"), NULL));
@@ -36,20 +20,26 @@ static void versions_are_optional_and_participants_have_a_presence(void) {
   check_first_participant(a, PLASMID_PARTICIPANT_LEFT);
   OK(plasmid_host_renew(a, NULL));
   check_first_participant(a, PLASMID_PARTICIPANT_PRESENT);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 static void a_host_that_has_left_writes_no_output(void) {
-  plasmid_host *host = host_of("a", NULL);
-  OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
-  OK(plasmid_host_leave(host, NULL));
-  check_writes_return(PLASMID_LEFT, host);
-  plasmid_host_free(host);
+  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
+  OK(plasmid_host_leave(a, NULL));
+  uint64_t version = 77;
+  CHECK_STATUS(PLASMID_LEFT, plasmid_host_set(a, BYTES("k"), BYTES("w"), &version));
+  CHECK_STATUS(PLASMID_LEFT, plasmid_host_set_expiring(a, BYTES("k"), BYTES("w"), 1, &version));
+  CHECK_STATUS(PLASMID_LEFT, plasmid_host_delete(a, BYTES("k"), &version));
+  plasmid_batch *batch = NULL;
+  OK(plasmid_batch_new(a, &batch));
+  OK(plasmid_batch_set(batch, BYTES("k"), BYTES("w")));
+  CHECK_STATUS(PLASMID_LEFT, plasmid_batch_commit(batch, &version));
+  plasmid_batch_free(batch);
+  OK(plasmid_host_error(a, PLASMID_LEFT, out, sizeof out, &len));
+  CHECK(version == 77 && len > 0);
 }
 
 int main(void) {
-  versions_are_optional_and_participants_have_a_presence();
-  a_host_that_has_left_writes_no_output();
+  run(versions_are_optional_and_participants_have_a_presence);
+  run(a_host_that_has_left_writes_no_output);
   return 0;
 }

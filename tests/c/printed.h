@@ -1,7 +1,6 @@
 // Captures what the library prints to standard error.
 
-#ifndef PLASMID_TEST_PRINTED_H
-#define PLASMID_TEST_PRINTED_H
+#pragma once
 
 #include <unistd.h>
 
@@ -27,5 +26,3 @@ static inline const char *end_capture(void) {
   close(capture[0]);
   return text;
 }
-
-#endif

@@ -1,6 +1,6 @@
 // Streams and exchanges: ownership, modes, pushes and errors.
 
-#include "hosts.h"
+#include "fixture.h"
 
 static plasmid_stream *stream_of(plasmid_host *host, uint32_t is_one_round, uint32_t mode) {
   plasmid_stream *stream = NULL;
@@ -32,12 +32,11 @@ static uint64_t rounds(const plasmid_stream *stream, const plasmid_exchange *exc
 
 // Both ends of a stream still work after both hosts were freed.
 static void streams_can_outlive_their_hosts(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
   plasmid_stream *stream = stream_of(a, 1, PLASMID_PUSH_PULL);
   plasmid_exchange *exchange = exchange_of(b, 1);
-  plasmid_host_free(b);
-  plasmid_host_free(a);
+  free_early(&b);
+  free_early(&a);
   transfer(stream, exchange);
   CHECK(is_finished(stream) && rounds(stream, exchange) == 1);
   plasmid_stream_free(stream);
@@ -45,7 +44,6 @@ static void streams_can_outlive_their_hosts(void) {
 }
 
 static void the_mode_is_set_first(void) {
-  plasmid_host *a = host_of("a", NULL);
   plasmid_stream *stream = stream_of(a, 0, PLASMID_PUSH_PULL);
   OK(plasmid_stream_set_mode(stream, PLASMID_PULL));
   OK(plasmid_stream_gossip(stream));
@@ -55,11 +53,9 @@ static void the_mode_is_set_first(void) {
   OK(plasmid_stream_transmit(stream, out, sizeof out, &len));
   CHECK(len > 0);
   plasmid_stream_free(stream);
-  plasmid_host_free(a);
 }
 
 static void pushes_survive_a_new_mode_but_need_an_open_host(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   plasmid_stream *stream = stream_of(a, 0, PLASMID_PULL);
   plasmid_exchange *exchange = exchange_of(b, 0);
   OK(plasmid_stream_enable_push(stream));
@@ -78,12 +74,9 @@ static void pushes_survive_a_new_mode_but_need_an_open_host(void) {
   CHECK_STATUS(PLASMID_CLOSED, plasmid_exchange_enable_push(exchange));
   plasmid_stream_free(stream);
   plasmid_exchange_free(exchange);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 static void an_error_is_final(void) {
-  plasmid_host *a = host_of("a", NULL);
   // The stream has not started a round, so any incoming message is a protocol error.
   plasmid_stream *silent = stream_of(a, 0, PLASMID_PULL);
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_stream_receive(silent, BYTES("\1\0\1x")));
@@ -95,13 +88,12 @@ static void an_error_is_final(void) {
   OK(plasmid_stream_transmit(silent, out, sizeof out, &len));
   CHECK(len == 0 && !is_finished(silent));
   plasmid_stream_free(silent);
-  plasmid_host_free(a);
 }
 
 int main(void) {
-  streams_can_outlive_their_hosts();
-  the_mode_is_set_first();
-  pushes_survive_a_new_mode_but_need_an_open_host();
-  an_error_is_final();
+  run(streams_can_outlive_their_hosts);
+  run(the_mode_is_set_first);
+  run(pushes_survive_a_new_mode_but_need_an_open_host);
+  run(an_error_is_final);
   return 0;
 }

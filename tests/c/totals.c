@@ -36,7 +36,7 @@ static void only_current_totals_with_the_prefix_are_listed(plasmid_host *host) {
 }
 
 int main(void) {
-  plasmid_host *a = host_of("a", NULL);
+  plasmid_host *a = new_host("a", NULL);
   OK(plasmid_host_tick(a, UINT64_C(1800000000000)));
   OK(plasmid_total_add(a, ALICE, 5, 60000, NULL));
   wrong_arguments(a);

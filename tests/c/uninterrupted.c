@@ -4,29 +4,8 @@
 
 #include "uninterrupted.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-
+#include "hosts.h"
 #include "nodes.h"
-
-static char out[4096];
-static size_t len;
-
-// Add a seed that never answers, so that a node does not become ready. Returns its socket.
-static int add_silent_seed(plasmid_config *config) {
-  struct sockaddr_in own = {0};
-  own.sin_family = AF_INET;
-  own.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof own;
-  const int fd = socket(AF_INET, SOCK_STREAM, 0);
-  CHECK(bind(fd, (struct sockaddr *)&own, sizeof own) == 0 && listen(fd, 8) == 0);
-  CHECK(getsockname(fd, (struct sockaddr *)&own, &size) == 0);
-  char seed[32];
-  snprintf(seed, sizeof seed, "127.0.0.1:%d", ntohs(own.sin_port));
-  OK(plasmid_config_add_seed(config, PLASMID_TEXT(seed)));
-  return fd;
-}
 
 static void check_host(const plasmid_host *host) {
   plasmid_news *news = NULL;
@@ -59,8 +38,7 @@ static void check_node(plasmid_node *node) {
 
 int main(void) {
   plasmid_config *config = cluster_config();
-  plasmid_host *plain = NULL;
-  OK(plasmid_host_new(BYTES("plain"), config, &plain));
+  plasmid_host *plain = new_host("plain", config);
   const int seed = add_silent_seed(config);
   plasmid_node *node = start("a", config);
   plasmid_host *host = host_of(node);

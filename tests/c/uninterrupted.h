@@ -1,7 +1,6 @@
 // Helpers that check a wait while a signal handler keeps running in the waiting thread.
 
-#ifndef PLASMID_TEST_UNINTERRUPTED_H
-#define PLASMID_TEST_UNINTERRUPTED_H
+#pragma once
 
 #include <poll.h>
 #include <pthread.h>
@@ -51,5 +50,3 @@ static inline double now_ms(void) {
     statement;                           \
     CHECK(now_ms() - start_ >= WAIT_MS); \
   } while (0)
-
-#endif

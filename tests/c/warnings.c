@@ -2,9 +2,7 @@
 
 #define _POSIX_C_SOURCE 200809L
 
-#include <sys/wait.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "arguments.h"
 #include "hosts.h"
@@ -23,7 +21,7 @@ static void close_without_a_tick(plasmid_host *host) {
 }
 
 static void gossip_without_a_tick(plasmid_host *host) {
-  plasmid_host *peer = host_of("b", NULL);
+  plasmid_host *peer = new_host("b", NULL);
   OK(plasmid_shared_set_expiring(host, BYTES("sale"), BYTES("on"), 1000, NULL));
   exchange(host, peer);
   plasmid_host_free(peer);
@@ -43,18 +41,8 @@ static const char *printed_by(void (*mistake)(plasmid_host *), plasmid_host *hos
   return end_capture();
 }
 
-static const char *take(plasmid_host *host) {
-  plasmid_bytes *bytes = NULL;
-  plasmid_slice text;
-  OK(plasmid_host_take_warning(host, &bytes));
-  OK(plasmid_bytes_data(bytes, &text));
-  snprintf(out, sizeof out, "%.*s", (int)text.len, text.data);
-  plasmid_bytes_free(bytes);
-  return out;
-}
-
 static void warns(void (*mistake)(plasmid_host *), const char *words) {
-  plasmid_host *printing = host_of("a", NULL), *keeping = host_of("a", NULL);
+  plasmid_host *printing = new_host("a", NULL), *keeping = new_host("a", NULL);
   CHECK(strstr(printed_by(mistake, printing), words));
   FAILS_WITH(PLASMID_NOT_FOUND, bytes, plasmid_host_take_warning(printing, &created));
 
@@ -62,22 +50,10 @@ static void warns(void (*mistake)(plasmid_host *), const char *words) {
   CHECK(strlen(printed_by(mistake, keeping)) == 0);
   // A failed call does not use up the warning.
   INVALID(plasmid_host_take_warning(keeping, NULL));
-  CHECK(strstr(take(keeping), words));
+  CHECK(strstr(take(plasmid_host_take_warning(keeping, &bytes)), words));
   FAILS_WITH(PLASMID_NOT_FOUND, bytes, plasmid_host_take_warning(keeping, &created));
   plasmid_host_free(printing);
   plasmid_host_free(keeping);
-}
-
-static void a_child_takes_no_warning(void) {
-  plasmid_host *host = host_of("a", NULL);
-  int status;
-  if (fork() == 0) {
-    FAILS_WITH(PLASMID_CONFLICT, bytes, plasmid_host_take_warning(host, &created));
-    plasmid_host_free(host);
-    _exit(0);
-  }
-  CHECK(wait(&status) > 0 && status == 0);
-  plasmid_host_free(host);
 }
 
 int main(void) {
@@ -86,6 +62,5 @@ int main(void) {
   warns(close_without_a_tick, "before its first tick");
   warns(gossip_without_a_tick, "before its first tick");
   warns(receive_junk, "dropped a datagram");
-  a_child_takes_no_warning();
   return 0;
 }

@@ -1,7 +1,6 @@
 // Parses the arguments of a recorded call, and prints results in the format of a recording.
 
-#ifndef PLASMID_TEST_WORDS_H
-#define PLASMID_TEST_WORDS_H
+#pragma once
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -149,5 +148,3 @@ static plasmid_status or_none(plasmid_status status) {
 static void print_comma(int *count) {
   if ((*count)++ > 0) fputc(',', printed);
 }
-
-#endif

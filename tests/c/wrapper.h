@@ -1,7 +1,6 @@
 // Helpers for the tests of plasmid.hpp.
 
-#ifndef PLASMID_TEST_WRAPPER_H
-#define PLASMID_TEST_WRAPPER_H
+#pragma once
 
 #include <plasmid.hpp>
 
@@ -29,5 +28,3 @@ inline void run_round(plasmid::Host& a, plasmid::Host& b) {
 }
 
 }  // namespace
-
-#endif

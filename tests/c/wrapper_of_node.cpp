@@ -29,10 +29,10 @@ void two_nodes() {
   }
 
   const auto members = b.members();
-  CHECK(members.size() == 2);
+  CHECK(members.size() == 2 && members[0].id < members[1].id);
   for (const auto& member : members) {
     CHECK(member.state == plasmid::MemberState::alive && !member.id.empty());
-    CHECK(member.address == a.address() || member.address == b.address());
+    CHECK(member.address == (member.id == "a" ? a : b).address());
   }
   CHECK(b.place("a").zone == "west" && b.place("a").machine.value_or("").size() == 12);
   CHECK(!b.place(b.host().id()).zone && !b.place("nobody").machine);
