@@ -35,12 +35,7 @@ func TestEveryCallTakesBytesInsideAStruct(t *testing.T) {
 	must(a.Shared().SetTTL(key, id, time.Minute))
 	equal(t, first(a.Participant(key).Len()), 1)
 	equal(t, first(a.AppendGetFrom(room[:0], key, key)), id)
-	message := must(b.Initiate(room))
-	for to := a; len(message) > 0; to = map[*plasmid.Host]*plasmid.Host{a: b, b: a}[to] {
-		var err error
-		message, _, err = to.Receive(message, room)
-		succeeds(t, err)
-	}
+	gossip(b, a, room)
 	equal(t, first(b.GetFrom(key, key)), id)
 
 	stream := must(a.NewStream(plasmid.SyncOptions{}))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/pprof"
@@ -15,15 +16,29 @@ import (
 	"plasmid"
 )
 
-// waiting returns the number of goroutines that are parked inside the package.
-func waiting() (count int) {
-	stacks := make([]byte, 16<<20)
-	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
-		if strings.Contains(stack, " [select") && strings.Contains(stack, "\nplasmid.") {
-			count++
-		}
+// descriptors returns the number of open descriptors. Windows has no such list.
+func descriptors() int {
+	if runtime.GOOS == "windows" {
+		return 0
 	}
-	return count
+	directory := must(os.Open("/dev/fd"))
+	defer directory.Close()
+	return len(must(directory.Readdirnames(0)))
+}
+
+// awaitParked returns when this number of goroutines wait inside the package.
+func awaitParked(t *testing.T, count int) {
+	eventually(t, "all wait", func() bool {
+		// Listing the goroutines stops all of them.
+		time.Sleep(100 * time.Millisecond)
+		stacks, parked := make([]byte, 16<<20), 0
+		for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
+			if strings.Contains(stack, " [select") && strings.Contains(stack, "\nplasmid.") {
+				parked++
+			}
+		}
+		return parked >= count
+	})
 }
 
 func TestWaitingCostsNoThreadsAndFewDescriptors(t *testing.T) {
@@ -41,11 +56,7 @@ func TestWaitingCostsNoThreadsAndFewDescriptors(t *testing.T) {
 			start(func() error { return node.WaitJoined(ctx) }),
 			start(func() error { return node.WaitSeen(ctx, version, 1) }))
 	}
-	eventually(t, "all wait", func() bool {
-		// Listing the goroutines stops all of them.
-		time.Sleep(100 * time.Millisecond)
-		return waiting() >= 3*count
-	})
+	awaitParked(t, 3*count)
 	if added := descriptors() - descriptorsBefore; added > 8 {
 		t.Errorf("%d more descriptors", added)
 	}
@@ -68,19 +79,11 @@ func TestHopelessCallsOfWaitSeenDoNotBlockOthers(t *testing.T) {
 	for range many(1000) {
 		hopeless = append(hopeless, start(func() error { return a.WaitSeen(ctx, version, 9) }))
 	}
-	eventually(t, "all wait", func() bool {
-		time.Sleep(100 * time.Millisecond)
-		return waiting() >= len(hopeless)
-	})
+	awaitParked(t, len(hopeless))
 	seen := start(func() error { return a.WaitSeen(ctx, version, 1) })
 	// Datagrams confirm a version too.
-	buffer := make([]byte, plasmid.DatagramBytes)
 	for range 2 {
-		message := must(b.Initiate(buffer))
-		for to, from := a, b; len(message) > 0; to, from = from, to {
-			answer, _, err := to.Receive(message, buffer)
-			message = must(answer, err)
-		}
+		gossip(b, a, make([]byte, plasmid.DatagramBytes))
 	}
 	succeeds(t, seen())
 	succeeds(t, a.Close())
@@ -180,8 +183,7 @@ func TestTheLastCallKeepsItsHandle(t *testing.T) {
 }
 
 func TestAHostKeepsItsNodeRunning(t *testing.T) {
-	cluster := newCluster()
-	options := plasmid.Options{Cluster: cluster, Logger: slog.New(slog.DiscardHandler)}
+	options := plasmid.Options{Cluster: newCluster(), Logger: slog.New(slog.DiscardHandler)}
 	host := must(plasmid.NewNode(options)).Host
 	defer host.Close()
 	runtime.GC()

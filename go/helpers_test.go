@@ -5,9 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"log/slog"
-	"os"
 	"reflect"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -72,8 +70,10 @@ func eventually(t *testing.T, what string, isTrue func() bool) {
 	}
 }
 
-func newHost(t *testing.T, id string) *plasmid.Host {
-	host := must(plasmid.NewHost(plasmid.Options{ID: id}))
+func newHost(t *testing.T, id string) *plasmid.Host { return hostWith(t, plasmid.Options{ID: id}) }
+
+func hostWith(t *testing.T, options plasmid.Options) *plasmid.Host {
+	host := must(plasmid.NewHost(options))
 	t.Cleanup(func() { host.Close() })
 	return host
 }
@@ -87,6 +87,14 @@ func newNode(t *testing.T, options plasmid.Options) *plasmid.Node {
 	node := must(plasmid.NewNode(options))
 	t.Cleanup(func() { node.Close() })
 	return node
+}
+
+// gossip runs one round of datagrams, which all pass through buffer.
+func gossip(from, to *plasmid.Host, buffer []byte) {
+	for message := must(from.Initiate(buffer)); len(message) > 0; to, from = from, to {
+		answer, _, err := to.Receive(message, buffer)
+		message = must(answer, err)
+	}
 }
 
 // awaitValue follows the changes of host until key has this value.
@@ -124,16 +132,6 @@ func (j *journal) count(text string) int {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return strings.Count(j.text.String(), text)
-}
-
-// descriptors returns the number of open descriptors. Windows has no such list.
-func descriptors() int {
-	if runtime.GOOS == "windows" {
-		return 0
-	}
-	directory := must(os.Open("/dev/fd"))
-	defer directory.Close()
-	return len(must(directory.Readdirnames(0)))
 }
 
 // many returns count, or a twentieth of it if the collector runs before every call.

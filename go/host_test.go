@@ -56,15 +56,6 @@ func TestABatchCopiesItsValues(t *testing.T) {
 	equal(t, host.Entries("a"), []plasmid.Entry{{Key: "key", Value: []byte("old"), Version: 1}})
 }
 
-func TestAShortTTLDoesNotBecomeZero(t *testing.T) {
-	host, now := newHost(t, "a"), time.Unix(1_750_000_000, 0)
-	succeeds(t, host.Tick(now))
-	must(host.Shared().SetTTL("key", nil, time.Microsecond))
-	equal(t, second(host.Shared().Get("key")), true)
-	succeeds(t, host.Tick(now.Add(time.Millisecond)))
-	equal(t, second(host.Shared().Get("key")), false)
-}
-
 func TestBadArgumentsAreNamed(t *testing.T) {
 	host, ctx := newHost(t, "a"), patient(t)
 	create := func(options plasmid.Options) error {
@@ -75,39 +66,30 @@ func TestBadArgumentsAreNamed(t *testing.T) {
 		return create(plasmid.Options{More: map[string]string{name: text}})
 	}
 	for text, err := range map[string]error{
-		"colour":          more("colour", "red"),
-		"value_bytes":     more("value_bytes", "much"),
-		"seeds":           create(plasmid.Options{Seeds: []string{"127.0.0.1"}}),
-		"listen":          create(plasmid.Options{Listen: "none"}),
-		"advertise":       more("advertise", "127.0.0.1:1"),
-		"data_dir":        create(plasmid.Options{DataDir: t.TempDir()}),
-		"secret":          create(plasmid.Options{Secrets: []string{"short"}}),
-		"absent":          create(plasmid.Options{SecretsFile: "absent"}),
-		"Options.Cluster": second(plasmid.NewNode(plasmid.Options{})),
-		"snapshot":        second(plasmid.Restore(must(host.Snapshot()), plasmid.Options{ID: "b"})),
-		"-1s":             second(host.SetTTL("key", nil, -time.Second)),
-		"-2s":             second(host.Shared().SetTTL("key", nil, -2*time.Second)),
-		"1970":            host.Tick(time.Time{}),
-		"peers":           host.WaitSeen(ctx, 0, -1),
-		"Push needs":      second(host.NewStream(plasmid.SyncOptions{Push: true})),
-		"needs KeepOpen":  second(host.NewExchange(plasmid.ServeOptions{Push: true})),
-		"Interval":        host.Sync(ctx, nil, plasmid.SyncOptions{Interval: time.Second}),
-		"initiator":       must(host.NewExchange(plasmid.ServeOptions{})).Gossip(),
-		"":                host.SetSecrets(""),
+		"colour":           more("colour", "red"),
+		"value_bytes":      more("value_bytes", "much"),
+		"seeds":            create(plasmid.Options{Seeds: []string{"127.0.0.1"}}),
+		"listen":           create(plasmid.Options{Listen: "none"}),
+		"advertise":        more("advertise", "127.0.0.1:1"),
+		"data_dir":         create(plasmid.Options{DataDir: t.TempDir()}),
+		"secret":           create(plasmid.Options{Secrets: []string{"short"}}),
+		"absent":           create(plasmid.Options{SecretsFile: "absent"}),
+		"Options.Cluster":  second(plasmid.NewNode(plasmid.Options{})),
+		"snapshot":         second(plasmid.Restore(must(host.Snapshot()), plasmid.Options{ID: "b"})),
+		"-1s":              second(host.SetTTL("key", nil, -time.Second)),
+		"-2s":              second(host.Shared().SetTTL("key", nil, -2*time.Second)),
+		"must be positive": second(host.Totals("hits/").Add("alice", 1, 0)),
+		"1970":             host.Tick(time.Time{}),
+		"peers":            host.WaitSeen(ctx, 0, -1),
+		"Push needs":       second(host.NewStream(plasmid.SyncOptions{Push: true})),
+		"needs KeepOpen":   second(host.NewExchange(plasmid.ServeOptions{Push: true})),
+		"Interval":         host.Sync(ctx, nil, plasmid.SyncOptions{Interval: time.Second}),
+		"initiator":        must(host.NewExchange(plasmid.ServeOptions{})).Gossip(),
+		"":                 host.SetSecrets(""),
 	} {
 		fails(t, err, plasmid.ErrInvalid, text)
+		equal(t, errors.Is(err, plasmid.ErrClosed), false)
 	}
-}
-
-func TestErrorsHaveDetails(t *testing.T) {
-	host := must(plasmid.NewHost(plasmid.Options{
-		ID: "a", More: map[string]string{"value_bytes": "1KiB"},
-	}))
-	var failure *plasmid.Error
-	err := second(host.Set("key", make([]byte, 1025)))
-	equal(t, errors.As(err, &failure), true)
-	equal(t, failure.Limit, "value_bytes")
-	equal(t, errors.Is(err, plasmid.ErrClosed), false)
 	fails(t, second(host.Evict("b")), plasmid.ErrNotFound, `"b"`)
 }
 
@@ -115,18 +97,14 @@ func TestTypedOptionsReachTheLibrary(t *testing.T) {
 	secret, directory := must(plasmid.NewSecret()), t.TempDir()
 	file := filepath.Join(directory, "secrets")
 	succeeds(t, os.WriteFile(file, []byte(secret+"\n"), 0o600))
-	a := must(plasmid.NewHost(plasmid.Options{
+	a := hostWith(t, plasmid.Options{
 		ID: "a", SecretsFile: file, Compression: true, EvictAfter: time.Minute,
-	}))
-	b := must(plasmid.NewHost(plasmid.Options{
-		ID: "b", Secrets: []string{secret}, Compression: true,
-	}))
+	})
+	b := hostWith(t, plasmid.Options{ID: "b", Secrets: []string{secret}, Compression: true})
 	must(b.Set("key", make([]byte, 1<<19)))
 	now := time.Now()
 	succeeds(t, a.Tick(now))
-	sent, err := pull(patient(t), a, b)
-	succeeds(t, err)
-	equal(t, sent < 1<<15, true)
+	equal(t, must(pull(patient(t), a, b)) < 1<<15, true)
 	equal(t, a.Participants(plasmid.Present), []string{"a", "b"})
 	for step := range 30 {
 		succeeds(t, a.Tick(now.Add(time.Duration(step)*10*time.Second)))
@@ -134,8 +112,7 @@ func TestTypedOptionsReachTheLibrary(t *testing.T) {
 	equal(t, a.Participants(plasmid.Evicted), []string{"b"})
 
 	path := filepath.Join(directory, "state")
-	relaxed := must(plasmid.NewHost(plasmid.Options{ID: "c", Path: path, Relaxed: true}))
-	defer relaxed.Close()
+	relaxed := hostWith(t, plasmid.Options{ID: "c", Path: path, Relaxed: true})
 	must(relaxed.Set("key", []byte("not saved yet")))
 	equal(t, bytes.Contains(must(os.ReadFile(path)), []byte("not saved yet")), false)
 }
@@ -160,8 +137,7 @@ func TestCloseReleasesTheFileAndKeepsReads(t *testing.T) {
 	succeeds(t, host.Close())
 	succeeds(t, host.Close())
 	fails(t, second(host.Set("key", nil)), plasmid.ErrClosed, "closed")
-	again := must(plasmid.NewHost(options))
-	defer again.Close()
+	again := hostWith(t, options)
 	equal(t, string(first(host.Get("key"))), "value")
 	equal(t, string(first(again.Get("key"))), "value")
 }
@@ -208,7 +184,18 @@ func TestASharedKeyTellsItsRemainingTTL(t *testing.T) {
 	succeeds(t, host.Tick(now.Add(time.Second)))
 	equal(t, first(shared.TTL("sale")), 59*time.Second)
 	equal(t, second(shared.TTL("sale")), true)
+	// A short TTL does not become zero.
+	must(shared.SetTTL("sale", []byte("on"), time.Microsecond))
+	equal(t, first(shared.TTL("sale")), time.Millisecond)
 	must(shared.Set("sale", []byte("on")))
 	equal(t, second(shared.TTL("sale")), false)
 	equal(t, second(shared.TTL("unknown")), false)
+}
+
+func TestTotalsAreListedByName(t *testing.T) {
+	host := newHost(t, "a")
+	must(host.Totals("hits/").Add("bob", 1, time.Minute))
+	must(host.Totals("hits/").Add("alice", 1, time.Minute))
+	equal(t, host.Totals("hits/").Names(), []string{"alice", "bob"})
+	equal(t, host.Totals("misses/").Names(), nil)
 }

@@ -2,8 +2,6 @@ package plasmid_test
 
 import (
 	"context"
-	"reflect"
-	"strings"
 	"testing"
 
 	"plasmid"
@@ -25,7 +23,7 @@ func TestAViewFollowsAMemberUntilItLeaves(t *testing.T) {
 		succeeds(t, err)
 		switch got = append(got, diff); len(got) {
 		case 1:
-			equal(t, strings.Join(workers.Owners("job", 3), ","), "other")
+			equal(t, workers.Owners("job", 3), []string{"other"})
 			must(other.Set("worker", []byte("busy")))
 		case 2:
 			succeeds(t, other.Close())
@@ -33,14 +31,11 @@ func TestAViewFollowsAMemberUntilItLeaves(t *testing.T) {
 			succeeds(t, one.Close())
 		}
 	}
-	want := []plasmid.Diff{
+	equal(t, got, []plasmid.Diff{
 		{Added: items([]byte{}, nil)},
 		{Changed: items([]byte("busy"), []byte{})},
 		{Removed: items(nil, []byte("busy"))},
-	}
-	if !reflect.DeepEqual(got, want) {
-		t.Fatal(got)
-	}
+	})
 }
 
 func TestAViewOfSharedKeysListsThemAndEndsWithItsContext(t *testing.T) {

@@ -1,7 +1,6 @@
 package plasmid_test
 
 import (
-	"reflect"
 	"testing"
 
 	"plasmid"
@@ -25,13 +24,10 @@ func TestMessagesCountFromTheCallAndEndWithTheHost(t *testing.T) {
 			succeeds(t, one.Close())
 		}
 	}
-	want := []plasmid.Message{
+	equal(t, got, []plasmid.Message{
 		{Sender: "one", Topic: "chat/1", Value: []byte{}},
 		{Sender: "other", Topic: "chat/2", Value: []byte("hello")},
-	}
-	if !reflect.DeepEqual(got, want) {
-		t.Fatal(got)
-	}
+	})
 	var last error
 	for _, last = range messages {
 	}

@@ -34,8 +34,7 @@ func TestAHostLogsItsWarnings(t *testing.T) {
 	for name, call := range calls {
 		t.Run(name, func(t *testing.T) {
 			var log journal
-			host := must(plasmid.NewHost(plasmid.Options{ID: "a", Logger: log.logger()}))
-			defer host.Close()
+			host := hostWith(t, plasmid.Options{ID: "a", Logger: log.logger()})
 			must(host.Shared().SetTTL("sale", []byte("on"), time.Minute))
 			succeeds(t, call(host))
 			equal(t, log.count("before its first tick"), 1)
