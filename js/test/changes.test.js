@@ -85,15 +85,10 @@ test('return and an abort signal both end a waiting loop', async () => {
 
 test('a signal ends a loop at once', async () => {
   const abort = new AbortController()
-  let seen = 0
-  const loop = async () => {
-    for await (const _ of hostWith(20).changes({ signal: abort.signal })) {
-      seen += 1
-      if (seen === 5) abort.abort('enough')
-    }
-  }
-  await assert.rejects(loop, { name: 'AbortError', cause: 'enough' })
-  assert.equal(seen, 5)
+  const changes = hostWith(20).changes({ signal: abort.signal })
+  await changes.next()
+  abort.abort('enough')
+  await assert.rejects(changes.next(), { name: 'AbortError', cause: 'enough' })
 })
 
 test('loops and listeners open no files', async () => {

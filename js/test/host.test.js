@@ -138,12 +138,10 @@ test('an error has a code, and names the exceeded limit', () => {
       return true
     },
   )
-  assert.throws(() => host.initiate(1), { code: 'ERR_PLASMID_BUDGET', needed: 512 })
   assert.throws(() => host.receive(Buffer.alloc(9)), { code: 'ERR_PLASMID_MALFORMED' })
   const state = new DurableState(__dirname)
   const isDirectory = ({ errno }) => getSystemErrorName(errno) === 'EISDIR'
   assert.throws(() => new Host(1, { state }), isDirectory)
-  assert.throws(() => host.evict('nobody'), { code: 'ERR_PLASMID_UNKNOWN_PARTICIPANT' })
   assert.equal(host.maxVersion(), 1)
 })
 

@@ -39,24 +39,6 @@ class StreamAdapter {
   }
 }
 
-/** Adapts a reader of messages to the recorded calls. Both return promises. */
-class ReaderAdapter {
-  constructor(messages) {
-    this.messages = messages
-  }
-  async take(count) {
-    const rows = []
-    while (rows.length < count) {
-      const { kind, sender, topic, value } = (await this.messages.next()).value
-      rows.push([kind, sender, topic, value])
-    }
-    return rows
-  }
-  async close() {
-    await this.messages.return()
-  }
-}
-
 const row = ({ version, key, value }) => [version, key, value]
 
 /** The recorded calls that do not map directly to a method or property. */
@@ -90,7 +72,15 @@ const calls = {
   },
   shared_entries: (host) => host.shared.updates().map(row),
   shared_len: (host) => host.shared.size,
-  messages: (host, prefix) => new ReaderAdapter(host.messages(prefix)),
+  async take(reader, count) {
+    const rows = []
+    while (rows.length < count) {
+      const { kind, sender, topic, value } = (await reader.next()).value
+      rows.push([kind, sender, topic, value])
+    }
+    return rows
+  },
+  close: (object) => (object instanceof Host ? object.close() : object.return().then(() => {})),
   total_add: (host, prefix, ...rest) => host.totals(prefix).add(...rest),
   total_get: (host, prefix, name) => host.totals(prefix).get(name),
   total_ttl_ms: (host, prefix, name) => host.totals(prefix).ttl(name),
