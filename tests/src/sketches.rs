@@ -18,9 +18,6 @@ pub const MAX_CELLS: usize = 3072;
 /// A host's copy of one participant: its short id, generation and version.
 pub type Copy = (u64, u64, u64);
 
-/// The difference between two copies: the short id, the generation delta and the version delta.
-pub type Ahead = (u64, i64, i64);
-
 /// The per-cluster hash parameters that map generations and versions to cells.
 pub struct Salt {
     factor: i128,
