@@ -15,5 +15,3 @@ mod ttl_limit;
 mod untimed;
 mod views;
 mod write_order;
-
-use plasmid_tests::kit::gossip;

@@ -1,6 +1,6 @@
 //! A test program that runs one node.
 //!
-//! Usage: `node CLUSTER ID [secret=TEXT]`
+//! Usage: `node CLUSTER ID [SECRET]`
 //!
 //! It reads one command per line, and prints one line in response:
 //!
@@ -27,12 +27,7 @@ fn main() -> Result<(), Error> {
     let mut arguments = env::args().skip(1);
     let cluster = arguments.next().unwrap_or_default();
     let mut options = NodeOptions { id: arguments.next().map(Into::into), ..Default::default() };
-    for argument in arguments {
-        match argument.split_once('=') {
-            Some(("secret", secret)) => options.config.secrets.push(Secret::new(secret)?),
-            _ => return Err(Error::Address(format!("unknown argument: {argument}"))),
-        }
-    }
+    options.config.secrets = arguments.map(Secret::new).collect::<Result<_, _>>()?;
     let node = Arc::new(Node::start(cluster, options)?);
 
     let failed = Arc::new(Mutex::new(BTreeSet::new()));

@@ -7,11 +7,12 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid::{Batch, Config, DurableState, Error, FileError, Filter, Host};
 use plasmid_tests::disk::SimDisk;
+use plasmid_tests::dump::Dump;
 use plasmid_tests::fuzz::file::frame;
 use plasmid_tests::kit::process;
 use plasmid_tests::seeds::number;
 
-use crate::durable::common::{in_memory, kill, meet};
+use crate::durable::common::{Update, in_memory, kill, meet};
 
 const HEADER_LEN: usize = 40;
 const FRAME_HEADER_LEN: usize = 32;
@@ -30,19 +31,15 @@ fn open_bytes(bytes: Vec<u8>) -> Result<Host, Error> {
     open(&disk, 100)
 }
 
-/// The updates of all participants, as (participant, version, key, value).
-type Updates = BTreeSet<(Vec<u8>, u64, Vec<u8>, Option<Vec<u8>>)>;
+/// The updates of all participants, each after the id of its participant.
+type Updates = BTreeSet<(Vec<u8>, Update)>;
 
 fn all_updates(host: &Host) -> Updates {
-    let view = host.view().expect("a usable host");
-    let participants = view.participants().into_iter();
-    let updates = participants.flat_map(|participant| {
-        participant.updates().map(move |update| {
-            let value = update.value.map(<[u8]>::to_vec);
-            (participant.id().to_vec(), update.version, update.key.to_vec(), value)
-        })
-    });
-    updates.collect()
+    let mut all = Updates::new();
+    for (id, copy) in host.read(Dump::of).expect("a usable host").copies {
+        all.extend(copy.updates.into_iter().map(|update| (id.clone(), update)));
+    }
+    all
 }
 
 /// Returns a file with every kind of record, and all updates that its host ever held.
@@ -158,8 +155,8 @@ fn a_damaged_file_is_refused_or_holds_only_what_was_written() {
                 let found = all_updates(&host);
                 let invented: Vec<_> = found.difference(&all).collect();
                 assert!(invented.is_empty(), "round {round}: {invented:?}");
-                let is_owner = |(id, ..): &(Vec<u8>, u64, _, _)| id == b"owner";
-                assert!(found.iter().any(is_owner), "round {round}: the own map is empty");
+                let has_own = found.iter().any(|(id, _)| id == b"owner");
+                assert!(has_own, "round {round}: the own map is empty");
                 exercise(&host);
             }
         }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use plasmid::{Config, Disk as _, DurableState, Error, FileDisk, FileError, Host};
+use plasmid_tests::checksum::fix_checksum;
 use plasmid_tests::kit::process;
 
 /// A temporary directory that is removed on drop.
@@ -141,7 +142,7 @@ fn a_new_file_has_the_permissions_of_the_old_one() {
 }
 
 #[test]
-fn a_foreign_file_is_refused_and_not_changed() {
+fn a_foreign_damaged_or_newer_file_is_refused_and_not_changed() {
     let dir = TempDir::new("foreign");
     let path = dir.file();
     write(&path);
@@ -160,34 +161,24 @@ fn a_foreign_file_is_refused_and_not_changed() {
     damaged[80] ^= 1;
     assert_eq!(refused(&damaged), FileError::Damaged { at: 40 });
 
-    fs::write(&path, &intact).expect("a file");
-    assert_eq!(refusal(open_as("b", Config::default(), &path)), FileError::Foreign);
-    let cluster = Config { cluster: b"other".to_vec(), ..Config::default() };
-    assert_eq!(refusal(open_as("a", cluster, &path)), FileError::Foreign);
-    assert_eq!(color(&path), Some(b"red".to_vec()));
-}
-
-/// The header contains a format number, and only format 2 is supported.
-#[test]
-fn an_unknown_format_is_refused_and_not_changed() {
-    let dir = TempDir::new("format");
-    let path = dir.file();
-    write(&path);
-    let intact = fs::read(&path).expect("a file");
+    // The header contains a format number, and 2 is the newest format.
     assert_eq!(intact[16..20], 2u32.to_le_bytes());
     for (format, error) in [
         (0, FileError::Damaged { at: 0 }),
         (3, FileError::Newer { format: 3 }),
         (u32::MAX, FileError::Newer { format: u32::MAX }),
     ] {
-        let mut bytes = intact.clone();
-        bytes[16..20].copy_from_slice(&format.to_le_bytes());
-        let checksum = crc32c::crc32c(&bytes[..36]);
-        bytes[36..40].copy_from_slice(&checksum.to_le_bytes());
-        fs::write(&path, &bytes).expect("a file");
-        assert_eq!(refusal(open(&path)), error);
-        assert_eq!(fs::read(&path).expect("a file"), bytes);
+        let mut header = intact[..40].to_vec();
+        header[16..20].copy_from_slice(&format.to_le_bytes());
+        fix_checksum(&mut header);
+        assert_eq!(refused(&[&header, &intact[40..]].concat()), error);
     }
+
+    fs::write(&path, &intact).expect("a file");
+    assert_eq!(refusal(open_as("b", Config::default(), &path)), FileError::Foreign);
+    let cluster = Config { cluster: b"other".to_vec(), ..Config::default() };
+    assert_eq!(refusal(open_as("a", cluster, &path)), FileError::Foreign);
+    assert_eq!(color(&path), Some(b"red".to_vec()));
 }
 
 /// An error contains the path and explains the problem.

@@ -45,14 +45,10 @@ fn a_member_with_a_bad_link_fails_no_other() {
     seeds(3, |seed| {
         let mut net = cluster(seed, 12);
         let (out, back) = [(0.0, 1.0), (1.0, 0.0), (0.8, 0.8)][seed as usize % 3];
-        net.loss = Box::new(move |from, to| {
-            if from == 0 {
-                out
-            } else if to == 0 {
-                back
-            } else {
-                0.1
-            }
+        net.loss = Box::new(move |from, to| match (from, to) {
+            (0, _) => out,
+            (_, 0) => back,
+            _ => 0.1,
         });
         stay_alive(&mut net, 1, 120_000);
     });
@@ -191,7 +187,7 @@ fn a_newcomer_takes_over_the_verdicts_on_the_dead() {
         let mut net = cluster(seed, 30);
         (10..30).for_each(|at| net.stop(at));
         net.run(60_000);
-        net.add(Member::new(30, net.now_ms, Config::default(), options(30)));
+        super::join(&mut net, |_| {});
         net.log = Some(Vec::new());
         for ms in [1_000, VERDICT_MS + 5_000] {
             net.watch(ms, |_, it| assert!(!(10..30).any(|id| is_alive(id)(it))));

@@ -54,7 +54,7 @@ fn a_shared_write_after_the_leave_is_handed_over() {
 fn a_writer_that_is_cut_off_waits() {
     for joined_ms in [0, 5_000] {
         let net = &mut cluster(1, 1);
-        net.add(Member::new(1, net.now_ms, Config::default(), options(1)));
+        join(net, |_| {});
         net.run(joined_ms);
         net.stop(0);
         share(net, 1, "flag", b"on");
@@ -120,7 +120,7 @@ fn a_refusal_holds_up_only_the_writer() {
         let mut config = Config::default();
         config.limits.value_bytes = 100;
         let net = &mut cluster_with(1, 1, &config, |_| {});
-        (1..3).for_each(|at| net.add(Member::new(at, net.now_ms, Config::default(), options(at))));
+        (1..3).for_each(|_| join(net, |_| {}));
         net.run(5_000);
         share(net, writer, "large", &vec![1; len]);
         net.run(5_000);
@@ -138,7 +138,7 @@ fn a_seed_without_a_gossiper_confirms_the_own_map() {
     plain.gossiper = None;
     let net = &mut Cluster::new(1);
     net.add(plain);
-    net.add(Member::new(1, net.now_ms, Config::default(), options(1)));
+    join(net, |_| {});
     net.run(3_000);
     leave(net, 1);
     run(net, 3_000);

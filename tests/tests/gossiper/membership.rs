@@ -2,25 +2,21 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Config, GossiperConfig};
+use plasmid_core::Config;
 use plasmid_tests::datagrams::{Member, name, options};
 
 use super::{
-    Cluster, VERDICT_MS, cluster, cluster_with, has_failed, is_alive, seeds, set, stay_alive,
+    Cluster, VERDICT_MS, cluster, cluster_with, gossiper, has_failed, is_alive, join, seeds, set,
+    stay_alive,
 };
 
 #[test]
 fn a_seed_can_be_added_later_and_can_start_later() {
     let mut net = cluster(1, 3);
-    net.add(Member::new(3, net.now_ms, Config::default(), GossiperConfig::new(name(3))));
-    net.processes[1].gossiper.as_mut().expect("a gossiper").add_seed(&name(4)).expect("a seed");
+    join(&mut net, |it| it.seeds.clear());
+    gossiper(&mut net, 1).add_seed(&name(4)).expect("a seed");
     net.run(60_000);
-    net.add(Member::new(
-        4,
-        net.now_ms,
-        Config::default(),
-        GossiperConfig::new(name(4)).seed(name(3)),
-    ));
+    join(&mut net, |it| it.seeds = vec![name(3)]);
     net.until(10_000, |it| it.host.others_alive() == 4).expect("one cluster");
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid_core::{Config, LocalState, Secret};
-use plasmid_tests::datagrams::{Member, name, options};
+use plasmid_tests::datagrams::name;
 
 use super::{cluster, cluster_with, fill, has_failed, join, seeds, set, stay_alive};
 
@@ -57,11 +57,9 @@ fn an_overload_keeps_the_limit_fails_nobody_and_ends() {
             (0..8).for_each(|at| set(&mut net, at, &format!("k{}", step % 20), &[step as u8; 200]));
             stay_alive(&mut net, 0, 100);
         }
-        assert!(
-            net.sent.iter().all(|sent| (10 * limit..32 * limit).contains(sent)),
-            "{:?}",
-            net.sent
-        );
+        for sent in &net.sent {
+            assert!((10 * limit..32 * limit).contains(sent), "{sent} bytes");
+        }
         let is_new = |value: &[u8]| value[0] == 299_u32 as u8;
         net.until(120_000, |it| (0..8).all(|id| it.get(id, "k19").is_some_and(is_new)))
             .expect("the end");
@@ -88,9 +86,8 @@ fn a_radio_with_one_round_a_minute_works() {
 
 #[test]
 fn the_write_of_a_member_with_a_low_limit_spreads_among_fast_ones() {
-    let (mut net, mut slow) = (cluster(1, 6), options(6));
-    slow.bytes_per_second = 100;
-    net.add(Member::new(6, net.now_ms, Config::default(), slow));
+    let mut net = cluster(1, 6);
+    join(&mut net, |it| it.bytes_per_second = 100);
     net.run(310_000);
     set(&mut net, 6, "key", b"1");
     net.until(60_000, |it| it.get(6, "key").is_some()).expect("the write");
@@ -116,7 +113,7 @@ fn a_value_that_cannot_fit_is_not_fetched() {
         let limits = &mut config.limits;
         *(if kind < 2 { &mut limits.value_bytes } else { &mut limits.state_bytes }) = 100_000;
         let mut net = cluster_with(1, 1, &config, |_| {});
-        net.add(Member::new(1, net.now_ms, Config::default(), options(1)));
+        join(&mut net, |_| {});
         net.run(3_000);
         [set, super::share][kind % 2](&mut net, 1, "large", &vec![1; 500_000]);
         let sent = net.run(30_000);

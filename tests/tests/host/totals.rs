@@ -6,10 +6,8 @@ use std::time::Duration;
 
 use plasmid_core::persist::{Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_core::{Config, Error, Host, Limit, Limits, Process, persist};
-
+use plasmid_tests::kit::gossip;
 use plasmid_tests::values::{UPKEEP_END_MS, receive_write, share, share_key};
-
-use crate::host::gossip;
 
 const MINUTE: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(3_600);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid_core::{Config, Error, Host, Limits};
-use plasmid_tests::kit::{host, host_with};
+use plasmid_tests::kit::{host, host_with, inject};
 use plasmid_tests::memory::live;
 
 use crate::memory::messages::{self, Messages};
@@ -23,7 +23,7 @@ fn fill(limits: Limits, messages: &Messages) -> isize {
     let mut host = host_with("me", Config { limits, ..Config::default() });
     host.tick(Duration::from_secs(1_000));
     for step in 0.. {
-        host.receive(&messages(step), 0).expect("a valid message");
+        inject(&mut host, &messages(step));
         if host.skipped() > 0 {
             break;
         }
@@ -78,9 +78,9 @@ fn fragment_bytes_counts_the_memory_of_unfinished_updates() {
 fn a_deleted_shared_key_uses_130_bytes() {
     let before = live();
     let mut host = host("me");
-    let messages = messages::deleted();
+    let messages = messages::shared(0, None);
     for step in 0..700 {
-        host.receive(&messages(step), 0).expect("a valid message");
+        inject(&mut host, &messages(step));
     }
     check("deleted keys", live() - before, 65_536 * 130);
     check("the host's estimate", live() - before, host.memory());

@@ -1,21 +1,13 @@
 //! Generates messages with each kind of update, to fill a host's memory.
 
-use plasmid_core::wire::cluster_hash;
-use plasmid_tests::craft::{
-    Craft, ParticipantDelta, batch, delete, set, shared_value, tag, updates,
-};
-
-/// Wraps `delta` in an Ack.
-fn message(delta: &[u8]) -> Vec<u8> {
-    Craft::new(3, cluster_hash(b"")).section(tag::DELTA, delta).finish()
-}
+use plasmid_tests::craft::{self, ParticipantDelta, batch, delete, set, updates};
 
 /// Returns a three-byte key.
 fn key(number: u64) -> Vec<u8> {
     number.to_be_bytes()[5..].to_vec()
 }
 
-/// Builds the n-th message of a series. Each message contains new updates.
+/// Builds the delta of the n-th message of a series. Each one contains new updates.
 pub(crate) type Messages = Box<dyn Fn(u64) -> Vec<u8>>;
 
 /// Returns a series for one participant, with `count` entries per message.
@@ -23,7 +15,7 @@ fn one(count: u64, entry: impl Fn(u64) -> Vec<u8> + 'static) -> Messages {
     Box::new(move |step| {
         let (from, to) = (step * count, (step + 1) * count);
         let entries: Vec<u8> = (from + 1..=to).flat_map(&entry).collect();
-        message(&updates(b"p", 1, from, to, &entries))
+        updates(b"p", 1, from, to, &entries)
     })
 }
 
@@ -32,7 +24,7 @@ fn many(delta: impl Fn(&[u8], u64) -> Vec<u8> + 'static) -> Messages {
     Box::new(move |step| {
         let numbers = step * 100 + 1..=step * 100 + 100;
         let id = |number: u64| format!("host-{number:06}").into_bytes();
-        message(&numbers.flat_map(|number| delta(&id(number), number)).collect::<Vec<u8>>())
+        numbers.flat_map(|number| delta(&id(number), number)).collect()
     })
 }
 
@@ -64,13 +56,6 @@ pub(crate) fn copies() -> Vec<(&'static str, Messages)> {
             updates(id, 1, 0, count, &entries)
         })
     };
-    let shared = |end_ms, len| {
-        many(move |key, number| {
-            let version = number << 18;
-            let entry = set(version, b"=", &shared_value(1, end_ms, b"writer", &vec![7; len]));
-            ParticipantDelta::new(key, 0, 0, version).entries(&entry).shared().finish()
-        })
-    };
     vec![
         ("participants without keys", many(|id, _| updates(id, 1, 0, 1, &[]))),
         ("participants with 1 key", keys(1)),
@@ -78,17 +63,17 @@ pub(crate) fn copies() -> Vec<(&'static str, Messages)> {
         ("participants with 17 keys", keys(17)),
         ("participants with 100 keys", keys(100)),
         ("participants with a batch", many(|id, _| updates(id, 1, 0, 1, &batch_of(2, 1, None)))),
-        ("shared keys", shared(0, 1)),
-        ("large shared keys", shared(0, 5_000)),
-        ("shared keys with a time to live", shared(2_000_000, 10)),
+        ("shared keys", shared(0, Some(&[7; 1]))),
+        ("large shared keys", shared(0, Some(&[7; 5_000]))),
+        ("shared keys with a time to live", shared(2_000_000, Some(&[7; 10]))),
     ]
 }
 
-/// Returns a series of deleted shared keys.
-pub(crate) fn deleted() -> Messages {
+/// Returns a series of shared keys. Without a value, they are deleted.
+pub(crate) fn shared(end_ms: u64, value: Option<&'static [u8]>) -> Messages {
     many(move |key, number| {
         let version = number << 18;
-        let entry = set(version, b"=", &shared_value(0, 0, b"writer", b""));
+        let entry = craft::shared(version, b"writer", end_ms, value);
         ParticipantDelta::new(key, 0, 0, version).entries(&entry).shared().finish()
     })
 }

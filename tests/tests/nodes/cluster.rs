@@ -7,10 +7,6 @@ use std::time::{Duration, Instant};
 
 use crate::nodes::process::Process;
 
-/// The command-line argument that sets a secret.
-pub(crate) const SECRET: &str =
-    "secret=0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
-
 /// The time limit for a cluster to converge.
 const CONVERGE_WITHIN: Duration = Duration::from_secs(30);
 
@@ -29,9 +25,9 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Starts four nodes on this machine.
-    pub(crate) fn start(test: &str, arguments: &[&str]) -> Cluster {
+    pub(crate) fn start(test: &str, secrets: &[&str]) -> Cluster {
         let name = format!("{test}-{}", process::id());
-        let processes = ["a", "b", "c", "d"].map(|id| Process::start(&name, id, arguments)).into();
+        let processes = ["a", "b", "c", "d"].map(|id| Process::start(&name, id, secrets)).into();
         Cluster { name, processes, written: 0 }
     }
 

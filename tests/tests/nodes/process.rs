@@ -15,9 +15,9 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    pub(crate) fn start(cluster: &str, id: &str, arguments: &[&str]) -> Process {
+    pub(crate) fn start(cluster: &str, id: &str, secrets: &[&str]) -> Process {
         let mut command = Command::new(env!("CARGO_BIN_EXE_node"));
-        command.args([cluster, id]).args(arguments);
+        command.args([cluster, id]).args(secrets);
         Process { id: id.to_owned(), child: Child::start(&mut command, str::to_owned) }
     }
 

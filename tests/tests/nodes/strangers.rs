@@ -11,7 +11,7 @@ use fastrand::Rng;
 use plasmid::{Config, Host, Mode, Rounds};
 use plasmid_tests::craft::{prefixed, varint};
 
-use crate::nodes::cluster::{Cluster, SECRET, assert_none_failed};
+use crate::nodes::cluster::{Cluster, assert_none_failed};
 
 /// The number of connections that an attacker keeps open. Each further one replaces the oldest.
 const MAX_OPEN: usize = 300;
@@ -89,8 +89,8 @@ fn wait_for_round(cluster: &mut Cluster) {
     });
 }
 
-fn attack(test: &str, arguments: &[&str]) {
-    let mut cluster = Cluster::start(test, arguments);
+fn attack(test: &str, secrets: &[&str]) {
+    let mut cluster = Cluster::start(test, secrets);
     cluster.write(100 << 10);
     cluster.wait_converged();
     let port = cluster.processes[0].port();
@@ -125,5 +125,5 @@ fn a_node_withstands_connection_floods() {
 #[test]
 #[ignore = "repeats the slow floods of the test above"]
 fn a_node_with_a_secret_withstands_connection_floods() {
-    attack("strangers-secret", &[SECRET]);
+    attack("strangers-secret", &[&"0123456789abcdef".repeat(4)]);
 }
