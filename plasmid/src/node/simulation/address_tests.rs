@@ -3,14 +3,13 @@
 use std::net::SocketAddr;
 
 use crate::node::seeds::FIRST_PORT;
-use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::checks::{SECOND, converged_cluster};
 use crate::node::simulation::tcp::Cluster;
 
 /// Lets a stranger with the same cluster name take the address of node 2, after `end` has ended it.
 /// Returns whether the two installations merge.
 fn merges(has_file: bool, count: usize, end: fn(&mut Cluster, usize)) -> bool {
-    let mut cluster = Cluster::switched_off(3, 1, 1);
-    cluster.network.records = Some(vec![0]);
+    let mut cluster = Cluster::switched_off(3, 1, 1).seeded_by(&[0]);
     cluster.nodes[2].disk = has_file.then(Default::default);
     let mut cluster = cluster.settle_with([0, 2, 1].into_iter().take(count));
     end(&mut cluster, 2);
@@ -33,8 +32,7 @@ fn nodes_call_the_address_of_a_failed_member_but_not_of_one_that_has_closed() {
 
 #[test]
 fn a_partition_heals_although_its_members_were_evicted_and_no_seed_runs() {
-    let mut cluster = Cluster::switched_off(5, 1, 1);
-    cluster.network.records = Some(vec![0]);
+    let mut cluster = Cluster::switched_off(5, 1, 1).seeded_by(&[0]);
     cluster.nodes.iter_mut().for_each(|node| node.config.evict_after = Some(20 * SECOND));
     let mut cluster = cluster.settle_with(0..5);
     cluster.stop(0);
@@ -43,7 +41,7 @@ fn a_partition_heals_although_its_members_were_evicted_and_no_seed_runs() {
     let view = cluster.host(1).expect("a node").view().expect("a host");
     assert_eq!(view.participant(b"node-3").map(|it| it.status().name()), Some("evicted"));
     cluster.network.heal();
-    assert!(cluster.run_until(60 * SECOND, has_converged), "{:?}", cluster.problem());
+    cluster.converge(60 * SECOND);
 }
 
 #[test]

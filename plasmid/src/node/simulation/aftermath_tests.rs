@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::simulation::checks::{MS, SECOND, converged_cluster, has_converged, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, converged_cluster, with_seeds};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
 
@@ -35,7 +35,7 @@ fn a_member_that_loses_too_many_packets_fails_once_and_returns_when_that_ends() 
             assert_eq!((reports.count(), cluster.has_flag(at, "flag")), (1, true), "node {at}");
         }
         cluster.network.heal();
-        assert!(cluster.run_until(15 * SECOND, has_converged), "{:?}", cluster.problem());
+        cluster.converge(15 * SECOND);
     });
 }
 
@@ -47,7 +47,7 @@ fn a_member_returns_over_a_path_that_is_good_enough_for_its_timeout() {
         cluster.pause(2, 20 * SECOND);
         cluster.advance(20 * SECOND);
         assert_eq!(cluster.member_state(1, 2), Some(MemberState::Failed));
-        assert!(cluster.run_until(15 * SECOND, has_converged), "{:?}", cluster.problem());
+        cluster.converge(15 * SECOND);
     }
 }
 
@@ -169,7 +169,7 @@ fn a_connection_that_a_partition_has_broken_hides_no_kill() {
         cluster.network.cuts.extend([0, 1].map(|to| ((2, to), Cut::Drop)));
         cluster.advance_randomly(13_000..25_000, MS);
         cluster.network.heal();
-        assert!(cluster.run_until(15 * SECOND, has_converged), "{:?}", cluster.problem());
+        cluster.converge(15 * SECOND);
         cluster.exit(2);
         cluster.advance(SECOND);
         assert_eq!(cluster.ghost(&[2]), None);

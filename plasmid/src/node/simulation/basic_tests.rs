@@ -2,7 +2,7 @@
 
 use plasmid_core::MemberState;
 
-use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::checks::{SECOND, converged_cluster};
 use crate::node::simulation::tcp::Cluster;
 
 #[test]
@@ -24,7 +24,7 @@ fn lost_packets_only_delay_changes() {
     for _ in 0..10 {
         let writer = cluster.rng.usize(..20);
         cluster.write(writer);
-        assert!(cluster.run_until(30 * SECOND, has_converged), "{:?}", cluster.problem());
+        cluster.converge(30 * SECOND);
     }
 }
 

@@ -41,11 +41,16 @@ pub(super) fn has_converged(cluster: &Cluster) -> bool {
 }
 
 impl Cluster {
+    /// Runs the simulation until all nodes agree, which they must within `limit`.
+    #[track_caller]
+    pub(super) fn converge(&mut self, limit: Duration) {
+        assert!(self.run_until(limit, has_converged), "{:?}", self.problem());
+    }
+
     /// Runs a new cluster until it has converged and settled.
     pub(super) fn settle(mut self) -> Self {
         self.advance(SECOND);
-        let is_done = self.run_until(10 * SECOND, has_converged);
-        assert!(is_done, "{} nodes have not met: {:?}", self.nodes.len(), self.problem());
+        self.converge(10 * SECOND);
         self.advance(10 * SECOND);
         self
     }
@@ -79,6 +84,12 @@ impl Cluster {
         cluster
     }
 
+    /// Lets DNS list these machines as the seeds.
+    pub(super) fn seeded_by(mut self, machines: &[usize]) -> Self {
+        self.network.records = Some(machines.into());
+        self
+    }
+
     /// Deals the machines out to `count` zones.
     pub(super) fn set_zones(&mut self, count: usize) {
         if count <= 1 {
@@ -104,6 +115,14 @@ impl Cluster {
         (0..self.nodes.len()).filter(|at| self.host(*at).is_some()).collect()
     }
 
+    pub(super) fn running_on(&self, machine: usize) -> Vec<usize> {
+        self.on_machine(machine).filter(|at| self.host(*at).is_some()).collect()
+    }
+
+    pub(super) fn random_running(&mut self) -> usize {
+        self.rng.choice(self.running()).expect("a running node")
+    }
+
     /// What `wait_ready` and `wait_joined` see on a running node.
     pub(super) fn progress(&self, at: usize) -> Progress {
         self.mailbox(at).status(|it| it.progress.clone())
@@ -117,6 +136,12 @@ impl Cluster {
 
     pub(super) fn has_flag(&self, at: usize, key: &str) -> bool {
         self.host(at).is_some_and(|host| host.shared().get(key).expect("a host").is_some())
+    }
+
+    /// Checks that a node has all the `live` flags, and none of the `dead` ones.
+    pub(super) fn check_flags(&self, at: usize, live: &[String], dead: &[String]) {
+        live.iter().for_each(|key| assert!(self.has_flag(at, key), "node {at} lacks {key}"));
+        dead.iter().for_each(|key| assert!(!self.has_flag(at, key), "node {at} has {key} again"));
     }
 
     /// Describes a running node that still counts one of `dead` as alive or suspect.

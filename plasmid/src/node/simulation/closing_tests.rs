@@ -101,9 +101,7 @@ fn a_cluster_that_ends_gives_no_warning() {
             cluster.stop(at);
             cluster.advance_randomly(0..500, MS / 1000);
         }
-        for at in 0..5 {
-            assert_eq!(cluster.ending(at, Duration::ZERO).1, [""; 0], "SEED={seed}");
-        }
+        assert_eq!(cluster.wait_closed(&[0, 1, 2, 3, 4]), [""; 0]);
     });
 }
 
@@ -119,8 +117,8 @@ fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
         if seed % 2 == 0 {
             cluster.host(WRITER).expect("a node").set("load", "1").expect("an open host");
         }
-        assert_eq!(cluster.ending(MEMBER, Duration::ZERO).1, [""; 0]);
-        assert_eq!(loss(&mut cluster, WRITER), None, "SEED={seed}");
+        assert_eq!(cluster.wait_closed(&[MEMBER]), [""; 0]);
+        assert_eq!(loss(&mut cluster, WRITER), None);
     });
 }
 
@@ -133,10 +131,8 @@ fn writers_that_close_together_hand_all_writes_to_the_member_that_stays() {
             cluster.stop(at);
             cluster.advance_randomly(0..400, MS / 1000);
         }
-        for at in 1..4 {
-            assert_eq!(cluster.ending(at, Duration::ZERO).1, [""; 0], "SEED={seed}");
-        }
-        assert!((1..4).all(|at| cluster.has_flag(MEMBER, &format!("done-{at}"))), "SEED={seed}");
+        assert_eq!(cluster.wait_closed(&[1, 2, 3]), [""; 0]);
+        assert!((1..4).all(|at| cluster.has_flag(MEMBER, &format!("done-{at}"))));
     });
 }
 

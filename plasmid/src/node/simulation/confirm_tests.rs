@@ -8,42 +8,40 @@ use crate::error::Error;
 use crate::node::engine::Purpose;
 use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::cluster::Task;
+use crate::node::simulation::program::Waited;
 use crate::node::simulation::tcp::Cluster;
 use crate::receipts::quorum::Quorum;
 use crate::sys::fake_disk::FakeDisk;
 
 const ROUND_TRIP: Duration = Duration::from_micros(450);
 
-type Outcome = (Result<usize, Error>, Duration);
-
 /// Starts all nodes but the last, which is left for a visitor.
 fn cluster(members: usize, prepare: impl FnOnce(&mut Cluster)) -> Cluster {
-    let mut cluster = Cluster::switched_off(members + 1, 1, 1);
-    cluster.network.records = Some(vec![0]);
+    let mut cluster = Cluster::switched_off(members + 1, 1, 1).seeded_by(&[0]);
     prepare(&mut cluster);
     cluster.settle_with(0..members)
 }
 
-fn confirm(cluster: &mut Cluster, at: usize, len: usize, peers: Option<u64>) -> Outcome {
+fn confirm(cluster: &mut Cluster, at: usize, len: usize, peers: Option<u64>) -> Waited {
     cluster.write_flag(at, "rules", len);
     let seen = cluster.host(at).expect("a node").begin_wait_seen(None, peers).expect("a host");
-    cluster.wait(at, ("rules", seen), 5 * SECOND)
+    cluster.wait(at, "rules", seen, 5 * SECOND)
 }
 
 /// Does what `plasmid set` does.
-fn command(cluster: &mut Cluster, key: &str, len: usize, all: bool) -> Outcome {
+fn command(cluster: &mut Cluster, key: &str, len: usize, all: bool) -> Waited {
     let at = cluster.nodes.len() - 1;
     cluster.start_visitor(at, key, Purpose::Delivery);
     cluster.advance(SECOND / 50);
     assert_eq!(cluster.answer(at), Some(true));
     cluster.write_flag(at, key, len);
     let seen = cluster.host(at).expect("a node").begin_wait_stored(all).expect("a host");
-    let outcome = cluster.wait(at, (key, seen), 10 * SECOND);
+    let outcome = cluster.wait(at, key, seen, 10 * SECOND);
     cluster.exit(at);
     outcome
 }
 
-fn refusal((result, _): Outcome) -> String {
+fn refusal((result, _): Waited) -> String {
     match result {
         Err(Error::Refused { text, .. }) => text,
         other => panic!("{other:?}"),
@@ -59,7 +57,7 @@ fn the_command_waits_for_a_member_of_its_own_machine() {
     (4..7).for_each(|at| cluster.pause(at, 2 * SECOND));
     cluster.write_flag(7, "key", 8);
     let seen = cluster.host(7).expect("a node").begin_wait_stored(false).expect("a host");
-    assert!(cluster.wait(7, ("key", seen), 5 * SECOND).0.is_ok());
+    assert!(cluster.wait(7, "key", seen, 5 * SECOND).0.is_ok());
     assert!((4..7).all(|at| cluster.has_flag(at, "key")));
 }
 
@@ -104,7 +102,7 @@ fn confirmations_stay_fast_while_all_others_write() {
         let host = cluster.host(0).expect("a node");
         let version = host.set("load", "1").expect("a host");
         let seen = host.begin_wait_seen(Some(version), None).expect("a host");
-        let (result, time) = cluster.wait(0, ("rules", seen), SECOND);
+        let (result, time) = cluster.wait(0, "rules", seen, SECOND);
         assert!(result.is_ok() && time <= ROUND_TRIP, "{result:?} {time:?}");
     }
 }
@@ -125,15 +123,13 @@ fn a_refusal_fails_the_wait_at_once_if_too_few_peers_are_left() {
         let mut cluster = cluster(3, |it| it.nodes[1].config.limits.value_bytes = 1000);
         let outcome = confirm(&mut cluster, writer, 5000, None);
         assert!(outcome.1 < SECOND / 50);
-        let text = refusal(outcome);
-        assert!(
-            text.starts_with("'node-1' refuses 'rules', because its limit value_bytes is 1000")
-        );
+        let expected = "'node-1' refuses 'rules', because its limit value_bytes is 1000";
+        assert!(refusal(outcome).starts_with(expected));
         assert_eq!(confirm(&mut cluster, writer, 5000, Some(1)).0, Ok(1));
         // Another host is not to blame for the key, and a smaller value ends the refusal.
         let seen = cluster.host(2 - writer).expect("a node").begin_wait_seen(None, None);
         cluster.set_flag(2 - writer, "other");
-        assert_eq!(cluster.wait(2 - writer, ("other", seen.expect("a host")), SECOND).0, Ok(2));
+        assert_eq!(cluster.wait(2 - writer, "other", seen.expect("a host"), SECOND).0, Ok(2));
         assert_eq!(confirm(&mut cluster, writer, 8, None).0, Ok(2));
     }
 }
@@ -144,7 +140,7 @@ fn a_refused_own_key_fails_the_wait_for_its_version() {
     let host = cluster.host(0).expect("a node");
     let version = host.set("large", [7; 5000]).expect("a host");
     let seen = host.begin_wait_seen(Some(version), None).expect("a host");
-    let text = refusal(cluster.wait(0, ("none", seen), SECOND));
+    let text = refusal(cluster.wait(0, "none", seen, SECOND));
     assert!(text.contains("the keys of 'node-0', because its limit value_bytes is 1000"), "{text}");
 }
 
@@ -298,7 +294,7 @@ fn a_question_behind_many_pushes_is_sent_although_the_program_writes_meanwhile()
     let seen = cluster.host(0).expect("a node").begin_wait_seen(None, None).expect("a host");
     cluster.wake(0);
     cluster.set_flag(0, "meanwhile");
-    assert_eq!(cluster.wait(0, ("19", seen), SECOND / 5).0, Ok(3));
+    assert_eq!(cluster.wait(0, "19", seen, SECOND / 5).0, Ok(3));
 }
 
 /// Starts two machines with four nodes each. Returns them with a paused second machine.
@@ -308,10 +304,10 @@ fn beside_paused_machine(time: Duration) -> Cluster {
     cluster
 }
 
-fn confirm_by(cluster: &mut Cluster, quorum: Quorum) -> Outcome {
+fn confirm_by(cluster: &mut Cluster, quorum: Quorum) -> Waited {
     cluster.write_flag(0, "rules", 8);
     let seen = cluster.host(0).expect("a node").begin_wait_seen_by(None, quorum).expect("a host");
-    cluster.wait(0, ("rules", seen), 5 * SECOND)
+    cluster.wait(0, "rules", seen, 5 * SECOND)
 }
 
 #[test]

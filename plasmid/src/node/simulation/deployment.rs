@@ -9,7 +9,7 @@ use plasmid_core::MemberState;
 
 use crate::node::engine::Purpose;
 use crate::node::seeds::{FIRST_PORT, Seed};
-use crate::node::simulation::checks::{MS, SECOND, has_converged};
+use crate::node::simulation::checks::{MS, SECOND};
 use crate::node::simulation::cluster::DISK_TIME;
 use crate::node::simulation::process::Node;
 use crate::node::simulation::tcp::Cluster;
@@ -41,8 +41,8 @@ pub(super) struct Deployment {
     pub(super) deleted: Vec<String>,
     /// Whether the current step has a fault. Without one, no node may warn when it closes.
     pub(super) has_fault: bool,
-    /// The steps so far, for the message of a failure.
-    pub(super) steps: Vec<String>,
+    /// The number of steps and faults so far, which makes names unique.
+    pub(super) steps: usize,
 }
 
 impl Deployment {
@@ -51,10 +51,10 @@ impl Deployment {
         let mut cluster = Cluster::switched_off(MACHINES, PER_MACHINE, seed);
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = REMEMBERED);
         let (workers, pods) = (cluster.rng.usize(1..PER_MACHINE), cluster.rng.usize(1..=3));
-        let steps = vec![format!("SEED={seed}, {pods} pods with {workers} workers")];
+        println!("{pods} pods with {workers} workers");
         let (flags, deleted) = (Vec::new(), Vec::new());
         let mut deployment =
-            Deployment { cluster, workers, flags, deleted, has_fault: false, steps };
+            Deployment { cluster, workers, flags, deleted, has_fault: false, steps: 1 };
         if deployment.cluster.rng.u8(..8) == 0 {
             // No other member can tell these processes of their conflict.
             deployment.run_twins();
@@ -65,10 +65,6 @@ impl Deployment {
         deployment.set_flag();
         deployment.converge();
         deployment
-    }
-
-    pub(super) fn check(&self, problem: Option<String>) {
-        assert!(problem.is_none(), "{}: {problem:?}", self.steps.join("; "));
     }
 
     /// Takes a random step, and checks that all nodes then agree and have all flags.
@@ -90,7 +86,8 @@ impl Deployment {
             ("old state returns", Self::return_old_state),
         ];
         let (name, step) = steps[self.cluster.rng.usize(..steps.len())];
-        self.steps.push(name.into());
+        self.steps += 1;
+        println!("{name}");
         step(self);
         self.converge();
     }
@@ -101,22 +98,14 @@ impl Deployment {
             node.disk_time = DISK_TIME;
             node.set_disk_full(false);
         }
-        self.cluster.run_until(120 * SECOND, has_converged);
-        self.check(self.cluster.problem());
-        self.cluster.running().into_iter().for_each(|at| self.check(self.missing_flag(at)));
-        let running = self.cluster.running();
-        let exists = |flag: &&String| running.iter().any(|at| self.cluster.has_flag(*at, flag));
-        let undead = self.deleted.iter().find(exists);
-        self.check(undead.map(|flag| format!("{flag} exists after its delete")));
+        self.cluster.converge(120 * SECOND);
+        for at in self.cluster.running() {
+            self.cluster.check_flags(at, &self.flags, &self.deleted);
+        }
         // Let the connections recover from the faults.
         self.cluster.advance(15 * SECOND);
-        self.check(self.cluster.problem());
+        assert_eq!(self.cluster.problem(), None);
         self.has_fault = false;
-    }
-
-    fn missing_flag(&self, at: usize) -> Option<String> {
-        let missing = self.flags.iter().find(|flag| !self.cluster.has_flag(at, flag))?;
-        Some(format!("node {at} lacks {missing}"))
     }
 
     /// Makes something slow or unreliable until the end of the step.
@@ -135,20 +124,21 @@ impl Deployment {
             _ => return,
         }
         self.has_fault = true;
-        self.steps.push(format!("fault {kind} {time:?}"));
-    }
-
-    pub(super) fn processes(&self, pod: usize) -> Vec<usize> {
-        self.cluster.running().into_iter().filter(|at| at / PER_MACHINE == pod).collect()
+        self.steps += 1;
+        println!("fault {kind} {time:?}");
     }
 
     fn pods(&self) -> Vec<usize> {
-        (0..MACHINES).filter(|pod| !self.processes(*pod).is_empty()).collect()
+        (0..MACHINES).filter(|pod| !self.cluster.running_on(*pod).is_empty()).collect()
+    }
+
+    /// The machines without processes. Scaling always leaves one.
+    pub(super) fn free_machines(&self) -> Vec<usize> {
+        (0..MACHINES).filter(|pod| self.cluster.running_on(*pod).is_empty()).collect()
     }
 
     pub(super) fn random_pod(&mut self) -> usize {
-        let pods = self.pods();
-        self.cluster.rng.choice(pods).expect("a pod always runs")
+        self.cluster.rng.choice(self.pods()).expect("a pod always runs")
     }
 
     /// Starts a process with a new id.
@@ -197,15 +187,12 @@ impl Deployment {
             waiting.retain(|at| {
                 let is_ready = self.cluster.answer(*at).is_some();
                 // The program also reads before it is ready, which pulls from the ring.
-                let missing = self.missing_flag(*at);
-                if is_ready {
-                    self.check(missing);
-                }
+                let missing = self.flags.iter().find(|flag| !self.cluster.has_flag(*at, flag));
+                assert!(!is_ready || missing.is_none(), "the ready node {at} lacks {missing:?}");
                 !is_ready
             });
             let Some(at) = waiting.first() else { return };
-            let reason = || format!("node {at} is not ready: {:?}", self.cluster.progress(*at));
-            self.check((self.cluster.now > end).then(reason));
+            assert!(self.cluster.now <= end, "{at} is not ready: {:?}", self.cluster.progress(*at));
             self.cluster.advance(pause);
             pause = (2 * pause).min(SECOND / 50);
         }
@@ -213,24 +200,17 @@ impl Deployment {
 
     /// Closes the processes, and waits until they have exited. Only a fault may cause a warning.
     pub(super) fn stop(&mut self, nodes: &[usize]) {
-        let start = self.cluster.now;
-        nodes.iter().for_each(|at| self.cluster.stop(*at));
-        for at in nodes {
-            let (_, mut warnings) = self.cluster.ending(*at, start);
-            if !self.has_fault {
-                self.check(warnings.pop());
-            }
-        }
+        let warnings = self.cluster.close_all(nodes);
+        assert!(self.has_fault || warnings.is_empty(), "{warnings:?}");
         self.cluster.network.records = Some(self.pods());
     }
 
     fn roll(&mut self) {
         self.add_fault();
         for old in self.pods() {
-            let free = (0..MACHINES).find(|pod| self.processes(*pod).is_empty());
-            let new = self.start_pod(free.expect("scaling leaves one machine free"));
+            let new = self.start_pod(self.free_machines()[0]);
             self.wait_ready(&new);
-            self.stop(&self.processes(old));
+            self.stop(&self.cluster.running_on(old));
         }
     }
 
@@ -238,7 +218,7 @@ impl Deployment {
     fn reload(&mut self) {
         self.add_fault();
         let pod = self.random_pod();
-        let old = self.processes(pod);
+        let old = self.cluster.running_on(pod);
         let spare = self.start_process(pod, true);
         self.wait_ready(&[spare]);
         for at in old {
@@ -251,9 +231,8 @@ impl Deployment {
 
     fn scale_out(&mut self) {
         self.add_fault();
-        let free = (0..MACHINES).filter(|pod| self.processes(*pod).is_empty()).skip(1);
-        let free: Vec<usize> = free.take(2).collect();
-        let new: Vec<usize> = free.into_iter().flat_map(|pod| self.start_pod(pod)).collect();
+        let free = self.free_machines().into_iter().skip(1).take(2);
+        let new: Vec<usize> = free.flat_map(|pod| self.start_pod(pod)).collect();
         self.wait_ready(&new);
     }
 
@@ -262,7 +241,7 @@ impl Deployment {
         let mut pods = self.pods();
         self.cluster.rng.shuffle(&mut pods);
         pods.truncate(self.cluster.rng.usize(..pods.len()));
-        let dead: Vec<usize> = pods.into_iter().flat_map(|pod| self.processes(pod)).collect();
+        let dead = Vec::from_iter(pods.iter().flat_map(|pod| self.cluster.running_on(*pod)));
         for at in &dead {
             if vanishes { self.cluster.power_off(*at) } else { self.cluster.exit(*at) }
         }
@@ -286,30 +265,28 @@ impl Deployment {
     fn check_known(&mut self, dead: &[usize], limit: Duration) {
         self.cluster.follow();
         self.cluster.run_until(limit, |cluster| cluster.ghost(dead).is_none());
-        self.check(self.cluster.ghost(dead));
-        let has_failed =
-            |at: &usize| self.cluster.record.failed.contains(&self.cluster.nodes[*at].id);
-        let healthy = self.cluster.running().into_iter().find(has_failed);
-        self.check(healthy.map(|at| format!("the healthy node {at} was reported as failed")));
+        assert_eq!(self.cluster.ghost(dead), None);
+        for at in self.cluster.running() {
+            assert!(!self.cluster.record.failed.contains(&self.cluster.nodes[at].id), "node {at}");
+        }
         self.cluster.record.is_following = false;
     }
 
     /// Runs a process with the same default id on each free machine. All must soon be members.
     fn run_twins(&mut self) {
-        let id = format!("app-{}:{FIRST_PORT}", self.steps.len());
-        let free: Vec<usize> = (0..MACHINES).filter(|at| self.processes(*at).is_empty()).collect();
-        let start = |pod| {
+        let id = format!("app-{}:{FIRST_PORT}", self.steps);
+        let mut twins = Vec::new();
+        for pod in self.free_machines() {
             self.boot(pod);
-            self.start_as(pod, true, |node| {
+            twins.push(self.start_as(pod, true, |node| {
                 (node.id, node.has_default_id) = (id.clone().into(), true)
-            })
-        };
-        let twins: Vec<usize> = free.into_iter().map(start).collect();
+            }));
+        }
         self.cluster.advance(5 * SECOND);
         for at in &twins {
             self.cluster.nodes[*at].id = self.cluster.id_of(*at);
         }
-        self.check(self.cluster.problem());
+        assert_eq!(self.cluster.problem(), None);
         self.wait_ready(&twins);
         self.take_id_of_killed(twins[0]);
         self.stop(&twins);
@@ -317,14 +294,11 @@ impl Deployment {
 
     /// Kills a process, and starts one with its id as the default. That must not hide the failure.
     fn take_id_of_killed(&mut self, at: usize) {
-        let id = self.cluster.nodes[at].id.clone();
         self.cluster.exit(at);
         self.cluster.advance(15 * SECOND);
         let witness = self.cluster.running()[0];
         self.cluster.start(at);
         self.cluster.advance(5 * SECOND);
-        let state = self.cluster.member_state(witness, at);
-        let is_hidden = state != Some(MemberState::Failed);
-        self.check(is_hidden.then(|| format!("the killed {} is {state:?}", id.escape_ascii())));
+        assert_eq!(self.cluster.member_state(witness, at), Some(MemberState::Failed));
     }
 }

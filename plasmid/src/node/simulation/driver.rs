@@ -188,16 +188,12 @@ impl Cluster {
     }
 
     fn seed_addresses(&self) -> Vec<SocketAddr> {
+        let address = |machine: usize, port| (self.network.machines[machine].ip, port).into();
         if let Some(records) = &self.network.records {
-            return records
-                .iter()
-                .map(|at| (self.network.machines[*at].ip, FIRST_PORT).into())
-                .collect();
+            return records.iter().map(|machine| address(*machine, FIRST_PORT)).collect();
         }
         let seeds = self.nodes.iter().take(SEEDS);
-        seeds
-            .filter_map(|seed| Some((self.network.machines[seed.machine].ip, seed.port?).into()))
-            .collect()
+        seeds.filter_map(|seed| Some(address(seed.machine, seed.port?))).collect()
     }
 
     fn receive(&mut self, socket: Socket) {
@@ -225,10 +221,6 @@ impl Cluster {
         }
     }
 
-    fn time(&mut self, at: usize) -> Now {
-        Now { uptime: self.now - self.process(at).started_at, wall: self.wall_clock(at) }
-    }
-
     pub(super) fn handle(&mut self, at: usize, event: Event<'_>) {
         self.use_processor(at);
         self.call(at, |engine, now| engine.handle(event, now)).expect("an open host");
@@ -236,7 +228,8 @@ impl Cluster {
 
     /// Calls the engine, which must never wait for the disk.
     fn call<R>(&mut self, at: usize, work: impl FnOnce(&mut Engine, Now) -> R) -> R {
-        let (now, process) = (self.time(at), self.process(at));
+        let now = Now { uptime: self.now - self.process(at).started_at, wall: self.wall_clock(at) };
+        let process = self.process(at);
         let calls = |process: &Process| process.disks.iter().map(FakeDisk::calls).sum::<u64>();
         let before = calls(process);
         let result = work(&mut process.engine, now);
@@ -322,9 +315,8 @@ impl Cluster {
             }
             Action::Borrow(ports) => {
                 let siblings = &self.nodes[self.on_machine(self.nodes[at].machine)];
-                if let Some(port) =
-                    ports.into_iter().find(|port| !siblings.iter().any(|it| it.listens_on(*port)))
-                {
+                let is_free = |port: &u16| !siblings.iter().any(|it| it.listens_on(*port));
+                if let Some(port) = ports.into_iter().find(is_free) {
                     self.process(at).borrowed_port = Some(port);
                     self.handle(at, Event::Borrowed(port));
                 }
@@ -335,11 +327,8 @@ impl Cluster {
             }
             Action::Report(status, notes) => {
                 let (wall, process) = (self.wall_clock(at), self.process(at));
-                process.mailbox.publish(
-                    status.map(|it| (*it, process.engine.stats())),
-                    notes,
-                    wall,
-                );
+                let status = status.map(|it| (*it, process.engine.stats()));
+                process.mailbox.publish(status, notes, wall);
             }
             Action::Finish(ending) => {
                 // A full disk fails here, as it does for the program.
@@ -377,8 +366,7 @@ impl Cluster {
         let Some(process) = &mut node.process else { return };
         let page = process.host.changes(process.cursor.as_deref(), usize::MAX, Filter::default());
         let page = page.expect("an open host");
-        if process.cursor.is_none() {
-            process.cursor = Some(page.cursor);
+        if process.cursor.replace(page.cursor.clone()).is_none() {
             return;
         }
         for change in page.iter() {
@@ -398,7 +386,6 @@ impl Cluster {
                 _ => {}
             }
         }
-        process.cursor = Some(page.cursor);
     }
 }
 

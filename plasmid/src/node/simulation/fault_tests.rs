@@ -19,7 +19,7 @@ fn has_reports(cluster: &Cluster) -> bool {
 
 /// Injects `faults` random faults into a cluster, each affecting at most `max_nodes` nodes.
 /// Afterwards, every node must see all running nodes as alive, and the rest as failed or stopped.
-fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize, seed: u64) -> Cluster {
+fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize) -> Cluster {
     let count = cluster.nodes.len();
     for _ in 0..faults {
         cluster.inject_fault(max_nodes);
@@ -34,35 +34,34 @@ fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize, seed: u64) -> 
     // Allow for the slowest case: a silent member fails after a minute plus a second per member.
     let time = Duration::from_secs(90 + count as u64);
     let is_done = cluster.run_until(time, |it| !has_reports(it) && has_converged(it));
-    assert!(is_done, "{count} nodes, SEED={seed}: {:?}", cluster.problem());
+    assert!(is_done, "{count} nodes: {:?}", cluster.problem());
     for _ in 0..10 {
         cluster.advance(SECOND);
-        assert_eq!(cluster.problem(), None, "{count} nodes, SEED={seed}");
+        assert_eq!(cluster.problem(), None, "{count} nodes");
     }
     cluster
 }
 
 #[test]
 fn ten_nodes_survive_all_faults() {
-    with_seeds(8, |seed| survive(converged_cluster(10, seed), 5, 10, seed));
+    with_seeds(8, |seed| survive(converged_cluster(10, seed), 5, 10));
 }
 
 #[test]
 #[ignore = "a slow simulation"]
 fn thirty_nodes_survive_all_faults() {
-    with_seeds(1, |seed| survive(converged_cluster(30, seed), 15, 10, seed));
+    with_seeds(1, |seed| survive(converged_cluster(30, seed), 15, 10));
 }
 
 #[test]
 #[ignore = "a slow simulation"]
 fn a_hundred_nodes_survive_all_faults() {
-    let seed = first_seed();
-    survive(converged_cluster(100, seed), 50, 5, seed);
+    survive(converged_cluster(100, first_seed()), 50, 5);
 }
 
 #[test]
 fn nodes_that_share_machines_survive_all_faults() {
-    with_seeds(2, |seed| survive(Cluster::new(12, 3, seed).settle(), 6, 10, seed));
+    with_seeds(2, |seed| survive(Cluster::new(12, 3, seed).settle(), 6, 10));
 }
 
 #[test]
@@ -72,14 +71,14 @@ fn nodes_survive_all_faults_without_pushes() {
         with_seeds(seeds, |seed| {
             let mut cluster = Cluster::new(count, 1, seed);
             cluster.network.drops_pushes = true;
-            survive(cluster.settle(), count / 2, 10, seed)
+            survive(cluster.settle(), count / 2, 10)
         });
     }
 }
 
 #[test]
 fn a_seed_reproduces_a_run() {
-    let run = |seed| survive(converged_cluster(12, seed), 6, 5, seed).record.fingerprint;
+    let run = |seed| survive(converged_cluster(12, seed), 6, 5).record.fingerprint;
     assert_eq!(run(1), run(1));
     assert_ne!(run(1), run(2));
 }
@@ -109,7 +108,7 @@ fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
         let reports = || cluster.record.accusations.iter().filter(|(_, by, _)| *by != 29);
         let has_failed = |at: &usize| reports().any(|(.., id)| *id == cluster.nodes[*at].id);
         let healthy: Vec<usize> = (0..sick.start).filter(has_failed).collect();
-        assert!(healthy.is_empty(), "SEED={seed}: {healthy:?}");
+        assert!(healthy.is_empty(), "{healthy:?}");
     });
 }
 
@@ -119,14 +118,12 @@ mod deep {
     #[test]
     #[ignore = "simulates a very large cluster"]
     fn three_hundred_nodes_survive_all_faults() {
-        let seed = first_seed();
-        survive(converged_cluster(300, seed), 5, 2, seed);
+        survive(converged_cluster(300, first_seed()), 5, 2);
     }
 
     #[test]
     #[ignore = "simulates a very large cluster"]
     fn a_thousand_nodes_survive_all_faults() {
-        let seed = first_seed();
-        survive(converged_cluster(1000, seed), 3, 1, seed);
+        survive(converged_cluster(1000, first_seed()), 3, 1);
     }
 }

@@ -65,8 +65,7 @@ impl Cluster {
                 }
             }
             _ => {
-                let machines: Vec<usize> =
-                    victims.iter().map(|at| self.nodes[*at].machine).collect();
+                let machines = Vec::from_iter(victims.iter().map(|at| self.nodes[*at].machine));
                 self.inject_network_fault(&machines);
             }
         }
@@ -78,9 +77,9 @@ impl Cluster {
         match rng.u8(..10) {
             kind @ 0..=1 => {
                 network.machines.iter_mut().for_each(|machine| machine.partition = 0);
-                victims
-                    .iter()
-                    .for_each(|at| network.machines[*at].partition = rng.usize(1..PARTITIONS));
+                for at in victims {
+                    network.machines[*at].partition = rng.usize(1..PARTITIONS);
+                }
                 for (from, to) in (0..PARTITIONS).flat_map(|a| (0..a).map(move |b| (a, b))) {
                     network.is_blocked[from][to] = kind == 0 || rng.bool();
                     network.is_blocked[to][from] = kind == 0;
@@ -92,11 +91,8 @@ impl Cluster {
             }),
             4 => victims.iter().for_each(|at| network.machines[*at].has_firewall = true),
             5 => victims.iter().for_each(|at| network.renumber(*at)),
-            6 => victims
-                .first()
-                .zip(victims.last())
-                .into_iter()
-                .for_each(|(a, b)| network.swap(*a, *b)),
+            6 if victims.is_empty() => {}
+            6 => network.swap(victims[0], victims[victims.len() - 1]),
             7 => network.bandwidth = rng.u32(1_000..100_000),
             8 => network.lookup_time = Duration::from_secs(rng.u64(1..30)),
             _ => {

@@ -1,6 +1,6 @@
 //! Random fleets with random faults, which check every rule about the states of members.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -106,14 +106,10 @@ impl Fleet {
         self.history.push(Truth::of(&self.cluster, self.born, &self.sick));
     }
 
-    fn check(&self, problem: Option<String>) {
-        let problem = false_report(&self.cluster, &self.history).or(problem);
-        assert_eq!(problem, None, "at {:?}", self.cluster.now);
-    }
-
+    /// Lets time pass, in which no node may report a member that it reaches.
     fn pass(&mut self, time: Duration) {
         self.cluster.advance(time);
-        self.check(None);
+        assert_eq!(false_report(&self.cluster, &self.history), None);
     }
 
     /// Checks that all nodes agree again within `limit`, and that it stays so.
@@ -122,7 +118,7 @@ impl Fleet {
         while self.cluster.now < end && !has_converged(&self.cluster) {
             self.pass(SECOND / 2);
         }
-        self.check(self.cluster.problem());
+        assert_eq!(self.cluster.problem(), None, "at {:?}", self.cluster.now);
         let time = Duration::from_millis(self.cluster.rng.u64(..8_000));
         self.pass(time);
         if time > 5 * SECOND {
@@ -132,14 +128,13 @@ impl Fleet {
 
     /// Checks that writes reach all nodes sooner than rounds would bring them.
     fn expect_pushes(&mut self) {
-        let running = self.cluster.running();
         for _ in 0..3 {
-            let (writer, key) =
-                (running[self.cluster.rng.usize(..running.len())], self.cluster.now);
-            self.cluster.set_flag(writer, &format!("{key:?}"));
+            let (writer, key) = (self.cluster.random_running(), format!("{:?}", self.cluster.now));
+            self.cluster.set_flag(writer, &key);
             self.pass(12 * self.cluster.network.delay + SECOND / 50);
-            let lacks = running.iter().find(|at| !self.cluster.has_flag(**at, &format!("{key:?}")));
-            self.check(lacks.map(|at| format!("no push of {writer} at {key:?} has reached {at}")));
+            for at in self.cluster.running() {
+                assert!(self.cluster.has_flag(at, &key), "{at} lacks the push {key} of {writer}");
+            }
         }
     }
 
@@ -153,18 +148,20 @@ impl Fleet {
         all
     }
 
-    fn pick_machine(&mut self) -> usize {
-        let running = self.cluster.running();
-        self.cluster.nodes[running[self.cluster.rng.usize(..running.len())]].machine
+    fn pick_machines(&mut self) -> Vec<usize> {
+        self.pick_nodes().iter().map(|at| self.cluster.nodes[*at].machine).collect()
     }
 
-    fn on_machines(&self, machines: &[usize]) -> Vec<usize> {
-        let running = self.cluster.running().into_iter();
-        running.filter(|at| machines.contains(&self.cluster.nodes[*at].machine)).collect()
+    fn pick_machine(&mut self) -> usize {
+        self.cluster.random_running() / self.cluster.per_machine
     }
 
     fn timeout(&self, at: usize) -> Duration {
         self.cluster.nodes[at].failure_timeout.unwrap_or(FAILURE_TIMEOUT)
+    }
+
+    fn sees_alive(&self, at: usize, member: usize) -> bool {
+        self.cluster.member_state(at, member) == Some(MemberState::Alive)
     }
 
     fn grow(&mut self, count: usize) {
@@ -204,12 +201,9 @@ impl Fleet {
         if at < self.cluster.nodes.len() {
             self.grow(1);
             self.cluster.wait_ready(at, SECOND / 500);
-            let is_alive = |member: &&usize| {
-                self.cluster.member_state(at, **member) == Some(MemberState::Alive)
-            };
-            self.check(
-                dead.iter().find(is_alive).map(|it| format!("the new {at} sees {it} as alive")),
-            );
+            for member in dead {
+                assert!(!self.sees_alive(at, *member), "the new {at} sees {member} as alive");
+            }
         }
     }
 
@@ -233,9 +227,9 @@ impl Fleet {
     }
 
     fn vanish(&mut self) {
-        let machines =
-            Vec::from_iter(self.pick_nodes().iter().map(|at| self.cluster.nodes[*at].machine));
-        let dead = self.on_machines(&machines);
+        let machines = self.pick_machines();
+        let mut dead = self.cluster.running();
+        dead.retain(|at| machines.contains(&self.cluster.nodes[*at].machine));
         dead.iter().for_each(|at| self.cluster.power_off(*at));
         self.tell(format!("{dead:?} vanish"));
         self.expect_failed(&dead, |fleet, at| fleet.timeout(at) + 5 * SECOND);
@@ -259,27 +253,24 @@ impl Fleet {
         self.sick.clone_from(&frozen);
         self.tell(format!("{frozen:?} freeze for {time:?}"));
         let (end, known) = (self.cluster.now + time, self.cluster.record.accusations.len());
-        let patient = frozen.iter().filter(|at| time + SECOND / 5 < self.timeout(**at));
-        let patient = Vec::from_iter(patient.map(|at| self.cluster.nodes[*at].id.clone()));
-        let is_alone = frozen.len() == 1;
+        let patient = match frozen[..] {
+            [at] if time + SECOND / 5 < self.timeout(at) => Some(self.cluster.nodes[at].id.clone()),
+            _ => None,
+        };
         frozen.retain(|at| self.timeout(*at) + 5 * SECOND <= time);
         self.expect_failed(&frozen, |fleet, at| fleet.timeout(at) + 5 * SECOND);
         self.pass(end - self.cluster.now);
         let mut reported = self.cluster.record.accusations[known..].iter().map(|(.., id)| id);
-        let early = reported.find(|id| is_alone && patient.contains(id));
-        self.check(early.map(|id| format!("{} has failed before its timeout", id.escape_ascii())));
+        assert!(!reported.any(|id| Some(id) == patient.as_ref()), "a failure before the timeout");
     }
 
     fn partition(&mut self, is_one_way: bool, time: Duration) {
-        let side =
-            Vec::from_iter(self.pick_nodes().iter().map(|at| self.cluster.nodes[*at].machine));
+        let side = self.pick_machines();
         let network = &mut self.cluster.network;
         network.cut_off(&side);
         let to = self.cluster.rng.usize(..2);
         network.is_blocked[to][1 - to] = !is_one_way;
-        self.tell(format!(
-            "the machines {side:?} are cut off, only towards side {to}: {is_one_way}"
-        ));
+        self.tell(format!("machines {side:?} are cut off, only towards side {to}: {is_one_way}"));
         self.pass(time);
     }
 
@@ -293,10 +284,8 @@ impl Fleet {
         let known = self.cluster.record.accusations.len();
         self.expect_steady(machine, time);
         // Resets look like the end of a process, until the member answers.
-        if cut == Cut::Drop
-            && let Some((time, at, id)) = self.cluster.record.accusations.get(known)
-        {
-            self.check(Some(format!("node {at} has reported {} at {time:?}", id.escape_ascii())));
+        if cut == Cut::Drop {
+            assert_eq!(self.cluster.record.accusations[known..], []);
         }
     }
 
@@ -310,18 +299,14 @@ impl Fleet {
     /// Checks that each node reports those of a machine at most once, and gets their writes.
     fn expect_steady(&mut self, machine: usize, time: Duration) {
         let (members, known) =
-            (self.on_machines(&[machine]), self.cluster.record.accusations.len());
+            (self.cluster.running_on(machine), self.cluster.record.accusations.len());
         let key = format!("at {:?}", self.cluster.now);
         members.first().into_iter().for_each(|at| self.cluster.set_flag(*at, &key));
         self.pass(time);
-        let mut seen = BTreeMap::new();
+        let mut seen = BTreeSet::new();
         for (time, at, id) in &self.cluster.record.accusations[known..] {
-            if !members.contains(at)
-                && let Some(first) = seen.insert((at, id), time)
-            {
-                let id = id.escape_ascii();
-                self.check(Some(format!("node {at} has reported {id} at {first:?} and {time:?}")));
-            }
+            let is_first = seen.insert((at, id));
+            assert!(is_first || members.contains(at), "node {at} repeats a report at {time:?}");
         }
         if !members.is_empty() && time > 10 * SECOND {
             let lacks =
@@ -332,7 +317,7 @@ impl Fleet {
 
     fn drop_large_packets(&mut self) {
         let machine = self.pick_machine().max(1);
-        let (deaf, key) = (self.on_machines(&[machine]), format!("at {:?}", self.cluster.now));
+        let (deaf, key) = (self.cluster.running_on(machine), format!("at {:?}", self.cluster.now));
         self.cluster.network.machines[machine].drops_large = true;
         self.tell(format!("machine {machine} gets no large packets"));
         self.cluster.write_flag(0, &key, 4_000);
@@ -340,17 +325,14 @@ impl Fleet {
         let longest = deaf.iter().map(|at| self.timeout(*at)).max().unwrap_or_default();
         self.pass(longest + 20 * SECOND);
         for _ in 0..20 {
-            let is_alive =
-                |at: &&usize| self.cluster.member_state(0, **at) == Some(MemberState::Alive);
-            self.check(deaf.iter().find(is_alive).map(|at| format!("the deaf {at} is alive")));
+            assert!(!deaf.iter().any(|at| self.sees_alive(0, *at)), "one of {deaf:?} is alive");
             self.pass(SECOND);
         }
         let names =
             |at: &usize| self.cluster.mailbox(*at).status(|it| it.problems.stalled.is_some());
-        let is_named = deaf.is_empty()
-            || self.cluster.running().iter().any(|at| !deaf.contains(at) && names(at));
-        self.check((!is_named).then(|| "no peer names the problem".into()));
-        self.check(deaf.iter().find(|at| !names(at)).map(|at| format!("{at} names no problem")));
+        let naming = Vec::from_iter(self.cluster.running().into_iter().filter(names));
+        assert!(deaf.iter().all(|at| naming.contains(at)), "only {naming:?} name the problem");
+        assert!(deaf.is_empty() || naming.len() > deaf.len(), "no peer names the problem");
     }
 
     fn break_connections(&mut self, kind: u8) {

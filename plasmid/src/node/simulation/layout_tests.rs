@@ -1,7 +1,7 @@
 //! Tests of clusters whose nodes are not all alike: behind NAT, or with slow DNS and wrong
 //! clocks.
 
-use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::checks::{SECOND, converged_cluster};
 use crate::node::simulation::cluster::SEEDS;
 use crate::node::simulation::tcp::Cluster;
 
@@ -12,7 +12,7 @@ fn check_healthy(cluster: &mut Cluster) {
         cluster.write(at);
         cluster.advance(SECOND);
     }
-    assert!(cluster.run_until(5 * SECOND, has_converged), "{:?}", cluster.problem());
+    cluster.converge(5 * SECOND);
     assert!(cluster.record.failed.is_empty(), "{:?}", cluster.record.failed);
 }
 

@@ -3,21 +3,17 @@
 use fastrand::Rng;
 
 use crate::node::simulation::checks::with_seeds;
-use crate::node::simulation::lives::{Life, Service, Storage};
+use crate::node::simulation::lives::{ALL_ARE_KILLED, ANY, LIVES, Service, Storage};
 use crate::node::simulation::oracle::{Adds, Broadcasts, Oracle, OwnKeys, SharedKeys};
 
-const STORAGES: [Storage; 3] = [Storage::None, Storage::Directory, Storage::Files];
-
-fn holds_in_every_life<O: Oracle + Default>() {
+fn holds_in_every_life<O: Oracle + Default + 'static>() {
     with_seeds(1, |seed| {
-        for storage in STORAGES {
-            let mut lives = Life::ALL.to_vec();
-            lives.retain(|life| life.suits(storage));
+        for storage in ANY {
+            println!("{storage:?}");
+            let mut lives = Vec::from_iter(LIVES.iter().filter(|it| it.storages.contains(storage)));
             Rng::with_seed(seed).shuffle(&mut lives);
-            let mut service = Service::<O>::new(storage, seed);
-            for (at, life) in lives.iter().enumerate() {
-                assert_eq!(service.live(*life), Ok(()), "{storage:?}, after {:?}", &lives[..=at]);
-            }
+            let mut service = Service::new::<O>(*storage, seed);
+            lives.into_iter().for_each(|life| service.live(life));
         }
     });
 }
@@ -35,7 +31,7 @@ fn shared_keys_hold_in_every_life() {
 /// With this seed, a node deletes a value that its state file does not have yet.
 #[test]
 fn a_state_file_keeps_a_value_away_whose_delete_is_forgotten() {
-    assert_eq!(Service::<SharedKeys>::new(Storage::Files, 1).live(Life::AllAreKilled), Ok(()));
+    Service::new::<SharedKeys>(Storage::Files, 1).live(&ALL_ARE_KILLED);
 }
 
 #[test]

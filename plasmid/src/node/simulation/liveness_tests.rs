@@ -41,7 +41,6 @@ mod deep {
     #[test]
     #[ignore = "simulates a very large cluster"]
     fn a_thousand_nodes_survive_the_search_too() {
-        let seed = first_seed();
-        search(1000, seed);
+        search(1000, first_seed());
     }
 }

@@ -27,9 +27,9 @@ fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty()
     let idle_bytes = |cluster: &mut Cluster| {
         // Sketches stay large for a while after many changes.
         cluster.advance(60 * SECOND);
-        let before = cluster.mailbox(0).stats().network.bytes_out;
+        let before = cluster.bytes_out(&[0]);
         cluster.advance(30 * SECOND);
-        cluster.mailbox(0).stats().network.bytes_out - before
+        cluster.bytes_out(&[0]) - before
     };
     let mut before = 0;
     for first in (3..1003).step_by(10) {
@@ -190,8 +190,7 @@ fn members_in_a_file_that_do_not_return_are_noticed() {
 
 #[test]
 fn a_new_node_with_the_default_id_of_its_seed_is_the_one_that_changes_it() {
-    let mut cluster = Cluster::switched_off(3, 1, 1);
-    cluster.network.records = Some(vec![0]);
+    let mut cluster = Cluster::switched_off(3, 1, 1).seeded_by(&[0]);
     for at in [0, 2] {
         (cluster.nodes[at].id, cluster.nodes[at].has_default_id) = (b"app:7527".into(), true);
     }
@@ -207,20 +206,15 @@ fn a_new_node_with_the_default_id_of_its_seed_is_the_one_that_changes_it() {
 #[test]
 fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
     // Node 3 has a file, and node 2 has none.
-    let ends = [
-        (3, true, Some(MemberState::Stopped)),
-        (2, false, Some(MemberState::Failed)),
-        (2, true, None),
-    ];
-    for (at, closes, state) in ends {
+    for (at, end, state) in [
+        (3, Cluster::stop as fn(&mut _, _), Some(MemberState::Stopped)),
+        (2, Cluster::exit, Some(MemberState::Failed)),
+        (2, Cluster::stop, None),
+    ] {
         let mut cluster = converged_cluster(4, 1);
         cluster.write(at);
         cluster.advance(SECOND);
-        if closes {
-            cluster.stop(at)
-        } else {
-            cluster.exit(at)
-        }
+        end(&mut cluster, at);
         cluster.advance(KILLED);
         let before = cluster.host(0).expect("a running node").view().expect("an open host");
         (cluster.nodes[at].has_default_id, cluster.nodes[at].disk) = (true, None);

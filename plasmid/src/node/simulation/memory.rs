@@ -27,10 +27,8 @@ impl Cluster {
         match step {
             RingStep::Leave => self.set_ring(at, None),
             _ if self.nodes[at].is_confined => {
-                return Some(Event::RingFailed(
-                    Setback::Refusal,
-                    ErrorKind::PermissionDenied.into(),
-                ));
+                let error = ErrorKind::PermissionDenied.into();
+                return Some(Event::RingFailed(Setback::Refusal, error));
             }
             _ if !self.nodes[at].setbacks.is_empty() => {
                 let setback = self.nodes[at].setbacks.pop()?;

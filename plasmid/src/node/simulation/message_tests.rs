@@ -7,7 +7,7 @@ use std::time::Duration;
 use plasmid_core::{Message, MessageKind, Status};
 
 use crate::messages::Messages;
-use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
 
 /// Three machines with three ready workers each. The fourth place of each is free.
@@ -148,13 +148,12 @@ fn a_new_worker_gets_no_old_message_and_no_old_gap() {
     assert_eq!(numbers(&cluster, &mut reader, &[]), [5]);
 }
 
-/// The reader of one process, and what it has read.
+/// The reader of one process.
 struct Listener {
     process: u64,
     reader: Messages,
     /// The number of the first message that it must get.
     first: usize,
-    got: Vec<Message>,
 }
 
 /// Each ready process reads, and sends now and then.
@@ -184,7 +183,7 @@ impl Chat {
         let (host, process, first) = (process.host.clone(), process.number, self.sent.len());
         if self.listeners.get(&at).is_none_or(|it| it.process != process) {
             let reader = subscribe(cluster, at);
-            self.listeners.insert(at, Listener { process, reader, first, got: Vec::new() });
+            self.listeners.insert(at, Listener { process, reader, first });
         }
         if cluster.rng.u8(..6) == 0 && host.broadcast("topic", first.to_string()).is_ok() {
             self.sent.push(at);
@@ -195,11 +194,11 @@ impl Chat {
     /// Checks the order, and that a gap stands in the place of each missing message.
     fn check(&mut self, cluster: &Cluster, at: usize) {
         let listener = self.listeners.get_mut(&at).expect("a ready node");
-        listener.got = read(&mut listener.reader);
+        let all = read(&mut listener.reader);
         for (sender, node) in cluster.nodes.iter().enumerate() {
-            let got = Vec::from_iter(listener.got.iter().filter(|it| it.sender() == node.id));
+            let got = all.iter().filter(|it| it.sender() == node.id);
             let (mut next, mut has_gap) = (0, false);
-            for number in got.iter().map(|it| number(it)).chain([Some(self.sent.len())]) {
+            for number in got.map(number).chain([Some(self.sent.len())]) {
                 let Some(number) = number else {
                     has_gap = true;
                     continue;
@@ -229,7 +228,7 @@ fn a_message_arrives_once_and_in_order_or_is_a_gap_under_all_faults() {
         }
         cluster.network.heal();
         cluster.advance(12 * SECOND);
-        assert!(cluster.run_until(100 * SECOND, has_converged), "{:?}", cluster.problem());
+        cluster.converge(100 * SECOND);
         for at in cluster.running() {
             let process = cluster.nodes[at].process.as_ref().map(|it| it.number);
             if chat.listeners.get(&at).map(|it| it.process) == process {
@@ -290,8 +289,7 @@ fn flags_pass_the_messages_on_a_full_link() {
 
 #[test]
 fn a_message_that_has_waited_for_a_paused_node_stays_old() {
-    let mut cluster = Cluster::switched_off(3, 1, 1);
-    cluster.network.records = Some(vec![0]);
+    let mut cluster = Cluster::switched_off(3, 1, 1).seeded_by(&[0]);
     (0..2).for_each(|at| cluster.start(at));
     cluster.advance(15 * SECOND);
     let mut first = subscribe(&cluster, 0);

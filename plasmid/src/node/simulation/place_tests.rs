@@ -10,9 +10,8 @@ use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
 
 fn plan(machines: usize, workers: usize, zones: usize, seed: u64) -> Cluster {
-    let mut cluster = Cluster::switched_off(machines, workers, seed);
+    let mut cluster = Cluster::switched_off(machines, workers, seed).seeded_by(&[0, 1]);
     (cluster.network.delay, cluster.network.zone_delay) = (MS, 30 * MS);
-    cluster.network.records = Some(vec![0, 1]);
     cluster.set_zones(zones);
     cluster
 }
@@ -87,11 +86,9 @@ fn check_idle(cluster: &mut Cluster) {
 
 #[test]
 fn an_idle_node_costs_about_the_same_at_any_size() {
-    [1, 10].into_iter().for_each(|machines| {
-        let mut cluster = plan(machines, 10, 3, 1);
-        cluster.network.records = Some(vec![0]);
-        check_idle(&mut start(cluster));
-    });
+    for machines in [1, 10] {
+        check_idle(&mut start(plan(machines, 10, 3, 1).seeded_by(&[0])));
+    }
 }
 
 #[test]
@@ -162,8 +159,7 @@ fn a_star_and_a_chain_of_sites_get_pushes() {
     let star: fn(usize, usize) -> bool = |a, b| a == 3 || b == 3;
     let chain = |a: usize, b: usize| (a * 2 % 5).abs_diff(b * 2 % 5) == 1;
     for (reaches, is_late) in [(star, false), (star, true), (chain, false), (chain, true)] {
-        let mut cluster = plan(5, 3, 1, 1);
-        cluster.network.records = Some((0..5).collect());
+        let mut cluster = plan(5, 3, 1, 1).seeded_by(&[0, 1, 2, 3, 4]);
         cluster = if is_late { start(cluster) } else { cluster };
         let pairs = (0..25).map(|n| (n / 5, n % 5)).filter(|(a, b)| a != b && !reaches(*a, *b));
         cluster.network.cuts.extend(pairs.map(|pair| (pair, Cut::Drop)));
@@ -175,8 +171,7 @@ fn a_star_and_a_chain_of_sites_get_pushes() {
 
 #[test]
 fn a_zone_gets_pushes_through_its_only_machine_that_reaches_the_others() {
-    let mut cluster = plan(6, 2, 2, 1);
-    cluster.network.records = Some(vec![4, 5]);
+    let mut cluster = plan(6, 2, 2, 1).seeded_by(&[4, 5]);
     let pairs = (0..36).map(|n| (n / 6, n % 6)).filter(|(a, b)| a % 2 != b % 2 && a + b != 9);
     cluster.network.cuts.extend(pairs.map(|pair| (pair, Cut::Drop)));
     check_once(&mut start(cluster), 100, 40 * MS);
@@ -287,7 +282,7 @@ fn distance_does_not_limit_the_throughput() {
     (0..5_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
     cluster.advance(SECOND);
     cluster.start(1);
-    assert!(cluster.run_until(3 * SECOND, has_converged), "{:?}", cluster.problem());
+    cluster.converge(3 * SECOND);
 }
 
 fn with_capacity(clients: usize, servers: usize, seed: u64) -> Cluster {

@@ -8,6 +8,7 @@ use crate::node::engine::Purpose;
 use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::process::open_data_dir;
 use crate::node::simulation::site::{REMEMBERED, SEEDS, SPARE, Site, WORKERS};
+use crate::node::simulation::tcp::Cluster;
 use crate::sys::fake_disk::FakeDisk;
 
 type Order = [usize; 2];
@@ -26,19 +27,15 @@ const PROCEDURES: [(&str, Procedure); 7] = [
     ("many deletes", forget_deletes),
 ];
 
-fn set_secrets(site: &mut Site, order: Order, secrets: &[u8], accept_unsealed: bool) {
-    let secret = |byte: &u8| Secret::new([*byte; 32]).expect("32 bytes");
-    site.config.secrets = secrets.iter().map(secret).collect();
-    site.config.accept_unsealed = accept_unsealed;
-    site.roll_out(&format!("the secrets {secrets:?}, unsealed: {accept_unsealed}"), order);
-}
-
 /// Adds a secret, rotates it, and removes it.
 fn change_secrets(site: &mut Site, order: Order) {
     let (add, remove) = ([(&[1][..], true), (&[1], false)], [(&[2][..], true), (&[], false)]);
     let rotate = [(&[1, 2][..], false), (&[2, 1], false), (&[2], false)];
     for (secrets, accept_unsealed) in [&add[..], &rotate, &remove].concat() {
-        set_secrets(site, order, secrets, accept_unsealed);
+        let secret = |byte: &u8| Secret::new([*byte; 32]).expect("32 bytes");
+        site.config.secrets = secrets.iter().map(secret).collect();
+        site.config.accept_unsealed = accept_unsealed;
+        site.roll_out(&format!("the secrets {secrets:?}, unsealed: {accept_unsealed}"), order);
     }
 }
 
@@ -52,10 +49,11 @@ fn raise_limit(site: &mut Site, order: Order) {
 fn restore_backup(site: &mut Site, order: Order) {
     let (key, backup) = (new_key(site), FakeDisk::default());
     site.set(&key, 8, None);
-    open_data_dir(&backup, site.cluster.host(site.workers(order[0])[0]).expect("a worker"));
+    let workers = site.cluster.running_on(order[0]);
+    open_data_dir(&backup, site.cluster.host(workers[0]).expect("a worker"));
     site.delete(&key);
     site.set(&new_key(site), 8, None);
-    site.stop(&site.workers(order[0]));
+    site.stop(&workers);
     site.dir = Some(backup);
     site.start(order[0], WORKERS);
     site.dir = None;
@@ -80,10 +78,8 @@ fn cache_more_than_fits(site: &mut Site, order: Order) {
     site.cluster.advance(5 * SECOND);
     for at in site.cluster.running() {
         let view = site.cluster.host(at).expect("a worker").view().expect("an open host");
-        assert!(
-            view.shared_writes()
-                .all(|it| it.end_ms.is_none() || it.key == b"session" || it.value.is_none())
-        );
+        let mut expiring = view.shared_writes().filter(|it| it.end_ms.is_some());
+        assert!(expiring.all(|it| it.key == b"session" || it.value.is_none()));
     }
 }
 
@@ -114,7 +110,7 @@ fn run(site: &mut Site, (name, procedure): (&str, Procedure), order: Order) {
     println!("{name} in the order {order:?}");
     procedure(site, order);
     site.check(name);
-    site.check_newcomer(name);
+    site.check_newcomer();
 }
 
 #[test]
@@ -142,12 +138,14 @@ fn a_reload_leaves_no_problem_with_a_seed() {
     with_seeds(2, |seed| {
         let mut site = Site::new(seed);
         for machine in SEEDS {
-            let old = site.workers(machine);
+            let old = site.cluster.running_on(machine);
             site.start(machine, WORKERS);
             old.into_iter().for_each(|at| site.stop(&[at]));
         }
         site.cluster.advance(10 * SECOND);
-        assert_eq!(site.seed_problems(), [""; 0]);
+        for at in site.cluster.running() {
+            site.cluster.mailbox(at).status(|it| assert_eq!(it.problems.seeds, [].into()));
+        }
     });
 }
 
@@ -161,7 +159,7 @@ fn a_firewall_that_admits_only_the_first_port_lets_a_newcomer_in_after_reloads()
             site.cluster.advance(15 * SECOND);
             site.check("a reload");
         }
-        site.check_newcomer("a reload");
+        site.check_newcomer();
     }
 }
 
@@ -188,7 +186,7 @@ fn all_members_behind_such_a_firewall_confirm_to_the_command() {
         site.cluster.network.admitted_port = Some(7527);
         // The gateways, which are the oldest workers, then have other ports.
         for machine in SEEDS {
-            site.stop(&site.workers(machine)[..1]);
+            site.stop(&site.cluster.running_on(machine)[..1]);
             site.start(machine, 1);
         }
         site.cluster.advance(60 * SECOND);
@@ -198,7 +196,7 @@ fn all_members_behind_such_a_firewall_confirm_to_the_command() {
         site.cluster.advance(SECOND / 10);
         site.cluster.write_flag(at, "rules", 8);
         let seen = site.cluster.host(at).expect("a visitor").begin_wait_stored(true);
-        let (result, _) = site.cluster.wait(at, ("rules", seen.expect("a host")), 5 * SECOND);
+        let (result, _) = site.cluster.wait(at, "rules", seen.expect("a host"), 5 * SECOND);
         assert_eq!(result, Ok(2 * WORKERS));
     });
 }
@@ -206,11 +204,11 @@ fn all_members_behind_such_a_firewall_confirm_to_the_command() {
 #[test]
 fn a_newcomer_finds_a_machine_whose_lowest_worker_has_just_crashed() {
     let mut site = Site::new(1);
-    site.stop(&site.workers(1));
+    site.stop(&site.cluster.running_on(1));
     site.reload(0);
     site.cluster.advance(5 * SECOND);
-    site.cluster.exit(site.workers(0)[0]);
-    site.check_newcomer("a crash");
+    site.cluster.exit(site.cluster.running_on(0)[0]);
+    site.check_newcomer();
 }
 
 #[test]
@@ -219,10 +217,8 @@ fn a_second_cluster_forms_on_the_same_seed_machines() {
     site.config.cluster = b"second".into();
     let second = [0, 1, SPARE].map(|machine| site.start(machine, 2)).concat();
     site.cluster.set_flag(second[0], "other");
-    let has_formed = site
-        .cluster
-        .run_until(10 * SECOND, |cluster| second.iter().all(|at| cluster.has_flag(*at, "other")));
-    assert!(has_formed);
+    let has_formed = |it: &Cluster| second.iter().all(|at| it.has_flag(*at, "other"));
+    assert!(site.cluster.run_until(10 * SECOND, has_formed));
     assert!(second.iter().all(|at| !site.cluster.has_flag(*at, "flag")));
 }
 
@@ -233,7 +229,7 @@ fn the_only_seed_finds_its_cluster_soon_after_a_restart_without_a_file() {
         site.cluster.network.records = Some(vec![0]);
         site.reload(1);
         site.cluster.advance(20 * SECOND);
-        site.stop(&site.workers(0));
+        site.stop(&site.cluster.running_on(0));
         site.cluster.advance_randomly(0..20_000, MS);
         site.start(0, 1);
         site.cluster.advance(SECOND);

@@ -11,6 +11,9 @@ use crate::node::simulation::process::{Node, Wait, expect_write};
 use crate::node::simulation::tcp::Cluster;
 use crate::wait::seen::WaitSeen;
 
+/// The number of peers that have confirmed, and the time that this has taken.
+pub(super) type Waited = (Result<usize, Error>, Duration);
+
 impl Cluster {
     pub(super) fn mailbox(&self, at: usize) -> &Mailbox {
         &self.nodes[at].process.as_ref().expect("a running node").mailbox
@@ -61,6 +64,19 @@ impl Cluster {
         self.ending(at, start)
     }
 
+    /// Closes nodes at once, and returns all their warnings.
+    pub(super) fn close_all(&mut self, nodes: &[usize]) -> Vec<String> {
+        nodes.iter().for_each(|at| self.stop(*at));
+        self.wait_closed(nodes)
+    }
+
+    /// Waits for nodes that have started to close, and returns all their warnings.
+    pub(super) fn wait_closed(&mut self, nodes: &[usize]) -> Vec<String> {
+        let are_gone = |cluster: &Cluster| nodes.iter().all(|at| cluster.host(*at).is_none());
+        assert!(self.run_until(60 * SECOND, are_gone), "{nodes:?} do not close");
+        nodes.iter().flat_map(|at| self.ending(*at, Duration::ZERO).1).collect()
+    }
+
     /// Waits for a node that has started to close at the time `start`.
     pub(super) fn ending(&mut self, at: usize, start: Duration) -> (Duration, Vec<String>) {
         self.run_until(60 * SECOND, |cluster| cluster.host(at).is_none());
@@ -75,14 +91,8 @@ impl Cluster {
         expect_write(self.host(at).expect("a running node").shared().set(key, value));
     }
 
-    /// Waits up to `limit` for `seen`, which covers a write of `key`. Returns the number of peers
-    /// that have confirmed, and the time that this has taken.
-    pub(super) fn wait(
-        &mut self,
-        at: usize,
-        (key, seen): (&str, WaitSeen),
-        limit: Duration,
-    ) -> (Result<usize, Error>, Duration) {
+    /// Waits up to `limit` for `seen`, which covers a write of `key`.
+    pub(super) fn wait(&mut self, at: usize, key: &str, seen: WaitSeen, limit: Duration) -> Waited {
         let (start, key) = (self.now, key.to_owned());
         *self.wait_of(at) = Some(Wait { key, seen, result: None });
         self.wake(at);
@@ -124,11 +134,9 @@ impl Cluster {
                 && (!seen.goal().wants_store || has_stored(&self.nodes[*other]))
         };
         let holders = self.running().into_iter().filter(holds).count();
-        assert!(
-            result.iter().all(|said| *said <= holders),
-            "{key}: {result:?}, but {holders} hold it"
-        );
-        let now = self.now;
-        self.wait_of(at).iter_mut().for_each(|wait| wait.result = Some((result.clone(), now)));
+        if let Ok(said) = result {
+            assert!(said <= holders, "{said} have confirmed {key}, but {holders} hold it");
+        }
+        self.wait_of(at).as_mut().expect("a wait").result = Some((result, self.now));
     }
 }

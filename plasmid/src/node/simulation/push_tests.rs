@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::simulation::checks::{SECOND, has_converged};
+use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::cluster::{Happening, SEEDS};
 use crate::node::simulation::tcp::Cluster;
 
@@ -34,7 +34,7 @@ fn write(cluster: &mut Cluster, writers: &[usize], rate: u32, seconds: u32) -> f
 fn check(cluster: &mut Cluster, rate: u32, seconds: u32, hops: u32, copies: f64) {
     let count = cluster.nodes.len();
     let sent = write(cluster, &Vec::from_iter(0..count), rate, seconds);
-    assert!(cluster.run_until(SECOND, has_converged), "{:?}", cluster.problem());
+    cluster.converge(SECOND);
     assert_eq!(cluster.record.latencies.len(), (rate * seconds) as usize * (count - 1));
     let (median, most) = (cluster.latency(50), cluster.latency(99));
     let result = format!("{count} nodes, {rate}/s: {median:?}, 99 % {most:?}, {sent:.2} copies");
@@ -85,7 +85,7 @@ fn a_frozen_node_delays_nobody_in_a_small_cluster() {
     assert!(cluster.latency(100) <= HOP + SLACK, "{:?}", cluster.latency(100));
     assert_eq!(cluster.record.latencies.len(), 15_000 * 8);
     assert!(cluster.record.failed.iter().all(|id| id == b"node-9"), "{:?}", cluster.record.failed);
-    assert!(cluster.run_until(20 * SECOND, has_converged), "{:?}", cluster.problem());
+    cluster.converge(20 * SECOND);
 }
 
 #[test]
@@ -124,7 +124,7 @@ fn a_slow_link_gets_only_the_newest_values() {
     }
     let sent = cluster.bytes_out(&[0]) - before;
     assert!(sent < 5_500_000, "{sent} bytes");
-    assert!(cluster.run_until(SECOND / 2, has_converged), "{:?}", cluster.problem());
+    cluster.converge(SECOND / 2);
 }
 
 /// Lets node 0 write 4,000 shared keys a second, in bursts.
@@ -155,7 +155,7 @@ fn pings_replace_most_rounds_in_a_flood_and_keep_the_connections_open() {
     assert!((idle / 15..idle / 6).contains(&flooded), "{flooded} rounds, and {idle} when idle");
     assert_eq!(Vec::from_iter(cluster.connections.keys().copied()), connections);
     assert!(cluster.record.failed.is_empty(), "{:?}", cluster.record.failed);
-    assert!(cluster.run_until(SECOND, has_converged), "{:?}", cluster.problem());
+    cluster.converge(SECOND);
 }
 
 #[test]

@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use crate::node::seeds::{FIRST_PORT, Seed};
-use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::checks::{SECOND, with_seeds};
 use crate::node::simulation::tcp::Cluster;
 use crate::sys::fake_disk::FakeDisk;
 
 /// Two machines for two nodes each. Node 0 runs, has the key `sale`, and is the seed.
 fn with_old_node() -> Cluster {
-    let mut cluster = Cluster::switched_off(2, 2, 1);
-    cluster.network.records = Some(vec![0]);
+    let mut cluster = Cluster::switched_off(2, 2, 1).seeded_by(&[0]);
     cluster.start(0);
     cluster.advance(SECOND);
     cluster.set_flag(0, "sale");
@@ -67,8 +66,7 @@ fn a_slow_lookup_delays_no_other_seed() {
 
 #[test]
 fn siblings_keep_trying_a_seed_that_starts_later() {
-    let mut cluster = Cluster::switched_off(2, 2, 1);
-    cluster.network.records = Some(vec![0]);
+    let mut cluster = Cluster::switched_off(2, 2, 1).seeded_by(&[0]);
     [2, 3].into_iter().for_each(|at| cluster.start(at));
     cluster.advance(100 * SECOND);
     // The seed knows nobody, so only the siblings can make the contact.
@@ -80,8 +78,7 @@ fn siblings_keep_trying_a_seed_that_starts_later() {
 
 #[test]
 fn a_lone_node_knows_at_once_that_nobody_has_any_state() {
-    let mut cluster = Cluster::switched_off(3, 2, 1);
-    cluster.network.records = Some(vec![0, 1, 2]);
+    let mut cluster = Cluster::switched_off(3, 2, 1).seeded_by(&[0, 1, 2]);
     cluster.start(0);
     cluster.advance(SECOND / 100);
     let progress = cluster.progress(0);
@@ -102,8 +99,7 @@ fn only_a_node_with_shared_keys_stops_waiting_for_a_silent_seed() {
 
 /// Three machines that are all seeds. The last one is off.
 fn with_silent_seed() -> Cluster {
-    let mut cluster = Cluster::switched_off(3, 2, 1);
-    cluster.network.records = Some(vec![0, 1, 2]);
+    let mut cluster = Cluster::switched_off(3, 2, 1).seeded_by(&[0, 1, 2]);
     [4, 5].into_iter().for_each(|at| cluster.power_off(at));
     cluster
 }
@@ -141,8 +137,7 @@ fn siblings_without_keys_are_no_answer_to_each_other() {
 fn a_silent_seed_from_join_makes_no_ready_node_unready() {
     // Either the program has been told, or the node has served a peer for long.
     for is_told in [true, false] {
-        let mut cluster = with_silent_seed();
-        cluster.network.records = Some(vec![0]);
+        let mut cluster = with_silent_seed().seeded_by(&[0]);
         cluster.start(0);
         cluster.advance(SECOND);
         if is_told {
@@ -197,7 +192,7 @@ fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
     cluster.advance(SECOND);
     cluster.network.bandwidth = 8_000;
     cluster.start(5);
-    assert!(cluster.run_until(70 * SECOND, has_converged), "{:?}", cluster.problem());
+    cluster.converge(70 * SECOND);
     cluster.advance(5 * SECOND);
     let stats = cluster.mailbox(5).stats().network;
     assert!((400_000..520_000).contains(&stats.bytes_in), "{} bytes", stats.bytes_in);
@@ -288,8 +283,7 @@ fn a_node_is_loading_from_the_first_bytes_of_a_slow_seed() {
     let mut cluster = with_large_state(1);
     cluster.network.bandwidth = 20_000;
     cluster.start(3);
-    let has_bytes = |it: &Cluster| it.mailbox(3).stats().network.bytes_in > 0;
-    while !has_bytes(&cluster) {
+    while cluster.mailbox(3).stats().network.bytes_in == 0 {
         cluster.advance(SECOND / 1000);
     }
     assert!(cluster.progress(3).is_loading);
@@ -361,8 +355,7 @@ fn a_program_that_repeats_join_gets_ready() {
         cluster.advance(SECOND);
     }
     // The engine has yet to see this call.
-    cluster
-        .mailbox(2)
-        .join(vec![Seed::Address((cluster.network.machines[0].ip, FIRST_PORT).into())]);
+    let address = (cluster.network.machines[0].ip, FIRST_PORT).into();
+    cluster.mailbox(2).join(vec![Seed::Address(address)]);
     assert!(cluster.answer(2).is_some(), "{:?}", cluster.progress(2));
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::node::engine::io::{Event, Setback};
 use crate::node::seeds::Seed;
-use crate::node::simulation::checks::{MS, SECOND, has_converged, with_seeds};
+use crate::node::simulation::checks::{MS, SECOND, with_seeds};
 use crate::node::simulation::cluster::{Happening, Task};
 use crate::node::simulation::tcp::Cluster;
 
@@ -323,7 +323,7 @@ fn damaged_memory_loses_nothing_and_works_again() {
             let at = [0, 1, 2, 3, (newest + cluster.rng.usize(..12)) % memory.len()];
             memory[at[cluster.rng.usize(..5)]].store(cluster.rng.u64(..), Ordering::Relaxed);
         }
-        assert!(cluster.run_until(3 * SECOND, has_converged), "{:?}", cluster.problem());
+        cluster.converge(3 * SECOND);
         assert_eq!(cluster.record.accusations, []);
         assert_eq!(write(&mut cluster, &[0, 1, 2, 3]), (MS, 0));
     });

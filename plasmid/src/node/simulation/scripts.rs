@@ -7,21 +7,18 @@ use plasmid_core::Host;
 use crate::error::Error;
 use crate::node::engine::Purpose;
 use crate::node::simulation::checks::{MS, SECOND};
-use crate::node::simulation::deployment::{
-    Deployment, MACHINES, READY_TIMEOUT, REMEMBERED, VALUE_BYTES,
-};
+use crate::node::simulation::deployment::{Deployment, READY_TIMEOUT, REMEMBERED, VALUE_BYTES};
 use crate::node::simulation::process::expect_write;
 use crate::sys::fake_disk::FakeDisk;
 
 impl Deployment {
     fn new_flag(&self) -> String {
-        format!("flag-{}.", self.steps.len())
+        format!("flag-{}.", self.steps)
     }
 
     /// Boots a machine that has no processes.
     fn free_machine(&mut self) -> usize {
-        let machine = (0..MACHINES).find(|pod| self.processes(*pod).is_empty());
-        let machine = machine.expect("scaling leaves one machine free");
+        let machine = self.free_machines()[0];
         self.boot(machine);
         machine
     }
@@ -67,8 +64,7 @@ impl Deployment {
         let peers = self.cluster.rng.u64(1..self.cluster.running().len() as u64);
         let host = self.cluster.host(at).expect("a running script");
         let seen = host.begin_wait_seen(None, Some(peers)).expect("an open host");
-        let (result, _) = self.cluster.wait(at, (flag, seen), READY_TIMEOUT);
-        self.check(result.err().map(|error| format!("the write was not confirmed: {error}")));
+        self.cluster.wait(at, flag, seen, READY_TIMEOUT).0.expect("a confirmation");
         self.cluster.exit(at);
     }
 
@@ -87,16 +83,14 @@ impl Deployment {
             self.cluster.advance_randomly(0..2_000, MS / 1000);
             self.cut_off(machine);
         }
-        let (time, mut warnings) = self.cluster.ending(at, start);
-        self.check((time > 10 * SECOND).then(|| format!("closing has taken {time:?}")));
-        if !self.has_fault {
-            self.check(warnings.last().cloned());
-        }
+        let (time, warnings) = self.cluster.ending(at, start);
+        assert!(time <= 10 * SECOND, "closing has taken {time:?}");
+        assert!(self.has_fault || warnings.is_empty(), "{warnings:?}");
         // The machine is gone with the script, so nothing that it has sent arrives later.
         self.cluster.power_off(at);
         let is_held = self.cluster.running().into_iter().any(|at| self.cluster.has_flag(at, &flag));
-        if warnings.pop().is_none() {
-            self.check((!is_held).then(|| "a write is lost without a warning".into()));
+        if warnings.is_empty() {
+            assert!(is_held, "a write is lost without a warning");
             self.flags.push(flag);
         }
     }
@@ -116,7 +110,7 @@ impl Deployment {
         self.wait_ready(&[at]);
         self.cluster.write_flag(at, &flag, len);
         let seen = self.cluster.host(at).expect("a visitor").begin_wait_stored(all);
-        let (result, _) = self.cluster.wait(at, (&flag, seen.expect("a host")), READY_TIMEOUT);
+        let (result, _) = self.cluster.wait(at, &flag, seen.expect("a host"), READY_TIMEOUT);
         self.cluster.exit(at);
         let members = self.cluster.running().len();
         let is_right = match &result {
@@ -126,7 +120,7 @@ impl Deployment {
             }
             Err(_) => false,
         };
-        self.check((!is_right).then(|| format!("the command ends with {result:?}")));
+        assert!(is_right, "the command ends with {result:?}");
         self.flags.extend(result.is_ok().then_some(flag));
         self.stop(&[hidden]);
     }
@@ -139,7 +133,7 @@ impl Deployment {
         for pause in [SECOND / 10_000, SECOND] {
             self.cluster.advance(pause);
             let unready = workers.iter().find(|at| !self.cluster.progress(**at).is_settled);
-            self.check(unready.map(|at| format!("node {at} is no longer ready")));
+            assert_eq!(unready, None, "a node is no longer ready");
         }
     }
 
@@ -157,8 +151,7 @@ impl Deployment {
         if self.cluster.rng.bool() {
             self.cluster.close_node(at);
         }
-        let others: Vec<usize> =
-            self.cluster.running().into_iter().filter(|it| *it != at).collect();
+        let others = Vec::from_iter(self.cluster.running().into_iter().filter(|it| *it != at));
         let deleter = self.cluster.rng.choice(others).expect("a worker");
         for key in [dead.clone()].into_iter().chain((0..=REMEMBERED).map(|n| format!("{dead}{n}")))
         {
@@ -174,11 +167,10 @@ impl Deployment {
         }
         self.deleted.push(dead.clone());
         self.converge();
-        self.check((!self.cluster.has_flag(worker, &offline)).then(|| "a write is lost".into()));
+        assert!(self.cluster.has_flag(worker, &offline), "a write is lost");
         let host = self.cluster.host(at).expect("a member");
         let problem = host.read(Host::set_aside_problem).expect("an open host");
-        let is_set_aside = problem.is_some_and(|text| text.contains(&dead));
-        self.check((!is_set_aside).then(|| format!("{dead} is not set aside")));
+        assert!(problem.is_some_and(|text| text.contains(&dead)), "{dead} is not set aside");
         self.flags.push(offline);
         self.stop(&[at]);
     }
@@ -193,13 +185,12 @@ impl Deployment {
         self.cut_off(machine);
         self.cluster.start(at);
         self.cluster.advance(10 * SECOND);
-        let before = self.cluster.answer(at);
+        assert_eq!(self.cluster.answer(at), Some(true));
         for flag in self.flags.clone() {
             self.cluster.set_flag(at, &flag);
         }
         self.cluster.advance(SECOND);
-        let answers = [before, self.cluster.answer(at)];
-        self.check((answers != [Some(true); 2]).then(|| format!("wait_ready gives {answers:?}")));
+        assert_eq!(self.cluster.answer(at), Some(true));
         self.converge();
         self.stop(&[at]);
     }

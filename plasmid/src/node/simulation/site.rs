@@ -7,7 +7,7 @@ use std::time::Duration;
 use plasmid_core::Config;
 
 use crate::node::seeds::{ANY_PORT, FIRST_PORT, Seed};
-use crate::node::simulation::checks::{MS, SECOND, has_converged};
+use crate::node::simulation::checks::{MS, SECOND};
 use crate::node::simulation::tcp::Cluster;
 use crate::sys::fake_disk::FakeDisk;
 
@@ -33,8 +33,7 @@ pub(super) struct Site {
 impl Site {
     /// Starts the workers of the seed machines, and sets a flag.
     pub(super) fn new(seed: u64) -> Self {
-        let mut cluster = Cluster::switched_off(SPARE + 1, 2 * WORKERS, seed);
-        cluster.network.records = Some(SEEDS.into());
+        let cluster = Cluster::switched_off(SPARE + 1, 2 * WORKERS, seed).seeded_by(&SEEDS);
         let config = Config { remembered: REMEMBERED, ..cluster.nodes[0].config.clone() };
         let mut site = Site { cluster, config, dir: None, live: Vec::new(), dead: Vec::new() };
         SEEDS.into_iter().for_each(|machine| drop(site.start(machine, WORKERS)));
@@ -42,10 +41,6 @@ impl Site {
         site.set("flag", 8, None);
         site.check("the first write");
         site
-    }
-
-    pub(super) fn workers(&self, machine: usize) -> Vec<usize> {
-        self.cluster.on_machine(machine).filter(|at| self.cluster.host(*at).is_some()).collect()
     }
 
     /// Starts workers on the first free ports of a machine.
@@ -67,18 +62,14 @@ impl Site {
     }
 
     pub(super) fn stop(&mut self, workers: &[usize]) {
-        let start = self.cluster.now;
-        workers.iter().for_each(|at| self.cluster.stop(*at));
-        for at in workers {
-            assert_eq!(self.cluster.ending(*at, start).1, [""; 0], "worker {at} warns");
-        }
+        assert_eq!(self.cluster.close_all(workers), [""; 0]);
     }
 
     pub(super) fn reload(&mut self, machine: usize) {
-        let old = self.workers(machine);
+        let old = self.cluster.running_on(machine);
         let new = self.start(machine, WORKERS);
         self.cluster.advance(SECOND / 20);
-        new.into_iter().for_each(|at| self.check_keys(at, "its start"));
+        new.into_iter().for_each(|at| self.cluster.check_flags(at, &self.live, &self.dead));
         self.stop(&old);
     }
 
@@ -92,7 +83,7 @@ impl Site {
 
     /// Writes a key on a random worker. It is live unless its TTL is short.
     pub(super) fn set(&mut self, key: &str, len: usize, ttl: Option<Duration>) {
-        let at = self.random_worker();
+        let at = self.cluster.random_running();
         let (shared, value) = (self.cluster.host(at).expect("a worker").shared(), vec![7; len]);
         let written = match ttl {
             Some(ttl) => shared.set_expiring(key, value, ttl),
@@ -104,16 +95,11 @@ impl Site {
     }
 
     pub(super) fn delete(&mut self, key: &str) {
-        let at = self.random_worker();
+        let at = self.cluster.random_running();
         self.cluster.host(at).expect("a worker").shared().delete(key).expect("an open host");
         self.live.retain(|live| live != key);
         self.dead.push(key.into());
         self.deliver(at);
-    }
-
-    fn random_worker(&mut self) -> usize {
-        let running = self.cluster.running();
-        self.cluster.rng.choice(running).expect("a worker")
     }
 
     fn deliver(&mut self, at: usize) {
@@ -123,29 +109,19 @@ impl Site {
 
     /// Checks that all workers are one cluster within seconds, and have the right keys.
     pub(super) fn check(&mut self, step: &str) {
-        self.cluster.run_until(5 * SECOND, has_converged);
-        assert_eq!(self.cluster.problem(), None, "after {step}");
-        self.cluster.running().into_iter().for_each(|at| self.check_keys(at, step));
-    }
-
-    /// The problems that the workers report about their seeds.
-    pub(super) fn seed_problems(&self) -> Vec<String> {
-        let of = |at| self.cluster.mailbox(at).status(|it| it.problems.seeds.clone());
-        self.cluster.running().into_iter().flat_map(|at| of(at).into_values()).collect()
-    }
-
-    fn check_keys(&self, at: usize, step: &str) {
-        let has = |key: &&String| self.cluster.has_flag(at, key);
-        assert_eq!(self.live.iter().find(|key| !has(key)), None, "{at} lacks it after {step}");
-        assert_eq!(self.dead.iter().find(has), None, "{at} has it after {step}");
+        println!("after {step}");
+        self.cluster.converge(5 * SECOND);
+        for at in self.cluster.running() {
+            self.cluster.check_flags(at, &self.live, &self.dead);
+        }
     }
 
     /// Checks that a worker on a new machine finds the cluster, and has all keys when it is ready.
-    pub(super) fn check_newcomer(&mut self, step: &str) {
+    pub(super) fn check_newcomer(&mut self) {
         let new = self.start(SPARE, 1);
         self.cluster.run_until(5 * SECOND, |cluster| cluster.answer(new[0]).is_some());
-        assert_eq!(self.cluster.answer(new[0]), Some(true), "a newcomer after {step}");
-        self.check_keys(new[0], step);
+        assert_eq!(self.cluster.answer(new[0]), Some(true), "a newcomer");
+        self.cluster.check_flags(new[0], &self.live, &self.dead);
         self.stop(&new);
     }
 }

@@ -52,9 +52,7 @@ fn the_first_add_of_a_replacement_sees_all_adds_and_continues_a_share() {
 
 #[test]
 fn workers_that_have_all_ended_lose_no_adds_that_only_a_cut_off_machine_has() {
-    let mut cluster = Cluster::switched_off(3, 2, 1);
-    cluster.network.records = Some(vec![0, 1, 2]);
-    let mut cluster = cluster.settle_with(0..6);
+    let mut cluster = Cluster::switched_off(3, 2, 1).seeded_by(&[0, 1, 2]).settle_with(0..6);
     let add_and_wait = |cluster: &mut Cluster, amount| {
         let total = add(cluster, 3, amount);
         cluster.advance(5 * SECOND);
