@@ -276,10 +276,8 @@ fn the_number_of_followers_fits_the_limit_of_open_files() {
     let agent = Agent::spawn(&mut limited(&[]));
     let json: serde_json::Value = serde_json::from_str(&agent.introduction).expect("JSON");
     assert_eq!(json["max_followers"], 232);
-    assert_eq!(
-        json["follow"],
-        json["page"].as_str().expect("a URL").replace("http", "ws") + "follow"
-    );
+    let page = json["page"].as_str().expect("a URL");
+    assert_eq!(json["follow"], page.replace("http", "ws") + "follow");
 
     let output = limited(&["--max-followers", "233"]).output().expect("the program");
     let error = String::from_utf8_lossy(&output.stderr);

@@ -101,11 +101,8 @@ impl Reply {
         stream.read_to_end(&mut bytes).expect("a whole reply");
         let end = bytes.windows(4).position(|four| four == b"\r\n\r\n").expect("a head");
         let head = String::from_utf8_lossy(&bytes[..end]).into_owned();
-        Reply {
-            status: head[9..12].parse().expect("a status"),
-            head,
-            body: bytes[end + 4..].into(),
-        }
+        let status = head[9..12].parse().expect("a status");
+        Reply { status, head, body: bytes[end + 4..].into() }
     }
 
     pub(crate) fn header(&self, name: &str) -> Option<&str> {

@@ -71,10 +71,8 @@ fn health_waits_for_a_silent_seed_and_does_not_name_it() {
     let (seed, address) = listen();
     let mut agent = Agent::start(&["--seeds", &address]);
     let reply = agent.ask("GET /healthz", &[]);
-    assert_eq!(
-        (reply.status, reply.text()),
-        (503, "The node waits for the state of its cluster.\n")
-    );
+    assert_eq!(reply.status, 503);
+    assert_eq!(reply.text(), "The node waits for the state of its cluster.\n");
 
     // The seed now refuses connections, which shows that there is no cluster to wait for.
     drop(seed);

@@ -84,23 +84,17 @@ fn a_cluster_name_with_stray_characters_is_shown_escaped() {
 #[test]
 fn options_that_are_probably_mistakes_get_a_warning() {
     let (random, password) = (Some("07".repeat(32)), Some("x".repeat(31) + "\n"));
+    let (nowhere, remote) = (Some(""), Some("10.0.0.7"));
     for (cluster, seed, listen, advertise, secret, start) in [
-        ("shop", "10.0.0.7", Some(""), None, &None, Some("`listen` is empty and")),
-        ("shop", "10.0.0.7", Some(""), None, &random, None),
-        ("shop", ":80", Some(""), None, &None, None),
-        (
-            "shop",
-            ":80",
-            Some(""),
-            Some("10.0.0.7"),
-            &None,
-            Some("`advertise` is set, but `listen`"),
-        ),
-        ("shop", ":80", None, Some("10.0.0.7"), &None, Some("`advertise` is set, but this")),
-        ("shop", ":80", Some("localhost:0"), Some("10.0.0.7"), &None, None),
-        ("shop", "fd00::7:7530", Some(""), None, &random, Some("fd00::7:7530 is read as")),
-        ("shop", ":80", Some(""), None, &password, Some("a secret looks like a password")),
-        ("shop ", ":80", Some(""), None, &None, Some("the cluster name")),
+        ("shop", "10.0.0.7", nowhere, None, &None, Some("`listen` is empty and")),
+        ("shop", "10.0.0.7", nowhere, None, &random, None),
+        ("shop", ":80", nowhere, None, &None, None),
+        ("shop", ":80", nowhere, remote, &None, Some("`advertise` is set, but `listen`")),
+        ("shop", ":80", None, remote, &None, Some("`advertise` is set, but this")),
+        ("shop", ":80", Some("localhost:0"), remote, &None, None),
+        ("shop", "fd00::7:7530", nowhere, None, &random, Some("fd00::7:7530 is read as")),
+        ("shop", ":80", nowhere, None, &password, Some("a secret looks like a password")),
+        ("shop ", ":80", nowhere, None, &None, Some("the cluster name")),
     ] {
         let secrets = secret.iter().map(|text| Secret::new(text).expect("a secret")).collect();
         let config = Config { cluster: cluster.into(), secrets, ..Config::default() };

@@ -87,9 +87,8 @@ fn clusters_in_one_directory_stay_apart() {
     let disk = FakeDisk::default();
     Worker::start(&disk, 1).set("sale", 2);
     let config = Config { cluster: "blog".into(), ..Config::default() };
-    assert!(
-        Worker::start_in(Arc::new(disk.clone()), Path::new("/data"), 2, config).keys().is_empty()
-    );
+    let stranger = Worker::start_in(Arc::new(disk.clone()), Path::new("/data"), 2, config);
+    assert!(stranger.keys().is_empty());
     assert_eq!(Worker::start(&disk, 3).keys().len(), 1);
 }
 
@@ -216,22 +215,18 @@ fn a_copy_is_whole_however_long_ago_its_files_were_listed() {
         let listed = Vec::from_iter(disk.backup().into_iter().map(|file| file.path));
         for id in 3..40 {
             // A successor starts before or after the end of a worker.
-            let ended = rng.bool().then(|| workers.remove(0));
-            let ended = if rng.bool() {
-                ended
-            } else {
-                drop(ended);
-                None
-            };
+            let mut ended = rng.bool().then(|| workers.remove(0));
+            if !rng.bool() {
+                ended = None;
+            }
             workers.resize_with(2, || Worker::start(&disk, id));
             drop(ended);
             workers.iter().for_each(|worker| worker.set("page", 100_000 + id as usize));
             workers.iter().for_each(|worker| drop(worker.maintain()));
             let copy = FakeDisk::default();
-            disk.backup()
-                .iter()
-                .filter(|it| listed.contains(&it.path))
-                .for_each(|it| copy.restore(it));
+            for file in disk.backup().iter().filter(|it| listed.contains(&it.path)) {
+                copy.restore(file);
+            }
             assert!(Worker::start(&copy, id).keys() == workers[1].keys(), "step {id}");
         }
     }
