@@ -23,25 +23,40 @@ pub(crate) fn datagram_round(initiator: &Host, responder: &Host, max: usize) -> 
     Ok(())
 }
 
-/// Moves up to `max` bytes in each direction. Returns whether there were any.
-pub(crate) fn pass(
-    stream: &mut Stream,
-    exchange: &mut Exchange,
-    max: usize,
-) -> Result<bool, Error> {
-    let request = stream.transmit(max)?;
-    exchange.receive(&request)?;
-    let answer = exchange.transmit(max)?;
-    stream.receive(&answer)?;
-    Ok(!request.is_empty() || !answer.is_empty())
+/// The two ends of a stream in memory.
+pub(crate) struct Connection {
+    pub(crate) stream: Stream,
+    pub(crate) exchange: Exchange,
+}
+
+impl Connection {
+    pub(crate) fn new(initiator: &Host, responder: &Host, mode: Mode) -> Self {
+        let stream = initiator.create_stream(Rounds::Many, mode).expect("an open host");
+        Connection { stream, exchange: responder.exchange(Rounds::Many).expect("an open host") }
+    }
+
+    /// Moves up to `max` bytes in each direction. Returns whether there were any.
+    pub(crate) fn pass(&mut self, max: usize) -> Result<bool, Error> {
+        let request = self.stream.transmit(max)?;
+        self.exchange.receive(&request)?;
+        let answer = self.exchange.transmit(max)?;
+        self.stream.receive(&answer)?;
+        Ok(!request.is_empty() || !answer.is_empty())
+    }
+
+    /// Runs a complete round.
+    pub(crate) fn gossip(&mut self) {
+        self.stream.gossip();
+        while self.pass(usize::MAX).expect("valid bytes") {}
+    }
 }
 
 /// Runs a round on a new stream, in pieces of at most `max` bytes.
 pub(crate) fn stream_round(initiator: &Host, responder: &Host, max: usize) -> Result<(), Error> {
-    let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull)?;
-    let mut exchange = responder.exchange(Rounds::One)?;
-    while !(stream.is_finished() && exchange.is_finished()) {
-        pass(&mut stream, &mut exchange, max)?;
+    let stream = initiator.create_stream(Rounds::One, Mode::PushPull)?;
+    let mut connection = Connection { stream, exchange: responder.exchange(Rounds::One)? };
+    while !(connection.stream.is_finished() && connection.exchange.is_finished()) {
+        connection.pass(max)?;
     }
     Ok(())
 }

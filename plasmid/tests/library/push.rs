@@ -1,16 +1,14 @@
 //! Tests of pushes with the thread-safe host: files, `wait_seen`, and concurrent writes.
 
 use std::cell::RefCell;
-use std::io;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Mutex, MutexGuard};
-use std::thread;
+use std::{fs, io, thread};
 
 use plasmid::{
-    Compression, Config, Disk, DurableState, Error, Exchange, Host, Mode, Rounds, Stream,
+    Compression, Config, Disk, DurableState, Error, Exchange, FileDisk, Host, Mode, Stream,
 };
 
-use crate::helpers::{TIMEOUT, host, is_seen};
+use crate::helpers::{Connection, TIMEOUT, host, is_seen, new_path};
 
 /// An in-memory stream with pushes between a writer and a reader.
 struct Link {
@@ -23,8 +21,7 @@ impl Link {
     /// Connects two hosts, and runs the first round.
     fn new(writer: &Host, reader: &Host, writer_initiates: bool) -> Self {
         let (a, b) = if writer_initiates { (writer, reader) } else { (reader, writer) };
-        let mut stream = a.create_stream(Rounds::Many, Mode::PushPull).expect("an open host");
-        let mut exchange = b.exchange(Rounds::Many).expect("an open host");
+        let Connection { mut stream, mut exchange } = Connection::new(a, b, Mode::PushPull);
         stream.enable_push().and(exchange.enable_push()).expect("open hosts");
         let mut link = Link { stream, exchange, writer_initiates };
         link.round();
@@ -57,63 +54,43 @@ impl Link {
     }
 }
 
-/// A disk in memory. Clones refer to the same file.
-#[derive(Clone, Debug, Default)]
-struct MemoryDisk(Arc<Mutex<Files>>);
-
-#[derive(Debug, Default)]
-struct Files {
-    current: Option<Vec<u8>>,
-    /// The file that will replace the current one.
-    next: Option<Vec<u8>>,
-    /// If set, the next sync reports its start, and waits for its result.
-    gate: Option<(Sender<()>, Receiver<io::Result<()>>)>,
+/// A real file. For each gate that it gets, one sync reports its start and waits for its result.
+#[derive(Debug)]
+struct GatedDisk {
+    file: FileDisk,
+    gates: Receiver<(Sender<()>, Receiver<io::Result<()>>)>,
 }
 
-impl MemoryDisk {
-    fn files(&self) -> MutexGuard<'_, Files> {
-        self.0.lock().expect("no thread has panicked")
-    }
-
-    fn open(&self) -> Host {
-        Host::open("writer", Config::default(), DurableState::on(self.clone())).expect("a file")
-    }
-}
-
-impl Disk for MemoryDisk {
+impl Disk for GatedDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
-        Ok(self.files().current.clone())
+        self.file.read()
     }
 
     fn create(&mut self) -> io::Result<()> {
-        self.files().next = Some(Vec::new());
-        Ok(())
+        self.file.create()
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        let Files { current, next, .. } = &mut *self.files();
-        let file = next.as_mut().or(current.as_mut()).ok_or(io::ErrorKind::NotFound)?;
-        let range = at as usize..at as usize + bytes.len();
-        file.resize(file.len().max(range.end), 0);
-        file[range].copy_from_slice(bytes);
-        Ok(())
+        self.file.write(at, bytes)
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        let Some((started, result)) = self.files().gate.take() else { return Ok(()) };
+        let Ok((started, result)) = self.gates.try_recv() else { return self.file.sync() };
         started.send(()).expect("the test waits");
         result.recv_timeout(TIMEOUT).expect("the test sends a result")
     }
 
     fn replace(&mut self) -> io::Result<()> {
-        let mut files = self.files();
-        files.current = files.next.take();
-        Ok(())
+        self.file.replace()
     }
 
     fn sync_place(&mut self) -> io::Result<()> {
-        Ok(())
+        self.file.sync_place()
     }
+}
+
+fn open_writer(state: DurableState) -> Host {
+    Host::open("writer", Config::default(), state).expect("a file")
 }
 
 /// Sets the own or the shared key `k`.
@@ -133,11 +110,12 @@ const CASES: [(bool, bool); 4] = [(false, false), (false, true), (true, false), 
 fn a_durable_write_is_pushed_only_after_it_is_on_the_disk() {
     for (writer_initiates, is_shared) in CASES {
         for is_stored in [true, false] {
-            let (disk, reader) = (MemoryDisk::default(), host("reader"));
-            let writer = disk.open();
+            let ((next_sync, gates), reader) = (channel(), host("reader"));
+            let file = FileDisk::open(&new_path("gated")).expect("a free file");
+            let writer = open_writer(DurableState::on(GatedDisk { file, gates }));
             let mut link = Link::new(&writer, &reader, writer_initiates);
             let ((started, has_started), (finish, result)) = (channel(), channel());
-            disk.files().gate = Some((started, result));
+            next_sync.send((started, result)).expect("an open disk");
             thread::scope(|scope| {
                 let writing = scope.spawn(|| write(&writer, is_shared));
                 has_started.recv_timeout(TIMEOUT).expect("a sync");
@@ -156,9 +134,9 @@ fn a_durable_write_is_pushed_only_after_it_is_on_the_disk() {
 #[test]
 fn a_durable_host_that_restarts_after_pushing_reports_no_conflict() {
     for (writer_initiates, is_closed) in CASES {
-        let (mut disk, reader, mut generation) = (MemoryDisk::default(), host("reader"), None);
+        let (path, reader, mut generation) = (new_path("restart"), host("reader"), None);
         for start in 0..3u8 {
-            let writer = disk.open();
+            let writer = open_writer(DurableState::new(&path));
             let mut link = Link::new(&writer, &reader, writer_initiates);
             for n in 0..3 {
                 writer.set("k", [start, n]).expect("the disk works");
@@ -174,8 +152,9 @@ fn a_durable_host_that_restarts_after_pushing_reports_no_conflict() {
                 writer.close().expect("the disk works");
             }
             // The next process gets the file as it is now, as after a kill.
-            let current = disk.files().current.clone();
-            disk = MemoryDisk(Arc::new(Mutex::new(Files { current, ..Files::default() })));
+            let bytes = fs::read(&path).expect("a file");
+            drop((writer, link));
+            fs::write(&path, bytes).expect("a file");
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Tests of the host's lock: fairness, non-blocking calls and poisoning.
 
 use std::hint::spin_loop;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Barrier;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -85,11 +86,8 @@ fn try_calls_return_their_closure_instead_of_blocking() {
 #[test]
 fn a_host_refuses_every_call_after_a_panic_in_a_change() {
     let host = host();
-    let other = host.clone();
-    let panicked = thread::spawn(move || {
-        other.change::<()>(|_| panic!("intentional panic")).expect("the panic propagates")
-    });
-    panicked.join().expect_err("the thread has panicked");
+    let work = || host.change::<()>(|_| panic!("intentional panic"));
+    catch_unwind(AssertUnwindSafe(work)).expect_err("the panic propagates");
     assert_eq!(host.get("k"), Err(Error::Panicked));
     assert_eq!(host.set("k", "v"), Err(Error::Panicked));
     assert_eq!(host.tick(), Err(Error::Panicked));
@@ -105,10 +103,7 @@ fn a_host_refuses_every_call_after_a_panic_in_a_change() {
 #[test]
 fn a_panic_in_a_read_does_no_harm() {
     let host = host();
-    let other = host.clone();
-    let panicked = thread::spawn(move || {
-        other.read::<()>(|_| panic!("intentional panic")).expect("the panic propagates")
-    });
-    panicked.join().expect_err("the thread has panicked");
+    let work = || host.read::<()>(|_| panic!("intentional panic"));
+    catch_unwind(AssertUnwindSafe(work)).expect_err("the panic propagates");
     assert_eq!(host.set("k", "w"), Ok(2));
 }

@@ -3,33 +3,9 @@
 use std::thread;
 use std::time::Duration;
 
-use plasmid::{Error, Exchange, Host, Mode, Rounds, Stream, WaitSeen};
+use plasmid::{Error, Mode, WaitSeen};
 
-use crate::helpers::{TIMEOUT, host, is_seen, pass};
-
-/// An in-memory stream between two hosts, for any number of rounds.
-struct Connection {
-    stream: Stream,
-    exchange: Exchange,
-}
-
-impl Connection {
-    fn new(initiator: &Host, responder: &Host, mode: Mode) -> Self {
-        let stream = initiator.create_stream(Rounds::Many, mode).expect("an open host");
-        Connection { stream, exchange: responder.exchange(Rounds::Many).expect("an open host") }
-    }
-
-    /// Transfers up to `max` bytes in each direction. Returns whether there were any.
-    fn pass(&mut self, max: usize) -> bool {
-        pass(&mut self.stream, &mut self.exchange, max).expect("valid bytes")
-    }
-
-    /// Runs a complete round.
-    fn gossip(&mut self) {
-        self.stream.gossip();
-        while self.pass(usize::MAX) {}
-    }
-}
+use crate::helpers::{Connection, TIMEOUT, host, is_seen};
 
 fn text(waiting: &WaitSeen) -> String {
     waiting.timed_out().expect("a host").to_string()
@@ -85,7 +61,7 @@ fn a_peer_that_confirms_has_everything() {
                     waits.push((a.begin_wait_seen(None, Some(1)).expect("a pipe"), held));
                 }
                 4 => connection.stream.gossip(),
-                _ => _ = connection.pass(random as usize % 100_000),
+                _ => _ = connection.pass(random as usize % 100_000).expect("valid bytes"),
             }
             waits.retain(|(waiting, (own, shared))| {
                 let is_seen = is_seen(waiting);
@@ -134,8 +110,7 @@ fn a_peer_confirms_the_last_message_with_its_next_one() {
 fn three_hosts_are_enough_and_one_is_needed() {
     let a = host("a");
     let peers = ["b", "c", "d", "e"].map(host);
-    let mut connections: Vec<_> =
-        peers.iter().map(|peer| Connection::new(peer, &a, Mode::PushPull)).collect();
+    let mut connections = peers.each_ref().map(|peer| Connection::new(peer, &a, Mode::PushPull));
     a.set("k", "v").expect("within the limits");
 
     let alone = a.begin_wait_seen(None, None).expect("a pipe");

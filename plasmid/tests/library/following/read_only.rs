@@ -1,13 +1,12 @@
 //! Ordinary hosts as the followers of a read-only exchange.
 
-use plasmid::{Error, Exchange, Host, Mode, Rounds, Stream};
+use plasmid::{Error, Host, Mode, Rounds};
 
-use crate::helpers::{host, is_seen, pass};
+use crate::helpers::{Connection, host, is_seen};
 
-/// Moves bytes until neither end has more to say.
-fn drain(stream: &mut Stream, exchange: &mut Exchange) -> Result<(), Error> {
-    while pass(stream, exchange, usize::MAX)? {}
-    Ok(())
+fn follow(follower: &Host, server: &Host, rounds: Rounds) -> Result<Connection, Error> {
+    let stream = follower.create_stream(rounds, Mode::PushPull)?;
+    Ok(Connection { stream, exchange: server.read_only_exchange(rounds)? })
 }
 
 fn is_unchanged(server: &Host, generation: u64) -> Result<bool, Error> {
@@ -27,20 +26,16 @@ fn a_follower_reads_everything_and_writes_nothing() -> Result<(), Error> {
             server.set(number.to_string(), [7; 200])?;
             tab.shared().set(number.to_string(), [8; 200])?;
         }
-        let mut stream = tab.create_stream(Rounds::Many, Mode::PushPull)?;
-        let mut exchange = server.read_only_exchange(Rounds::Many)?;
-        stream.enable_push()?;
-        exchange.enable_push()?;
-        for _ in 0..2 {
-            stream.gossip();
-            drain(&mut stream, &mut exchange)?;
-        }
+        let mut link = follow(&tab, &server, Rounds::Many)?;
+        link.stream.enable_push()?;
+        link.exchange.enable_push()?;
+        (0..2).for_each(|_| link.gossip());
         tab.set("own", "value")?;
         server.set("pushed", "yes")?;
-        assert_eq!(stream.transmit(usize::MAX)?, b"", "the follower knows that it only pulls");
-        drain(&mut stream, &mut exchange)?;
+        assert_eq!(link.stream.transmit(usize::MAX)?, b"", "the follower knows that it only pulls");
+        while link.pass(usize::MAX)? {}
 
-        assert_eq!(stream.rounds(), 2);
+        assert_eq!(link.stream.rounds(), 2);
         assert_eq!(tab.view()?.participant(b"server").map(|copy| copy.len()), Some(keys + 1));
         assert!(is_unchanged(&server, generation)?);
     }
@@ -57,12 +52,8 @@ fn neither_end_counts_the_other_as_a_holder() -> Result<(), Error> {
         server.begin_wait_seen(None, Some(1))?,
         tab.begin_wait_seen(None, Some(1))?,
     ];
-    let mut stream = tab.create_stream(Rounds::Many, Mode::PushPull)?;
-    let mut exchange = server.read_only_exchange(Rounds::Many)?;
-    for _ in 0..3 {
-        stream.gossip();
-        drain(&mut stream, &mut exchange)?;
-    }
+    let mut link = follow(&tab, &server, Rounds::Many)?;
+    (0..3).for_each(|_| link.gossip());
     assert_eq!(tab.get_from("server", "a")?, Some(b"1".to_vec()));
     assert!(!waits.iter().any(is_seen));
     Ok(())
@@ -74,8 +65,7 @@ fn a_follower_with_the_id_of_the_host_is_refused_without_a_conflict() -> Result<
     let generation = server.view()?.generation();
     twin.change(|twin| twin.renew())??;
     twin.set("a", "1")?;
-    let mut stream = twin.create_stream(Rounds::One, Mode::PushPull)?;
-    let error = drain(&mut stream, &mut server.read_only_exchange(Rounds::One)?).expect_err("twin");
+    let error = follow(&twin, &server, Rounds::One)?.pass(usize::MAX).expect_err("twin");
     assert!(error.to_string().contains("same id"), "{error}");
     assert!(is_unchanged(&server, generation)?);
     Ok(())

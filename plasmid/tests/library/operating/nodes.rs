@@ -57,7 +57,7 @@ fn a_write_that_races_with_close_arrives_or_fails() -> Result<(), Error> {
 }
 
 #[test]
-fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> {
+fn a_node_with_a_file_keeps_its_id_and_until_it_leaves_also_its_map() -> Result<(), Error> {
     let path = new_path("file");
     let open = || builder("file").path(&path).start();
     let other = builder("file").id("other").start()?;
@@ -73,24 +73,14 @@ fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> 
     let node = open()?;
     assert_eq!(node.host().read(|host| host.id().to_vec())?, id);
     assert_eq!(node.host().get("color")?.as_deref(), Some(&b"red"[..]));
-    Ok(())
-}
-
-#[test]
-fn a_node_that_has_left_rejoins_from_its_file() -> Result<(), Error> {
-    let path = new_path("rejoin");
-    let open = || builder("rejoin").id("a").path(&path).start();
-    let witness = builder("rejoin").id("witness").start()?;
-    let node = open()?;
-    node.host().set("color", "red")?;
     node.wait_joined(TIMEOUT)?;
     node.leave(TIMEOUT)?;
     drop(node);
 
-    let node = open()?;
+    let node = builder("file").id(&id).path(&path).start()?;
     assert_eq!(node.host().get("color")?, None);
     node.host().set("size", "9")?;
-    wait_until(|| matches!(witness.host().get_from("a", "size"), Ok(Some(_))));
+    wait_until(|| matches!(other.host().get_from(&id, "size"), Ok(Some(_))));
     Ok(())
 }
 
@@ -161,23 +151,15 @@ fn a_node_reports_why_it_refuses_a_connection() -> Result<(), Error> {
     let (secret, other) = (new_secret()?, new_secret()?);
     let sealed = undiscoverable("called", Some(&secret), &[])?;
     let open = undiscoverable("called", None, &[])?;
+    let foreign = "a node on this machine connected, but it belongs to another cluster: if it \
+                   should join, give it the cluster name of this node";
+    let missing = "a node on this machine connected, but it has no secret: if it should join, \
+                   give it the secret of this node";
     let unknown = "a node on this machine connected, but with a secret that this node does not \
                    have: if it should join, give both the same secret";
     for (server, cluster, secret, text) in [
-        (
-            &sealed,
-            "others",
-            Some(&secret),
-            "a node on this machine connected, but it belongs to another cluster: if it should \
-             join, give it the cluster name of this node",
-        ),
-        (
-            &sealed,
-            "called",
-            None,
-            "a node on this machine connected, but it has no secret: if it should join, give it \
-             the secret of this node",
-        ),
+        (&sealed, "others", Some(&secret), foreign),
+        (&sealed, "called", None, missing),
         (&sealed, "called", Some(&other), unknown),
         (&open, "called", Some(&secret), unknown),
     ] {

@@ -32,7 +32,8 @@ fn visitors_read_and_write_but_leave_nothing_behind() -> Result<(), Error> {
 #[test]
 fn a_visitor_gets_changes_but_does_not_count_as_a_peer() -> Result<(), Error> {
     let node = ready(builder("no-peer"))?;
-    let visitor = ready(builder("no-peer").visitor())?;
+    let visitor = ready(builder("no-peer").id("ignored").visitor())?;
+    assert!(visitor.addresses().is_empty());
     let version = node.host().set("load", "1")?;
     node.host().shared().set("sale", "on")?;
     wait_until(|| has_shared(&visitor, "sale", "on"));
@@ -65,7 +66,9 @@ fn a_visitor_brings_no_old_keys_into_a_new_cluster() -> Result<(), Error> {
     visitor.join(&[new.addresses()[0].to_string()])?;
     visitor.host().shared().set("own", "write")?;
     visitor.host().wait_seen(None, None, TIMEOUT)?;
+    visitor.close()?;
     assert!(has_shared(&new, "own", "write"));
+    assert_eq!(new.host().read(|host| host.acked_by(0))?, 0);
     assert_eq!((new.host().shared().get("mode")?, new.host().view()?.count()), (None, 1));
     Ok(())
 }
