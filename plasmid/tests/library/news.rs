@@ -126,29 +126,6 @@ fn a_reader_that_waits_misses_nothing() {
 }
 
 #[test]
-fn a_reader_gets_the_last_changes_of_a_closed_host() {
-    let host = host("a");
-    let (news, mut cursor) = (host.news().expect("a pipe"), None);
-    thread::scope(|scope| {
-        let reader = scope.spawn(|| {
-            let mut count = 0;
-            loop {
-                match news.wait(None) {
-                    Ok(true) => count += read(&host, &mut cursor),
-                    end => return (end, count),
-                }
-            }
-        });
-        host.set("k", "v").expect("within the limits");
-        host.close().expect("a host");
-        // The two changes are the host's `Join` and the `Set`.
-        assert_eq!(reader.join().expect("the reader ends"), (Err(Error::Closed), 2));
-    });
-    let late = host.news().expect("a pipe");
-    assert_eq!((late.wait(None), late.wait(None)), (Ok(true), Err(Error::Closed)));
-}
-
-#[test]
 fn a_task_is_woken_once_for_each_signal() {
     struct Count(AtomicUsize);
     impl Wake for Count {
@@ -175,6 +152,9 @@ fn a_task_is_woken_once_for_each_signal() {
     host.close().expect("no file");
     assert_eq!((wakeups(), poll()), (1, Poll::Ready(Ok(()))));
     assert_eq!(poll(), Poll::Ready(Err(Error::Closed)));
+    assert_eq!(read(&host, &mut cursor), 1, "the last change stays readable");
+    let late = host.news().expect("a pipe");
+    assert_eq!((late.wait(None), late.wait(None)), (Ok(true), Err(Error::Closed)));
 }
 
 #[cfg(unix)]

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use plasmid::{Error, Node, NodeOptions, Secret, new_secret};
 
 use crate::helpers::{TIMEOUT, new_path};
-use crate::operating::helpers::{builder, has_problem, has_shared, wait_until};
+use crate::operating::helpers::{builder, has_shared, wait_until};
 
 #[test]
 fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
@@ -205,22 +205,6 @@ fn nodes_with_the_same_id_report_the_conflict() -> Result<(), Error> {
     let hidden = || builder("hidden").id("a").listen("").start();
     let pair = [hidden()?, hidden()?];
     wait_until(|| pair.iter().any(|node| has_event(node, text)));
-    Ok(())
-}
-
-#[test]
-fn a_node_starts_without_its_seeds_and_joins_later() -> Result<(), Error> {
-    let (first, second) = (free_port().to_string(), free_port().to_string());
-    let early = builder("later").listen(&first).seeds([&second]).start()?;
-    early.host().shared().set("flag", "on")?;
-    wait_until(|| has_problem(&early, "refuses connections"));
-    let late = builder("later").listen(&second).start()?;
-    wait_until(|| has_shared(&late, "flag", "on"));
-
-    let guest = undiscoverable("guest", None, &[])?;
-    assert!(matches!(guest.join(&["no address"]), Err(Error::Address(_))));
-    guest.join(&[&first])?;
-    assert!(matches!(guest.wait_joined(Duration::from_secs(1)), Err(Error::TimedOut(_))));
     Ok(())
 }
 

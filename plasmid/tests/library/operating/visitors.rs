@@ -8,28 +8,6 @@ use crate::helpers::TIMEOUT;
 use crate::operating::helpers::{builder, has_shared, ready, wait_until};
 
 #[test]
-fn visitors_read_and_write_but_leave_nothing_behind() -> Result<(), Error> {
-    let nodes = [ready(builder("visits").id("a"))?, ready(builder("visits").id("b"))?];
-    nodes[0].host().shared().set("count", "0")?;
-    nodes[0].host().wait_seen(None, None, TIMEOUT)?;
-    for count in 0..20 {
-        let visitor = ready(builder("visits").id("ignored").visitor())?;
-        assert!(
-            visitor.addresses().is_empty() && has_shared(&visitor, "count", &count.to_string())
-        );
-        visitor.host().shared().set("count", (count + 1).to_string())?;
-        visitor.host().wait_seen(None, None, TIMEOUT)?;
-        visitor.close()?;
-        assert!(nodes.iter().all(|node| has_shared(node, "count", &(count + 1).to_string())));
-    }
-    for node in &nodes {
-        assert_eq!(node.host().view()?.count(), 2);
-        assert_eq!(node.host().read(|host| host.acked_by(0))?, 1);
-    }
-    Ok(())
-}
-
-#[test]
 fn a_visitor_gets_changes_but_does_not_count_as_a_peer() -> Result<(), Error> {
     let node = ready(builder("no-peer"))?;
     let visitor = ready(builder("no-peer").id("ignored").visitor())?;
