@@ -1,13 +1,10 @@
-"""Joins the bridges br0 and br1 by a line with a delay. Not every kernel has netem.
-
-Usage: line.py SECONDS. It prints an empty line when it is ready.
-"""
+"""Joins the bridges br0 and br1 by a line with a delay. Not every kernel has netem."""
 
 import fcntl
+import multiprocessing
 import os
 import queue
 import struct
-import sys
 import threading
 import time
 
@@ -38,7 +35,8 @@ def carry(source: int, target: int, delay: float) -> None:
         os.write(target, frame)
 
 
-ends = end(0), end(1)
-print(flush=True)
-source, target = ends if os.fork() else reversed(ends)
-carry(source, target, float(sys.argv[1]))
+def start(delay: float) -> None:
+    """Start a process for each direction."""
+    near, far, forks = end(0), end(1), multiprocessing.get_context("fork")
+    forks.Process(target=carry, args=[near, far, delay], daemon=True).start()
+    forks.Process(target=carry, args=[far, near, delay], daemon=True).start()

@@ -15,7 +15,7 @@ class Machine:
         self.holder = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.holder.stdout is not None
         self.holder.stdout.readline()
-        self.number, self.name, self.link, self.members = number, f"m{number}", f"v{number}", 0
+        self.number, self.name, self.link = number, f"m{number}", f"{bridge}v{number}"
         self.mac, self.pid = f"02:00:00:00:00:{number:02x}", self.holder.pid
         self.enter = ["nsenter", "--net", "--uts", "--target", str(self.pid)]
         peer = f"eth0 address {self.mac} netns {self.pid}"

@@ -1,22 +1,21 @@
 """Measures messages beside the pub/sub of Redis. See README.md.
 
-Usage: pubsub.py PROGRAM [delivery] [burst] [flood], in a network namespace. The program is built
-from peers/c/messages.c.
+The program is built from peers/c/messages.c, and harness.py has the usage.
 """
 
+import itertools
 import multiprocessing
 import os
 import signal
 import statistics
 import subprocess
-import sys
 import time
 from collections.abc import Iterator
 from multiprocessing.synchronize import Barrier
-from pathlib import Path
 from typing import Any
 
 import redis
+from harness import PROGRAM, main, part, resident_mb, row, start_redis
 
 import plasmid
 
@@ -27,7 +26,7 @@ forks = multiprocessing.get_context("fork")
 
 def in_c(system: str, *numbers: int) -> list[float]:
     """Return the median delay in ms, the whole time in s, and the number of missing messages."""
-    output = subprocess.check_output([sys.argv[1], system, *map(str, numbers)])
+    output = subprocess.check_output([PROGRAM, system, *map(str, numbers)])
     return [float(word) for word in output.split()]
 
 
@@ -77,31 +76,27 @@ def in_python(system: str) -> list[float]:
     return [0, seconds, lost]
 
 
-def delivery() -> None:
-    print("\n| processes | bytes | a second | ours, ms | Redis | ratio |\n" + "|---" * 6 + "|")
-    for processes in 2, 10, 50:
-        for size, rate in (100, 200), (100, 2000), (10_000, 200), (100_000, 50):
-            case = processes - 1, size, rate, rate
-            ours, peer = (in_c(system, *case)[0] for system in ("plasmid", "redis"))
-            cells = f"{ours:.3f} | {peer:.3f} | {ours / peer:.2f}"
-            print(f"| {processes} | {size} | {rate} | {cells} |", flush=True)
+@part("processes | bytes | a second | ours, ms | Redis | ratio", [[2], [10], [50]])
+def delivery(processes: int) -> None:
+    start_redis()
+    for size, rate in (100, 200), (100, 2000), (10_000, 200), (100_000, 50):
+        case = processes - 1, size, rate, rate
+        ours, peer = (in_c(system, *case)[0] for system in ("plasmid", "redis"))
+        row(processes, size, rate, ours, peer, ours / peer)
 
 
-def burst() -> None:
-    print("\n| language | system | seconds | missing |\n" + "|---" * 4 + "|")
-    for language in "C", "Python":
-        for system in "plasmid", "redis", "pipeline":
-            runs = [
-                in_c(system, READERS, len(VALUE), 0, BURST)
-                if language == "C"
-                else in_python(system)
-                for _ in range(1 if system == "redis" else 5)
-            ]
-            seconds, missing = (
-                statistics.median(run[1] for run in runs),
-                max(run[2] for run in runs),
-            )
-            print(f"| {language} | {system} | {seconds:.2f} | {missing:.0f} |", flush=True)
+@part(
+    "language | system | seconds | missing",
+    itertools.product(["C", "Python"], ["plasmid", "redis", "pipeline"]),
+)
+def burst(language: str, system: str) -> None:
+    start_redis()
+    runs = [
+        in_c(system, READERS, len(VALUE), 0, BURST) if language == "C" else in_python(system)
+        for _ in range(1 if system == "redis" else 5)
+    ]
+    _, seconds, missing = zip(*runs, strict=True)
+    row(language, system, statistics.median(seconds), int(max(missing)))
 
 
 def never_read(barrier: Barrier) -> None:
@@ -110,13 +105,8 @@ def never_read(barrier: Barrier) -> None:
         signal.pause()
 
 
-def resident(pid: int) -> str:
-    pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
-    return f"{pages * os.sysconf('SC_PAGE_SIZE') / 1e6:.0f}"
-
-
+@part("seconds | sent | sender, MB | stuck reader | stopped one")
 def flood() -> None:
-    print("\n| seconds | sent | sender, MB | stuck reader | stopped one |\n" + "|---" * 5 + "|")
     barrier = forks.Barrier(3)
     readers = [forks.Process(target=never_read, args=[barrier]) for _ in range(2)]
     for reader in readers:
@@ -130,16 +120,9 @@ def flood() -> None:
             while time.monotonic() < began + seconds:
                 node.broadcast("t", VALUE)
                 sent += 1
-            print(f"| {seconds} | {sent} | {' | '.join(map(resident, pids))} |", flush=True)
+            row(seconds, sent, *map(resident_mb, pids))
         for reader in readers:
             reader.kill()
 
 
-with subprocess.Popen(["redis-server", "--save", ""], stdout=subprocess.DEVNULL) as server:
-    try:
-        time.sleep(0.5)
-        for part in delivery, burst, flood:
-            if part.__name__ in sys.argv[2:] or len(sys.argv) == 2:
-                part()
-    finally:
-        server.kill()
+main()

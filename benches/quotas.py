@@ -1,11 +1,9 @@
 """Measures totals beside the INCR of Redis. See README.md.
 
-Usage: quotas.py PROGRAM [adds] [hits] [excess] [hot] [quota] [recycling], in a network
-namespace. The program is built from peers/c/totals.c.
+The program is built from peers/c/totals.c, and harness.py has the usage.
 """
 
 import bisect
-import contextlib
 import ctypes
 import itertools
 import logging
@@ -16,14 +14,15 @@ import random
 import signal
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from multiprocessing.synchronize import Barrier
 from pathlib import Path
 from typing import Any
 
+import line
+from harness import PROGRAM, main, network, part, resident_mb, row, start_redis
 from limits.storage import storage_from_string
 from limits.strategies import STRATEGIES
 from limits.util import parse
@@ -40,15 +39,6 @@ CLONE_NEWNET, CLONE_NEWUTS = 0x40000000, 0x04000000
 # The last worker of each run warns that it loses its totals.
 logging.getLogger("plasmid").setLevel(logging.ERROR)
 forks = multiprocessing.get_context("fork")
-
-
-def table(*columns: str) -> None:
-    print(f"\n| {' | '.join(columns)} |\n" + "|---" * len(columns) + "|")
-
-
-def row(*cells: object) -> None:
-    texts = (f"{cell:.2f}" if isinstance(cell, float) else str(cell) for cell in cells)
-    print(f"| {' | '.join(texts)} |", flush=True)
 
 
 def in_workers(count: int, work: Callable[..., Any], *arguments: object) -> list[Any]:
@@ -84,19 +74,17 @@ def start_node(machine: Machine | None = None) -> "plasmid.Node[str]":
     return node
 
 
-def resident_mb(pid: int | str = "self") -> float:
-    pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
-    return pages * os.sysconf("SC_PAGE_SIZE") / 1e6
-
-
-def adds() -> None:
-    table("workers", "totals", "a second", "median, µs", "Redis", "mean", "Redis", "done", "Redis")
-    for case in itertools.product((1, 4, 16), (10, 100_000), (2000, 0)):
-        outputs = (
-            subprocess.check_output([sys.argv[1], system, *map(str, case)], text=True).split()
-            for system in ("plasmid", "redis")
-        )
-        row(*case, *itertools.chain(*zip(*outputs, strict=True)))
+@part(
+    "workers | totals | a second | median, µs | Redis | mean | Redis | done | Redis",
+    itertools.product((1, 4, 16), (10, 100_000), (2000, 0)),
+)
+def adds(*case: int) -> None:
+    start_redis()
+    outputs = (
+        subprocess.check_output([PROGRAM, system, *map(str, case)], text=True).split()
+        for system in ("plasmid", "redis")
+    )
+    row(*case, *itertools.chain(*zip(*outputs, strict=True)))
 
 
 def time_hits(_: int, barrier: Barrier, uri: str, strategy: str, pause: float) -> float:
@@ -113,17 +101,17 @@ def time_hits(_: int, barrier: Barrier, uri: str, strategy: str, pause: float) -
     return statistics.median(times) * 1e6
 
 
-def hits() -> None:
-    table("strategy", "workers", "a second", "median, µs", "Redis", "ratio")
-    strategies = "fixed-window", "sliding-window-counter"
-    for strategy, workers, rate in itertools.product(strategies, (1, 4, 16), (1000, 0)):
-        ours, peer = (
-            statistics.median(
-                in_workers(workers, time_hits, uri, strategy, rate and workers / rate)
-            )
-            for uri in ("plasmid://totals", "redis://localhost")
-        )
-        row(strategy, workers, rate, ours, peer, ours / peer)
+@part(
+    "strategy | workers | a second | median, µs | Redis | ratio",
+    itertools.product(("fixed-window", "sliding-window-counter"), (1, 4, 16), (1000, 0)),
+)
+def hits(strategy: str, workers: int, rate: int) -> None:
+    start_redis()
+    ours, peer = (
+        statistics.median(in_workers(workers, time_hits, uri, strategy, rate and workers / rate))
+        for uri in ("plasmid://totals", "redis://localhost")
+    )
+    row(strategy, workers, rate, ours, peer, ours / peer)
 
 
 def race(number: int, barrier: Barrier, machines: list[Machine], pause: float) -> list[int]:
@@ -144,30 +132,18 @@ def race(number: int, barrier: Barrier, machines: list[Machine], pause: float) -
     return admitted
 
 
-@contextlib.contextmanager
-def line(delay_ms: int) -> Iterator[None]:
-    command = [sys.executable, str(Path(__file__).with_name("line.py")), str(delay_ms / 1000)]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as process:
-        assert process.stdout is not None
-        process.stdout.readline()
-        try:
-            yield
-        finally:
-            os.killpg(process.pid, signal.SIGKILL)
-    # Its second process must have given up the devices too.
-    time.sleep(0.5)
-
-
-def excess(machines: list[Machine]) -> None:
-    table("machines", "delay, ms", "hits a second", "median excess", "worst")
-    near, far = machines[0], Machine(3, "br1")
-    cases = [([near], 0, 0), (machines, 0, 2000)]
-    cases += [([near, far], delay, rate) for delay, rate in ((10, 500), (10, 2000), (50, 500))]
-    for chosen, delay, rate in cases:
-        with line(delay):
-            admitted = in_workers(4, race, chosen, rate and 4 / rate)
-        over = [sum(counts) - LIMIT for counts in zip(*admitted, strict=True)]
-        row(len(chosen), delay, rate, statistics.median_low(over), max(over))
+@part(
+    "machines | delay, ms | hits a second | median excess | worst",
+    [(1, 0, 0), (2, 0, 2000), (2, 10, 500), (2, 10, 2000), (2, 50, 500)],
+)
+def excess(size: int, delay_ms: int, rate: int) -> None:
+    machines = network(size)
+    if delay_ms:
+        shell(f"ip link add br1 up type bridge; ip link set {machines[1].link} master br1")
+        line.start(delay_ms / 1000)
+    admitted = in_workers(4, race, machines, rate and 4 / rate)
+    over = [sum(counts) - LIMIT for counts in zip(*admitted, strict=True)]
+    row(size, delay_ms, rate, statistics.median_low(over), max(over))
 
 
 def flood(number: int, barrier: Barrier, machines: list[Machine]) -> tuple[Samples, list[float]]:
@@ -186,16 +162,15 @@ def flood(number: int, barrier: Barrier, machines: list[Machine]) -> tuple[Sampl
     return samples, [*sizes, sum(divmod(totals.get("hot"), 1 << 32)) // 10]
 
 
-def hot(machines: list[Machine]) -> None:
-    table("workers", "median lag, ms", "99 %", "MB after 5 s", "after 10 s", "adds a second")
-    for workers in 2, 4, 8, 16:
-        found = in_workers(workers, flood, machines)
-        near, far = (sorted(itertools.chain(*(it[0] for it in found[at::2]))) for at in (0, 1))
-        counts = list(itertools.accumulate((count for _, count in near), max))
-        # A sample lags since the first machine has counted more.
-        since = ((at, bisect.bisect_right(counts, count)) for at, count in far)
-        lags = sorted(max(0, at - near[n][0]) * 1000.0 for at, n in since if n < len(near))
-        row(workers, lags[len(lags) // 2], lags[len(lags) * 99 // 100], *found[1][1])
+@part("workers | median lag, ms | 99 % | MB at 5 s | at 10 s | adds/s", [[2], [4], [8], [16]])
+def hot(workers: int) -> None:
+    found = in_workers(workers, flood, network(2))
+    near, far = (sorted(itertools.chain(*(it[0] for it in found[at::2]))) for at in (0, 1))
+    counts = list(itertools.accumulate((count for _, count in near), max))
+    # A sample lags since the first machine has counted more.
+    since = ((at, bisect.bisect_right(counts, count)) for at, count in far)
+    lags = sorted(max(0, at - near[n][0]) * 1000.0 for at, n in since if n < len(near))
+    row(workers, lags[len(lags) // 2], lags[len(lags) * 99 // 100], *found[1][1])
 
 
 def serve() -> None:
@@ -218,8 +193,8 @@ def observe() -> None:
         row(round(step * period), resident_mb(), state_mb, rate)
 
 
+@part("seconds | resident MB | state, MB | traffic, KB/s")
 def recycling() -> None:
-    table("seconds", "resident MB", "state, MB", "traffic, KB/s")
     observer = forks.Process(target=observe)
     observer.start()
     while observer.is_alive():
@@ -249,8 +224,8 @@ def inspect_quota(_: int, __: Barrier, directory: str, expected: int) -> list[fl
         return [node.stats()["shares"], size / 1e6, start_ms, resident_mb()]
 
 
+@part("workers so far | shares | directory, MB | start, ms | resident MB")
 def quota() -> None:
-    table("workers so far", "shares", "directory, MB", "start, ms", "resident MB")
     with tempfile.TemporaryDirectory() as directory:
         for number in range(1, 2001):
             while len(running := forks.active_children()) == 4:
@@ -262,20 +237,4 @@ def quota() -> None:
                 row(number, *in_workers(1, inspect_quota, directory, number)[0])
 
 
-def is_chosen(part: Callable[..., None]) -> bool:
-    return part.__name__ in sys.argv[2:] or len(sys.argv) == 2
-
-
-with subprocess.Popen(["redis-server", "--save", ""], stdout=subprocess.DEVNULL) as server:
-    try:
-        time.sleep(0.5)
-        for local in filter(is_chosen, [adds, hits]):
-            local()
-    finally:
-        server.kill()
-shell("ip link add br0 up type bridge; ip link add br1 up type bridge")
-both = [Machine(1), Machine(2)]
-for remote in filter(is_chosen, [excess, hot]):
-    remote(both)
-for long in filter(is_chosen, [quota, recycling]):
-    long()
+main()

@@ -2,22 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::fs;
+use std::process::Command;
+use std::{env, fs};
 
-use crate::callgrind;
+use crate::workloads;
 
 const BASELINE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/baseline.json");
-
-/// The requests to `bench ours` whose instructions are counted.
-const WORKLOADS: [&str; 7] = [
-    "set on",
-    "set off",
-    "set shared",
-    "sync plain",
-    "delta encode",
-    "delta decode",
-    "delta apply",
-];
 
 type Figures = BTreeMap<String, u64>;
 
@@ -25,9 +15,9 @@ type Figures = BTreeMap<String, u64>;
 /// `size.sh`. With `update`, first saves the figures in the baseline.
 pub(crate) fn run(sizes: &str, update: bool) -> Result<(), Box<dyn Error>> {
     let mut figures = parse_sizes(&fs::read_to_string(sizes)?)?;
-    for request in WORKLOADS {
-        let Some(count) = callgrind::count(request)? else { break };
-        figures.insert(format!("instructions of {request}"), count);
+    for (workload, _) in workloads::ALL {
+        let Some(count) = instructions(workload)? else { break };
+        figures.insert(format!("instructions of {workload}"), count);
     }
     let mut baseline: Figures = serde_json::from_str(&fs::read_to_string(BASELINE)?)?;
     if update {
@@ -52,6 +42,28 @@ pub(crate) fn run(sizes: &str, update: bool) -> Result<(), Box<dyn Error>> {
          `make bench-check UPDATE=1`."
     )
     .into())
+}
+
+/// Counts the instructions of a workload with callgrind. The counts are reproducible, so they
+/// reveal changes that timing noise would hide. Returns `None` if valgrind is not installed.
+fn instructions(workload: &str) -> Result<Option<u64>, Box<dyn Error>> {
+    let output = Command::new("valgrind")
+        .args(["--tool=callgrind", "--callgrind-out-file=/dev/null"])
+        .arg("--toggle-collect=*workloads::counted*")
+        .arg(env::current_exe()?)
+        .args(["workload", workload])
+        .output();
+    let Ok(output) = output else {
+        eprintln!("SKIPPED: valgrind is missing, so no instructions are counted");
+        return Ok(None);
+    };
+    let messages = String::from_utf8_lossy(&output.stderr);
+    let count =
+        messages.lines().find_map(|line| line.split_once("Collected :")?.1.trim().parse().ok());
+    match count {
+        Some(count) if output.status.success() && count > 0 => Ok(Some(count)),
+        _ => Err(format!("callgrind counted no instructions for {workload:?}:\n{messages}").into()),
+    }
 }
 
 /// Parses lines such as `4000000 bytes of libplasmid.so`.

@@ -26,32 +26,25 @@ enum Best {
     Within,
 }
 
-struct Table(String);
-
-impl Table {
-    fn add(&mut self, figure: &str, value: f64, (low, high): (f64, f64), best: Best) {
-        let verdict = match best {
-            _ if (low..=high).contains(&value) => "holds",
-            Best::Low if value < low => "better",
-            Best::High if value > high => "better",
-            _ => "MISSED",
-        };
-        let digits = if value < 3.0 { 3 } else { usize::from(value < 200.0) };
-        self.0 += &format!("\n| {figure} | {value:.digits$} | {low} to {high} | {verdict} |");
-    }
-
-    fn show(&mut self, figure: &str, value: f64) {
-        self.0 += &format!("\n| {figure} | {value:.2} | | |");
-    }
+fn judge(figure: &str, value: f64, (low, high): (f64, f64), best: Best) {
+    let verdict = match best {
+        _ if (low..=high).contains(&value) => "holds",
+        Best::Low if value < low => "better",
+        Best::High if value > high => "better",
+        _ => "MISSED",
+    };
+    let digits = if value < 3.0 { 3 } else { usize::from(value < 200.0) };
+    println!("| {figure} | {value:.digits$} | {low} to {high} | {verdict} |");
 }
 
-pub(crate) fn run(directory: &Path) -> Result<String, Box<dyn Error>> {
-    let mut table =
-        Table("| figure | mean of the seeds | band | verdict |\n|---|---|---|---|".into());
-    overload(&mut table, &directory.join("paper-overload.svg"))?;
-    flow(&mut table, &directory.join("paper-flow.svg"))?;
-    skew(&mut table);
-    Ok(table.0)
+/// Prints the table, and writes the plots to `directory`.
+pub(crate) fn run(directory: &Path) -> Done {
+    std::fs::create_dir_all(directory)?;
+    println!("| figure | mean of the seeds | band | verdict |\n|---|---|---|---|");
+    overload(&directory.join("paper-overload.svg"))?;
+    flow(&directory.join("paper-flow.svg"))?;
+    skew();
+    Ok(())
 }
 
 fn average(runs: &[Run], figure: impl Fn(&Run) -> f64) -> f64 {
@@ -71,12 +64,12 @@ fn first(values: &[f64], start: usize, passes: impl Fn(f64) -> bool) -> f64 {
     (start..values.len()).find(|at| passes(values[*at])).map_or(f64::INFINITY, |at| at as f64 + 1.0)
 }
 
-fn overload(table: &mut Table, file: &Path) -> Done {
+fn overload(file: &Path) -> Done {
     let all = [Depth, Breadth].map(|ordering| with_seeds(|seed| runs::overload(ordering, seed)));
     let bands = [((1850.0, 2500.0), (20.0, 31.0), 126.0), ((2700.0, 3250.0), (52.0, 75.0), 132.0)];
     for ((name, runs), (peak, highest, end)) in ORDERINGS.iter().zip(&all).zip(bands) {
-        let mut add = |figure, of: fn(&Run) -> f64, band| {
-            table.add(&format!("R1, {name}: {figure}"), average(runs, of), band, Best::Low);
+        let add = |figure, of: fn(&Run) -> f64, band| {
+            judge(&format!("R1, {name}: {figure}"), average(runs, of), band, Best::Low);
         };
         add("stale keys before", |[keys, _]| mean(&keys[18..25]), (330.0, 480.0));
         add("staleness before", |[_, age]| mean(&age[18..25]), (4.0, 6.5));
@@ -85,7 +78,7 @@ fn overload(table: &mut Table, file: &Path) -> Done {
         add("no stale key at", |[keys, _]| first(keys, 120, |it| it == 0.0), (120.0, end));
     }
     let back = average(&all[0], |[keys, _]| first(keys, 75, |it| it < 500.0));
-    table.add("R1, depth: below 500 stale keys at", back, (75.0, 105.0), Best::Low);
+    judge("R1, depth: below 500 stale keys at", back, (75.0, 105.0), Best::Low);
     let ages: Marks = [&[(20.0, 4.8), (60.0, 20.0), (86.0, 23.0)], &[(118.0, 62.0)]];
     let keys: Marks = [
         &[(20.0, 400.0), (74.0, 2240.0), (98.0, 600.0), (125.0, 0.0)],
@@ -95,12 +88,12 @@ fn overload(table: &mut Table, file: &Path) -> Done {
     draw(file, [ages, ("Stale keys", 3500.0, lines(ORDERINGS, &all, 0, keys))])
 }
 
-fn flow(table: &mut Table, file: &Path) -> Done {
+fn flow(file: &Path) -> Done {
     let all = [64, 128].map(|hosts| with_seeds(|seed| runs::flow(hosts, seed)));
     let bands = [(64.0, (1.8, 2.1), (0.92, 1.08)), (128.0, (0.92, 1.08), (0.45, 0.55))];
     for (runs, (hosts, full, half)) in all.iter().zip(bands) {
-        let mut add = |figure, value, band, best| {
-            table.add(&format!("R2, {hosts} hosts: {figure}"), value, band, best);
+        let add = |figure, value, band, best| {
+            judge(&format!("R2, {hosts} hosts: {figure}"), value, band, best);
         };
         let (rate, age) = (curve(runs, 0), curve(runs, 1));
         let (before, after) = (mean(&rate[60..89]), mean(&rate[140..]));
@@ -138,12 +131,12 @@ fn flow(table: &mut Table, file: &Path) -> Done {
     draw(file, [rates, ("Highest staleness, in seconds", 16.0, lines(SIZES, &all, 1, ages))])
 }
 
-fn skew(table: &mut Table) {
+fn skew() {
     let all = [Depth, Breadth].map(|ordering| with_seeds(|seed| runs::skewed(ordering, seed)));
     for (which, hosts, band) in [(0, "quiet", (0.0, 0.5)), (1, "busy", (2.0, f64::INFINITY))] {
         let [depth, breadth] = all.each_ref().map(|runs| average(runs, |run| max(&run[which])));
-        table.show(&format!("R8, {hosts} hosts: peak of staleness, depth"), depth);
-        table.show(&format!("R8, {hosts} hosts: the same, breadth"), breadth);
-        table.add(&format!("R8, {hosts} hosts: their ratio"), breadth / depth, band, Best::Within);
+        println!("| R8, {hosts} hosts: peak of staleness, depth | {depth:.2} | | |");
+        println!("| R8, {hosts} hosts: the same, breadth | {breadth:.2} | | |");
+        judge(&format!("R8, {hosts} hosts: their ratio"), breadth / depth, band, Best::Within);
     }
 }

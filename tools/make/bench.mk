@@ -2,13 +2,12 @@
 
 benchmarks := delivery places messages totals keys node chitchat gossip paper size
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
-bench-program = $(CARGO) run -q --release -p plasmid-benches --
+bench-program := target/release/bench
 bench-prefix := $(CURDIR)/target/bench/prefix
 bench-link := -I$(bench-prefix)/include -L$(bench-prefix)/lib -lplasmid \
 	-Wl,--enable-new-dtags,-rpath,$(bench-prefix)/lib
-bench-isolated := unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' sh
 
-.PHONY: $(addprefix bench/,$(benchmarks) library extension peers)
+.PHONY: $(addprefix bench/,$(benchmarks) program library extension peers)
 
 ##@ Benchmarks
 
@@ -18,13 +17,22 @@ bench: ## Runs the benchmarks. ONLY="keys paper" selects some
 	@$(MAKE) -j1 -k --no-print-directory $(addprefix bench/,$(or $(ONLY),$(benchmarks)))
 
 # Fails if a figure is over a tenth above benches/baseline.json. UPDATE=1 saves a new baseline.
-bench-check: bench/size ## Compares sizes and counts of instructions with their baseline
+bench-check: bench/size bench/program ## Compares sizes and counts of instructions with their baseline
 	$(bench-program) check target/bench/sizes $(if $(UPDATE),update)
 
-bench/delivery: bench/extension $(VENV)/benched $(if $(NODE),js target/bench/node/installed)
+bench/delivery: bench/program bench/extension $(VENV)/benched \
+		$(if $(NODE),js target/bench/node/installed)
+	$(BIN)/python -m doctest benches/clusters.py
+	$(BIN)/python benches/delivery.py $(bench-program) $(PARTS)
+
+bench/node: bench/program
+	$(PYTHON) benches/membership.py $(bench-program) $(PARTS)
+
+bench/paper: bench/program
+	$(bench-program) paper target/bench
+
 bench/chitchat: bench/peers
-$(addprefix bench/,delivery node chitchat paper):
-	$(bench-program) $(@F)
+	target/release/chitchat
 
 # PARTS="loss plasmid" runs only these parts and libraries.
 bench/gossip: bench/peers
@@ -37,17 +45,19 @@ bench/size: bench/library wasm
 bench/keys: bench/library
 	$(CXX) -std=c++17 -O2 -Wall -Wextra -Werror -pthread -o target/bench/keys \
 		benches/peers/c/keys.cpp $(bench-link)
-	$(bench-isolated) $(PYTHON) benches/keys.py target/bench/keys
+	$(PYTHON) benches/keys.py target/bench/keys $(PARTS)
 
 bench/messages: target/bench/messages bench/extension $(VENV)/benched
-	$(bench-isolated) $(BIN)/python benches/pubsub.py $<
+	$(BIN)/python benches/pubsub.py $< $(PARTS)
 
 bench/totals: target/bench/totals bench/extension $(VENV)/benched
-	$(bench-isolated) $(BIN)/python benches/quotas.py $< $(PARTS)
+	$(BIN)/python benches/quotas.py $< $(PARTS)
 
-bench/places:
+bench/places: bench/program
+	$(PYTHON) benches/places.py $(bench-program) $(PARTS)
+
+bench/program:
 	$(CARGO) build -q --release -p plasmid-benches
-	$(PYTHON) benches/places.py target/release/bench
 
 # The programs use the installed library, as those of users do.
 bench/library: library

@@ -6,16 +6,15 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use std::{process, thread};
 
-use super::Result;
 use super::clock::{SECOND, now};
+use crate::error::Result;
 
-/// A value has the time of the write in 20 digits, the writer's number in 3 digits, and padding.
-pub(super) const VALUE_BYTES: usize = 100;
 /// The size of the buffers for sockets.
 pub(super) const BUFFER_BYTES: usize = 64 * 1024;
 /// The maximum time to wait for a server or for other members.
 const START_TIMEOUT: u64 = 30 * SECOND;
 
+/// A value has the time of the write in 20 digits, the writer's number in 3 digits, and padding.
 pub(super) type Value = [u8];
 
 /// The writing end of a system.

@@ -16,20 +16,21 @@ use serde_json::to_string;
 use super::client::{Client, Inbox, stamp};
 use super::clock::{now, sleep_until};
 use super::node::NodeClient;
-use super::setup::{Setup, System};
-use super::{Result, redis, tcp};
+use super::setup::Setup;
+use super::{redis, tcp};
+use crate::error::Result;
 
 /// The number of writes, the time of the last one, and the longest delay behind the schedule.
-pub(super) type Written = [u64; 3];
+type Written = [u64; 3];
 
 pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
     let (number, setup) = (number.parse()?, Setup::parse(setup)?);
     let inbox = Inbox::new(number);
     let subscriber = setup.reads(number).then(|| inbox.clone());
-    let client: Box<dyn Client> = match setup.system {
-        System::Plasmid => Box::new(NodeClient::start(&setup, number, inbox.clone())?),
-        System::Redis => Box::new(redis::start(&setup, subscriber)?),
-        System::Tcp => Box::new(tcp::start(&setup, number, inbox.clone())?),
+    let client: Box<dyn Client> = match setup.system.as_str() {
+        "plasmid" => Box::new(NodeClient::start(&setup, number, inbox.clone())?),
+        "redis" => Box::new(redis::start(&setup, subscriber)?),
+        _ => Box::new(tcp::start(&setup, number, inbox.clone())?),
     };
     let value = vec![b'.'; setup.value_bytes];
     let mut writer = Writer { client, number, value, keys: setup.keys_per_writer(), writes: 0 };

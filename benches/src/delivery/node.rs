@@ -1,15 +1,13 @@
 //! A member that runs a plasmid node.
 
-use plasmid::{Change, Filter, Host, Node, NodeOptions, Secret};
+use plasmid::{Change, Filter, Host, Node, NodeOptions};
 
-use super::Result;
 use super::client::{Client, Inbox, Value, retry, spawn};
 use super::setup::Setup;
+use crate::error::Result;
 
 /// The maximum number of changes in one call of `changes`.
 const PAGE: usize = 1_024;
-/// The cluster has its own network, so its secret can be public.
-const SECRET: &str = "6f1c9a47d2b85e03a9c4f7186be20d5379ae41c8052fd6b3e8974a1c60db3f25";
 
 pub(super) struct NodeClient {
     node: Node,
@@ -20,9 +18,6 @@ impl NodeClient {
     /// Starts a node, and waits until it knows all members.
     pub(super) fn start(setup: &Setup, member: usize, inbox: Inbox) -> Result<NodeClient> {
         let mut options = NodeOptions { id: Some(member.to_string().into()), ..Default::default() };
-        if setup.has_secret || setup.machines > 1 {
-            options.config.secrets = vec![Secret::new(SECRET)?];
-        }
         let limits = &mut options.config.limits;
         limits.shared_keys = limits.shared_keys.max(setup.size);
         let node = Node::builder("bench").options(options).env().start()?;

@@ -3,11 +3,11 @@
 use std::io::{BufRead as _, BufReader, BufWriter, Read as _, Write as _};
 use std::net::TcpStream;
 
-use super::Result;
 use super::client::{BUFFER_BYTES, Client, Inbox, Value, connect_to, spawn};
 use super::setup::Setup;
+use crate::error::Result;
 
-pub(super) const REDIS_PORT: u16 = 6379;
+const REDIS_PORT: u16 = 6379;
 
 type Reader = BufReader<TcpStream>;
 

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use mio::unix::SourceFd;
 use mio::{Events, Interest, Poll, Token};
 
-use super::Result;
 use super::client::{BUFFER_BYTES, Client, Inbox, Value, connect_to, spawn};
 use super::setup::Setup;
+use crate::error::Result;
 
 const FIRST_PORT: u16 = 6400;
 

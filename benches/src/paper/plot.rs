@@ -42,6 +42,5 @@ pub(super) fn draw(file: &Path, panels: [(&str, f64, [Line; 2]); 2]) -> Result<(
         legend.position(SeriesLabelPosition::UpperRight).background_style(WHITE);
         legend.label_font(font).draw()?;
     }
-    eprintln!("{}", file.display());
     Ok(area.present()?)
 }

@@ -8,9 +8,6 @@ use crate::library::{Case, Library};
 use crate::ours::Plasmid;
 
 mod chitchat;
-#[expect(dead_code, reason = "this program needs only the median")]
-#[path = "../../../../../src/clock.rs"]
-mod clock;
 mod foca;
 mod library;
 mod ours;

@@ -52,7 +52,7 @@ fn shown(value: f64, decimals: usize) -> String {
 }
 
 fn median(values: impl Iterator<Item = f64>, decimals: usize) -> String {
-    shown(crate::clock::median(values), decimals)
+    shown(plasmid_peers::median(values), decimals)
 }
 
 pub(crate) fn cluster<L: Library>(case: Case) {

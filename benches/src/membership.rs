@@ -1,24 +1,22 @@
-//! `bench node`: a cluster member that runs a plasmid node.
+//! `bench node`: a member for `membership.py`. It prints events in the format of Serf's log.
 
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::io::stdin;
+use std::io::{Write as _, stdin, stdout};
 use std::{process, thread};
 
 use plasmid::{Change, Filter, MemberState, Node};
 
-use super::system::new_value;
-
 /// Runs a node that prints a line whenever a member joins, writes or fails. Each line on stdin
-/// makes the node set a key to a new value.
+/// becomes the new value of a key.
 pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
     let node = Node::builder("bench").id(id).env().start()?;
     let host = node.host().clone();
     let news = host.news()?;
     let writer = host.clone();
     thread::spawn(move || {
-        for _ in stdin().lines() {
-            if writer.set("now", new_value()).is_err() {
+        for value in stdin().lines().map_while(Result::ok) {
+            if writer.set("now", value).is_err() {
                 break;
             }
         }
@@ -32,8 +30,7 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
             let changes = host.changes(cursor.as_deref(), 1_000, Filter::default())?;
             for change in &changes {
                 if let Change::Set { origin, .. } = change {
-                    let writer = String::from_utf8_lossy(origin.participant);
-                    println!("EventMemberUpdate: {writer}");
+                    report("Update", origin.participant);
                 } else {
                     members_changed = true;
                 }
@@ -53,8 +50,13 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
                 _ if before.is_none() => "Join",
                 _ => continue,
             };
-            println!("EventMember{event}: {}", String::from_utf8_lossy(&member.id));
+            report(event, &member.id);
         }
     }
     Ok(())
+}
+
+fn report(event: &str, id: &[u8]) {
+    // The benchmark closes the pipe when it ends.
+    let _ = writeln!(stdout(), "EventMember{event}: {}", String::from_utf8_lossy(id));
 }
