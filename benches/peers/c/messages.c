@@ -2,20 +2,7 @@
  *
  * Usage: messages plasmid|redis|pipeline READERS BYTES RATE COUNT
  * A RATE of 0 is a burst. It prints the median delay, the whole time and the missing messages. */
-#define _GNU_SOURCE
-#include <arpa/inet.h>
-#include <netinet/tcp.h>
-#include <plasmid.h>
-#include <signal.h>
-#include <stdatomic.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <time.h>
-#include <unistd.h>
+#include "common.h"
 
 enum { MAX_BYTES = 1 << 20, PIPELINE = 1000 };
 
@@ -31,40 +18,15 @@ static struct {
   double delays[1 << 22];
 } *results;
 
-static plasmid_node *node;
-static plasmid_host *host;
 static plasmid_messages *messages;
 static FILE *from_redis, *to_redis;
 static char value[MAX_BYTES];
 
-static void check(int is_fine, const char *what) {
-  if (is_fine) return;
-  fprintf(stderr, "messages: %s has failed\n", what);
-  exit(1);
-}
-
-static double now(void) {
-  struct timespec time;
-  clock_gettime(CLOCK_MONOTONIC, &time);
-  return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
-}
-
-static void start_node(void) {
-  plasmid_config *config;
-  plasmid_config_new(&config);
-  check(!plasmid_config_set_cluster(config, PLASMID_TEXT("messages")), "an option");
-  check(!plasmid_node_new(NULL, 0, config, &node) && !plasmid_node_host(node, &host), "a start");
-  check(!plasmid_node_wait_ready(node, 60000, NULL), "the search");
-}
-
-static void connect_to_redis(void) {
+static void open_redis(void) {
   static char buffers[2][1 << 18];
-  struct sockaddr_in address = {AF_INET, htons(6379), {htonl(INADDR_LOOPBACK)}, {0}};
-  int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
-  check(!connect(fd, (struct sockaddr *)&address, sizeof address), "a connection");
-  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  setvbuf(from_redis = fdopen(fd, "r"), buffers[0], _IOFBF, sizeof *buffers);
-  setvbuf(to_redis = fdopen(dup(fd), "w"), buffers[1], _IOFBF, sizeof *buffers);
+  connect_to_redis();
+  setvbuf(from_redis = fdopen(redis, "r"), buffers[0], _IOFBF, sizeof *buffers);
+  setvbuf(to_redis = fdopen(dup(redis), "w"), buffers[1], _IOFBF, sizeof *buffers);
 }
 
 /* Returns 0 if Redis has closed the connection, which it does to a slow reader. */
@@ -116,15 +78,11 @@ static void send_all(size_t bytes, int rate, int count, int batch) {
   }
 }
 
-static int compare(const void *a, const void *b) {
-  return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
-}
-
 int main(int argc, char **argv) {
   check(argc == 6, "reading the arguments");
   int readers = atoi(argv[2]), rate = atoi(argv[4]), count = atoi(argv[5]);
   size_t bytes = (size_t)atoi(argv[3]);
-  void (*start)(void) = strcmp(argv[1], "plasmid") ? connect_to_redis : start_node;
+  void (*start)(void) = strcmp(argv[1], "plasmid") ? open_redis : start_node;
   results = mmap(NULL, sizeof *results, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   for (size_t at = 0; at < bytes; at++) value[at] = (char)rand();
   for (int at = 0; at < readers; at++) {
@@ -141,8 +99,7 @@ int main(int argc, char **argv) {
   double began = now();
   send_all(bytes, rate, count, strcmp(argv[1], "pipeline") ? 1 : PIPELINE);
   while (results->ready > 0) usleep(10000);
-  qsort(results->delays, (size_t)results->count, sizeof(double), compare);
-  printf("%g %g %d\n", results->delays[results->count / 2] * 1e3, results->end - began,
+  printf("%g %g %d\n", median(results->delays, results->count) * 1e3, results->end - began,
          readers * count - results->count);
   return 0;
 }

@@ -3,58 +3,14 @@
  * Usage: totals plasmid|redis WORKERS TOTALS RATE
  * RATE is that of all workers together, and 0 is full speed. It prints the median and the mean time
  * of an add in microseconds, and the adds in a second. */
-#define _GNU_SOURCE
-#include <arpa/inet.h>
-#include <netinet/tcp.h>
-#include <plasmid.h>
-#include <signal.h>
-#include <stdatomic.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <time.h>
-#include <unistd.h>
+#include "common.h"
 
 enum { MAX_ADDS = 1 << 23, SECONDS = 1 };
 
 static struct {
   atomic_int arrived, count;
-  float times[MAX_ADDS];
+  double times[MAX_ADDS];
 } *results;
-
-static plasmid_host *host;
-static int redis;
-
-static void check(int is_fine, const char *what) {
-  if (is_fine) return;
-  fprintf(stderr, "totals: %s has failed\n", what);
-  exit(1);
-}
-
-static double now(void) {
-  struct timespec time;
-  clock_gettime(CLOCK_MONOTONIC, &time);
-  return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
-}
-
-static void start_node(void) {
-  plasmid_config *config;
-  plasmid_node *node;
-  plasmid_config_new(&config);
-  check(!plasmid_config_set_cluster(config, PLASMID_TEXT("totals")), "an option");
-  check(!plasmid_node_new(NULL, 0, config, &node) && !plasmid_node_host(node, &host), "a start");
-  check(!plasmid_node_wait_ready(node, 60000, NULL), "the search");
-}
-
-static void connect_to_redis(void) {
-  struct sockaddr_in address = {AF_INET, htons(6379), {htonl(INADDR_LOOPBACK)}, {0}};
-  int on = 1;
-  redis = socket(AF_INET, SOCK_STREAM, 0);
-  check(!connect(redis, (struct sockaddr *)&address, sizeof address), "a connection");
-  setsockopt(redis, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-}
 
 /* Returns the time of the call alone. */
 static double add(int number) {
@@ -83,14 +39,10 @@ static void work(int worker, int workers, int totals, int rate) {
   srand((unsigned)worker);
   for (double end = now() + SECONDS; now() < end && results->count < MAX_ADDS - workers;) {
     if (rate) usleep((useconds_t)(2e6 * workers / rate * rand() / RAND_MAX));
-    float time = (float)add(rand() % totals);
-    results->times[results->count++] = time * 1e6f;
+    double time = add(rand() % totals);
+    results->times[results->count++] = time * 1e6;
   }
   results->arrived++;
-}
-
-static int compare(const void *a, const void *b) {
-  return (*(const float *)a > *(const float *)b) - (*(const float *)a < *(const float *)b);
 }
 
 int main(int argc, char **argv) {
@@ -109,7 +61,6 @@ int main(int argc, char **argv) {
   double sum = 0;
   int count = results->count;
   for (int at = 0; at < count; at++) sum += results->times[at];
-  qsort(results->times, (size_t)count, sizeof(float), compare);
-  printf("%g %g %d\n", results->times[count / 2], sum / count, count / SECONDS);
+  printf("%g %g %d\n", median(results->times, count), sum / count, count / SECONDS);
   return 0;
 }
