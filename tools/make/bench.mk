@@ -66,8 +66,9 @@ bench/library: library
 bench/extension: $(VENV)/installed
 	$(BIN)/maturin develop -q --release
 
+# The flags in .cargo/config.toml would weaken the compression of chitchat.
 bench/peers:
-	$(CARGO) build -q --release --manifest-path benches/peers/rust/Cargo.toml
+	HOST_CFLAGS= $(CARGO) build -q --release --manifest-path benches/peers/rust/Cargo.toml
 
 target/bench/%: benches/peers/c/%.c bench/library
 	$(CC) -std=c11 -O2 -Wall -Wextra -Werror $(CFLAGS) -o $@ $< $(LDFLAGS) $(bench-link)
