@@ -22,7 +22,6 @@ bench-check: bench/size bench/program ## Compares sizes and counts of instructio
 
 bench/delivery: bench/program bench/extension $(VENV)/benched \
 		$(if $(NODE),js target/bench/node/installed)
-	$(BIN)/python -m doctest benches/clusters.py
 	$(BIN)/python benches/delivery.py $(bench-program) $(PARTS)
 
 bench/node: bench/program

@@ -22,6 +22,7 @@ test-python: extension $(VENV)/checked recordings ## Runs its tests. ONLY=FILE s
 
 test-python-deep: extension $(VENV)/served recordings
 	$(pytest) -m deep
+	$(BIN)/python -m doctest benches/clusters.py
 
 lint-python: extension $(VENV)/checked
 	$(BIN)/ruff check && $(BIN)/ruff format --check
