@@ -95,9 +95,7 @@ pub struct Spread {
     pub last: f64,
     /// The time until a host has an update, as the mean of all hosts and updates.
     pub mean: f64,
-    /// The time until all hosts have everything.
-    pub all: f64,
-    /// The traffic until then.
+    /// The traffic until all hosts have everything.
     pub traffic: Traffic,
 }
 
@@ -121,7 +119,6 @@ pub fn spread(fleet: &mut impl Fleet, seed: u64) -> Spread {
             if missing[delivery.owner] == 0 {
                 open -= 1;
                 spread.last += now;
-                spread.all = now;
             }
         }
         if open == 0 {

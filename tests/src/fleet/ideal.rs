@@ -11,7 +11,7 @@ pub fn one_update(count: usize, runs: u64) -> Spread {
         means.last += last / runs as f64;
         means.mean += mean / runs as f64;
     }
-    Spread { all: means.last, ..means }
+    means
 }
 
 /// Returns the time at which the last host has the update, and the mean time of all hosts.
