@@ -54,8 +54,10 @@ class Bus {
   #joiner = new Joiner()
   #node
   #heartbeatInterval
-  /** The time at which the copies end. Old servers answer the copy of the first heartbeat. */
-  #copiesEnd = performance.now() + MAX_WAITS * PATIENCE_MS
+  /** Until this time, old servers may be unknown. They answer the copy of the first heartbeat. */
+  #startEnd = performance.now() + MAX_WAITS * PATIENCE_MS
+  /** The time at which the copies for known servers end. */
+  #copiesEnd = 0
   /** The members that have sent a message in the portable format. @type {Set<string>} */
   #newMembers = new Set()
   #nextLook = 0
@@ -140,7 +142,7 @@ class Bus {
     const data = plain(message)
     const now = performance.now()
     if (now >= this.#nextLook) this.#lookForOldServers(now)
-    if (now < this.#copiesEnd) {
+    if (now < Math.max(this.#startEnd, this.#copiesEnd)) {
       // The copy goes first, because a sender at its limit drops its oldest messages.
       this.#broadcast(PREFIX, namespace, recipient, Buffer.concat([serialize(data), COPY_MARK]))
       this.#broadcast(SIDE_PREFIX, namespace, recipient, pack(data))
@@ -177,7 +179,8 @@ class Bus {
   /** @param {number} waits The number of times that this can wait for `PATIENCE_MS`. */
   async #waitReady(waits) {
     try {
-      await this.#node.waitReady({ timeout: PATIENCE_MS })
+      const hasJoined = await this.#node.waitReady({ timeout: PATIENCE_MS })
+      if (hasJoined) this.#startEnd = performance.now() + PATIENCE_MS
     } catch {
       if (waits > 1 && this.#node.stats().loading) await this.#waitReady(waits - 1)
     }

@@ -104,6 +104,7 @@ for (const runtime of ['node', 'bun']) {
 test('the format of V8 is sent only at the start, and while a server uses it', async (t) => {
   let now = 0
   t.mock.method(performance, 'now', () => now)
+  t.mock.method(Node.prototype, 'waitReady', async () => false)
   const cluster = randomUUID()
   const server = serve(t, cluster)
   await untilServers(server, 1)
@@ -131,6 +132,18 @@ test('the format of V8 is sent only at the start, and while a server uses it', a
   old.set('socket.io//', '["silent"]')
   await old.waitSeen({ peers: 1 })
   assert.deepEqual(readAfter(1000), ['new'])
+})
+
+test('the copies of the start end soon after a server has joined', async (t) => {
+  let now = 0
+  t.mock.method(performance, 'now', () => now)
+  t.mock.method(Node.prototype, 'waitReady', async () => true)
+  const server = serve(t)
+  await REQUESTS.fetchSockets(server)
+  const { mock } = t.mock.method(Node.prototype, 'broadcast')
+  for (now of [1000, 3000]) server.serverSideEmit('new')
+  const topics = mock.calls.map((call) => call.arguments[0])
+  assert.deepEqual(topics, ['socket.io//', 'socket.io+/', 'socket.io//'])
 })
 
 test('connectionStateRecovery gets a warning, and adds no argument', async (t) => {
