@@ -1,6 +1,7 @@
 'use strict'
 // Reduces the messages of Socket.IO to plain data, and cuts a large one into parts.
 
+const { isBoxedPrimitive } = require('node:util').types
 const { constants, deflateSync, inflateSync } = require('node:zlib')
 
 /** A part also fits if a program has lowered `valueBytes` a lot. */
@@ -12,15 +13,22 @@ const HEADER_BYTES = 8
 /**
  * Apply the rules of JSON, as Socket.IO does for its own clients. Binary data stay as they are.
  * @param {any} given
+ * @param {string | number} [key]
  * @returns {unknown}
  */
-function plain(given) {
-  if (ArrayBuffer.isView(given) || given instanceof ArrayBuffer) return given
-  const value = typeof given?.toJSON === 'function' ? given.toJSON() : given
+function plain(given, key = '') {
+  if (isBinary(given)) return given
+  const value = typeof given?.toJSON === 'function' ? given.toJSON(String(key)) : given
   if (typeof value === 'function' || typeof value === 'symbol') return undefined
-  if (value === null || typeof value !== 'object') return value
+  if (value === null || typeof value !== 'object' || isBinary(value)) return value
   if (Array.isArray(value)) return Array.from(value, plain)
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, plain(one)]))
+  if (isBoxedPrimitive(value)) return plain(value.valueOf())
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, plain(one, name)]))
+}
+
+/** @param {unknown} value */
+function isBinary(value) {
+  return ArrayBuffer.isView(value) || value instanceof ArrayBuffer
 }
 
 /**

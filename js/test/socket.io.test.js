@@ -68,6 +68,8 @@ test('two servers share their rooms', async (t) => {
   one.local.emit('line', 'unseen')
   one.to('room').emit('line', [Buffer.of(1, 2), { secret: 1, toJSON: () => 'public' }])
   assert.deepEqual(await next(client, 'line'), [Buffer.of(1, 2), 'public'])
+  one.emit('line', [new Number(3), { toJSON: (key) => key }, { toJSON: () => Buffer.of(1) }])
+  assert.deepEqual(await next(client, 'line'), [3, '1', Buffer.of(1)])
   one.in('room').disconnectSockets()
   assert.equal(await next(client, 'disconnect'), 'io server disconnect')
 })
