@@ -1,5 +1,8 @@
 //! Messages between members. `plasmid/_messages.py` makes an iterator of the reader.
 
+use std::collections::VecDeque;
+use std::mem;
+
 use plasmid::{Message, MessageKind};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
@@ -56,9 +59,10 @@ impl Host {
         sys::guard_this_thread();
         let timeout = timeout.map(|it| it.0.as_secs_f64());
         let (host, prefix) = (self.host.clone(), prefix.as_deref().unwrap_or_default());
-        let messages = Locked::new(Some(host.detached(py, |host| Ok(host.messages(prefix)?))?));
+        let reader = Some(host.detached(py, |host| Ok(host.messages(prefix)?))?);
+        let queue = Locked::new(Queue { reader, taken: VecDeque::new() });
         let prefix = host.output.copy(prefix);
-        let arguments = (News::of(host.clone())?, Messages { host, messages }, timeout, prefix);
+        let arguments = (News::of(host.clone())?, Messages { host, queue }, timeout, prefix);
         py.import("plasmid._messages")?.call_method1("Messages", arguments)
     }
 }
@@ -96,61 +100,70 @@ impl Node {
 #[pyclass(frozen, name = "_Messages", module = "plasmid._native")]
 pub(crate) struct Messages {
     host: HostHandle,
+    queue: Locked<Queue>,
+}
+
+struct Queue {
     /// `None` after `close`.
-    messages: Locked<Option<plasmid::Messages>>,
+    reader: Option<plasmid::Messages>,
+    /// The messages that are taken from the reader. They outlast `close`.
+    taken: VecDeque<Message>,
+}
+
+impl Queue {
+    /// Takes a page from the reader, and returns its length.
+    fn take_page(&mut self) -> Result<usize, plasmid::Error> {
+        let page = self.reader.as_mut().ok_or(plasmid::Error::Closed)?.next_page()?;
+        let len = page.len();
+        self.taken.extend(page);
+        Ok(len)
+    }
 }
 
 #[pymethods]
 impl Messages {
     /// Return the next message, or None if there is none now. Raises `ClosedError` at the end.
     fn try_next<'py>(&self, py: Python<'py>) -> PyResult<Option<Bound<'py, PyAny>>> {
-        let next = |messages: &mut Option<plasmid::Messages>| {
-            Ok(messages.as_mut().ok_or(plasmid::Error::Closed)?.try_next()?)
-        };
-        // Release the GIL only to read from the host, which can be locked.
-        let message = match self.messages.attached(py, |it| has_buffered(it).then(|| next(it)))? {
-            Some(message) => message?,
-            None => self.messages.detached(py, next)?,
-        };
+        let mut message = self.queue.attached(py, |queue| queue.taken.pop_front())?;
+        if message.is_none() {
+            // Release the GIL only to read from the host, which can be locked.
+            message = self.queue.detached(py, |queue| {
+                if queue.taken.is_empty() {
+                    queue.take_page()?;
+                }
+                Ok(queue.taken.pop_front())
+            })?;
+        }
         message.map(|message| object(py, &self.host, &message)).transpose()
     }
 
     fn has_buffered(&self, py: Python<'_>) -> Result<bool, CallError> {
-        self.messages.attached(py, has_buffered)
+        self.queue.attached(py, |queue| !queue.taken.is_empty())
     }
 
     /// Return all waiting messages. After a close, there may be none.
     fn take_all<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
-        let all = self.messages.detached(py, |messages| {
-            let mut all = Vec::new();
-            while let Some(messages) = messages {
-                let is_whole_page = messages.buffered() == 0;
-                let page = match messages.next_page() {
-                    Err(plasmid::Error::Closed) => break,
-                    page => page?,
-                };
-                // With busy senders, an empty page might never come.
-                let is_last = is_whole_page && page.len() < FULL_PAGE;
-                all.extend(page);
-                if is_last {
-                    break;
+        let all = self.queue.detached(py, |queue| {
+            // With busy senders, an empty page might never come.
+            loop {
+                match queue.take_page() {
+                    Ok(FULL_PAGE) => {}
+                    Ok(_) | Err(plasmid::Error::Closed) => return Ok(mem::take(&mut queue.taken)),
+                    Err(error) => return Err(error.into()),
                 }
             }
-            Ok(all)
         })?;
         all.iter().map(|message| object(py, &self.host, message)).collect()
     }
 
     fn close(&self, py: Python<'_>) -> Result<(), CallError> {
-        self.messages.detached(py, |messages| {
-            *messages = None;
+        let closed = self.queue.detached(py, |queue| {
+            queue.reader = None;
             Ok(())
-        })
+        });
+        // A forked child can leave a `with` block, whatever the threads of its parent were doing.
+        if self.host.inner().is_inherited() { Ok(()) } else { closed }
     }
-}
-
-fn has_buffered(messages: &mut Option<plasmid::Messages>) -> bool {
-    messages.as_ref().is_some_and(|messages| messages.buffered() > 0)
 }
 
 fn object<'py>(py: Python<'py>, host: &HostHandle, it: &Message) -> PyResult<Bound<'py, PyAny>> {

@@ -70,3 +70,12 @@ def test_drain_takes_all_waiting_messages_and_never_waits() -> None:
     assert messages.drain() == []
     messages.close()
     assert messages.drain() == []
+
+
+def test_a_close_keeps_the_messages_that_the_reader_has_fetched() -> None:
+    host = plasmid.Host("a")
+    with host.messages() as messages:
+        for value in "abc":
+            host.broadcast("topic", value)
+        next(messages)
+    assert [one.value for one in [next(messages), *messages.drain()]] == ["b", "c"]
