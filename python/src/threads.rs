@@ -311,11 +311,23 @@ impl HostHandle {
 
 /// A mutex that never blocks while holding the GIL. A panic poisons it: every later call returns an
 /// error.
-pub(crate) struct Locked<T>(Mutex<T>);
+pub(crate) struct Locked<T> {
+    mutex: Mutex<T>,
+    process: u32,
+}
 
 impl<T: Send> Locked<T> {
-    pub(crate) const fn new(value: T) -> Self {
-        Locked(Mutex::new(value))
+    pub(crate) fn new(value: T) -> Self {
+        Locked { mutex: Mutex::new(value), process: std::process::id() }
+    }
+
+    /// Fails if a thread of the parent process may hold the mutex. It would never release it.
+    fn check_fork(&self) -> Result<(), plasmid::Error> {
+        let is_held = matches!(self.mutex.try_lock(), Err(TryLockError::WouldBlock));
+        if is_held && self.process != std::process::id() {
+            return Err(plasmid::Error::Forked);
+        }
+        Ok(())
     }
 
     /// Runs quick `work` on the value. Keeps the GIL, except while waiting for the mutex.
@@ -324,7 +336,8 @@ impl<T: Send> Locked<T> {
         py: Python<'_>,
         work: impl FnOnce(&mut T) -> R + Send,
     ) -> Result<R, CallError> {
-        locked(self.0.lock_py_attached(py), |value| Ok(work(value)))
+        self.check_fork()?;
+        locked(self.mutex.lock_py_attached(py), |value| Ok(work(value)))
     }
 
     /// Runs `work` on the value without the GIL, so that other Python threads can run.
@@ -333,7 +346,8 @@ impl<T: Send> Locked<T> {
         py: Python<'_>,
         work: impl FnOnce(&mut T) -> Result<R, CallError> + Send,
     ) -> Result<R, CallError> {
-        py.detach(|| locked(self.0.lock(), work))
+        self.check_fork()?;
+        py.detach(|| locked(self.mutex.lock(), work))
     }
 
     /// Like [`detached`](Locked::detached), but returns [`CallError::Busy`] instead of waiting for
@@ -343,7 +357,7 @@ impl<T: Send> Locked<T> {
         py: Python<'_>,
         work: impl FnOnce(&mut T) -> Result<R, CallError> + Send,
     ) -> Result<R, CallError> {
-        py.detach(|| match self.0.try_lock() {
+        py.detach(|| match self.mutex.try_lock() {
             Ok(guard) => locked(Ok(guard), work),
             Err(TryLockError::Poisoned(error)) => locked(Err(error), work),
             Err(TryLockError::WouldBlock) => Err(CallError::Busy),

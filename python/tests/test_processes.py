@@ -1,11 +1,12 @@
 """Forks: the parent keeps its hosts, and the child creates its own."""
 
+import contextlib
 import multiprocessing
 from multiprocessing.connection import Connection
 from pathlib import Path
 
 import pytest
-from common import calls_that_need_an_open_host, in_child, open_files, state
+from common import calls_that_need_an_open_host, in_child, open_files, repeating, state
 
 import plasmid
 from plasmid import DurableState, Host
@@ -103,6 +104,24 @@ def test_a_forked_child_cannot_use_the_gossiper_of_its_parent() -> None:
 
     assert in_child(gossip) == 0
     assert gossiper.transmit()[0][0] == "there"
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+def test_a_forked_child_does_not_wait_for_a_thread_of_its_parent() -> None:
+    host = Host("a")
+    messages = host.messages()
+
+    def read() -> None:
+        for number in range(200):
+            host.broadcast("topic", number)
+        messages.drain()
+
+    def child() -> None:
+        with messages, contextlib.suppress(plasmid.ConflictError):
+            messages.drain()
+
+    with repeating(read):
+        assert [in_child(child) for _ in range(50)] == [0] * 50
 
 
 def test_a_forked_child_does_not_lock_a_closed_file(path: Path) -> None:
