@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+from typing import Any
 
 import pytest
 from common import exchange, run_concurrently
@@ -46,7 +47,7 @@ def test_threads_that_share_a_reader_get_each_message_once_and_in_order() -> Non
     host.close()
 
     def read() -> None:
-        numbers = [one.value for one in itertools.islice(messages, 4000)]
+        numbers: list[Any] = [one.value for one in itertools.islice(messages, 4000)]
         numbers += [one.value for one in messages.drain()]
         assert numbers == sorted(numbers)
         taken.extend(numbers)
