@@ -98,7 +98,6 @@ func (h *Host) Close() error {
 }
 
 func (r *resources) close(isForgotten bool) (err error) {
-	var lastEvents []string
 	r.closeOnce.Do(func() {
 		if r.node != nil {
 			if isForgotten {
@@ -111,13 +110,10 @@ func (r *resources) close(isForgotten bool) (err error) {
 		}
 		r.watcher.stop()
 		if r.node != nil {
-			lastEvents = r.node.free()
+			r.node.waitFreed()
 		}
 	})
 	// The logger's handler may call Close too, so it runs outside closeOnce.
-	for _, text := range lastEvents {
-		r.warn(text)
-	}
 	r.logKeptWarnings()
 	return err
 }
@@ -128,7 +124,7 @@ func (r *resources) free() {
 		r.warn("the garbage collector could not close a host: " + err.Error())
 	}
 	if r.node != nil {
-		<-r.node.logEnded // The log reads the id of the host.
+		<-r.node.freed // The log reads the id of the host.
 	}
 	C.plasmid_host_free(r.host)
 }

@@ -10,7 +10,6 @@ import (
 	"os"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -60,7 +59,7 @@ func startNode(
 		C.plasmid_node_free(node)
 		return nil, err
 	}
-	handle := &nodeHandle{handle: node, logEnded: make(chan struct{})}
+	handle := &nodeHandle{handle: node, freed: make(chan struct{})}
 	n := &Node{adopt(host, handle, options.Logger)}
 	if err := n.node.startLog(n.watcher, n.resources.warn); err != nil {
 		return nil, errors.Join(err, n.Close())
@@ -68,17 +67,15 @@ func startNode(
 	return n, nil
 }
 
-// A nodeHandle is the library's node. Close frees it at once, because it holds descriptors.
+// A nodeHandle is the library's node. It holds descriptors, so it is freed as soon as it is closed
+// and its last event is logged.
 type nodeHandle struct {
 	mu     sync.RWMutex // keeps free away from running calls
 	handle *C.plasmid_node
+	freed  chan struct{}
 
 	joining sync.Mutex // keeps the error text of one seed from replacing that of another
-
-	logEnded  chan struct{} // closed when no goroutine logs any more
-	isClosing atomic.Bool   // from then on, Close logs the events
-	taking    sync.Mutex    // guards taken
-	taken     uint64        // the number of the last event that was taken for the log
+	logged  uint64     // the number of the last event that was logged
 }
 
 // use runs function unless the node is freed.
@@ -108,73 +105,60 @@ func (n *nodeHandle) text(create func(*C.plasmid_node, **C.plasmid_bytes) status
 }
 
 func (n *nodeHandle) close() error {
-	n.isClosing.Store(true)
 	return n.call(func(node *C.plasmid_node) status { return C.plasmid_node_close(node) })
 }
 
-// free frees the node, and returns the events that are left to log. The watcher must have stopped.
-func (n *nodeHandle) free() (events []string) {
-	// The wait has a limit, because the logger's handler may be the caller.
-	select {
-	case <-n.logEnded:
-	case <-time.After(time.Second):
-	}
-	for text := n.takeEvent(); text != ""; text = n.takeEvent() {
-		events = append(events, text)
-	}
+func (n *nodeHandle) free() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	C.plasmid_node_free(n.handle)
 	n.handle = nil
-	return events
+	close(n.freed)
 }
 
-// startLog logs the warnings about the options at once, and later events in a goroutine.
+// waitFreed has a time limit, because the logger's handler may itself be waiting for the close.
+func (n *nodeHandle) waitFreed() {
+	select {
+	case <-n.freed:
+	case <-time.After(3 * time.Second):
+	}
+}
+
+// startLog logs the warnings about the options at once, and later events in a goroutine. When the
+// watcher stops, that goroutine logs the last events and frees the node, also after an error.
 func (n *nodeHandle) startLog(w *watcher, log func(string)) error {
 	news, err := w.next()
 	if err != nil {
-		close(n.logEnded)
-		return err
+		news = w.stopped
 	}
 	n.logEvents(log)
 	go func() {
-		defer close(n.logEnded)
+		defer n.free()
 		for <-news; !w.isStopped(); <-news {
 			// Only the first call can fail.
 			news, _ = w.next()
 			n.logEvents(log)
 		}
+		n.logEvents(log)
 	}()
-	return nil
+	return err
 }
 
 func (n *nodeHandle) logEvents(log func(string)) {
-	for !n.isClosing.Load() {
-		text := n.takeEvent()
-		if text == "" {
+	for {
+		var number C.uint64_t
+		text, err := n.text(func(node *C.plasmid_node, text **C.plasmid_bytes) status {
+			return C.plasmid_node_event_bytes(node, C.uint64_t(n.logged), 0, text, &number)
+		})
+		if err != nil {
 			return
 		}
+		if missed := uint64(number) - n.logged - 1; missed > 0 {
+			log(fmt.Sprintf("%d events are missing, because the logger was too slow", missed))
+		}
+		n.logged = uint64(number)
 		log(text)
 	}
-}
-
-// takeEvent returns the next line for the log, or "" if there is none.
-func (n *nodeHandle) takeEvent() string {
-	n.taking.Lock()
-	defer n.taking.Unlock()
-	var number C.uint64_t
-	text, err := n.text(func(node *C.plasmid_node, text **C.plasmid_bytes) status {
-		return C.plasmid_node_event_bytes(node, C.uint64_t(n.taken), 0, text, &number)
-	})
-	if err != nil {
-		return ""
-	}
-	if missed := uint64(number) - n.taken - 1; missed > 0 {
-		n.taken += missed
-		return fmt.Sprintf("%d events are missing, because the logger was too slow", missed)
-	}
-	n.taken = uint64(number)
-	return text
 }
 
 func (n *Node) call(function func(*C.plasmid_node) status) error {
@@ -225,7 +209,6 @@ func (n *Node) Join(seeds ...string) error {
 // The node is closed even after [ErrTimedOut]. Only a node with [Options.Path] needs this, because
 // any other node leaves when it is closed.
 func (n *Node) Leave(timeout time.Duration) error {
-	n.node.isClosing.Store(true)
 	err := n.call(func(node *C.plasmid_node) status {
 		return C.plasmid_node_leave(node, millis(timeout))
 	})

@@ -67,7 +67,8 @@ type Options struct {
 	More map[string]string
 
 	// Logger receives the warnings of a node or a host. Without one, a node uses [slog.Default],
-	// and a host prints to standard error.
+	// and a host prints to standard error. [Host.Close] waits up to three seconds for the logger to
+	// take a node's last warnings.
 	Logger *slog.Logger
 }
 

@@ -84,7 +84,9 @@ func TestALoggerCanCloseItsHost(t *testing.T) {
 		succeeds(t, <-log.done)
 	}
 
+	// The close warns while the handler still holds its lock.
 	running := newNode(t, options)
+	must(running.Shared().SetTTL("sale", nil, time.Hour))
 	log.host <- running.Host
 	succeeds(t, running.Join("file:/dev/null/missing"))
 	succeeds(t, <-log.done)
