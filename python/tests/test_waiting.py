@@ -150,6 +150,7 @@ async def test_loops_can_share_an_iterator(kind: str, users: str) -> None:
             assert repr(key) in repr(done.result())
         (reader if kind == "messages" else host).close()
         assert await asyncio.gather(*waiting) == [None, None]
+    assert len(reader._handles) == 1
 
 
 def test_wait_seen_waits_until_others_have_everything() -> None:

@@ -38,7 +38,7 @@ class _Reader(Generic[Item]):
         except ClosedError:
             raise StopIteration from None
         finally:
-            self._free_handles.append(news)
+            self._return_handle(news)
         return item
 
     def __aiter__(self) -> Self:
@@ -55,7 +55,7 @@ class _Reader(Generic[Item]):
         except ClosedError:
             raise StopAsyncIteration from None
         finally:
-            self._free_handles.append(news)
+            self._return_handle(news)
         return item
 
     def _borrow_handle(self) -> _News:
@@ -66,8 +66,15 @@ class _Reader(Generic[Item]):
             self._handles.append(news)
             return news
 
+    def _return_handle(self, news: _News) -> None:
+        """Keep only one free handle, because each holds descriptors."""
+        if self._free_handles:
+            self._handles.remove(news)
+        else:
+            self._free_handles.append(news)
+
     def _wake_all(self) -> None:
-        for news in self._handles:
+        for news in self._handles.copy():
             news.wake()
 
 
