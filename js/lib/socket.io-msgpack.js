@@ -1,11 +1,8 @@
 'use strict'
 // The format of messages between Socket.IO servers. It is MessagePack, so every runtime reads it.
 
-/**
- * The build copies the library into the package, so that an installation needs no registry.
- * @type {typeof import('@msgpack/msgpack')}
- */
-const { ExtData, ExtensionCodec, decode, encode } = require(`${__dirname}/../prebuilt/msgpack.cjs`)
+// The build copies the library into the package, so that an installation needs no registry.
+const { ExtData, ExtensionCodec, decode, encode } = require('../prebuilt/msgpack.cjs')
 
 /**
  * The values that the library would change or refuse. `write` returns a substitute, and `read`

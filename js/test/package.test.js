@@ -71,8 +71,10 @@ test('the package can be installed, and is complete', async (t) => {
     for (const name of ['use.cjs', 'use.mjs']) assert.equal(call(user, 'node', name), '1\n')
   })
 
-  await t.test('the adapter for Socket.IO has its library, with the licence', () => {
-    require(join(user, 'node_modules/plasmid/lib/socket.io-msgpack.js'))
+  await t.test('the adapter for Socket.IO has its library, also in a bundle', () => {
+    const module = 'node_modules/plasmid/lib/socket.io-msgpack.js'
+    tool(user, 'esbuild', module, '--bundle', '--platform=node', '--outfile=bundle.cjs')
+    assert.deepEqual([...require(join(user, 'bundle.cjs')).pack([1])], [0x91, 1])
     const library = readFileSync(join(user, 'node_modules/plasmid/prebuilt/msgpack.cjs'), 'utf8')
     assert.match(library, /^\/\/ Copyright/)
   })

@@ -12,9 +12,11 @@ examples-js: examples-cargo | examples/node_modules/plasmid
 js-types: js/node_modules js/prebuilt/msgpack.cjs
 	cd js && npx tsc
 
-# The adapter for Socket.IO needs this library. With a copy, the package needs no registry.
+# The adapter for Socket.IO needs this library. With a copy, the package needs no registry. The
+# declaration file keeps tsc from checking that copy.
 js/prebuilt/msgpack.cjs: js/node_modules
 	mkdir -p $(@D)
+	echo "export * from '@msgpack/msgpack'" > $(@:.cjs=.d.cts)
 	(cd js/node_modules/@msgpack/msgpack && sed 's|^|// |' LICENSE && echo && \
 		grep -v sourceMappingURL dist.umd/msgpack.js) > $@
 
