@@ -7,9 +7,9 @@ b = plasmid.Host("b")
 a["color"] = "red"
 b["shape"] = "round"
 
-message = a.initiate()
-while message:  # the message is empty when the round is over
-    message = a.receive(b.receive(message))
+datagram = a.initiate()
+while datagram:  # it is empty when the round is over
+    datagram = a.receive(b.receive(datagram))
 
 print("a knows that b's shape is", a.get("shape", participant="b"))
 print("b knows that a's color is", b.get("color", participant="a"))
