@@ -18,6 +18,9 @@ const ROOT = 'socket.io'
 const PREFIX = `${ROOT}/`
 const SIDE_PREFIX = `${ROOT}+`
 
+/** Old servers lack this own key. No namespace can have its name. */
+const PORTABLE_KEY = `${PREFIX}portable`
+
 /** The topic of parts, before the id of their recipient. No namespace can have this name. */
 const PARTS = 'parts/'
 
@@ -33,7 +36,7 @@ const COPY_MARK = Buffer.from('\0plasmid copy')
 /** An old server gets copies until its heartbeat is this late, in milliseconds. */
 const OLD_SERVER_MS = 600_000
 
-/** A sender looks for servers that may be old at most this often, in milliseconds. */
+/** A sender looks for the keys of old servers at most this often, in milliseconds. */
 const LOOK_MS = 10
 
 /**
@@ -58,8 +61,6 @@ class Bus {
   #startEnd = performance.now() + MAX_WAITS * PATIENCE_MS
   /** The time at which the copies for known servers end. */
   #copiesEnd = 0
-  /** The members that have sent a message in the portable format. @type {Set<string>} */
-  #newMembers = new Set()
   #nextLook = 0
   /** This leaves the node open, because the program's own listeners can still emit. */
   #onExit = () =>
@@ -82,6 +83,7 @@ class Bus {
     for (const [key] of this.#node.entries()) {
       if (String(key).startsWith(PREFIX)) this.#node.delete(key)
     }
+    this.#node.set(PORTABLE_KEY, '')
     const endSearch = () => (this.search = undefined)
     this.search = this.#waitReady(MAX_WAITS).then(endSearch, endSearch)
     // This must run before the listener that closes all nodes.
@@ -152,16 +154,14 @@ class Bus {
   }
 
   /**
-   * A server counts as old until its format is known. Its key is visible at once, but its first
-   * heartbeat waits for the event loop.
+   * This includes failed members, because a paused server reads the messages when it wakes.
    * @param {number} now
    */
   #lookForOldServers(now) {
     this.#nextLook = now + LOOK_MS
-    const members = Array.from(this.#node.getFromAlive(`${PREFIX}/`), ([id]) => String(id))
-    this.#newMembers.add(String(this.#node.id))
-    this.#newMembers = new Set(members.filter((id) => this.#newMembers.has(id)))
-    if (this.#newMembers.size < members.length) {
+    const servers = Array.from(this.#node.getFromAll(`${PREFIX}/`).keys(), String)
+    const newServers = new Set(Array.from(this.#node.getFromAll(PORTABLE_KEY).keys(), String))
+    if (servers.some((id) => !newServers.has(id))) {
       this.#copiesEnd = Math.max(this.#copiesEnd, this.#nextLook)
     }
   }
@@ -246,7 +246,6 @@ class Bus {
     if (!bytes) return
 
     if (isPackedObject(bytes)) {
-      this.#newMembers.add(sender)
       this.#deliver(unpack(bytes), sender)
     } else if (!COPY_MARK.equals(bytes.subarray(-COPY_MARK.length))) {
       this.#copiesEnd = performance.now() + this.#heartbeatInterval + OLD_SERVER_MS

@@ -130,7 +130,8 @@ test('the format of V8 is sent only at the start, and while a server uses it', a
   assert.deepEqual(readAfter(600_000), ['new'])
   assert.throws(() => readAfter(6000), /deserialize/)
 
-  // A server that has only written its key may be old.
+  // The key alone shows an old server, even if it counts as failed.
+  t.mock.method(Node.prototype, 'getFromAlive', () => new Map())
   old.set('socket.io//', '["silent"]')
   await old.waitSeen({ peers: 1 })
   assert.deepEqual(readAfter(1000), ['new'])
