@@ -110,7 +110,7 @@ func (r *resources) close(isForgotten bool) (err error) {
 		}
 		r.watcher.stop()
 		if r.node != nil {
-			r.node.waitFreed()
+			r.node.free()
 		}
 	})
 	// The logger's handler may call Close too, so it runs outside closeOnce.
@@ -124,7 +124,7 @@ func (r *resources) free() {
 		r.warn("the garbage collector could not close a host: " + err.Error())
 	}
 	if r.node != nil {
-		<-r.node.freed // The log reads the id of the host.
+		<-r.node.logEnded // The log reads the id of the host.
 	}
 	C.plasmid_host_free(r.host)
 }

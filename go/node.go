@@ -59,7 +59,7 @@ func startNode(
 		C.plasmid_node_free(node)
 		return nil, err
 	}
-	handle := &nodeHandle{handle: node, freed: make(chan struct{})}
+	handle := &nodeHandle{handle: node, logEnded: make(chan struct{})}
 	n := &Node{adopt(host, handle, options.Logger)}
 	if err := n.node.startLog(n.watcher, n.resources.warn); err != nil {
 		return nil, errors.Join(err, n.Close())
@@ -72,10 +72,11 @@ func startNode(
 type nodeHandle struct {
 	mu     sync.RWMutex // keeps free away from running calls
 	handle *C.plasmid_node
-	freed  chan struct{}
 
 	joining sync.Mutex // keeps the error text of one seed from replacing that of another
-	logged  uint64     // the number of the last event that was logged
+
+	logEnded chan struct{} // closed when no goroutine logs any more
+	logged   uint64        // the number of the last event that was logged
 }
 
 // use runs function unless the node is freed.
@@ -108,32 +109,34 @@ func (n *nodeHandle) close() error {
 	return n.call(func(node *C.plasmid_node) status { return C.plasmid_node_close(node) })
 }
 
+// free frees the node when its log has ended. The watcher must have stopped. The wait has a limit,
+// because the logger's handler may itself be waiting for the close.
 func (n *nodeHandle) free() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	C.plasmid_node_free(n.handle)
-	n.handle = nil
-	close(n.freed)
-}
-
-// waitFreed has a time limit, because the logger's handler may itself be waiting for the close.
-func (n *nodeHandle) waitFreed() {
+	freed := make(chan struct{})
+	go func() {
+		defer close(freed)
+		<-n.logEnded
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		C.plasmid_node_free(n.handle)
+		n.handle = nil
+	}()
 	select {
-	case <-n.freed:
+	case <-freed:
 	case <-time.After(3 * time.Second):
 	}
 }
 
-// startLog logs the warnings about the options at once, and later events in a goroutine. When the
-// watcher stops, that goroutine logs the last events and frees the node, also after an error.
+// startLog logs the warnings about the options at once, and all later events in a goroutine.
 func (n *nodeHandle) startLog(w *watcher, log func(string)) error {
 	news, err := w.next()
-	if err != nil {
-		news = w.stopped
-	}
 	n.logEvents(log)
+	if err != nil {
+		close(n.logEnded)
+		return err
+	}
 	go func() {
-		defer n.free()
+		defer close(n.logEnded)
 		for <-news; !w.isStopped(); <-news {
 			// Only the first call can fail.
 			news, _ = w.next()
@@ -141,7 +144,7 @@ func (n *nodeHandle) startLog(w *watcher, log func(string)) error {
 		}
 		n.logEvents(log)
 	}()
-	return err
+	return nil
 }
 
 func (n *nodeHandle) logEvents(log func(string)) {
