@@ -18,8 +18,8 @@ const ROOT = 'socket.io'
 const PREFIX = `${ROOT}/`
 const SIDE_PREFIX = `${ROOT}+`
 
-/** Old servers lack this own key. No namespace can have its name. */
-const PORTABLE_KEY = `${PREFIX}portable`
+/** Old servers lack this own key. It is no longer than that of a namespace, and equals none. */
+const PORTABLE_KEY = `${PREFIX}2`
 
 /** The topic of parts, before the id of their recipient. No namespace can have this name. */
 const PARTS = 'parts/'
@@ -161,7 +161,8 @@ class Bus {
     this.#nextLook = now + LOOK_MS
     const servers = Array.from(this.#node.getFromAll(`${PREFIX}/`).keys(), String)
     const newServers = new Set(Array.from(this.#node.getFromAll(PORTABLE_KEY).keys(), String))
-    if (servers.some((id) => !newServers.has(id))) {
+    // A server that knows no other one may be cut off from old ones.
+    if (servers.length < 2 || servers.some((id) => !newServers.has(id))) {
       this.#copiesEnd = Math.max(this.#copiesEnd, this.#nextLook)
     }
   }

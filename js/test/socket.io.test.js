@@ -103,7 +103,7 @@ for (const runtime of ['node', 'bun']) {
   })
 }
 
-test('the format of V8 is sent only at the start, and while a server uses it', async (t) => {
+test('the format of V8 is sent only while a server may use it', async (t) => {
   let now = 0
   t.mock.method(performance, 'now', () => now)
   t.mock.method(Node.prototype, 'waitReady', async () => false)
@@ -111,7 +111,13 @@ test('the format of V8 is sent only at the start, and while a server uses it', a
   const server = serve(t, cluster)
   await untilServers(server, 1)
   const old = startNode(t, cluster)
-  await old.waitSeen()
+  const other = startNode(t, cluster)
+  /** Give the node the keys of a server. */
+  async function announce(node, keys) {
+    for (const key of keys) node.set(key, '[]')
+    await node.waitSeen({ peers: 2 })
+  }
+  await announce(other, ['socket.io/2', 'socket.io//'])
   const { mock } = t.mock.method(Node.prototype, 'broadcast')
   /** What an old server makes of an event after this time. */
   function readAfter(time) {
@@ -132,17 +138,18 @@ test('the format of V8 is sent only at the start, and while a server uses it', a
 
   // The key alone shows an old server, even if it counts as failed.
   t.mock.method(Node.prototype, 'getFromAlive', () => new Map())
-  old.set('socket.io//', '["silent"]')
-  await old.waitSeen({ peers: 1 })
+  await announce(old, ['socket.io//'])
   assert.deepEqual(readAfter(1000), ['new'])
+
+  await Promise.all([old.close(), other.close()])
+  assert.deepEqual(readAfter(1000), ['new'], 'a server that is alone sends copies')
 })
 
 test('the copies of the start end soon after a server has joined', async (t) => {
   let now = 0
   t.mock.method(performance, 'now', () => now)
   t.mock.method(Node.prototype, 'waitReady', async () => true)
-  const server = serve(t)
-  await REQUESTS.fetchSockets(server)
+  const [server] = await serveTwo(t)
   const { mock } = t.mock.method(Node.prototype, 'broadcast')
   for (now of [1000, 3000]) server.serverSideEmit('new')
   const topics = mock.calls.map((call) => call.arguments[0])
