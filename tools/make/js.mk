@@ -9,16 +9,18 @@ js: js-types | examples/node_modules/plasmid ## Builds the npm package, for `npm
 examples-js: examples-cargo | examples/node_modules/plasmid
 	$(call install-addon,debug)
 
-js-types: js/node_modules js/prebuilt/msgpack.cjs
+js-types: js/node_modules js/prebuilt/msgpack.d.cts
 	cd js && npx tsc
 
-# The adapter for Socket.IO needs this library. With a copy, the package needs no registry. The
-# declaration file keeps tsc from checking that copy.
+# The adapter for Socket.IO needs this library. With a copy, the package needs no registry.
 js/prebuilt/msgpack.cjs: js/node_modules
 	mkdir -p $(@D)
-	echo "export * from '@msgpack/msgpack'" > $(@:.cjs=.d.cts)
 	(cd js/node_modules/@msgpack/msgpack && sed 's|^|// |' LICENSE && echo && \
 		grep -v sourceMappingURL dist.umd/msgpack.js) > $@
+
+# tsc reads this file instead of the copy.
+js/prebuilt/msgpack.d.cts: js/prebuilt/msgpack.cjs
+	echo "export * from '@msgpack/msgpack'" > $@
 
 # Copies the addon to the path from which lib/addon.js loads it. `install` replaces the file instead
 # of overwriting it, because running programs may still have the old one mapped.
