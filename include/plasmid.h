@@ -3461,13 +3461,13 @@ plasmid_status plasmid_node_metrics_bytes(const plasmid_node *node,
 #define PLASMID_VERSION_MINOR 1
 
 /** The patch version of this header. */
-#define PLASMID_VERSION_PATCH 4
+#define PLASMID_VERSION_PATCH 5
 
 /** The version of this header as one number, for comparisons: 0x010203 is 1.2.3. */
-#define PLASMID_VERSION_NUMBER 260
+#define PLASMID_VERSION_NUMBER 261
 
 /**
- * Return the version of the linked library, such as `"0.1.4"`. The string is static and
+ * Return the version of the linked library, such as `"0.1.5"`. The string is static and
  * NUL-terminated.
  */
 PLASMID_API const char *plasmid_version(void);
