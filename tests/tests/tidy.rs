@@ -2,6 +2,7 @@
 
 mod builds;
 mod code;
+mod deprecated;
 mod docs;
 pub(crate) mod files;
 mod imports;
