@@ -19,6 +19,10 @@ test-rust-deep: test-programs
 	@rustup -q target add thumbv7m-none-eabi x86_64-unknown-linux-musl || true
 	SEARCH=10 $(cargo-test) --tests -- --include-ignored
 
+# No other list has the model check, because it runs no code of the library.
+test-model: | test-programs
+	SEARCH=10 $(CARGO) test -q --test model_check -- --include-ignored
+
 recordings: test-programs
 	target/debug/record target/recordings
 
@@ -27,6 +31,7 @@ lint-rust:
 	$(CARGO) fmt --check --manifest-path benches/peers/rust/Cargo.toml
 	$(CARGO) fmt --check --manifest-path fuzz/Cargo.toml
 	$(CARGO) clippy -q $(if $(NODE),--workspace) --all-targets -- -D warnings
+	$(CARGO) clippy -q $(if $(NODE),--workspace) --test model_check -- -D warnings
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc -q --no-deps -p plasmid-core -p plasmid -p plasmid-ffi
 
 test-loom:
