@@ -34,6 +34,8 @@ class CommandLine:
     cluster: str
     secrets: list[str] = field(default_factory=list)
     seeds: list[str] = field(default_factory=list)
+    # A command that executes the program, such as `env`.
+    prefix: list[str] = field(default_factory=list)
 
     def _arguments(self, words: tuple[object, ...]) -> dict[str, Any]:
         program = self.build.command if isinstance(self.build, Release) else TODAYS_COMMAND
@@ -45,7 +47,7 @@ class CommandLine:
         }
         texts = [word if isinstance(word, bytes) else str(word) for word in words]
         timeout = [] if "--help" in texts else ["--timeout", f"{TIMEOUT:.0f}s"]
-        return {"args": [program, *timeout, *texts], "env": variables}
+        return {"args": [*self.prefix, program, *timeout, *texts], "env": variables}
 
     def run(self, *words: object, input: bytes = b"") -> subprocess.CompletedProcess[bytes]:
         return subprocess.run(**self._arguments(words), input=input, capture_output=True)

@@ -2,6 +2,7 @@
 
 import time
 
+from command_line import CommandLine
 from nodes import TIMEOUT, Cluster
 from remote import TODAY
 
@@ -70,6 +71,35 @@ class Counting(Cluster):
         self.wait_for_states(killed="failed")
         self.add("keeper")
         self.clear("keeper")
+
+    def fill_store(self, build, ending, **store):
+        """Like `fill`, for a keeper that has a store and will end as `ending` says."""
+        self.fill(build, **store)
+        if ending == "killed":
+            # A close stores what came from peers. The add after it is only a share in the file.
+            self.stop("keeper")
+            self.join("keeper", build, **store)
+            self.add("keeper", ["plain", "negative"])
+
+    def fill_and_export(self, build, directory):
+        """Return an export file with all totals, and leave no node."""
+        # An export of 25858cfb has only packs, which a node writes when it closes.
+        self.fill(build, data_dir=str(directory))
+        self.stop("keeper")
+        self.join("old", build, data_dir=str(directory))
+        file = CommandLine(build, self.name, seeds=[self.addresses["old"]]).output("export")
+        self.stop("old")
+        return file
+
+    def check_import(self, file):
+        """Today's command imports a file twice, and each of its adds must count once."""
+        self.join("new", TODAY)
+        assert self.running["new"].run("hits.names()") == []
+        command = CommandLine(TODAY, self.name, seeds=[self.addresses["new"]], prefix=self.prefix)
+        for _ in range(2):
+            command.output("import", "-", "--all", input=file)
+            self.check_totals()
+            self.add("new")
 
     def work(self, id):
         """Add a key, replace one and delete one. Then add to all totals."""

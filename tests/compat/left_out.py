@@ -21,12 +21,19 @@ PYTHON = {
     "test_package.py::test_the_package_has_the_version_of_the_repository": REPOSITORY,
     "test_package.py::test_pip_finds_the_package_in_the_root_of_the_repository": REPOSITORY,
     "test_package.py::test_the_package_contains_the_licences_of_its_parts": REPOSITORY,
+    "test_package.py::test_a_tool_that_freezes_programs_finds_all_that_the_extension_imports": (
+        REPOSITORY
+    ),
     "test_package.py::test_asyncio_is_loaded_only_when_it_is_used": PRIVATE,
+    "test_recordings.py": BYTES,
+}
+
+# The same for 737c5e8 alone. The newest release lacks these tests, or has corrected them.
+PYTHON_IN_OLDEST = {
     "test_log.py::test_a_warning_is_repeated_after_a_minute": PRIVATE,
     "test_node.py::test_closed_nodes_leave_no_thread_and_no_descriptor": (
         "does not wait for the thread of the log, so it sometimes fails with the release itself"
     ),
-    "test_recordings.py": BYTES,
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
     "test_host.py::test_hosts_without_a_seed_choose_at_random": BYTES + " (these have a sketch)",
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
@@ -54,6 +61,9 @@ JAVASCRIPT = {
 
 # In the Rust crates, by the name that Cargo prints.
 RUST = {
+    "command::totals::a_delete_leaves_the_keys_of_totals_and_says_so": (
+        "pins a wrong result: `delete --prefix` reports a success, and the total stays"
+    ),
     "command::members::only_a_dead_member_is_evicted": (
         "pins the bytes of `members --json`, which may gain fields. test_command.py compares them"
     ),

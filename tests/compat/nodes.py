@@ -22,6 +22,8 @@ class Cluster:
     def __init__(self, name: str, secrets: list[str]) -> None:
         self.name = name
         self.secrets = secrets
+        # A command that executes each new process, such as `env`.
+        self.prefix: list[str] = []
         self.running: dict[str, Remote] = {}
         self.addresses: dict[str, str] = {}
         # The acknowledged writes of each participant, and those of the shared map.
@@ -29,7 +31,7 @@ class Cluster:
 
     def start(self, id: str, build: Build, seeds: list[str], **options: object) -> Remote:
         """Start a node. `seeds` are ids. A node that ran before gets its address again."""
-        process = self.running[id] = Remote(build)
+        process = self.running[id] = Remote(build, self.prefix)
         options = {
             "listen": self.addresses.get(id, "127.0.0.1:0"),
             "seeds": [self.addresses[seed] for seed in seeds],

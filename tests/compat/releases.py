@@ -1,5 +1,6 @@
 """The releases that today's code must stay compatible with, and their cached builds."""
 
+import os
 import re
 import shutil
 from dataclasses import dataclass
@@ -16,7 +17,7 @@ class Release:
     stored_data_only: bool = False
     # If true, the release also has the command, data directories, Go and the browser module.
     has_command: bool = False
-    # If true, the release also has messages and totals.
+    # If true, the release also has messages, totals, and stubs for expired values.
     has_totals: bool = False
     # If true, some files of a data directory lack the writes of the other processes.
     has_lagging_files: bool = False
@@ -57,6 +58,11 @@ class Release:
         """The release's tests and examples, set up to use today's packages (see mixed.py)."""
         return self.home / "mixed"
 
+    @property
+    def frozen(self) -> Path:
+        """The contents of the release's archive in `archives/` (see frozen.py)."""
+        return self.home / "frozen"
+
 
 RELEASES = [
     Release("a18b765", stored_data_only=True),
@@ -65,6 +71,7 @@ RELEASES = [
     Release("e15881b9", has_command=True),
     Release("25858cfb", has_command=True, has_totals=True, has_lagging_files=True),
     Release("5af267ac", has_command=True, has_totals=True, has_slots=True, has_gossipers=True),
+    Release("a402be22", has_command=True, has_totals=True, has_slots=True, has_gossipers=True),
 ]
 
 # The releases whose interfaces and messages are checked too.
@@ -73,6 +80,10 @@ FULL_RELEASES = [release for release in RELEASES if not release.stored_data_only
 SUITE_RELEASES = OLDEST, NEWEST = FULL_RELEASES[0], FULL_RELEASES[-1]
 COMMAND_RELEASES = [release for release in RELEASES if release.has_command]
 TOTALS_RELEASES = [release for release in RELEASES if release.has_totals]
+# CI has time to build only these. It checks the others by their sources and their frozen files.
+CI_RELEASES = [OLDEST, *RELEASES[-2:]]
+FROZEN_RELEASES = [release for release in RELEASES if release not in CI_RELEASES]
+BUILT_RELEASES = RELEASES if os.environ.get("ALL_RELEASES") else CI_RELEASES
 CRATES = ["plasmid-core", "plasmid"]
 WASM_TARGET = "wasm32-unknown-unknown"
 
@@ -120,6 +131,11 @@ CARGO_SETTINGS = {
 BUILT = CACHE / "cargo" / "debug"
 
 
+def built(releases: list[Release]) -> list[Release]:
+    """Return those of the releases whose programs this run can start."""
+    return [release for release in releases if release in BUILT_RELEASES]
+
+
 def own_tests(release: Release, pattern: str) -> list[Path]:
     """Return the files of a release that match a pattern, except for the superseded ones."""
     superseded = {OLDEST.source / name for name in left_out.SUPERSEDED}
@@ -128,13 +144,20 @@ def own_tests(release: Release, pattern: str) -> list[Path]:
     return paths
 
 
-def build(release: Release) -> None:
-    """Unpack and build a release, unless the cache has a build by this recipe and compiler."""
+def recipe() -> str:
+    return run("rustc", "--version") + Path(__file__).read_text()
+
+
+def is_cached(release: Release) -> bool:
+    """Whether the cache has a build of the release by this recipe and compiler."""
     stamp = release.home / "built"
-    recipe = run("rustc", "--version") + Path(__file__).read_text()
-    if stamp.exists() and stamp.read_text() == recipe:
+    return stamp.exists() and stamp.read_text() == recipe()
+
+
+def build(release: Release) -> None:
+    """Unpack and build a release, unless the cache has it."""
+    if is_cached(release):
         return
-    shutil.rmtree(release.home, ignore_errors=True)
     unpack(release)
     packages = ["-p", "plasmid-python"]
     packages += [] if release.stored_data_only else ["-p", "plasmid-ffi"]
@@ -150,7 +173,7 @@ def build(release: Release) -> None:
             shutil.copy(description, release.home)
     if release.has_command:
         shutil.copy(BUILT / "plasmid", release.command)
-    stamp.write_text(recipe)
+    (release.home / "built").write_text(recipe())
 
 
 def build_browser_module(release: Release) -> Path:
@@ -167,6 +190,7 @@ def build_browser_module(release: Release) -> Path:
 
 
 def unpack(release: Release) -> None:
+    shutil.rmtree(release.home, ignore_errors=True)
     release.source.mkdir(parents=True)
     archive = release.home / "source.tar"
     run("git", "archive", "--output", archive, release.commit)

@@ -11,16 +11,16 @@ def exports(description: Path) -> set[str]:
     """Return the names in the root of a crate, including those that come from other crates."""
     crate = json.loads(description.read_text())
 
-    def names(module: int) -> set[str]:
+    def names_in(module: int) -> set[str]:
         numbers = crate["index"][str(module)]["inner"]["module"]["items"]
         items = [crate["index"][str(number)] for number in numbers]
         found = set()
         for item in (item for item in items if item["visibility"] == "public"):
             use = item["inner"].get("use", {})
-            found |= names(use["id"]) if use.get("is_glob") else {item["name"] or use["name"]}
+            found |= names_in(use["id"]) if use.get("is_glob") else {item["name"] or use["name"]}
         return found
 
-    return names(crate["root"])
+    return names_in(crate["root"])
 
 
 @functools.cache
@@ -73,6 +73,11 @@ def types(description: Path) -> set[tuple[str, str]]:
         {**index[str(use["id"])], "name": use["name"]} for use in uses if str(use["id"]) in index
     ]
     return {one for item in items if is_public(item) for one in describe("", item)}
+
+
+def names(description: Path) -> set[str]:
+    """Return the names of `exports` and of `types`. No version of rustdoc changes them."""
+    return exports(description) | {name for name, _ in types(description)}
 
 
 def plain(value: Any) -> str:

@@ -9,13 +9,12 @@ import pytest
 from command_line import CommandLine
 from nodes import TIMEOUT, Cluster
 from outputs import breaks, shape
-from releases import COMMAND_RELEASES
+from releases import COMMAND_RELEASES, built
 from remote import TODAY
-
-pytestmark = pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)
 
 TOKEN = "a-token-for-the-agent"
 HEADERS = ["allow", "content-type", "etag", "plasmid-ttl-ms", "www-authenticate"]
+VARYING = {"etag", "plasmid-ttl-ms", "addresses"}
 
 # The method, the path, the additional headers and the body of each request, in their order.
 REQUESTS = [
@@ -122,6 +121,15 @@ def use_every_route(build, cluster, directory):
     return found
 
 
+def names(answers):
+    """Reduce the result of `use_every_route` to what is the same on every machine."""
+    changes = shape(answers["/changes"])
+    if "problems" in changes["status"]:
+        changes["status"]["problems"] = []
+    return answers | {"/changes": changes}
+
+
+@pytest.mark.parametrize("release", built(COMMAND_RELEASES), ids=str)
 def test_routes_events_and_metrics_remain(release, cluster, tmp_path):
     old, new = (use_every_route(build, cluster, tmp_path) for build in (release, TODAY))
     statuses = {one["status"] for name, one in old.items() if name[0].isdigit()}
@@ -130,5 +138,5 @@ def test_routes_events_and_metrics_remain(release, cluster, tmp_path):
         old["/metrics"]
     )
     assert old["/changes"][str(("set", "worker", "load"))]["size"] == 2
-    found = breaks(old, new, varying={"etag", "plasmid-ttl-ms", "addresses"})
+    found = breaks(old, new, VARYING)
     assert not found, "\n".join(found)

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 from commands import HERE, TODAYS_COMMAND, run
-from releases import COMMAND_RELEASES, WASM_TARGET, build_browser_module
+from releases import COMMAND_RELEASES, WASM_TARGET, build_browser_module, built
 
 
-@pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)
+@pytest.mark.parametrize("release", built(COMMAND_RELEASES), ids=str)
 def test_an_old_tab_follows_todays_servers(release, cluster):
     for tool in ["node", "chromium"]:
         if not shutil.which(tool):

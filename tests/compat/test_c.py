@@ -1,10 +1,10 @@
 """The C and C++ programs of a release work with today's library, and the ABI is the same."""
 
-import os
 import re
 from subprocess import PIPE, Popen
 
 import c_abi
+import descriptions
 import left_out
 import pytest
 from c_programs import compile_program, todays_lib
@@ -63,12 +63,9 @@ def test_the_abi_is_unchanged(release, tmp_path):
 
 @each_release
 def test_the_library_keeps_its_soname_and_its_symbols(release):
-    def symbols(lib):
-        return set(run("nm", "-Dj", "--defined-only", lib / "libplasmid.so").split())
-
-    assert set(os.listdir(release.lib)) <= set(os.listdir(todays_lib("c")))
-    assert "plasmid_host_set" in symbols(release.lib)
-    assert symbols(release.lib) - symbols(todays_lib("c")) == set()
+    old = descriptions.of(release, "c")
+    assert {"libplasmid.so.0.1", "plasmid_host_set"} <= old
+    assert old - c_abi.names(todays_lib("c")) == set()
 
 
 @each_suite

@@ -4,10 +4,10 @@ import time
 
 import pytest
 from nodes import TIMEOUT, Cluster, gossip, write_and_delete
-from releases import FULL_RELEASES
+from releases import FULL_RELEASES, built
 from remote import TODAY, Remote
 
-pytestmark = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+pytestmark = pytest.mark.parametrize("release", built(FULL_RELEASES), ids=str)
 
 
 @pytest.fixture

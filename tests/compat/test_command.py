@@ -1,57 +1,40 @@
 """Scripts that use the command of a release work with today's: flags, exit codes and outputs."""
 
+import functools
 import json
 import random
-import re
 import sys
 
+import descriptions
 import pytest
 from command_line import CommandLine
 from nodes import Cluster
 from outputs import breaks
-from releases import COMMAND_RELEASES
+from releases import COMMAND_RELEASES, built
 from remote import TODAY
 
-pytestmark = pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)
-
-# A valid value for each placeholder of the help.
-SAMPLES = {"ADDRESS": "127.0.0.1:0", "ORIGIN": "http://a.test", "STATE": "alive", "TIME": "1s"}
-FLAG = re.compile(r"^ +(?:(-\w), )?(--[\w-]+)(?:(\[?=| )<([^>]+)>)?(.*\n(?: {10}.*\n|\n)*)", re.M)
+each_release = pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)
+each_build = pytest.mark.parametrize("release", built(COMMAND_RELEASES), ids=str)
 
 
-def spellings(help):
-    """Return every way in which a help page lets a user write a flag."""
-    found = []
-    for short, long, separator, placeholder, details in FLAG.findall(help):
-        aliases = re.findall(r"--[\w-]+", "".join(re.findall(r"\[alias(?:es)?: .*?\]", details)))
-        choices = re.findall(r"\[possible values: (.*?)\]", details)
-        values = re.split(r", |\|", choices[0] if choices else SAMPLES.get(placeholder, "1"))
-        values = placeholder.split("|") if "|" in placeholder else values
-        for name in filter(None, [short, long, *aliases]):
-            found += [name] if separator in ("", "[=") else []
-            found += [f"{name}={value}" for value in values] if separator else []
-    return found
+@functools.cache
+def todays_help(*words):
+    return CommandLine(TODAY, "unused").run(*words, "--help")
 
 
+@each_release
 def test_every_subcommand_flag_and_variable_remains(release):
-    old, new = (CommandLine(build, "unused") for build in (release, TODAY))
-    overview = old.output("--help").decode()
-    subcommands = re.findall(r"^  ([a-z]+)  ", overview.split("Options:")[0], re.M)
     seen, gone = set(), []
-    for words in [[], *([name] for name in subcommands if name != "help")]:
-        help = old.output(*words, "--help").decode()
-        variables = [set(re.findall(r"PLASMID_\w+", help))]
-        variables.append(set(re.findall(r"PLASMID_\w+", new.run(*words, "--help").stdout.decode())))
-        gone += [f"{words}: {name}" for name in variables[0] - variables[1]]
+    for words, (flags, variables) in descriptions.of(release, "command").items():
+        seen |= flags
+        known = descriptions.variables(todays_help(*words).stdout.decode())
+        gone += [f"{words}: {name}" for name in variables - known]
         # The parser reads a flag before it prints the help. So a hidden alias counts too.
-        for flag in spellings(help):
-            seen.add(flag)
-            if new.run(*words, flag, "--help").returncode != 0:
-                old.output(*words, flag, "--help")
-                gone.append(" ".join(["plasmid", *words, flag]))
+        refused = [flag for flag in flags if todays_help(*words, flag).returncode != 0]
+        gone += [" ".join(["plasmid", *words, flag]) for flag in refused]
     expected = {"-V", "--all", "--seed=1", "--state=stopped", "--relaxed", "--relaxed=off"}
     assert expected <= seen, "the help was not understood"
-    assert not gone, "these no longer work:\n" + "\n".join(gone)
+    assert not gone, "these no longer work:\n" + "\n".join(sorted(gone))
 
 
 class Script:
@@ -151,6 +134,7 @@ def use_every_subcommand(build, release, cluster, directory):
     return script.results
 
 
+@each_build
 def test_exit_codes_and_outputs_are_the_same(release, cluster, tmp_path_factory):
     """The release's own tests, in test_rust.py, provoke the exit code 4."""
     old, new = (
@@ -163,11 +147,11 @@ def test_exit_codes_and_outputs_are_the_same(release, cluster, tmp_path_factory)
     assert not found, "\n".join(found)
 
 
-def random_keys():
+def random_keys(large_bytes):
     """Return keys and values that need every form of an export file, with a TTL or None."""
     rng = random.Random(0)
     texts = ["", "on", "100", "true", "null", '"quoted"', '{"value": 1}', "a\r\nb\0", "é\U0001f600"]
-    values = [text.encode() for text in texts] + [b"\xff", rng.randbytes(100_000)]
+    values = [text.encode() for text in texts] + [b"\xff", rng.randbytes(large_bytes)]
     starts = [b"flags/", b"base64:", b"\xfe", b'"\\\n', "ü".encode()]
     return {
         rng.choice(starts) + b"%d" % number: (rng.choice(values), rng.choice([None, 3_600_000]))
@@ -175,13 +159,15 @@ def random_keys():
     }
 
 
-def test_an_export_file_is_imported_whole(release, cluster):
-    keys = random_keys()
+def export(release, cluster, keys):
     with Cluster(cluster, []) as nodes:
         node = nodes.start("old", release, seeds=[], text=False)
         node.run("for key, write in keys.items(): node.shared.set(key, *write)", keys=keys)
-        file = CommandLine(release, cluster, seeds=[nodes.addresses["old"]]).output("export")
-    with Cluster(f"{cluster}-new", []) as nodes:
+        return CommandLine(release, cluster, seeds=[nodes.addresses["old"]]).output("export")
+
+
+def check_import(file, cluster, keys):
+    with Cluster(cluster, []) as nodes:
         node = nodes.start("new", TODAY, seeds=[], text=False)
         command = CommandLine(TODAY, nodes.name, seeds=[nodes.addresses["new"]])
         command.output("import", "-", input=file)
@@ -191,3 +177,9 @@ def test_an_export_file_is_imported_whole(release, cluster):
     ttls = [one["ttl_ms"] for one in after.values() if isinstance(one, dict) and "ttl_ms" in one]
     assert len(ttls) == sum(ttl is not None for _, ttl in keys.values())
     assert all(3_000_000 < ttl <= 3_600_000 for ttl in ttls)
+
+
+@each_build
+def test_an_export_file_is_imported_whole(release, cluster):
+    keys = random_keys(large_bytes=100_000)
+    check_import(export(release, cluster, keys), f"{cluster}-new", keys)

@@ -7,7 +7,7 @@ import time
 from collections import Counter
 
 import pytest
-from releases import COMMAND_RELEASES
+from releases import COMMAND_RELEASES, built
 from remote import TODAY, Remote
 
 FIRST_SEED = int(os.environ.get("SEED", "0"))
@@ -15,7 +15,7 @@ FIRST_SEED = int(os.environ.get("SEED", "0"))
 RUNS = max(int(os.environ.get("RUNS", "200")) // 5, 1)
 
 
-@pytest.fixture(params=COMMAND_RELEASES, ids=str)
+@pytest.fixture(params=built(COMMAND_RELEASES), ids=str)
 def processes(request):
     """Return a process with the release's package, and one with today's."""
     with Remote(request.param) as old, Remote(TODAY) as new:
@@ -48,6 +48,14 @@ class Directory:
             self.allowed[unfinished[0]].add(unfinished[1:])
         return ending
 
+    def fill(self, process, run):
+        """Run up to three writers, and return their endings."""
+        rng, endings = random.Random(run), []
+        for _ in range(rng.randint(1, 3)):
+            seed, is_beside = rng.randrange(10**9), rng.random() < 0.5
+            endings.append(self.write(process, seed, beside_the_others=is_beside))
+        return endings
+
     def read(self, process):
         """Return what a process finds, and check that it includes every acknowledged write."""
         arguments = (self.cluster, self.path, self.scratch / "copy", self.start_ms)
@@ -64,11 +72,9 @@ class Directory:
 def test_closed_and_killed_directories_read_the_same(processes, cluster, scratch):
     (old, new), counts = processes, Counter()
     for run in range(FIRST_SEED, FIRST_SEED + RUNS):
-        rng, directory = random.Random(run), Directory(cluster, scratch / str(run), old)
+        directory = Directory(cluster, scratch / str(run), old)
         try:
-            for _ in range(rng.randint(1, 3)):
-                seed, is_beside = rng.randrange(10**9), rng.random() < 0.5
-                counts[directory.write(old, seed, beside_the_others=is_beside)] += 1
+            counts.update(directory.fill(old, run))
             found = directory.read(old)
             is_the_same = directory.read(new) == found
             assert is_the_same, "a writer or a version differs"

@@ -1,4 +1,4 @@
-"""Nodes and agents of all releases form one cluster, which the command of each version manages."""
+"""Nodes and agents of all built releases form one cluster, which each of their commands manages."""
 
 import json
 from contextlib import ExitStack
@@ -6,11 +6,11 @@ from contextlib import ExitStack
 import pytest
 from command_line import CommandLine
 from nodes import Cluster
-from releases import COMMAND_RELEASES, FULL_RELEASES
+from releases import COMMAND_RELEASES, FULL_RELEASES, built
 from remote import TODAY
 
-NODES = [*FULL_RELEASES, TODAY]
-COMMANDS = [*COMMAND_RELEASES, TODAY]
+NODES = [*built(FULL_RELEASES), TODAY]
+COMMANDS = [*built(COMMAND_RELEASES), TODAY]
 
 
 @pytest.fixture

@@ -7,10 +7,10 @@ from contextlib import suppress
 
 import pytest
 from nodes import Cluster, write_and_delete
-from releases import RELEASES
+from releases import BUILT_RELEASES
 from remote import TODAY, Remote
 
-GOSSIPER_RELEASES = [release for release in RELEASES if release.has_gossipers]
+GOSSIPER_RELEASES = [release for release in BUILT_RELEASES if release.has_gossipers]
 pytestmark = pytest.mark.parametrize("release", GOSSIPER_RELEASES, ids=str)
 
 DAY_MS = 86_400_000

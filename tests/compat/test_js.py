@@ -55,6 +55,9 @@ def test_exports_methods_and_options_remain(release, todays_declarations, tmp_pa
     # The release's own sources import the types of Socket.IO.
     (release.home / "node_modules").unlink(missing_ok=True)
     (release.home / "node_modules").symlink_to(MODULES)
+    # They also import the copy of MessagePack, which is a build output.
+    (release.source / "js/prebuilt").unlink(missing_ok=True)
+    (release.source / "js/prebuilt").symlink_to(ROOT / "js/prebuilt")
     index = declare(release.source / "js", tmp_path / "old")
     shutil.copytree(todays_declarations, tmp_path / "new")
     values = re.findall(r"^export \{ (?:\w+ as )?(\w+) \}", index, re.MULTILINE)

@@ -5,10 +5,10 @@ import time
 import pytest
 from command_line import CommandLine
 from nodes import SECRET, TIMEOUT, Cluster, gossip
-from releases import TOTALS_RELEASES
+from releases import TOTALS_RELEASES, built
 from remote import TODAY, Remote
 
-pytestmark = pytest.mark.parametrize("release", TOTALS_RELEASES, ids=str)
+pytestmark = pytest.mark.parametrize("release", built(TOTALS_RELEASES), ids=str)
 
 VALUES = ["", "é\0", "large" * 10_000, *map(str, range(100))]
 

@@ -4,18 +4,20 @@ import re
 import runpy
 import sys
 
+import descriptions
 import left_out
 import pytest
 import python_api
 import races
 from commands import CACHE, ROOT, run
 from released_tests import run_python
-from releases import FULL_RELEASES, SUITE_RELEASES, own_tests
-from remote import Remote
+from releases import FULL_RELEASES, OLDEST, SUITE_RELEASES, own_tests
 
 import plasmid
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+
+PACKAGE = "python/python/plasmid"
 
 # A command of a transcript that prints the sizes of messages, and its output.
 SIZES = re.compile(
@@ -40,9 +42,7 @@ CORRECTED = {
 
 @each_release
 def test_names_and_signatures_remain(release):
-    with Remote(release) as process:
-        process.run("import python_api")
-        old = process.run("python_api.of_modules()")
+    old = descriptions.of(release, "python")
     assert old["plasmid.Host.set"]
     assert old["plasmid.aio.pull"]
     breaks = python_api.breaks(old, python_api.of_modules())
@@ -51,9 +51,9 @@ def test_names_and_signatures_remain(release):
 
 @each_release
 def test_the_stubs_allow_every_old_call(release):
-    old = python_api.of_stubs(release.site / "plasmid")
+    old = python_api.of_stubs(release.source / PACKAGE)
     assert "value_bytes" in [name for name, _, _ in old["Host.__new__"][0]]
-    breaks = python_api.breaks(old, python_api.of_stubs(ROOT / "python/python/plasmid"))
+    breaks = python_api.breaks(old, python_api.of_stubs(ROOT / PACKAGE))
     assert not breaks, "\n".join(breaks)
 
 
@@ -82,7 +82,7 @@ def test_the_extension_knows_every_old_keyword(release, cluster):
         calls["Node.__new__"] = lambda **options: plasmid.Node(cluster, **options).close()
         keywords = {
             (path, name)
-            for path, overloads in python_api.of_stubs(release.site / "plasmid").items()
+            for path, overloads in python_api.of_stubs(release.source / PACKAGE).items()
             for signature in overloads
             for name, kind, _ in signature
             if path in calls and kind in python_api.NAMED and name not in ("self", "cls")
@@ -113,7 +113,9 @@ def test_typed_programs_still_pass_mypy(release):
 
 @pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
 def test_the_tests_pass(release):
-    entries = left_out.PYTHON | races.PYTHON[release]
+    entries = left_out.PYTHON | races.PYTHON.get(release, {})
+    if release == OLDEST:
+        entries |= left_out.PYTHON_IN_OLDEST
     flags = [f"--deselect=python/tests/{entry}" for entry in entries]
     paths = own_tests(release, "python/tests/test_*.py")
     files = [f"python/tests/{path.name}" for path in paths if path.name not in left_out.PYTHON]
@@ -143,7 +145,7 @@ def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_fact
 
 
 def test_only_existing_tests_are_left_out():
-    for entry in left_out.PYTHON:
+    for entry in left_out.PYTHON | left_out.PYTHON_IN_OLDEST:
         name, _, test = entry.partition("::")
         definition = f"def {test.partition('[')[0]}(" if test else ""
         paths = [release.source / "python/tests" / name for release in SUITE_RELEASES]

@@ -4,26 +4,36 @@ import re
 import shutil
 import sys
 
+import descriptions
 import left_out
 import pytest
 import rust_api
 from c_programs import compile_program, todays_lib
 from commands import ROOT, TODAYS_COMMAND, run
 from go_programs import go
-from releases import BUILT, CARGO_SETTINGS, CRATES, FULL_RELEASES, SUITE_RELEASES, describe_crates
+from releases import (
+    BUILT,
+    CARGO_SETTINGS,
+    CRATES,
+    FULL_RELEASES,
+    SUITE_RELEASES,
+    built,
+    describe_crates,
+)
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+each_build = pytest.mark.parametrize("release", built(FULL_RELEASES), ids=str)
 
 
 @pytest.fixture(scope="module")
-def descriptions():
+def todays_crates():
     return describe_crates(ROOT, {"CARGO_TARGET_DIR": str(ROOT / "target")})
 
 
 @pytest.fixture(params=CRATES)
-def description(request, descriptions):
+def description(request, todays_crates):
     """Return the file in which rustdoc describes one of today's crates."""
-    return descriptions[request.param]
+    return todays_crates[request.param]
 
 
 @pytest.mark.parametrize("release", SUITE_RELEASES, ids=str)
@@ -34,8 +44,9 @@ def test_examples_and_tests_pass(release):
     settings = CARGO_SETTINGS | {"CARGO_BIN_EXE_plasmid": str(TODAYS_COMMAND)}
     # The random search of followers is slow without optimisation. Today's suite tries more seeds.
     settings["RUNS"] = "6"
-    skipped = ["--exact", *(f"--skip={name}" for name in left_out.RUST)]
-    printed = run("cargo", "test", "--no-fail-fast", "--", *skipped, cwd=workspace, env=settings)
+    # The ignored tests need only tools that these checks have.
+    flags = ["--include-ignored", "--exact", *(f"--skip={name}" for name in left_out.RUST)]
+    printed = run("cargo", "test", "--no-fail-fast", "--", *flags, cwd=workspace, env=settings)
     sources = "".join(source.read_text() for source in workspace.glob("**/*.rs"))
     expected = sources.count("#[test]") - sources.count("#[cfg(windows)]\n#[test]")
     listed = run("cargo", "test", "--", "--list", cwd=workspace, env=settings).splitlines()
@@ -62,13 +73,7 @@ def test_the_demo_runs(release):
         pytest.skip(printed.splitlines()[0])
 
 
-@pytest.mark.parametrize("name", ["plasmid/tests/library/deprecated.rs", "deprecated/store/tests"])
-def test_a_released_suite_calls_the_deprecated_names(name):
-    """Today's tests leave that to 5af267ac. See "Adding a release" in README.md."""
-    assert any((release.source / name).exists() for release in SUITE_RELEASES)
-
-
-@each_release
+@each_build
 def test_semver_checks_find_no_break(release, description):
     if not shutil.which("cargo-semver-checks"):
         pytest.skip("cargo-semver-checks is not installed: .ci/install shows how to install it")
@@ -79,13 +84,14 @@ def test_semver_checks_find_no_break(release, description):
 
 
 @each_release
-def test_reexports_remain(release, description):
-    old = rust_api.exports(release.home / description.name)
-    assert "Config" in old
-    assert old - rust_api.exports(description) == set()
+def test_reexports_functions_and_fields_remain(release, description):
+    old = descriptions.of(release, "rust")[description.stem]
+    assert {"Config", "Host::set"} <= old
+    gone = sorted(old - rust_api.names(description))
+    assert [name for name in gone if not re.fullmatch(left_out.RUST_INTERNAL, name)] == []
 
 
-@each_release
+@each_build
 def test_functions_and_fields_keep_their_types(release, description):
     old = rust_api.types(release.home / description.name)
     assert "Host::set" in dict(old)

@@ -8,7 +8,7 @@ from collections import Counter
 import pytest
 from commands import CACHE
 from nodes import Cluster
-from releases import FULL_RELEASES, RELEASES
+from releases import BUILT_RELEASES, FULL_RELEASES, built
 from remote import TODAY, Remote
 
 FIRST_SEED = int(os.environ.get("SEED", "0"))
@@ -40,7 +40,16 @@ def features(reading):
     }
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=str)
+def check_readings(expected, found):
+    differences = [
+        f"{name}: {reprlib.repr(expected.get(name))} is {reprlib.repr(found.get(name))}"
+        for name in expected | found
+        if expected.get(name) != found.get(name)
+    ]
+    assert not differences, "\n".join(differences[:10])
+
+
+@pytest.mark.parametrize("release", BUILT_RELEASES, ids=str)
 def test_files_and_snapshots_of_random_runs_read_the_same(release, scratch):
     counts = Counter()
     with Remote(release) as old, Remote(TODAY) as new:
@@ -54,12 +63,7 @@ def test_files_and_snapshots_of_random_runs_read_the_same(release, scratch):
                 ending = old.run("stored.write(files, seed)", files=files, seed=seed)
                 expected = old.run("stored.read(files, copy)", files=files, copy=copy)
                 found = new.run("stored.read(files, copy)", files=files, copy=copy)
-                differences = [
-                    f"{name}: {reprlib.repr(expected.get(name))} is {reprlib.repr(found.get(name))}"
-                    for name in expected | found
-                    if expected.get(name) != found.get(name)
-                ]
-                assert not differences, "\n".join(differences[:10])
+                check_readings(expected, found)
             except Exception as error:
                 kept = shutil.copytree(
                     files, CACHE / f"failed/{release}-{seed}", dirs_exist_ok=True
@@ -78,23 +82,28 @@ def test_files_and_snapshots_of_random_runs_read_the_same(release, scratch):
         assert {name: count for name, count in counts.items() if count < 5} == {}, "too rare"
 
 
-@pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+def leave_address_file(nodes, release, path):
+    """Leave the running node "peer", and a file beside `path` that has its address."""
+    nodes.start("peer", release, seeds=[])
+    nodes.start("node", release, seeds=["peer"], listen="", path=str(path))
+    nodes.wait_for_states()
+    addresses = path.with_suffix(".peers")
+
+    def check():
+        assert addresses.exists()
+        assert nodes.addresses["peer"] in addresses.read_text()
+
+    nodes.wait(check)
+    nodes.stop("node")
+    # The state file also has the address of the peer. Without it, only the address file leads
+    # there, because the next node has no seeds and does not listen.
+    path.unlink()
+
+
+@pytest.mark.parametrize("release", built(FULL_RELEASES), ids=str)
 def test_a_node_finds_its_cluster_through_the_address_file(release, cluster, tmp_path):
     with Cluster(cluster, secrets=[]) as nodes:
         path = tmp_path / "state"
-        nodes.start("peer", release, seeds=[])
-        nodes.start("node", release, seeds=["peer"], listen="", path=str(path))
-        nodes.wait_for_states()
-        addresses = tmp_path / "state.peers"
-
-        def check():
-            assert addresses.exists()
-            assert nodes.addresses["peer"] in addresses.read_text()
-
-        nodes.wait(check)
-        nodes.stop("node")
-        # The state file also has the address of the peer. Without it, only the address file leads
-        # there, because the node has no seeds and does not listen.
-        path.unlink()
+        leave_address_file(nodes, release, path)
         nodes.start("other", TODAY, seeds=[], listen="", path=str(path))
         nodes.wait_for_states(node="stopped")

@@ -9,11 +9,11 @@ from contextlib import ExitStack
 import pytest
 from command_line import CommandLine
 from counting_nodes import HOUR_MS, Counting
-from releases import TOTALS_RELEASES
+from releases import TOTALS_RELEASES, built
 from remote import TODAY, Remote, RemoteError
 
-SLOT_RELEASES = [release for release in TOTALS_RELEASES if release.has_slots]
-each_release = pytest.mark.parametrize("release", TOTALS_RELEASES, ids=str)
+SLOT_RELEASES = [release for release in built(TOTALS_RELEASES) if release.has_slots]
+each_release = pytest.mark.parametrize("release", built(TOTALS_RELEASES), ids=str)
 each_release_with_slots = pytest.mark.parametrize("release", SLOT_RELEASES, ids=str)
 each_store = pytest.mark.parametrize("option", ["path", "data_dir"])
 
@@ -49,12 +49,7 @@ def test_each_add_counts_once_while_one_build_replaces_the_other(builds, nodes):
 @each_release
 def test_stored_totals_open_whole_and_go_back(release, nodes, option, ending, scratch):
     store = {option: str(scratch / "store")}
-    nodes.fill(release, **store)
-    if ending == "killed":
-        # A close stores what came from peers. The add after it is only a share in the file.
-        nodes.stop("keeper")
-        nodes.join("keeper", release, **store)
-        nodes.add("keeper", ["plain", "negative"])
+    nodes.fill_store(release, ending, **store)
     for build in [TODAY, release, TODAY]:
         nodes.end("keeper", ending)
         nodes.join("keeper", build, **store)
@@ -64,19 +59,7 @@ def test_stored_totals_open_whole_and_go_back(release, nodes, option, ending, sc
 
 @each_release
 def test_exported_totals_count_once(release, nodes, scratch):
-    # An export of 25858cfb has only packs, which a node writes when it closes.
-    nodes.fill(release, data_dir=str(scratch))
-    nodes.stop("keeper")
-    nodes.join("old", release, data_dir=str(scratch))
-    file = CommandLine(release, nodes.name, seeds=[nodes.addresses["old"]]).output("export")
-    nodes.stop("old")
-    nodes.join("new", TODAY)
-    assert nodes.running["new"].run("hits.names()") == []
-    command = CommandLine(TODAY, nodes.name, seeds=[nodes.addresses["new"]])
-    for _ in range(2):
-        command.output("import", "-", "--all", input=file)
-        nodes.check_totals()
-        nodes.add("new")
+    nodes.check_import(nodes.fill_and_export(release, scratch))
 
 
 @each_store

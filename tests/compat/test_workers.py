@@ -4,10 +4,10 @@ import shutil
 
 import pytest
 from nodes import Cluster
-from releases import RELEASES
+from releases import BUILT_RELEASES
 from remote import TODAY, Remote
 
-LAGGING_RELEASES = [release for release in RELEASES if release.has_lagging_files]
+LAGGING_RELEASES = [release for release in BUILT_RELEASES if release.has_lagging_files]
 pytestmark = pytest.mark.parametrize("release", LAGGING_RELEASES, ids=str)
 
 WORKERS = 4
@@ -48,13 +48,23 @@ class Workers(Cluster):
         self.copy.mkdir()
         for file in files:
             shutil.copy(file, self.copy)
-        with Remote(build) as process:
+        with Remote(build, self.prefix) as process:
             process.run("from directories import start")
             process.run("node = start(name, 'reader', copy)", name=self.name, copy=self.copy)
             items = process.run("list(node.shared.items())")
         assert not list(self.copy.glob("*.damaged"))
         shutil.rmtree(self.copy)
         return {key.decode(): value.decode() for key, value in items}
+
+    def leave_lagging_files(self, release):
+        for _ in range(ATTEMPTS):
+            self.join([release] * WORKERS)
+            self.work()
+            self.work()
+            self.kill_all()
+            if any(self.lags(release, file) for file in self.directory.glob("*.keys")):
+                return
+        pytest.fail("no file of the release lags")
 
     def check_directory(self, *builds):
         for build in builds:
@@ -74,15 +84,7 @@ def workers(cluster, scratch):
 
 
 def test_lagging_files_open_whole_and_go_back(release, workers):
-    for _ in range(ATTEMPTS):
-        workers.join([release] * WORKERS)
-        workers.work()
-        workers.work()
-        workers.kill_all()
-        if any(workers.lags(release, file) for file in workers.directory.glob("*.keys")):
-            break
-    else:
-        pytest.fail("no file of the release lags")
+    workers.leave_lagging_files(release)
     for build in [TODAY, release]:
         workers.join([build] * WORKERS)
         workers.work()

@@ -8,9 +8,12 @@ suites := test-rust test-python test-js test-go test-demo
 slow-suites := test-chaos test-python-deep test-wasm test-free-threaded test-go-deep test-page \
 	test-js-memory test-loom test-oldest-python test-oldest-js check-platforms docs
 long-suites := test-rust-long $(slow-suites)
-deep-suites := test-rust-deep test-dist-native test-wasm-deep test-js-deep $(slow-suites)
+deep-suites := test-rust-deep test-model test-dist-native test-wasm-deep test-js-deep $(slow-suites)
 compat-parts := python js c rust cluster stored browser go fleet directories command agent \
-	totals messages workers gossipers races
+	totals messages frozen gossipers races
+# Only a release that CI does not build has the files that `workers` checks.
+all-compat-parts := $(compat-parts) workers
+chosen-parts := $(or $(ONLY),$(if $(ALL_RELEASES),$(all-compat-parts),$(compat-parts)))
 linters := lint-rust lint-python lint-js lint-go
 
 # Runs the suites $(1) beside each other, also after a failure. $(2) has further variables.
@@ -41,7 +44,7 @@ lint: ## Runs the formatters, linters and type checkers for all languages
 	@+$(call run-suites,$(linters))
 
 test-compat: ## Checks that the programs, nodes and files of earlier releases still work
-	@+$(call run-suites,$(addprefix compat-,$(or $(ONLY),$(compat-parts))))
+	@+$(call run-suites,$(addprefix compat-,$(chosen-parts)))
 
 test-long: ## Runs the slow tests that fit into CI
 	@+$(call run-suites,$(long-suites))
@@ -50,8 +53,8 @@ test-long: ## Runs the slow tests that fit into CI
 test-ci: ## Runs lint, test-compat and test-long together, as CI does after `make test`
 	@+$(call run-suites,$(compat-parts:%=compat-%) $(linters) $(long-suites))
 
-test-deep: ## Runs all slow tests
-	@+$(call run-suites,$(deep-suites))
+test-deep: ## Runs all slow tests, and test-compat with a build of every release
+	@+$(call run-suites,$(deep-suites) $(all-compat-parts:%=compat-%),ALL_RELEASES=1)
 
 # This is empty in a tarball, in a shallow clone, and on other systems.
 can-compat := $(and $(filter Linux,$(plasmid_host)),$(wildcard .git),\
@@ -62,11 +65,16 @@ compat-releases: examples test-programs extension $(VENV)/checked $(if $(NODE),j
 	$(CARGO) fetch -q --locked
 	$(BIN)/python tests/compat/prepare.py
 
+# Writes the archive of the commit RELEASE. The build needs the network, and the nodes must have none.
+freeze: $(VENV)/checked
+	cd tests/compat && $(BIN)/python freeze.py build '$(RELEASE)'
+	cd tests/compat && $(isolated) $(BIN)/python freeze.py write '$(RELEASE)'
+
 # A busy machine can fail these two parts, so they wait for the others.
 compat-fleet: | $(filter-out compat-fleet compat-races,$(notdir $(MAKECMDGOALS)))
 compat-races: | $(filter-out compat-races,$(notdir $(MAKECMDGOALS)))
 
-$(compat-parts:%=compat-%): compat-%: $(if $(can-compat),compat-releases)
+$(all-compat-parts:%=compat-%): compat-%: $(if $(can-compat),compat-releases)
 ifneq ($(can-compat),)
 	cd tests/compat && CARGO_NET_OFFLINE=true $(isolated) $(BIN)/python -m pytest test_$*.py
 else

@@ -83,7 +83,7 @@ fn only_the_page_on_upgrading_speaks_of_earlier_releases() {
     let others = "README.md SECURITY.md ARCHITECTURE.md go/README.md js/README.md python/README.md";
     let kinds = "earlier older previous first second third fourth fifth sixth";
     let mut phrases: Vec<String> = kinds.split(' ').map(|kind| format!("{kind} release")).collect();
-    phrases.extend([" 0.1.0", " 0.1.1", " 0.1.2", " 0.1.3"].map(String::from));
+    phrases.extend([" 0.1.0", " 0.1.1", " 0.1.2", " 0.1.3", " 0.1.4"].map(String::from));
     for File { name, text } in documents() {
         let is_manual = name.starts_with("docs/") || others.split(' ').any(|other| other == name);
         if !is_manual || name.ends_with("/upgrading.md") {
