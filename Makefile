@@ -48,7 +48,7 @@ help: ## Prints this list
 	$(@D)/bin/python $(PIP) -r $^
 	touch $@
 
-rules := ffi/install.mk $(patsubst %,tools/make/%.mk,rust python js go demo tests release bench)
+rules := ffi/install.mk $(patsubst %,tools/make/%.mk,rust python js go demo tests search release bench)
 include $(rules)
 
 # No target with a plain name is a file.

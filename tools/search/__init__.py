@@ -1,0 +1,1 @@
+"""Runs all random tests with new seeds. tests/README.md describes `make search`."""
