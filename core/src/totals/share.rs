@@ -123,11 +123,16 @@ impl Share {
         (self.slot, (self.turn > 0).then_some(self.window))
     }
 
+    /// Whether this version of a legacy share has replaced one with an earlier window.
+    const fn follows(&self, other: &Share) -> bool {
+        self.window.stamp > other.window.stamp && self.own.count > other.own.count
+    }
+
     /// Joins two versions of one process's share.
     fn join(self, other: Share) -> Share {
         let mut new =
             if (other.own, other.window) > (self.own, self.window) { other } else { self };
-        if self.window.start_ms == other.window.start_ms {
+        if self.window.stamp == other.window.stamp {
             new.window = self.window.min(other.window);
         }
         Share { base: self.base.max(other.base), keep_ms: self.keep_ms.max(other.keep_ms), ..new }
@@ -139,6 +144,9 @@ impl Share {
 /// A process can have missed the last adds of its predecessor, or can have started from a backup.
 /// The later version of the predecessor's share then raises its base.
 pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
+    if share.turn == 0 {
+        return enter_legacy(line, share);
+    }
     // A join keeps only the later base, but the other one may include more adds.
     let mut dropped = None;
     match line.binary_search_by_key(&share.turn, |it| it.turn) {
@@ -165,7 +173,26 @@ pub(super) fn enter(line: &mut Vec<Share>, share: Share) {
     }
 }
 
-/// The amount of a whole line.
+/// Enters a share of the legacy format into its line, which is sorted by windows.
+///
+/// A version replaces only those with earlier windows. A clear that ends it ends those too, so the
+/// result does not depend on whether they arrive before the clear or after it.
+fn enter_legacy(line: &mut Vec<Share>, share: Share) {
+    if let Some(later) = line.iter_mut().find(|it| it.follows(&share)) {
+        *later = later.join(share);
+        return;
+    }
+    let is_replaced = |it: &mut Share| it.window.stamp == share.window.stamp || share.follows(it);
+    let joined = line.extract_if(.., is_replaced).fold(share, Share::join);
+    line.insert(line.partition_point(|it| it.window < joined.window), joined);
+}
+
+/// Splits a line by its windows. Only a legacy line can have several, after a clock was set back.
+pub(super) fn by_window(line: &[Share]) -> impl Iterator<Item = &[Share]> {
+    line.chunk_by(|a, b| a.window == b.window)
+}
+
+/// The amount of the shares of a line that have one window.
 pub(super) fn amount(line: &[Share]) -> i128 {
     let own = line.iter().map(|it| i128::from(it.own.amount));
     i128::from(newest_base(line).adds.amount) + own.sum::<i128>()

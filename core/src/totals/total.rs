@@ -138,9 +138,10 @@ impl Total {
         if line.contains(&share) {
             return start..end;
         }
-        let old = line.first().map(|first| (first.window, share::amount(line)));
+        self.uncount(line);
         share::enter(line, share);
-        self.count(old, line);
+        self.count(line);
+        self.sums.retain(|sum| sum.lines > 0);
         // An unchanged share keeps its record, because the host tracks stored records by their ids.
         for (at, share) in (start..).zip(&*line) {
             match (at..end).find(|at| self.shares[*at].share() == Some(share)) {
@@ -156,27 +157,33 @@ impl Total {
         start..start + line.len()
     }
 
-    /// Updates the sums after a change of a line, which had the `old` window and amount.
-    fn count(&mut self, old: Option<(Window, i128)>, line: &[Share]) {
-        let (window, sums) = (line[0].window, &mut self.sums);
-        let at = sums.binary_search_by_key(&window, |it| it.window).unwrap_or_else(|at| {
+    /// Adds the shares of a line to the sums.
+    fn count(&mut self, line: &[Share]) {
+        for shares in share::by_window(line) {
+            let sum = self.sum_of(shares[0].window);
+            sum.is_legacy |= shares[0].turn == 0;
+            sum.keep_ms = shares.iter().map(|it| it.keep_ms).fold(sum.keep_ms, u64::max);
+            sum.amount += share::amount(shares);
+            sum.lines += 1;
+        }
+    }
+
+    /// Takes the shares of a line out of the sums.
+    fn uncount(&mut self, line: &[Share]) {
+        for shares in share::by_window(line) {
+            let sum = self.sum_of(shares[0].window);
+            sum.amount -= share::amount(shares);
+            sum.lines -= 1;
+        }
+    }
+
+    fn sum_of(&mut self, window: Window) -> &mut WindowSum {
+        let at = self.sums.binary_search_by_key(&window, |it| it.window).unwrap_or_else(|at| {
             let empty = WindowSum { window, keep_ms: 0, amount: 0, lines: 0, is_legacy: false };
-            sums.insert(at, empty);
+            self.sums.insert(at, empty);
             at
         });
-        let sum = &mut sums[at];
-        sum.is_legacy |= line[0].turn == 0;
-        sum.keep_ms = line.iter().map(|it| it.keep_ms).fold(sum.keep_ms, u64::max);
-        (sum.amount, sum.lines) = (sum.amount + share::amount(line), sum.lines + 1);
-        if let Some((window, amount)) = old
-            && let Ok(at) = sums.binary_search_by_key(&window, |it| it.window)
-        {
-            sums[at].amount -= amount;
-            sums[at].lines -= 1;
-            if sums[at].lines == 0 {
-                sums.remove(at);
-            }
-        }
+        &mut self.sums[at]
     }
 
     /// Drops some windows. Returns the number of their shares.

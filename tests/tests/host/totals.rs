@@ -7,7 +7,7 @@ use std::time::Duration;
 use plasmid_core::persist::{Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_core::{Config, Error, Host, Limit, Limits, Process, persist};
 use plasmid_tests::kit::gossip;
-use plasmid_tests::values::{UPKEEP_END_MS, receive_write, share, share_key};
+use plasmid_tests::values::{self, UPKEEP_END_MS, receive_write, share, share_key};
 
 const MINUTE: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(3_600);
@@ -633,6 +633,29 @@ fn a_window_of_the_first_format_outlasts_an_earlier_one_that_its_writer_cannot_s
     sync(&mut new, &mut old);
     wait(&mut new, 1..61);
     assert_eq!(add(&mut new, 10), 110);
+}
+
+/// The clock of the old writer was set back, so its later version has the earlier window.
+#[test]
+fn versions_of_the_first_format_and_a_clear_give_one_total_in_any_order() {
+    let version = |start_ms: u64, count: u64, amount: u64, early_ms: u64| {
+        let numbers = format!("5 {start_ms} {count} {amount} {} {early_ms}", time_ms(60));
+        values::pack(&[(share_key(b"hits/alice", 1), numbers)])
+    };
+    let earlier = time_ms(0) - 5_000;
+    let packs = [
+        version(time_ms(0), 5, 1, 0),
+        version(earlier, 6, 10, 0),
+        version(earlier, 6, 10, time_ms(60)),
+    ];
+    for order in [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
+        let mut a = host("a");
+        for at in order {
+            let key = share_key(b"hits/", at as u64);
+            receive_write(&mut a, &key, Some(&packs[at]), time_ms(0), time_ms(62));
+        }
+        assert_eq!(get(&a), 1, "{order:?}");
+    }
 }
 
 #[test]
