@@ -32,6 +32,7 @@ use crate::node::engine::discovery::seeds::Seeds;
 use crate::node::engine::identity::Identity;
 use crate::node::engine::io::{Action, Found, LinkId};
 use crate::node::engine::layout::Layout;
+use crate::node::engine::links::Worth;
 use crate::node::engine::links::link::{CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::membership::roster::{Member, Roster};
@@ -66,10 +67,12 @@ pub(super) struct View<'a> {
 }
 
 impl View<'_> {
-    /// Returns whether changes are routed to the peer, and whether failure detection needs it.
-    pub(super) fn worth(self, link: &Link) -> (bool, bool) {
-        let is_routed = link.short.is_some_and(|peer| self.layout.routes().is_target(peer));
-        (is_routed, link.tag().is_some_and(|tag| self.liveness.watches(tag)))
+    pub(super) fn worth(self, link: &Link) -> Worth {
+        Worth {
+            joins_gateways: link.short.is_some_and(|peer| self.layout.is_fellow_gateway(peer)),
+            is_routed: link.short.is_some_and(|peer| self.layout.routes().is_target(peer)),
+            is_watched: link.tag().is_some_and(|tag| self.liveness.watches(tag)),
+        }
     }
 }
 

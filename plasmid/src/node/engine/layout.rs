@@ -146,6 +146,11 @@ impl Layout {
         self.routes.readers().filter_map(|peer| self.carrier(peer))
     }
 
+    /// Whether the peer is on another machine, and in one group with this node.
+    pub(super) fn is_fellow_gateway(&self, peer: ShortId) -> bool {
+        self.plan.is_fellow(peer) && self.plan.distance(peer) > MACHINE
+    }
+
     /// Whether the peer gets pushes.
     pub(super) fn uses(&self, peer: ShortId) -> bool {
         self.routes.is_target(peer) || self.routes.earlier.contains(&peer)

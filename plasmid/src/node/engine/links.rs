@@ -34,6 +34,18 @@ use crate::receipts::Position;
 /// from outside the cluster. Also the number by which `max_inbound` can briefly be exceeded.
 const LOBBY: usize = 64;
 
+/// How much a full node needs a connection. The first field counts most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Worth {
+    /// Without this connection, the changes of all clients of two listeners would take a detour.
+    /// A client can use another listener instead.
+    pub(super) joins_gateways: bool,
+    /// The peer gets pushes.
+    pub(super) is_routed: bool,
+    /// The failure detector watches the peer.
+    pub(super) is_watched: bool,
+}
+
 #[derive(Debug)]
 pub(super) enum LinkEvent {
     /// An attempt to connect to `address` has failed after `time`.
@@ -219,7 +231,7 @@ impl Links {
         &mut self,
         id: LinkId,
         ends: Ends,
-        worth: impl Fn(&Link) -> (bool, bool),
+        worth: impl Fn(&Link) -> Worth,
         now: Duration,
     ) -> Result<(), Error> {
         let is_full = |it: &Links| it.inbound().count() >= it.max_inbound.saturating_add(LOBBY);
@@ -251,16 +263,16 @@ impl Links {
     }
 
     /// Closes the inbound connections beyond the capacity: first those of the least `worth`, and of
-    /// equal ones the newest. `worth` returns (carries pushes, serves failure detection).
-    pub(super) fn dismiss_surplus(&mut self, worth: impl Fn(&Link) -> (bool, bool), now: Duration) {
+    /// equal ones the newest.
+    pub(super) fn dismiss_surplus(&mut self, worth: impl Fn(&Link) -> Worth, now: Duration) {
         let verified = self.inbound().filter(|link| link.rounds() > 0);
         let surplus = verified.clone().count().saturating_sub(self.max_inbound);
         if surplus == 0 {
             return;
         }
         let order = BTreeSet::from_iter(verified.map(|link| (worth(link), Reverse(link.id))));
-        for ((is_used, _), Reverse(id)) in order.into_iter().take(surplus) {
-            self.close(id, CloseReason::Parted { is_full: true, is_spare: !is_used }, now);
+        for (worth, Reverse(id)) in order.into_iter().take(surplus) {
+            self.close(id, CloseReason::Parted { is_full: true, is_spare: !worth.is_routed }, now);
         }
         self.dismissed += surplus as u64;
         self.events.push_back(LinkEvent::Full(self.max_inbound));

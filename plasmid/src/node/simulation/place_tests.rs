@@ -313,6 +313,27 @@ fn each_listener_adds_capacity_and_nobody_keeps_calling() {
 }
 
 #[test]
+fn a_full_listener_makes_room_for_a_new_one_so_that_no_change_takes_a_detour() {
+    with_seeds(2, |seed| {
+        let mut cluster = plan(3 + 22, 1, 1, seed);
+        cluster.nodes[3..].iter_mut().for_each(|node| node.port = None);
+        cluster.nodes.iter_mut().for_each(|node| node.max_inbound = 12);
+        (0..25).filter(|at| *at != 2).for_each(|at| cluster.start(at));
+        cluster.advance(60 * SECOND);
+        cluster.start(2);
+        cluster.advance(60 * SECOND);
+        // A write of a listener reaches the other two at once, and their clients with a second hop.
+        for listener in 0..3 {
+            cluster.follow();
+            cluster.write(listener);
+            cluster.advance(SECOND / 10);
+            assert_eq!(cluster.record.latencies.len(), 24);
+            assert!(cluster.latency(100) < 3 * MS, "listener {listener}");
+        }
+    });
+}
+
+#[test]
 fn clients_beyond_the_capacity_name_the_problem_and_back_off() {
     let mut cluster = with_capacity(15, 1, 1);
     let before = cluster.mailbox(0).stats().dismissed;

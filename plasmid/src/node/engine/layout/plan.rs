@@ -5,7 +5,7 @@
 //! gateways of a zone form the next group, and those of the zones the last one. A group that is
 //! too large is halved until its parts fit, and their gateways form a group in between.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plasmid_core::wire::ShortId;
 
@@ -58,6 +58,8 @@ pub(super) struct Plan {
     pub(super) relays: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
     pub(super) group: Vec<ShortId>,
+    /// The members of all groups of which this node is a member.
+    fellows: BTreeSet<ShortId>,
     /// Whether a member runs an earlier release, which rules out direct pushes. It sends each
     /// change to many nodes, and each of them would repeat the change for its whole group.
     pub(super) has_earlier_node: bool,
@@ -141,7 +143,11 @@ impl Plan {
             if own.position.span(gateway.position) <= span {
                 spans.push(span);
             }
-            if *gateway != own && !own.rank.is_starting && group.contains(&own) {
+            if !group.contains(&own) {
+                continue;
+            }
+            self.fellows.extend(group.iter().map(|seat| seat.rank.short));
+            if *gateway != own && !own.rank.is_starting {
                 let others = group.iter().filter(|seat| **seat != own && !seat.rank.is_starting);
                 self.group = others.map(|seat| seat.rank.short).collect();
             }
@@ -164,6 +170,11 @@ impl Plan {
 
     pub(super) fn has(&self, member: ShortId) -> bool {
         self.others.contains_key(&member)
+    }
+
+    /// Whether this node and a member are in one group.
+    pub(super) fn is_fellow(&self, member: ShortId) -> bool {
+        self.fellows.contains(&member)
     }
 
     /// The place of a member in the order of relays. `None` unless it has a better rank.
