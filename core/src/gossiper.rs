@@ -66,7 +66,6 @@ use crate::maps::copy::Replica;
 use crate::round::context::Context;
 use crate::round::terms::Terms;
 use crate::shared::losses::FIRST_REAL_MS;
-use crate::state::view::View;
 use crate::wire::call::{CallSection, Segment, Stage};
 use crate::wire::extensions::Extensions;
 use crate::wire::message::{Kind, Message};
@@ -337,12 +336,18 @@ impl Gossiper {
 
     /// Asks up to `count` of the members that `is_open` accepts for a [`Confirmation`]. A call with
     /// the same ticket asks again only after a while.
-    pub(crate) fn ask(&mut self, ticket: u64, count: usize, is_open: impl Fn(ShortId) -> bool) {
+    pub(crate) fn ask(
+        &mut self,
+        host: &Host,
+        ticket: u64,
+        count: usize,
+        is_open: impl Fn(ShortId) -> bool,
+    ) {
         if ticket != self.asking.0 || self.now >= self.asking.1 {
             self.asking = (ticket, self.now + self.pace.retry_ms());
             for callee in self.members.pick(&mut self.rng, count, is_open) {
                 if let Some(member) = callee.member {
-                    self.audits.begin(member, ticket);
+                    self.audits.begin(member, ticket, host.generation());
                 }
                 self.call(callee, Purpose::Audit);
             }
@@ -417,7 +422,7 @@ impl Gossiper {
         self.members.on_unheard(host, Extensions::unheard(&message).unwrap_or_default());
         self.members.on_failed(host, Extensions::failed(&message).unwrap_or_default(), self.now);
         match &call {
-            Some(call) if call.purpose == Purpose::Audit => self.audit(host.view(), &message),
+            Some(call) if call.purpose == Purpose::Audit => self.audit(host, &message, &answer),
             Some(call) if section.is_some() => {
                 self.members.meet(host.view(), peer, &call.callee.address, self.now);
             }
@@ -635,9 +640,14 @@ impl Gossiper {
     }
 
     /// Handles the answer to a question of an audit.
-    fn audit(&mut self, view: &View, answer: &Message<'_>) {
-        let peer = answer.sender.short;
-        match self.audits.on_answer(view, answer) {
+    fn audit(&mut self, host: &Host, message: &Message<'_>, answer: &Answer) {
+        let view = host.view();
+        let peer = message.sender.short;
+        if !answer.lacks.is_empty() {
+            // The member holds a deleted value. A later audit shows whether it got the objection.
+            return self.audits.retain(|member| member != peer);
+        }
+        match self.audits.on_answer(host, message) {
             Some(it) if it.ticket < FAREWELL => self.confirmation = Some(it),
             Some(it)
                 if it.refuses.is_none()
@@ -694,7 +704,7 @@ impl Gossiper {
         }
         let is_going = host.has_stopped || host.view().own().status == Status::Left;
         if is_going && self.farewell != Some(farewell_ticket(host)) {
-            self.ask(farewell_ticket(host), FAREWELLS, |_| true);
+            self.ask(host, farewell_ticket(host), FAREWELLS, |_| true);
         }
         host.is_searching = host.is_searching && self.is_searching(host);
         if !self.is_ready() {

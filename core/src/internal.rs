@@ -61,6 +61,12 @@ impl Host {
         self.view().env.is_node()
     }
 
+    /// Whether peers take the own map of this `generation`, as far as the host knows. A peer that
+    /// has evicted it, or knows a later one, asks for none of its updates. So it seems to have all.
+    pub fn is_accepted_in(&self, generation: u64) -> bool {
+        generation == self.generation() && !self.identity.awaits_renewal(self.view().own())
+    }
+
     /// Makes this the host of a node, which must have ticked already. The host then calls `read`
     /// for the time since 1970 whenever it stamps a write or checks a TTL. It still needs ticks.
     pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
@@ -292,6 +298,11 @@ impl View {
         self.own().reached()
     }
 
+    /// The generation and version of a copy, as peers see it. Readers see an eviction later.
+    pub fn reached_by(&self, id: &[u8]) -> Option<(u64, u64)> {
+        self.copy(id).map(|copy| copy.reached())
+    }
+
     /// Returns the short id of a participant.
     pub fn short_id(&self, id: &[u8]) -> ShortId {
         self.env.short(id)
@@ -459,8 +470,8 @@ impl ParticipantDelta<'_> {
 impl Gossiper {
     /// Asks up to `count` of these `members` to confirm the host's state. Repeat the call with the
     /// same ticket before each `transmit`, until enough have confirmed.
-    pub fn confirm(&mut self, ticket: u64, count: usize, members: &BTreeSet<ShortId>) {
-        self.ask(ticket, count, |member| members.contains(&member));
+    pub fn confirm(&mut self, host: &Host, ticket: u64, count: usize, members: &BTreeSet<ShortId>) {
+        self.ask(host, ticket, count, |member| members.contains(&member));
     }
 
     /// Whether a closed host still has to tell its members that it has stopped.

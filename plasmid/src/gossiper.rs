@@ -243,7 +243,7 @@ impl Gossiper {
                 );
             }
         })?;
-        self.core.confirm(ticket, count, &members);
+        self.host.read(|host| self.core.confirm(host, ticket, count, &members))?;
         Ok(count > 0)
     }
 

@@ -9,6 +9,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
 
+use crate::host::Host;
 use crate::maps::log::scan::Quota;
 use crate::maps::perishable::Label;
 use crate::round::compare::Missing;
@@ -59,6 +60,8 @@ enum Question {
 #[derive(Debug, Default)]
 struct Audit {
     ticket: u64,
+    /// The generation of this host when the audit has begun.
+    generation: u64,
     /// The nonce of the process that has answered so far.
     process: Option<u64>,
     question: Question,
@@ -77,8 +80,9 @@ pub(super) struct Audits(BTreeMap<ShortId, Audit>);
 
 impl Audits {
     /// Begins an audit of a member. An audit that is already running goes on with its old ticket.
-    pub(super) fn begin(&mut self, member: ShortId, ticket: u64) {
-        self.0.entry(member).or_insert(Audit { ticket, next: Some(0), ..Audit::default() });
+    pub(super) fn begin(&mut self, member: ShortId, ticket: u64, generation: u64) {
+        let audit = Audit { ticket, generation, next: Some(0), ..Audit::default() };
+        self.0.entry(member).or_insert(audit);
     }
 
     pub(super) fn has(&self, member: ShortId) -> bool {
@@ -105,9 +109,13 @@ impl Audits {
     }
 
     /// Handles the answer to a question. Unless the audit is over then, ask the next one.
-    pub(super) fn on_answer(&mut self, view: &View, answer: &Message<'_>) -> Option<Confirmation> {
+    pub(super) fn on_answer(&mut self, host: &Host, answer: &Message<'_>) -> Option<Confirmation> {
+        let view = host.view();
         let peer = answer.sender;
         let mut audit = self.0.remove(&peer.short)?;
+        if !host.is_accepted_in(audit.generation) {
+            return None;
+        }
         // Abandon the audit if the member does not say how much it lacks (it is leaving or
         // overloaded), or if it has restarted and so may have lost what it had confirmed.
         let CallSection::Answer { lacks, .. } = Extensions::call(answer)? else { return None };

@@ -86,6 +86,11 @@ impl Identity {
         self.conflicts
     }
 
+    /// Whether peers ignore the updates of `own`, this host's map, until it has a new generation.
+    pub(crate) fn awaits_renewal(&self, own: &Replica) -> bool {
+        self.pending_renewal.is_some() && own.status != Status::Evicted
+    }
+
     pub(crate) const fn should_rename(&self) -> bool {
         self.is_second
     }

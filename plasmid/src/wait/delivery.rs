@@ -141,12 +141,21 @@ impl Delivery {
         if let Some(last) = self.undecided.take() {
             self.decide(host, last.start, &refused(&last, &round))?;
         }
-        let lacks_shared_key = round.lacks.iter().any(|lack| lack.is_shared);
-        if !lacks_shared_key && let Some(peer) = self.peer() {
-            let peer = (peer, self.peer_generation);
-            host.read(|core| host.receipts().note_shared(core, peer, round.start))?;
+        if !round.lacks.iter().any(|lack| lack.is_shared) {
+            self.note_shared(host, round.start)?;
         }
         self.undecided = Some(round);
+        Ok(())
+    }
+
+    /// Enters into the peer's receipt that it holds the shared keys of `position`.
+    fn note_shared(&self, host: &Host, position: Position) -> Result<(), Error> {
+        if self.sends
+            && let Some(peer) = self.peer()
+        {
+            let peer = (peer, self.peer_generation);
+            host.read(|core| host.receipts().note_shared(core, peer, position))?;
+        }
         Ok(())
     }
 
@@ -157,6 +166,10 @@ impl Delivery {
         position: Position,
         refused: &[ShortId],
     ) -> Result<(), Error> {
+        if !host.read(|core| core.is_accepted_in(position.own.0))? {
+            // A later round confirms the own map, once that has its new generation.
+            return if refused.is_empty() { self.note_shared(host, position) } else { Ok(()) };
+        }
         self.decided = self.decided.max(position);
         if !self.sends {
             return Ok(());

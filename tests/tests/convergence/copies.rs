@@ -66,6 +66,31 @@ fn pushes_keep_copies_true_even_if_they_are_lost(runs: u64) {
 }
 search!(pushes_keep_copies_true_even_if_they_are_lost, quick: 60, long: 600);
 
+#[test]
+fn a_round_is_complete_while_readers_still_see_the_map_that_an_eviction_has_replaced() {
+    let mut world = World::new(1);
+    world.check(CompleteRounds::default());
+    let [reader, evictor, owner, other] =
+        ["a", "b", "c", "d"].map(|id| world.add(Spec::new(id, Config::default())));
+    let pull = |world: &mut World, hosts| world.stream_round(hosts, Mode::Pull, 1 << 16, |_| ());
+    let read = |world: &World| world.view(reader).participant(b"c")?.get(b"k").map(<[u8]>::to_vec);
+    world.advance(1);
+    world.call(owner, Call::Set(b"k".into(), b"1".into(), None));
+    pull(&mut world, [reader, owner]);
+    pull(&mut world, [evictor, owner]);
+    world.call(evictor, Call::Evict(b"c".into()));
+    pull(&mut world, [reader, evictor]);
+    world.call(owner, Call::Set(b"k".into(), b"2".into(), None));
+    pull(&mut world, [other, owner]);
+    pull(&mut world, [reader, other]);
+    assert_eq!(read(&world), Some(b"1".into()));
+
+    // The owner learns of its eviction, and returns with all its writes.
+    pull(&mut world, [reader, owner]);
+    pull(&mut world, [reader, owner]);
+    assert_eq!(read(&world), Some(b"2".into()));
+}
+
 fn limits_leave_no_gaps_and_break_nothing(runs: u64) {
     run_all(runs, &[], |seed| {
         Schedule::random(seed, 0..70, STEPS).test(|schedule| {

@@ -83,6 +83,18 @@ fn a_dead_member_confirms_nothing_and_holds_a_wait_for_all_up_until_it_fails() {
     assert_eq!(write_and_wait(net, 1, Quorum::default().peers(3)), None);
 }
 
+/// After a second eviction, a host waits for half a minute until it takes a new generation.
+#[test]
+fn members_that_have_evicted_the_writer_confirm_only_its_next_generation() {
+    let net = &mut cluster(1);
+    for _ in 0..2 {
+        net.processes[1].0.host().evict("h0").expect("a member");
+        net.pump(1);
+        net.run(8_000);
+    }
+    assert_eq!(write_and_wait(net, 0, Quorum::default().peers(3)), Some(3));
+}
+
 #[test]
 fn a_new_gossiper_has_a_time_for_its_writes_and_does_not_know_all_members() {
     let host = Host::new("script", Config::default()).expect("a host");

@@ -179,6 +179,11 @@ impl Receipts {
         if !cx.host.waiters().is_any() && self.waits.is_empty() {
             return Ok(());
         }
+        if !cx.host.read(|host| host.is_accepted_in(host.generation()))? {
+            // No peer can confirm the own map before that has its new generation.
+            self.next_at = cx.now + PROPAGATION;
+            return Ok(());
+        }
         let mut plan = Plan::default();
         for (goal, age) in self.open_goals(cx) {
             if plan.add((&goal, age), (layout, &self.asking), cx)? {

@@ -265,6 +265,26 @@ fn an_eviction_is_confirmed_only_when_the_peer_has_it() {
     assert_eq!(view.participant(b"node-1").map(|gone| gone.status()), Some(Status::Evicted));
 }
 
+/// After a second eviction, a node waits for half a minute until it takes a new generation.
+#[test]
+fn a_peer_that_has_evicted_the_writer_confirms_only_its_next_generation() {
+    let mut cluster = cluster(2, |_| {});
+    let [peer, writer] = [0, 1].map(|at| cluster.host(at).expect("a node").clone());
+    for _ in 0..2 {
+        peer.evict("node-1").expect("a member");
+        cluster.perform_actions(0);
+        cluster.advance(3 * SECOND);
+    }
+    writer.set("key", "new").expect("a host");
+    let seen = writer.begin_wait_seen(None, Some(1)).expect("a host");
+    let rounds = cluster.rounds();
+    let (result, time) = cluster.wait(1, "key", seen, 60 * SECOND);
+    assert!(cluster.rounds() - rounds < 100, "the wait keeps starting rounds");
+    assert!(result == Ok(1) && time < 30 * SECOND, "{result:?} {time:?}");
+    let view = peer.view().expect("a host");
+    assert_eq!(view.participant(b"node-1").and_then(|it| it.get(b"key")), Some(&b"new"[..]));
+}
+
 #[test]
 fn a_peer_that_lacks_a_live_key_never_objects_to_it() {
     let mut cluster = cluster(3, |cluster| {

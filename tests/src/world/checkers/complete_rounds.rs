@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plasmid_core::{Participant, Status};
+use plasmid_core::Status;
 
 use crate::craft::EVICTED;
 use crate::world::host::{own, position};
@@ -56,24 +56,32 @@ impl CompleteRounds {
     /// Returns the copies that a host sends to a peer without state. These exclude copies without
     /// updates, and copies that may have missed a compaction.
     fn sendable(&self, world: &World, at: usize) -> Positions {
-        let is_sendable = |copy: &Participant<'_>| {
-            let compacted = self.compactions.get(&(copy.id().to_vec(), copy.generation()));
-            position(*copy).1 > 0 && compacted == Some(&copy.gc_version())
-        };
         let view = world.view(at);
-        let copies = view.participants().into_iter().filter(is_sendable);
-        copies.map(|copy| (copy.id().to_vec(), position(copy))).collect()
+        let mut sendable = Positions::new();
+        for copy in view.participants() {
+            let held = view.reached_by(copy.id()).expect("a copy");
+            let compacted = self.compactions.get(&(copy.id().to_vec(), copy.generation()));
+            let is_compacted = held == position(copy) && compacted == Some(&copy.gc_version());
+            if held.1 == EVICTED || held.1 > 0 && is_compacted {
+                sendable.insert(copy.id().to_vec(), held);
+            }
+        }
+        sendable
     }
 }
 
 fn check_copy(world: &World, at: usize, id: &[u8], expected: (u64, u64), is_undisturbed: bool) {
     let view = world.view(at);
-    // With a clock, readers may see an eviction only after a minute.
-    if id == view.id() || (expected.1 == EVICTED && view.now().is_some()) {
+    if id == view.id() {
         return;
     }
-    let copy = view.participant(id).filter(|copy| position(*copy) >= expected);
-    let copy = copy.unwrap_or_else(|| panic!("a round has not delivered {id:?} at {expected:?}"));
+    let held = view.reached_by(id);
+    assert!(held >= Some(expected), "a round has not delivered {id:?} at {expected:?}");
+    let copy = view.participant(id).expect("a copy");
+    if held != Some(position(copy)) {
+        // An eviction outranks all updates of its generation. Readers see it only after a minute.
+        return;
+    }
     let Some(owner) = world.machines.iter().find(|machine| machine.spec.id == id) else { return };
     let owner = owner.host.view();
     // A copy that is behind its owner can still contain deleted values.
