@@ -179,7 +179,7 @@ impl SharedSink for Sinks {
     }
 
     #[inline]
-    fn on_shared_shown(&mut self, writer: ShortId, short: ShortId, version: u64) {
+    fn on_shared_change(&mut self, writer: ShortId, short: ShortId, version: u64) {
         self.outbox.add(Item { short, source: Source::own(writer), version });
     }
 

@@ -222,7 +222,7 @@ impl<'a> SharedMut<'a> {
     pub(crate) fn begin(&mut self, peer: Option<ShortId>) -> Vec<Objection> {
         self.settle_ledger();
         match peer {
-            Some(peer) => self.keys.ledger_mut().take_objections(peer),
+            Some(peer) => self.take_objections(peer),
             None => Vec::new(),
         }
     }
@@ -241,9 +241,9 @@ impl<'a> SharedMut<'a> {
         }
     }
 
-    /// Records that an answer has carried the objections for `peer`.
-    pub(crate) fn on_answered(&mut self, peer: ShortId) {
-        self.keys.ledger_mut().take_objections(peer);
+    /// Takes the objections for `peer`, because a message carries them.
+    pub(crate) fn take_objections(&mut self, peer: ShortId) -> Vec<Objection> {
+        self.keys.ledger_mut().take_objections(peer)
     }
 
     /// Records whether the sender has refused a write of this host, and adopts its ledger spans if

@@ -6,6 +6,7 @@
 
 use alloc::collections::{BTreeSet, VecDeque};
 
+use crate::state::held::Held;
 use crate::state::view::View;
 use crate::wire::short::ShortId;
 
@@ -35,6 +36,18 @@ pub(crate) struct Item {
     pub(crate) source: Source,
     /// For a shared key, the version of the write. For a copy, its version before the change.
     pub(crate) version: u64,
+}
+
+impl Item {
+    /// Whether only a round can deliver this change, because the host has since forgotten it, or
+    /// has set the value aside. The round finds the peer's old value, and the host objects to it.
+    pub(crate) fn is_gone(&self, view: &View) -> bool {
+        match view.held(self.short) {
+            Some(Held::Key(key)) => key.is_set_aside(),
+            Some(Held::Map(_)) => false,
+            None => true,
+        }
+    }
 }
 
 /// The most recent changes. Each has a position, which counts from 0.
@@ -76,13 +89,17 @@ impl Outbox {
         before: Option<(u64, u64)>,
         source: Source,
     ) {
-        if let Some(copy) = view.held(short).filter(|copy| Some(copy.reached()) != before) {
-            let (generation, newest) = copy.reached();
-            // With a `match`, the optimiser reads the content of a `None`, which valgrind reports.
-            let (old_generation, old_version) = before.unwrap_or_default();
-            let held = if old_generation == generation { old_version } else { 0 };
-            self.add(Item { short, source, version: if copy.is_key() { newest } else { held } });
+        let copy = view.held(short);
+        let after = copy.map(|copy| copy.reached());
+        if after == before {
+            return;
         }
+        // With a `match`, the optimiser reads the content of a `None`, which valgrind reports.
+        let (old_generation, old_version) = before.unwrap_or_default();
+        let (generation, newest) = after.unwrap_or_default();
+        let held = if old_generation == generation { old_version } else { 0 };
+        let is_key = copy.is_some_and(|copy| copy.is_key());
+        self.add(Item { short, source, version: if is_key { newest } else { held } });
     }
 
     /// The position of the next item.

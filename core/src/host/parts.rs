@@ -137,7 +137,7 @@ impl Host {
             flow.on_message(message, &answer.cx, state.copies.present() as u64);
         }
         if answer.message.is_some() {
-            state.shared_mut().on_answered(message.sender.short);
+            state.shared_mut().take_objections(message.sender.short);
         }
         state.shared_mut().learn(message, answer.has_all_shared, &answer.suspects);
         self.unheard.clear();
@@ -292,6 +292,7 @@ pub(super) fn extend_answer<'a>(
         found.missing.iter().filter_map(|missing| Some((missing.short, missing.copy.key()?)));
     answer.suspects = revivals::suspects(lacked, applied.suspect_below);
     out.objections = view.shared.ledger().objections_for(message.sender.short);
+    answer.lacks.extend(out.objections.iter().map(Lack::of_delete));
     if is_syn && !visitors::has_prefix(message.sender.id) {
         // A visitor (a host that never joins the cluster) sends only its own writes. There,
         // `missing` is not all that the peer lacks.
@@ -310,8 +311,9 @@ pub(super) fn read_push(
     mut section: Push,
     answer: &mut Answer,
 ) {
-    // If some updates of the push were skipped, ask for a round to fetch them again.
+    // A round fetches the updates that were skipped, and tells the peer of its dead values.
     section.asks_for_round |= answer.cx.has_skipped;
+    section.asks_for_round |= view.shared.ledger().has_just_objected_to(message.sender.short);
     let push = ReceivedPush::read(section, message, view);
     answer.has_all_shared = push.has_found_same_state();
     answer.push = Some(push);

@@ -72,7 +72,8 @@ pub struct Answer {
     pub(crate) suspects: Vec<revivals::Value>,
     /// Set if the received message was a push: changes that the peer has sent without a request.
     pub(crate) push: Option<ReceivedPush>,
-    /// On a stream, the updates that the received message has shown the peer to lack.
+    /// The updates that the received message has shown the peer to lack. For a datagram, these are
+    /// only the forgotten deletes.
     pub(crate) lacks: Vec<Lack>,
 }
 

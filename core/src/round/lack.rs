@@ -3,6 +3,7 @@
 use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::wire::bounds::EVICTED;
+use crate::wire::ledger::Objection;
 use crate::wire::short::ShortId;
 
 /// Some updates or the eviction of one participant, or one write of a shared key.
@@ -20,6 +21,12 @@ pub struct Lack {
 }
 
 impl Lack {
+    /// The peer holds a value whose delete is forgotten. The objection is no update that the peer
+    /// could refuse, so `from` equals `to`.
+    pub(crate) const fn of_delete(&Objection { key, version, .. }: &Objection) -> Lack {
+        Lack { subject: (key, version), from: version, to: version, is_shared: true }
+    }
+
     pub(crate) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
         // Do not count a stub, which is an expired write without its value. A peer whose clock is
         // behind ignores a stub for a while, and loses nothing by that.

@@ -5,8 +5,8 @@
 //!
 //! It keeps one promise: **the host holds each permanent value that its ledger covers, or that
 //! value was replaced.** So a covered value that the host lacks is *dead*. The promise has three
-//! sources. The host has seen the value replaced. Or this process has written it. Or the host has
-//! taken the span from a peer, at a time when it lacked none of that peer's permanent values.
+//! sources. The host has seen the value replaced, or has set it aside. Or this process has written
+//! it. Or the host has taken the span from a peer, while it lacked none of its permanent values.
 //!
 //! A host refuses a dead value, and objects to the peer that has sent it. That peer then *sets it
 //! aside*: it withholds the value and hides it from readers, but keeps it.
@@ -114,6 +114,11 @@ impl Ledger {
             objections.drain(..MAX_OBJECTIONS / 2);
         }
         objections.push((peer, objection));
+    }
+
+    /// Whether the newest objection that waits is one for `peer`.
+    pub(crate) fn has_just_objected_to(&self, peer: ShortId) -> bool {
+        self.objections.last().is_some_and(|(to, _)| *to == peer)
     }
 
     pub(crate) fn objections_for(&self, peer: ShortId) -> Vec<Objection> {

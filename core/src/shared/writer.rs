@@ -17,7 +17,7 @@ use crate::shared::stamp::{stamp, version_at};
 use crate::shared::view::{SharedRef, SharedView};
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::entry::Op;
-use crate::wire::ledger::Objection;
+use crate::wire::ledger::{Objection, Span};
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::{ShortId, shared_short_id};
 
@@ -26,8 +26,8 @@ pub(crate) trait SharedSink: Sink {
     /// The host makes a write. `map` still has the write that it replaces.
     fn on_shared_write(&mut self, map: SharedRef<'_>, short: ShortId, new: &SharedKey<'_>);
 
-    /// A write has become visible. `writer` is the short id of this host.
-    fn on_shared_shown(&mut self, writer: ShortId, short: ShortId, version: u64);
+    /// A write has become visible, or a value was set aside. `writer` is the short id of this host.
+    fn on_shared_change(&mut self, writer: ShortId, short: ShortId, version: u64);
 
     /// After a jump of the clock, a key is too far ahead of it.
     fn on_key_ahead(&mut self, key: SharedKey<'_>);
@@ -260,7 +260,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         } else if let Some(write) = new.write() {
             self.keys.index.counts.changes += 1;
             self.keys.put(short, &new, &write);
-            self.sink.on_shared_shown(self.keys.own.short, short, version);
+            self.sink.on_shared_change(self.keys.own.short, short, version);
         }
         Ok(version)
     }
@@ -299,7 +299,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         }
         let short = shared_short_id(self.keys.env().cluster, new.key);
         incoming::admit(&mut self.keys, short, new, None);
-        self.sink.on_shared_shown(self.keys.own.short, short, new.version);
+        self.sink.on_shared_change(self.keys.own.short, short, new.version);
     }
 
     /// Hides a value and stops gossiping it, because a peer has objected that it is dead.
@@ -310,6 +310,7 @@ impl<S: SharedSink> SharedWriter<'_, S> {
         if copy.gossiped_version() != version || !write.is_permanent() {
             return;
         }
+        let writer = self.keys.env().short(write.writer);
         // The peer's proof is a span of this writer's versions. If that reaches beyond the writes
         // of this process, it comes from an earlier process, and the clock was set back. The value
         // is then not dead, so it is written again, above that span.
@@ -325,5 +326,10 @@ impl<S: SharedSink> SharedWriter<'_, S> {
             }
         }
         self.keys.mark(key, Some(Withheld::Dead), true);
+        // The peer may end before this host has its ledger, or before other hosts hear from it.
+        let ledger = self.keys.ledger_mut();
+        ledger.add(Span { key, writer, from: version, to: version });
+        ledger.note_forgotten(MAX_VERSION.min(version + 1));
+        self.sink.on_shared_change(self.keys.own.short, key, version);
     }
 }

@@ -118,8 +118,8 @@ impl Endpoint {
         }
     }
 
-    /// Queues a push with the changes from the sources that `wants` accepts, if the queue is
-    /// empty.
+    /// Queues the host's objections, and a push with the changes from the sources that `wants`
+    /// accepts, if the queue is empty.
     #[inline]
     pub(crate) fn push(&mut self, data: &mut Data, wants: impl Fn(Source) -> bool) {
         let (terms, is_responder) = (self.terms(None), self.first_kind.is_some());
@@ -128,9 +128,12 @@ impl Endpoint {
             return;
         }
         pusher.observe(data);
-        if self.outbound.is_empty()
-            && let Some(push) = pusher.next(data, terms, is_responder, &wants)
-        {
+        if !self.outbound.is_empty() {
+            return;
+        }
+        let objections = pusher.objections(data, terms);
+        let changes = pusher.next(data, terms, is_responder, &wants);
+        for push in [objections, changes].into_iter().flatten() {
             self.outbound.push(&push);
             self.has_pushed_last = true;
         }

@@ -4,7 +4,8 @@
 //! round shows that the peer has everything up to a [`Mark`]. Each push carries the changes after
 //! the mark, and advances it. If a push cannot carry them, the end asks for a round, and pushes
 //! nothing until that round has given it a new mark. The exception is a map with many *program
-//! messages*, which programs send to other members: only that map waits for the round.
+//! messages*, which programs send to other members: only that map waits for the round. Likewise,
+//! only a delete that the host has already forgotten waits for it.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -19,7 +20,7 @@ use crate::round::compare::Missing;
 use crate::round::decide::Payload;
 use crate::round::describe::put_acked;
 use crate::round::put::Fit;
-use crate::round::terms::StreamTerms;
+use crate::round::terms::{StreamTerms, Terms};
 use crate::shared::key::SharedKey;
 use crate::state::held::Held;
 use crate::state::view::View;
@@ -363,9 +364,7 @@ impl Pusher {
             data.state.view.track_full_sketch();
         }
         let view = &data.state.view;
-        let mut terms = view.stream_terms(stream);
-        // If the config allows it, do not seal for a peer that does not seal: it may lack a secret.
-        terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
+        let terms = self.terms(view, stream);
         let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
         let suspicions = self.outgoing.take(|it| matches!(it, Control::Suspicions(_)));
         if let Some(Control::Suspicions(lines)) = suspicions {
@@ -435,6 +434,29 @@ impl Pusher {
         Some(terms.pack(out.finish(), has_updates, data.state.rng.u64(..)))
     }
 
+    /// Builds a push that objects to the peer's dead values: shared values whose deletes are
+    /// forgotten. The last message of a round gets no answer that could do so.
+    pub(crate) fn objections(&self, data: &mut Data, stream: StreamTerms) -> Option<Vec<u8>> {
+        let peer = stream.peer?;
+        if !self.is_agreed() || !data.state.view.shared.ledger().has_just_objected_to(peer) {
+            return None;
+        }
+        let objections = data.state.shared_mut().take_objections(peer);
+        let view = &data.state.view;
+        let terms = self.terms(view, stream);
+        let mut out = Writer::new(Kind::Ack, view.env.cluster, view.sender(), terms.budget);
+        let push = Push::default();
+        Extensions { push: Some(&push), objections, ..Extensions::default() }.put(&mut out);
+        Some(terms.pack(out.finish(), false, data.state.rng.u64(..)))
+    }
+
+    fn terms(&self, view: &View, stream: StreamTerms) -> Terms {
+        let mut terms = view.stream_terms(stream);
+        // If the config allows it, do not seal for a peer that does not seal: it may lack a secret.
+        terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
+        terms
+    }
+
     /// Appends the changes after the mark `sent`, as far as they fit. Returns the new mark.
     fn put_changes(
         &mut self,
@@ -468,9 +490,12 @@ impl Pusher {
         }
         loop {
             let is_pushed = |item: &Item| {
-                let (is_wanted, is_left) = (wants(item.source), left.contains(&item.short));
-                *needs_round |= is_wanted && is_left;
-                is_wanted && !is_left
+                if !wants(item.source) {
+                    return false;
+                }
+                let is_left = left.contains(&item.short) || item.is_gone(view);
+                *needs_round |= is_left;
+                !is_left
             };
             if put_outbox(out, ages, view, outbox, &mut sent.outbox, *quota, is_pushed).is_ok() {
                 return Ok(sent);
@@ -540,8 +565,8 @@ pub(crate) fn put_outbox(
         let held = if wants(&item) { view.held(short) } else { None };
         let fits = match held {
             None => true,
-            // Only the first fragments of the key have arrived.
-            Some(Held::Key(key)) if key.version == 0 => true,
+            // Only the first fragments of the key have arrived, or its value is dead.
+            Some(Held::Key(key)) if key.version == 0 || key.is_set_aside() => true,
             // If the key was written again, a later item stands for it.
             Some(Held::Key(key)) => key.version != version || put_shared(out, &key, &mut free),
             // Leave this map to the next round. A push cannot say that its owner may be dead.

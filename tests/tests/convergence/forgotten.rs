@@ -90,6 +90,26 @@ fn a_new_process_asks_for_a_second_round_to_get_the_ledger() {
 }
 
 #[test]
+fn a_host_that_has_set_a_value_aside_keeps_it_away_after_the_deleter_has_gone() {
+    let time = Time::new();
+    let (mut member, mut script) = (time.start("member"), time.start("script"));
+    set(&mut member, "flag");
+    rounds(&mut script, &mut member, 1);
+    let [stored, ..] = Disk::new(&mut member).forms(&mut member);
+    delete(&mut script, "flag");
+    overflow(&mut script);
+    // One round finds the value, and a push carries the objection.
+    let link = Link::new([&mut member, &mut script], Rounds::Many, Mode::PushPull);
+    link.with_pushes().round();
+    assert_eq!(set_aside(&member), ["flag"]);
+
+    let mut next = time.start("next");
+    rounds(&mut next, &mut member, 2);
+    rounds(&mut next, &mut time.restore("away", &stored, 0), 2);
+    assert!(!has(&next, "flag"));
+}
+
+#[test]
 fn a_follower_cannot_object() {
     let time = Time::new();
     let (mut member, [stored, ..]) = missed_delete(&time);
