@@ -98,6 +98,19 @@ pub(crate) enum Command {
         #[arg(long)]
         prefix: bool,
     },
+    /// End a total, and wait until members have confirmed it
+    Clear {
+        /// The prefix and the name of the total, such as hits/alice
+        key: OsString,
+        /// End all totals whose keys start with KEY
+        #[arg(long)]
+        prefix: bool,
+        /// Only print the totals that would end
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        quorum: Quorum,
+    },
     /// List the members with their states, addresses, machines and zones
     Members {
         /// Only the members in this state

@@ -119,6 +119,14 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             let print = if prefix { totals::list } else { totals::get };
             print(out, &visit, key.as_encoded_bytes())
         }
+        Command::Clear { key, prefix, dry_run, quorum } => {
+            if prefix && key.is_empty() {
+                return Err(Failure::usage("the prefix is empty, and would clear all totals"));
+            }
+            let visit = Visit::join(settings()?, timeout, NodeBuilder::courier)?;
+            let reach = if prefix { totals::Reach::Prefix } else { totals::Reach::Key };
+            totals::clear(out, &visit, key.as_encoded_bytes(), reach, dry_run, quorum)
+        }
         Command::Members { state } => members::list(out, &join(only(&[]))?, state.as_deref()),
         Command::Evict { member, quorum } => {
             let id = member.as_encoded_bytes();

@@ -66,6 +66,16 @@ impl Output {
         self.bytes(b"\n")
     }
 
+    /// Prints one change of a dry run.
+    pub(crate) fn change(&mut self, name: &str, key: &[u8], value: Option<&[u8]>) -> Result {
+        let fields = Vec::from_iter([name.as_bytes(), key].into_iter().chain(value));
+        if self.is_json {
+            self.json(&text::object(["change", "key", "value"].into_iter().zip(fields)))
+        } else {
+            self.fields(&fields)
+        }
+    }
+
     /// Prints aligned columns on a terminal, and otherwise only the fields of the rows. The cells
     /// of a column called `STATE` are coloured.
     pub(crate) fn table<const N: usize>(

@@ -6,6 +6,13 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Map, Value};
 
+pub(crate) const HOW_TO_CLEAR: &str = "to end totals, use `plasmid clear`";
+
+/// The reason why a key cannot be set or deleted.
+pub(crate) fn holds_totals(key: &[u8]) -> String {
+    format!("the shared key {} holds totals, and stays as it is: {HOW_TO_CLEAR}", quoted(key))
+}
+
 /// Whether a terminal may obey this character, or reorder text because of it.
 fn is_dangerous(letter: char) -> bool {
     letter.is_control()

@@ -42,6 +42,7 @@ pub use crate::round::lack::Lack;
 pub use crate::stream::fanout::Fanout;
 pub use crate::stream::pusher::Pusher;
 pub use crate::totals::Room;
+use crate::totals::Totals;
 pub use crate::wire::notice::{Invitation, Notice};
 pub use crate::wire::receipt::{Objection, Question, Receipt};
 pub use crate::wire::scope::Scope;
@@ -134,6 +135,17 @@ impl Host {
     /// file must be as the last of them has left it.
     pub const fn set_lineage(&mut self, lineage: u64) {
         self.totals.lineage = Some(lineage);
+    }
+
+    /// Whether a shared key holds totals, so that a set or a delete leaves it as it is.
+    pub fn holds_totals(&self, key: &[u8]) -> bool {
+        self.totals.is_pack(&self.data, key)
+    }
+
+    /// Whether a set would have no effect, because the key holds totals. If the value has totals
+    /// too, a set merges them.
+    pub fn ignores_set(&self, key: &[u8], value: &[u8]) -> bool {
+        self.holds_totals(key) && !Totals::has_records(value)
     }
 
     /// How many totals and how many shares the host holds, each with its limit.

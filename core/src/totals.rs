@@ -205,6 +205,11 @@ impl Totals {
         self.store.pack_version(&data.state, key).is_some()
     }
 
+    /// Whether a value has the form of a pack.
+    pub(crate) fn has_records(value: &[u8]) -> bool {
+        value.starts_with(text::PACK) || value.starts_with(legacy::PACK)
+    }
+
     /// Handles a program's set of a pack's key: keeps the pack, and returns its version. If `value`
     /// is a pack too, as in an import, this process copies those records into its own packs.
     pub(crate) fn set_pack(
@@ -214,7 +219,7 @@ impl Totals {
         value: &[u8],
     ) -> Result<u64, Error> {
         let version = self.store.pack_version(&data.state, key).unwrap_or_default();
-        if value.starts_with(text::PACK) || value.starts_with(legacy::PACK) {
+        if Totals::has_records(value) {
             let ids = self.store.read(&data.state, (key, value), None).unwrap_or_default();
             self.store.adopt(data, self.pack_slot(data), self.store.unpacked(&ids))?;
         } else {

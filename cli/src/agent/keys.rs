@@ -149,6 +149,15 @@ async fn write(head: &Parts, state: &State, key: Vec<u8>, write: Write) -> Resul
         if unwanted.as_ref().is_some_and(matches) {
             return conflict("The key already has a value.");
         }
+        let is_ignored = match &write {
+            Write::Delete => host.holds_totals(&key),
+            Write::Set { value, .. } => host.ignores_set(&key, value),
+        };
+        if is_ignored {
+            let text = "The key holds totals, so it cannot be set or deleted. To end totals, use \
+                        `plasmid clear`.";
+            return Err(Refusal::new(StatusCode::CONFLICT, text));
+        }
         let result = match write {
             Write::Delete => host.delete_shared(&key).map(drop),
             Write::Set { value, ttl } => {

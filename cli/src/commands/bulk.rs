@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use plasmid::core::Host;
 
 use crate::args::{Import, Quorum};
-use crate::commands::write::report;
+use crate::commands::write::{nothing_to_delete, report};
 use crate::complete::complete_view;
 use crate::confirm::{Writes, confirm};
 use crate::document::MAX_BYTES;
@@ -20,7 +20,7 @@ use crate::failure::{Code, Failure, Result};
 use crate::limits::{Bounds, first_displacing};
 use crate::output::{Output, tell};
 use crate::progress::Progress;
-use crate::text::{self, count, quoted};
+use crate::text::{HOW_TO_CLEAR, count, holds_totals, quoted};
 use crate::visit::Visit;
 use crate::{input, sys};
 
@@ -49,25 +49,30 @@ fn start(join: impl FnOnce() -> Result<Visit>) -> Result<Visit> {
 #[derive(Clone, Copy)]
 enum Edit<'a> {
     Set(&'a Entry),
+    /// Sets a key that holds totals. It stays as it is, but the cluster gets the entry's totals.
+    Merge(&'a Entry),
     Delete(&'a [u8]),
 }
 
 impl Edit<'_> {
     fn key(&self) -> &[u8] {
         match self {
-            Edit::Set(entry) => &entry.key,
+            Edit::Set(entry) | Edit::Merge(entry) => &entry.key,
             Edit::Delete(key) => key,
         }
     }
 
     fn len(&self) -> usize {
-        WRITE_BYTES + self.key().len() + if let Edit::Set(it) = self { it.value.len() } else { 0 }
+        match self {
+            Edit::Set(it) | Edit::Merge(it) => WRITE_BYTES + it.key.len() + it.value.len(),
+            Edit::Delete(key) => WRITE_BYTES + key.len(),
+        }
     }
 
     /// Makes the edit at the host. Returns its key, and the version of the write.
     fn write(&self, host: &mut Host) -> Result<(Vec<u8>, u64)> {
         let version = match self {
-            Edit::Set(Entry { key, value, ttl_ms }) => {
+            Edit::Set(Entry { key, value, ttl_ms }) | Edit::Merge(Entry { key, value, ttl_ms }) => {
                 host.set_shared(key, value, ttl_ms.map(Duration::from_millis))
             }
             Edit::Delete(key) => host.delete_shared(key).map(Option::unwrap_or_default),
@@ -96,15 +101,48 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
     }
     let mut gone = pruned_prefix(args, new)?.map_or(Ok(BTreeSet::new()), |it| keys(&visit, it))?;
     new.iter().for_each(|entry| _ = gone.remove(&entry.key));
-    let edits = new.iter().map(Edit::Set).chain(gone.iter().map(|key| Edit::Delete(key)));
-    let edits = Vec::from_iter(edits);
+    let edits = visit.host().read(|host| edits_of(host, new))?;
+    let mut edits = edits.map_err(|(at, cause)| invalid(file, (document.lines[at], cause)))?;
+    let sets = edits.iter().filter(|edit| matches!(edit, Edit::Set(_))).count();
+    spare_totals(&visit, &mut gone)?;
+    edits.extend(gone.iter().map(|key| Edit::Delete(key)));
     if args.dry_run {
         return print(out, &visit, &edits);
     }
     let pruned =
         if args.prune.is_some() { format!(" and deleted {}", gone.len()) } else { String::new() };
-    let summary = format!("Set {}{pruned}", count(new.len(), "key"));
+    let summary = format!("Set {}{pruned}", count(sets, "key"));
     report(out, &summary, apply(&visit, &edits, args.quorum)?)
+}
+
+/// Returns the edits that import `entries`, or the index of one that cannot be set, and the cause.
+fn edits_of<'a>(
+    host: &Host,
+    entries: &'a [Entry],
+) -> std::result::Result<Vec<Edit<'a>>, (usize, String)> {
+    let mut edits = Vec::new();
+    for (at, entry) in entries.iter().enumerate() {
+        if host.ignores_set(&entry.key, &entry.value) {
+            return Err((at, holds_totals(&entry.key)));
+        }
+        edits.push(if host.holds_totals(&entry.key) {
+            Edit::Merge(entry)
+        } else {
+            Edit::Set(entry)
+        });
+    }
+    Ok(edits)
+}
+
+/// Removes the keys that hold totals from `gone`, because no delete ends them, and says so.
+fn spare_totals(visit: &Visit, gone: &mut BTreeSet<Vec<u8>>) -> Result {
+    let before = gone.len();
+    visit.host().read(|host| gone.retain(|key| !host.holds_totals(key)))?;
+    if gone.len() < before {
+        let spared = count(before - gone.len(), "shared key");
+        tell(&format!("warning: the totals in {spared} stay: {HOW_TO_CLEAR}"));
+    }
+    Ok(())
 }
 
 /// Returns the prefix below which an import of `new` deletes the other keys.
@@ -131,10 +169,14 @@ pub(crate) fn delete(
     quorum: Quorum,
 ) -> Result {
     let visit = &start(join)?;
-    let gone = keys(visit, prefix)?;
+    let mut gone = keys(visit, prefix)?;
+    if gone.is_empty() {
+        return Err(nothing_to_delete(&format!("no shared key starts with {}", quoted(prefix))));
+    }
+    spare_totals(visit, &mut gone)?;
     let edits = Vec::from_iter(gone.iter().map(|key| Edit::Delete(key)));
     if edits.is_empty() {
-        Err(Failure::new(Code::No, format!("no shared key starts with {}", quoted(prefix))))
+        Err(Failure::new(Code::No, format!("only totals start with {}", quoted(prefix))))
     } else if is_dry {
         print(out, visit, &edits)
     } else {
@@ -158,13 +200,11 @@ fn print(out: &mut Output, visit: &Visit, edits: &[Edit<'_>]) -> Result {
         let (name, value) = match (*edit, entries::get(&view, None, edit.key())?) {
             (Edit::Set(new), Some(old)) if *new == old => continue,
             (Edit::Set(new), old) => (old.map_or("add", |_| "change"), Some(&*new.value)),
+            (Edit::Merge(new), Some(old)) if new.value == old.value => continue,
+            (Edit::Merge(new), _) => ("merge", Some(&*new.value)),
             (Edit::Delete(_), _) => ("delete", None),
         };
-        let fields = Vec::from_iter([name.as_bytes(), edit.key()].into_iter().chain(value));
-        match out.is_json {
-            true => out.json(&text::object(["change", "key", "value"].into_iter().zip(fields)))?,
-            false => out.fields(&fields)?,
-        }
+        out.change(name, edit.key(), value)?;
     }
     Ok(())
 }

@@ -13,7 +13,7 @@ use crate::failure::{Code, Failure, Result};
 use crate::input::{self, STDIN};
 use crate::limits::{Bound, Bounds};
 use crate::output::Output;
-use crate::text::{count, quoted};
+use crate::text::{HOW_TO_CLEAR, count, holds_totals, quoted};
 use crate::visit::Visit;
 
 /// Sets a key. Returns the number of members that have confirmed it.
@@ -31,6 +31,9 @@ pub(crate) fn set(
     if let Some((_, cause)) = visit.host().read(|it| bounds.first_excess(it.view(), &entries))? {
         return Err(Failure::usage(cause));
     }
+    if visit.host().read(|host| host.ignores_set(key, &entries[0].value))? {
+        return Err(Failure::usage(holds_totals(key)));
+    }
     let version = visit.write(|host| host.set_shared(key, &entries[0].value, ttl))?;
     confirm(visit, &Writes::from([(key.to_vec(), version.map_err(Failure::usage)?)]), quorum)
 }
@@ -46,6 +49,9 @@ pub(crate) fn read_value(value: &OsStr, limit: &Bound) -> Result<Vec<u8>> {
 
 /// Deletes a key. Returns the number of members that have confirmed it.
 pub(crate) fn delete(visit: &Visit, key: &[u8], quorum: Quorum) -> Result<usize> {
+    if visit.host().read(|host| host.holds_totals(key))? {
+        return Err(Failure::usage(holds_totals(key)));
+    }
     let (had_value, version) = visit.write(|host| {
         let had_value = host.delete_shared(key).map(|version| version.is_some());
         (had_value, host.view().shared_write(key).map(|write| write.version))
@@ -54,8 +60,15 @@ pub(crate) fn delete(visit: &Visit, key: &[u8], quorum: Quorum) -> Result<usize>
     // Confirm even without a value: a member may still hold one after an unconfirmed delete.
     let writes = version.map(|version| (key.to_vec(), version));
     let confirmed = confirm(visit, &writes.into_iter().collect(), quorum)?;
-    let missing = || Failure::new(Code::No, format!("there is no shared key {}", quoted(key)));
-    had_value.then_some(confirmed).ok_or_else(missing)
+    if !had_value {
+        return Err(nothing_to_delete(&format!("there is no shared key {}", quoted(key))));
+    }
+    Ok(confirmed)
+}
+
+/// The user may have meant a total, which is no shared key.
+pub(crate) fn nothing_to_delete(cause: &str) -> Failure {
+    Failure::new(Code::No, cause).with_details([HOW_TO_CLEAR.to_owned()])
 }
 
 /// Reports a confirmed change. A script gets only the exit code, unless it asks for JSON.

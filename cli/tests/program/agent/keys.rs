@@ -1,8 +1,10 @@
 //! Reading and writing whole values.
 
 use std::net::Shutdown;
+use std::time::Duration;
 
-use crate::agent::helpers::{Agent, Reply, until};
+use crate::agent::helpers::{Agent, Reply, command, until};
+use crate::cluster::Cluster;
 
 #[test]
 fn any_bytes_are_a_key_or_a_value() {
@@ -55,6 +57,22 @@ fn a_write_sets_keeps_or_removes_the_ttl() {
     agent.put("key=a&ttl=1ms", &[], b"1");
     until(|| agent.ask("GET /shared?key=a", &[]).status == 404);
     assert_eq!(agent.put("key=a&ttl=keep", &[], b"1").status, 412);
+}
+
+#[test]
+fn a_key_that_holds_totals_refuses_writes() {
+    let cluster = Cluster::of(1);
+    cluster.host().totals("hits/").add("alice", 3, Duration::from_secs(3_600)).expect("a share");
+    let (key, _) = cluster.host().shared().entries().expect("a host").pop_first().expect("a key");
+    let query = format!("key={}", String::from_iter(key.iter().map(|byte| format!("%{byte:02x}"))));
+    let agent = Agent::spawn(&mut command(&cluster.name, &["--allow-writes", "--http", "0"]));
+    let has_key = || agent.ask(&format!("GET /shared?{query}"), &[]).status == 200;
+    until(has_key);
+    for reply in [agent.put(&query, &[], b"0"), agent.ask(&format!("DELETE /shared?{query}"), &[])]
+    {
+        assert!(reply.status == 409 && reply.text().contains("holds totals"), "{reply:?}");
+    }
+    assert!(has_key());
 }
 
 #[test]
