@@ -21,7 +21,8 @@ pub enum Error {
     /// If the file was already open, the host refuses writes. Reading still works.
     ///
     /// After a shortage of disk space, descriptors or memory, each write and each tick tries again.
-    /// The host first stores the change whose write had failed, which then becomes visible.
+    /// The host first stores the change whose write had failed, which then becomes visible. The
+    /// same holds if the host's files were removed, and another host has taken their path.
     ///
     /// Any other error is permanent, because it is unknown which of the last changes reached the
     /// disk. Reopen the file to continue.
@@ -109,6 +110,14 @@ impl Error {
         Error::File { path: path.map(Path::to_owned), error }
     }
 
+    /// The kind of the I/O error, if this is one.
+    pub(crate) const fn io_kind(&self) -> Option<io::ErrorKind> {
+        match self {
+            Error::File { error: FileError::Io { kind, .. }, .. } => Some(*kind),
+            _ => None,
+        }
+    }
+
     /// Whether a file operation lacked space, descriptors or memory, or another program had the
     /// file open. Such an error can be temporary.
     pub(crate) fn is_shortage(&self) -> bool {
@@ -132,6 +141,16 @@ impl InvalidOption {
 
 impl FileError {
     pub(crate) fn io(doing: &'static str, error: &io::Error) -> Self {
+        FileError::advising(doing, error, "")
+    }
+
+    /// Like [`io`](FileError::io), for a state file. Its host gives it up after an unknown error.
+    pub(crate) fn of_state_file(doing: &'static str, error: &io::Error) -> Self {
+        FileError::advising(doing, error, "; open the file again to continue")
+    }
+
+    /// `advice` follows the text of an error whose cause is unknown.
+    fn advising(doing: &'static str, error: &io::Error, advice: &str) -> Self {
         let text = match error.kind() {
             io::ErrorKind::NotFound => "its directory does not exist".to_owned(),
             io::ErrorKind::NotADirectory => "a part of its path is not a directory".to_owned(),
@@ -147,10 +166,11 @@ impl FileError {
                 "it is a mount point; mount its directory instead".to_owned()
             }
             // Opening the same path again cannot help, so do not suggest it.
-            io::ErrorKind::InvalidFilename
+            io::ErrorKind::AlreadyExists
+            | io::ErrorKind::InvalidFilename
             | io::ErrorKind::InvalidInput
             | io::ErrorKind::ReadOnlyFilesystem => error.to_string(),
-            _ => format!("{error}; open the file again to continue"),
+            _ => format!("{error}{advice}"),
         };
         FileError::Io { doing, kind: error.kind(), code: error.raw_os_error(), text }
     }

@@ -88,10 +88,10 @@ def test_a_file_that_fails_is_reported(caplog: pytest.LogCaptureFixture, tmp_pat
     directory.mkdir()
     host = plasmid.Host("failing", state=plasmid.DurableState(directory / "state"))
     shutil.rmtree(directory)
+    # A file keeps the host from creating its directory again.
+    directory.touch()
     with pytest.raises(plasmid.StoreError) as caught:
-        # Write until the host rewrites its file, which fails without the directory.
-        for _ in range(1000):
-            host["k"] = "v" * 1000
+        host["k"] = "v"
     assert caplog.messages == [f"host 'failing': {caught.value}"]
 
 

@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use crate::error::{Error, FileError, InvalidOption};
 use crate::store::lineage::{Lineage, Sample};
-use crate::sys::file_system::{Access, File, FileSystem, Kind, Rights, create_like, with_suffix};
+use crate::store::slot::Note;
+use crate::sys::file_system::{Access, File, FileSystem, Kind, Rights, create_anew, with_suffix};
 use crate::sys::files;
 use crate::sys::real_files::RealFiles;
 
@@ -78,6 +79,18 @@ pub trait Disk: fmt::Debug + Send {
     /// Any I/O error.
     fn sync_place(&mut self) -> io::Result<()>;
 
+    /// Whether the next host would still find the current file, as this disk has written it. If
+    /// not, the host writes a new one. It asks before it stores changes, at each tick, and when it
+    /// closes. The default is `true`.
+    ///
+    /// # Errors
+    ///
+    /// Any I/O error. [`io::ErrorKind::AlreadyExists`] if another host has taken the place of the
+    /// file. The host then refuses writes, and asks again at each write and each tick.
+    fn is_in_place(&mut self) -> io::Result<bool> {
+        Ok(true)
+    }
+
     /// A random number that stays the same from one host to the next, as long as each finds the
     /// file as the last one has left it. A restored or copied file must get another number. A host
     /// calls this after [`read`](Disk::read).
@@ -91,6 +104,8 @@ pub trait Disk: fmt::Debug + Send {
 
 /// A [`Disk`] backed by a local file. A lock file in the same directory prevents other hosts from
 /// opening the file at the same time.
+///
+/// If another program removes the lock file or the directory, the disk creates it again.
 #[derive(Debug)]
 pub struct FileDisk {
     fs: Arc<dyn FileSystem>,
@@ -153,6 +168,72 @@ impl FileDisk {
             (None, None) => Err(io::ErrorKind::NotFound.into()),
         }
     }
+
+    fn has_lock(&self) -> io::Result<bool> {
+        self.is_named(&self.lock, &with_suffix(&self.path, LOCK_SUFFIX))
+    }
+
+    /// Whether `path` still names `file`. Unlike `is_at`, this takes no error for a removal.
+    fn is_named(&self, file: &File, path: &Path) -> io::Result<bool> {
+        let identity = file.stat()?.identity;
+        match self.fs.stat(path) {
+            Ok(named) => Ok(named.identity == identity),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+            // A process that has given up its privileges can still use its open files.
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(true),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Locks a new lock file, if the old one has lost its name. Fails if another host has opened
+    /// the path since then. That host may have ended, but its file still has its writes.
+    fn keep_lock(&mut self) -> io::Result<()> {
+        if self.has_lock()? {
+            return Ok(());
+        }
+        let directory = self.path.parent().unwrap_or(&self.path);
+        self.fs.create_dir_all(directory)?;
+        let lock = open_lock_file(&*self.fs, &self.path)?;
+        match lock.try_lock() {
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(taken()),
+            result => result?,
+        }
+        if self.has_foreign_file()? {
+            return Err(taken());
+        }
+        lock.sync_names_above(directory)?;
+        let former = std::mem::replace(&mut self.lock, lock);
+        if let Some(lineage) = self.lineage.take() {
+            // Somebody may only have moved the former lock file, and could put it back.
+            Note::erase(&*former);
+            if self.may_write_lock_file() {
+                self.lineage = lineage.move_to(&*self.fs, &self.lock, self.sample);
+            }
+        }
+        Ok(())
+    }
+
+    /// The lineage is written into the lock file. A link could lead to somebody else's file.
+    fn may_write_lock_file(&self) -> bool {
+        let lock_path = with_suffix(&self.path, LOCK_SUFFIX);
+        !self.fs.is_link(&lock_path) && self.lock.is_at(&*self.fs, &lock_path)
+    }
+
+    /// Whether the path names a file that is neither the current one nor a copy of it.
+    fn has_foreign_file(&self) -> io::Result<bool> {
+        match self.fs.open(&self.path, Access::Read) {
+            Ok(file) => Ok(!self.sample.has_start_of(&file)?),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+fn taken() -> io::Error {
+    let text = "its lock file was removed, and another host or another file has taken the path \
+                since. This host stores nothing until that host is closed and its file is moved \
+                away";
+    io::Error::new(io::ErrorKind::AlreadyExists, text)
 }
 
 fn open_lock_file(fs: &dyn FileSystem, state: &Path) -> io::Result<File> {
@@ -211,16 +292,23 @@ impl Disk for FileDisk {
             Err(error) => return Err(error),
         }
         self.sample = found.unwrap_or_default();
-        // The lineage is written into the lock file. A link could lead to somebody else's file.
-        let lock_path = with_suffix(&self.path, LOCK_SUFFIX);
-        if !self.fs.is_link(&lock_path) && self.lock.is_at(&*self.fs, &lock_path) {
+        if self.may_write_lock_file() {
             self.lineage = Lineage::find(&*self.fs, &self.lock, &bytes, &mut self.sample);
         }
         Ok(if found.is_some() { Some(bytes) } else { None })
     }
 
     fn create(&mut self) -> io::Result<()> {
-        let file = create_like(&*self.fs, &with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
+        self.keep_lock()?;
+        let mut rights = Rights::Like(&self.path);
+        // A removed file takes its permissions along, and its contents may be confidential.
+        if self.sample.is_written()
+            && self.fs.stat(&self.path).is_err()
+            && let Some(directory) = self.path.parent()
+        {
+            rights = Rights::PrivateIn(directory);
+        }
+        let file = create_anew(&*self.fs, &with_suffix(&self.path, NEW_SUFFIX), rights)?;
         let sample = Sample::new(&file)?;
         self.new = Some((file, sample));
         Ok(())
@@ -236,7 +324,9 @@ impl Disk for FileDisk {
         if let Some(lineage) = &self.lineage {
             let _ = lineage.note(samples).write(&*self.fs, &*self.lock);
         }
-        self.file()?.0.sync()
+        self.file()?.0.sync()?;
+        // A host that has opened the path during this write may not have read it.
+        self.keep_lock()
     }
 
     fn replace(&mut self) -> io::Result<()> {
@@ -250,7 +340,10 @@ impl Disk for FileDisk {
 
     fn discard(&mut self) {
         self.new = None;
-        let _ = self.fs.remove(&with_suffix(&self.path, NEW_SUFFIX));
+        // Without the lock, the name can belong to the new file of another host.
+        if !matches!(self.has_lock(), Ok(false)) {
+            let _ = self.fs.remove(&with_suffix(&self.path, NEW_SUFFIX));
+        }
     }
 
     fn resume(&mut self) -> bool {
@@ -262,6 +355,12 @@ impl Disk for FileDisk {
             (Some(file), Some(directory)) => file.sync_name(directory),
             _ => Ok(()),
         }
+    }
+
+    fn is_in_place(&mut self) -> io::Result<bool> {
+        self.keep_lock()?;
+        let Some(file) = &self.current else { return Ok(false) };
+        Ok(self.is_named(file, &self.path)? && self.sample.fits(file)?)
     }
 
     fn lineage(&self) -> Option<u64> {

@@ -182,6 +182,13 @@ impl File {
         self.is_trusted
     }
 
+    /// Ends the trust in this file if another program has deleted, moved or overwritten it.
+    pub(crate) fn check_place(&mut self) -> Result<(), Error> {
+        let is_in_place = self.disk.is_in_place();
+        self.is_trusted &= is_in_place.map_err(|error| self.io_error("write to", &error))?;
+        Ok(())
+    }
+
     /// Appends one frame, without syncing. After an error, the next frame overwrites this one.
     pub(crate) fn append(&mut self, payload: &[u8]) -> Result<(), Error> {
         let tail = self.tail;
@@ -252,7 +259,7 @@ impl File {
     }
 
     fn io_error(&self, doing: &'static str, error: &io::Error) -> Error {
-        Error::file(self.path.as_deref(), FileError::io(doing, error))
+        Error::file(self.path.as_deref(), FileError::of_state_file(doing, error))
     }
 }
 

@@ -7,7 +7,7 @@
 //! A host writes its [`Note`] into the lock file before each sync of the state file, and when it
 //! closes. The note names the last write by a [`Sample`], which an older state file lacks.
 
-use std::io;
+use std::io::{self, Read as _};
 
 use crate::store::slot::{NOTE_LEN, Note, fingerprint};
 use crate::sys::crc32c;
@@ -47,8 +47,30 @@ impl Sample {
         Some(Sample { parts: [*bytes.first_chunk()?, *last.first_chunk()?], at, ..self })
     }
 
+    pub(super) fn is_written(&self) -> bool {
+        self.parts[0] != [0; SAMPLE_LEN]
+    }
+
+    /// Whether `file` starts as the sampled one. Each host begins its files with other bytes.
+    pub(super) fn has_start_of(&self, file: &File) -> io::Result<bool> {
+        has_part(file, 0, self.parts[0])
+    }
+
+    /// Whether `file` has the sampled writes, so that no other program has overwritten it.
+    pub(super) fn fits(&self, file: &File) -> io::Result<bool> {
+        Ok(self.has_start_of(file)? && has_part(file, self.at, self.parts[1])?)
+    }
+
     fn checksum(&self) -> u32 {
         crc32c(&[&self.fingerprint.to_le_bytes(), self.parts.as_flattened()])
+    }
+}
+
+fn has_part(file: &File, at: u64, part: [u8; SAMPLE_LEN]) -> io::Result<bool> {
+    let mut found = [0; SAMPLE_LEN];
+    match file.reader_at(at).read_exact(&mut found) {
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(false),
+        result => result.map(|()| found == part),
     }
 }
 
@@ -65,9 +87,6 @@ impl Lineage {
         bytes: &[u8],
         sample: &mut Sample,
     ) -> Option<Lineage> {
-        if ![0, NOTE_LEN as u64].contains(&lock.stat().ok()?.len) {
-            return None;
-        }
         let mut predecessor = None;
         if let Some(note) = Note::read(&**lock) {
             let found = find_sample(&note, *sample, bytes);
@@ -76,8 +95,25 @@ impl Lineage {
                 *sample = found?;
             }
         }
+        Lineage::begin(fs, lock, predecessor, *sample)
+    }
+
+    /// Continues this lineage in a new lock file. Returns `None` as [`find`](Lineage::find) does.
+    pub(super) fn move_to(self, fs: &dyn FileSystem, lock: &File, sample: Sample) -> Option<Self> {
+        Lineage::begin(fs, lock, Some(self.0), sample)
+    }
+
+    fn begin(
+        fs: &dyn FileSystem,
+        lock: &File,
+        predecessor: Option<Note>,
+        sample: Sample,
+    ) -> Option<Lineage> {
+        if ![0, NOTE_LEN as u64].contains(&lock.stat().ok()?.len) {
+            return None;
+        }
         let lineage = Lineage(Note::begin(fs, &**lock, predecessor).ok()?);
-        lineage.note([*sample; 2]).write(fs, &**lock).ok()?;
+        lineage.note([sample; 2]).write(fs, &**lock).ok()?;
         Some(lineage)
     }
 

@@ -6,10 +6,14 @@
 //! A *shortage* of space, descriptors or memory passes, so the store keeps what it could not write,
 //! and tries again at each later call. No change is dropped, so no version gets other content. Any
 //! other error disables the store for good, because the disk itself is then in doubt.
+//!
+//! If another program removes the file, the store writes it again. An error that such a removal
+//! causes counts as a shortage.
 
 #[cfg(all(test, feature = "node"))]
 mod tests;
 
+use std::io::ErrorKind;
 use std::time::Duration;
 
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies, Unsaved};
@@ -215,6 +219,7 @@ impl Store {
 
     /// Writes what a shortage has left undone, and then the host's pending changes.
     fn save(&mut self, host: &Lock) -> Result<(), Error> {
+        self.any_file()?.check_place()?;
         if !self.any_file()?.is_trusted() {
             self.replace(host)?;
         }
@@ -263,7 +268,7 @@ impl Store {
             return Ok(());
         }
         match self.replace(host) {
-            Err(reason) if reason.is_shortage() && self.any_file()?.is_trusted() => {
+            Err(reason) if can_pass(&reason) && self.any_file()?.is_trusted() => {
                 self.postponed = Some(Postponed { reason, until_len: len + len / 4 });
             }
             // The caller's changes are already stored, so leave any error for the next call to
@@ -300,13 +305,20 @@ impl Store {
     fn record_failure(&mut self, host: &Lock, result: Result<(), Error>) -> Result<(), Error> {
         match &result {
             Ok(()) | Err(Error::Forked | Error::Closed) => {}
-            Err(error) if error.is_shortage() && self.file.is_ok() => {
+            Err(error) if can_pass(error) && self.file.is_ok() => {
                 self.shortage = Some(error.clone());
             }
             Err(error) => self.disable(host, error.clone()),
         }
         result
     }
+}
+
+/// Whether an error leaves no doubt about the disk: it is a shortage, or another program has
+/// removed or taken a name.
+fn can_pass(error: &Error) -> bool {
+    error.is_shortage()
+        || matches!(error.io_kind(), Some(ErrorKind::NotFound | ErrorKind::AlreadyExists))
 }
 
 /// Tells the host whether the records are stored, or must be written again.

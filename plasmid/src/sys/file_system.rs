@@ -99,7 +99,24 @@ pub(crate) trait OpenFile: Debug + Send + Sync + UnwindSafe + RefUnwindSafe {
 impl dyn OpenFile {
     /// Reads the file from its start.
     pub(crate) fn reader(&self) -> impl Read {
-        Reader { file: self, at: 0 }
+        self.reader_at(0)
+    }
+
+    pub(crate) fn reader_at(&self, at: u64) -> impl Read {
+        Reader { file: self, at }
+    }
+
+    /// Makes the name of this file's `directory` durable, which can be new. So can those above it.
+    pub(crate) fn sync_names_above(&self, directory: &Path) -> io::Result<()> {
+        use io::ErrorKind::{PermissionDenied, ReadOnlyFilesystem};
+        for above in directory.ancestors().skip(1) {
+            match self.sync_name(above) {
+                // No process of this service has created anything there.
+                Err(error) if matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem) => {}
+                result => result?,
+            }
+        }
+        Ok(())
     }
 
     /// Whether `path` still names this file.
@@ -201,12 +218,15 @@ pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     name.into()
 }
 
-/// Creates an empty file at `path`, with the owner and the permissions of the file `model`, if that
-/// exists. The contents may be confidential, and its owner must still be able to read them.
-pub(crate) fn create_like(fs: &dyn FileSystem, path: &Path, model: &Path) -> io::Result<File> {
+/// Creates an empty file at `path`, in the place of any other.
+pub(crate) fn create_anew(
+    fs: &dyn FileSystem,
+    path: &Path,
+    rights: Rights<'_>,
+) -> io::Result<File> {
     // Do not reuse a file that a crash has left: it can be read-only, or another user's.
     match fs.remove(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => fs.create(path, Rights::Like(model)),
+        _ => fs.create(path, rights),
     }
 }

@@ -244,6 +244,26 @@ fn a_new_file_stays_in_its_directory_when_a_link_changes() {
 
 #[cfg(unix)]
 #[test]
+fn a_host_writes_its_file_again_and_keeps_its_slot_after_its_directory_is_removed() {
+    use std::os::unix::fs::PermissionsExt as _;
+    for is_relaxed in [false, true] {
+        let dir = TempDir::new("removed");
+        let state = DurableState::new(dir.file());
+        let state = if is_relaxed { state.relaxed() } else { state };
+        let host = Host::open("a", Config::default(), state).expect("the file opens");
+        host.tick_at(Duration::from_secs(1_800_000_000)).expect("the disk works");
+        host.totals("hits/").add("alice", 1, Duration::from_secs(60)).expect("room");
+        fs::remove_dir_all(&dir.0).expect("a directory");
+        host.close().expect("the disk works");
+        assert_eq!(fs::metadata(dir.file()).expect("a file").permissions().mode() & 0o777, 0o600);
+        let (sum, shares) = add(&dir.file());
+        // A relaxed host has another slot than one that syncs.
+        assert_eq!((sum, shares), (2, 1 + u64::from(is_relaxed)));
+    }
+}
+
+#[cfg(unix)]
+#[test]
 #[ignore = "needs root"]
 fn new_files_have_the_owner_of_the_old_one() {
     use std::os::unix::fs::{MetadataExt as _, chown};

@@ -8,7 +8,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use crate::sys::file_system::{FileSystem as _, create_like, with_suffix};
+use crate::sys::file_system::{FileSystem as _, Rights, create_anew, with_suffix};
 use crate::sys::real_files::RealFiles;
 
 const SUFFIX: &str = ".peers";
@@ -37,7 +37,7 @@ pub(crate) fn read(path: &Path) -> Vec<SocketAddr> {
 pub(crate) fn write(path: &Path, addresses: &[SocketAddr]) -> io::Result<()> {
     let text: String = addresses.iter().map(|address| format!("{address}\n")).collect();
     let new = with_suffix(path, ".new");
-    let written = create_like(&RealFiles, &new, &path.with_extension(""))
+    let written = create_anew(&RealFiles, &new, Rights::Like(&path.with_extension("")))
         .and_then(|file| file.append(text.as_bytes()))
         .and_then(|()| RealFiles.rename_patiently(&new, path));
     // This is only cleanup, so its error is ignored.

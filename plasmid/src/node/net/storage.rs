@@ -67,7 +67,7 @@ fn problem(host: &Host, error: Error) -> Result<Vec<String>, Error> {
 }
 
 /// Returns the work of the background thread that syncs a node's files. It also writes the address
-/// file at `path`, whenever the addresses have changed.
+/// file at `path`, whenever the addresses have changed or the file is gone.
 pub(super) fn syncer(
     host: Host,
     has_file: bool,
@@ -78,7 +78,7 @@ pub(super) fn syncer(
         let Job::Sync { copies, addresses } = job else { return Ok(Stored::default()) };
         let mut stored = sync(&host, has_file, *copies, wall_clock())?;
         if let Some(path) = &path
-            && *addresses != written
+            && (*addresses != written || !path.exists())
             && !addresses.is_empty()
         {
             match address_file::write(path, addresses) {

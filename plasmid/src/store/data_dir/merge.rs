@@ -153,10 +153,11 @@ impl Merge {
             return Err(error);
         }
         self.may_lack_writes = true;
-        self.findings.problems.push(format!(
-            "{error}. Keys that only this file has are missing: give it the owner of its \
-             directory, or delete it"
-        ));
+        let mut problem = format!("{error}. Keys that only this file has are missing");
+        if error.io_kind() == Some(ErrorKind::PermissionDenied) {
+            problem.push_str(": give it to the user of this process, or delete it");
+        }
+        self.findings.problems.push(problem);
         Ok(())
     }
 

@@ -67,23 +67,10 @@ impl OwnFile {
             is_synced: true,
         };
         if place.list_with(&[KEYS])?.is_empty() {
-            new.sync_names_above().map_err(failed)?;
+            new.file.sync_names_above(&place.path).map_err(failed)?;
         }
         new.fill(&view).map_err(failed)?;
         Ok(new)
-    }
-
-    /// Makes the directory durable, which can be new. So can those above it.
-    fn sync_names_above(&self) -> io::Result<()> {
-        use io::ErrorKind::{PermissionDenied, ReadOnlyFilesystem};
-        for directory in self.place.path.ancestors().skip(1) {
-            match self.file.sync_name(directory) {
-                // No process of this service has created anything there.
-                Err(error) if matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem) => {}
-                result => result?,
-            }
-        }
-        Ok(())
     }
 
     fn fill(&mut self, view: &View) -> io::Result<()> {
