@@ -132,6 +132,18 @@ impl FakeDisk {
         inode.modified = modified.unwrap_or(inode.modified);
     }
 
+    /// Does what `rm -r` does to a directory without subdirectories. No power cut undoes it.
+    pub(crate) fn remove_directory(&self, directory: &Path) {
+        let mut volume = self.volume();
+        for path in volume.names.clone().into_keys().rev() {
+            if path.starts_with(directory) {
+                volume.rename(vec![(path, None)]);
+            }
+        }
+        volume.sync_names(directory);
+        volume.sync_names(directory.parent().expect("the root stays"));
+    }
+
     /// Does what the command `sync` does.
     pub(crate) fn sync_all(&self) {
         let mut volume = self.volume();
@@ -367,7 +379,9 @@ impl OpenFile for FakeFile {
     }
 
     fn sync_name(&self, directory: &Path) -> io::Result<()> {
-        self.disk.call()?.sync_names(directory);
+        let mut volume = self.disk.call()?;
+        volume.find(directory)?;
+        volume.sync_names(directory);
         Ok(())
     }
 

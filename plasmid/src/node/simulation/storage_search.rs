@@ -1,9 +1,12 @@
 //! The processes of one machine on the fake disk, and the random steps of their lives.
 //!
 //! Any step can also come between two calls that another step makes on the disk. So processes
-//! race, are killed, and lose their power at every moment. Each step checks its own result.
+//! race, are killed, and lose their power or their files at every moment. Each step checks its own
+//! result.
 
+use std::io::ErrorKind;
 use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -12,14 +15,20 @@ use plasmid_core::{Config, Process, persist};
 
 use crate::error::{Error, FileError};
 use crate::host::Host;
-use crate::node::simulation::storage_model::{Model, Writes, raise};
+use crate::node::simulation::storage_model::{Model, Writes, raise, replaced};
 use crate::store::data_dir::DataDir;
 use crate::store::disk::FileDisk;
 use crate::store::durable_state::DurableState;
+use crate::store::open_store::Store;
 use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
-use crate::sys::file_system::FileSystem as _;
+use crate::sys::file_system::{FileSystem as _, with_suffix};
 
 pub(super) const DAY: Duration = Duration::from_secs(86_400);
+
+/// The data directory, or the directory of the state file.
+const DIRECTORY: &str = "/var/data";
+pub(super) const STATE: &str = "/var/data/state";
+pub(super) const LOCK: &str = "/var/data/state.plasmid-lock";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Storage {
@@ -37,6 +46,10 @@ pub(super) struct Worker {
     saved: Writes,
     /// The number of records of the ring that it has read.
     pulled: usize,
+    /// The number of [disturbances](Search::disturb) whose damage this process has repaired.
+    repaired: u64,
+    /// The number of its last write, which sets its clock.
+    time: Arc<AtomicU64>,
 }
 
 impl Worker {
@@ -47,24 +60,29 @@ impl Worker {
         if storage == Storage::ForgetfulDirectory {
             config.remembered = 2;
         }
+        let time = Arc::new(AtomicU64::new(number));
         let host = if storage == Storage::StateFile {
-            let file = FileDisk::open_on(fs, Path::new("/state"))?;
+            let file = FileDisk::open_on(fs, Path::new(STATE))?;
             Host::open("a", config, DurableState::on(file).with_process(process))?
         } else {
             let host = Host::from(plasmid_core::Host::new(&number.to_be_bytes(), process, config)?);
-            host.tick_at(time_of(number))?;
-            let (dir, _) = DataDir::open(fs, Path::new("/var/data"), host.lock())?;
+            // Only nodes have a data directory. Unlike other hosts, they always store their ledger.
+            let time = Arc::clone(&time);
+            host.follow_clock(Arc::new(move || time_of(time.load(Ordering::Relaxed))))?;
+            let (dir, _) = DataDir::open(fs, Path::new(DIRECTORY), host.lock())?;
             host.node_parts().data_dir.get_or_init(|| dir);
             host
         };
         host.keep_warnings();
-        Ok(Worker { disk, host, saved: Writes::new(), pulled: 0 })
+        Ok(Worker { disk, host, saved: Writes::new(), pulled: 0, repaired: 0, time })
     }
 
     /// Does what a node does each second.
     pub(super) fn sync(&self) -> Result<(), Error> {
-        let dir = self.host.node_parts().data_dir();
-        dir.map_or(Ok(()), |dir| dir.maintain(self.host.lock()).map(drop))
+        match self.host.node_parts().data_dir() {
+            Some(dir) => dir.maintain(self.host.lock()).map(drop),
+            None => self.host.with_store(Store::maintain),
+        }
     }
 
     /// Takes in the writes of the other processes, without saving them.
@@ -130,6 +148,10 @@ pub(super) struct State {
     ring_start: usize,
     /// Whether the disk may refuse a call.
     has_fault: bool,
+    /// How often another program has removed or replaced files.
+    disturbances: u64,
+    /// How many files of slots it has moved away and then put back.
+    pub(super) returned_slots: usize,
     /// The number of the last write or process. It is also the time, in seconds.
     number: u64,
 }
@@ -137,16 +159,10 @@ pub(super) struct State {
 impl Search {
     pub(super) fn new(storage: Storage, manners: Manners, seed: u64) -> Search {
         let mut rng = Rng::with_seed(seed);
-        let state = State {
-            // A forgotten delete holds only against the values that its process has had.
-            has_ring: match storage {
-                Storage::Directory => rng.bool(),
-                Storage::ForgetfulDirectory => true,
-                Storage::StateFile => false,
-            },
-            rng,
-            ..State::default()
-        };
+        let has_ring = storage != Storage::StateFile && rng.bool();
+        let allows_unseen_values = storage == Storage::ForgetfulDirectory && !has_ring;
+        let model = Model { allows_unseen_values, ..Model::default() };
+        let state = State { has_ring, rng, model, ..State::default() };
         Search { disk: FakeDisk::new(manners, seed), storage, state: Arc::new(Mutex::new(state)) }
     }
 
@@ -164,6 +180,10 @@ impl Search {
         state.number
     }
 
+    fn disturbances(&self) -> u64 {
+        self.state().disturbances
+    }
+
     fn running(&self) -> usize {
         self.state().started.iter().filter(|disk| disk.is_alive()).count()
     }
@@ -178,7 +198,11 @@ impl Search {
         })));
         for _ in 0..steps {
             self.skip_ring();
-            if self.below(20) == 0 { self.restore() } else { self.step() }
+            match self.below(80) {
+                0..4 => self.restore(),
+                4 => self.overwrite_state(),
+                _ => self.step(),
+            }
         }
         self.disk.set_hook(None);
         self.mend_disk();
@@ -193,7 +217,7 @@ impl Search {
     }
 
     fn step(&self) {
-        match self.below(40) {
+        match self.below(42) {
             0..6 if self.running() < 4 => self.start(),
             0..16 => self.with_worker(Search::write),
             16..23 if self.storage != Storage::ForgetfulDirectory => {
@@ -206,6 +230,7 @@ impl Search {
             34 => self.disk.sync_all(),
             35 => self.back_up(),
             36 => self.break_disk(),
+            37..39 => self.disturb(),
             _ => self.mend_disk(),
         }
     }
@@ -220,6 +245,53 @@ impl Search {
         let mut state = self.state();
         let backup = (self.disk.backup(), state.model.saved.clone());
         state.backups.push(backup);
+    }
+
+    /// Removes, renames or replaces files as a clean-up job or an operator does.
+    pub(super) fn disturb(&self) {
+        let files = self.disk.backup();
+        let Some(file) = self.state().rng.choice(&files) else { return };
+        let path = &*file.path;
+        let mut keeps_data = path == LOCK || path.extension().is_some_and(|it| it == "slot");
+        // Not every platform can replace an open file, so a rename can fail.
+        match self.below(6) {
+            _ if path.extension().is_some_and(|it| it == "old") => {
+                let _ = self.disk.rename(path, &path.with_extension(""));
+                self.state().returned_slots +=
+                    usize::from(path.to_string_lossy().contains(".slot"));
+            }
+            0 | 1 => self.disk.remove(path).expect("a file"),
+            2 | 3 => _ = self.disk.rename(path, &with_suffix(path, ".old")),
+            4 => {
+                files.iter().for_each(|file| self.disk.remove(&file.path).expect("a file"));
+                keeps_data = false;
+            }
+            _ => {
+                self.disk.remove_directory(Path::new(DIRECTORY));
+                keeps_data = false;
+            }
+        }
+        self.on_disturbance(keeps_data);
+    }
+
+    /// Copies the state file of the last backup over the present one, as `cp` does.
+    pub(super) fn overwrite_state(&self) {
+        let Some((backup, _)) = self.state().backups.last().cloned() else { return };
+        if let Some(file) = backup.iter().find(|file| file.path == Path::new(STATE)) {
+            self.disk.restore(file);
+            self.disk.sync_all();
+            self.on_disturbance(false);
+        }
+    }
+
+    /// Unless the disturbance `keeps_data`, only the running processes still have their writes.
+    fn on_disturbance(&self, keeps_data: bool) {
+        let mut state = self.state();
+        state.disturbances += 1;
+        if !keeps_data {
+            state.model.saved.clear();
+            state.model.synced.clear();
+        }
     }
 
     pub(super) fn break_disk(&self) {
@@ -242,7 +314,14 @@ impl Search {
         self.state().started.push(disk.clone());
         let (running, most) = (self.running(), self.state().most);
         self.state().most = most.max(running);
+        if self.storage == Storage::StateFile && self.disk.stat(Path::new(DIRECTORY)).is_err() {
+            self.disk.create_dir_all(Path::new(DIRECTORY)).expect("a working disk");
+            self.disk.sync_all();
+        }
+        let disturbances = self.disturbances();
         let started = Worker::start(disk.clone(), self.storage, self.next_number());
+        let is_disturbed = self.disturbances() > disturbances;
+        let due = if is_disturbed { Writes::new() } else { due };
         match started {
             _ if !disk.is_alive() => {}
             Ok(mut worker) => {
@@ -253,9 +332,12 @@ impl Search {
                 }
                 self.state().model.check(&worker.found(), &due);
                 // A host gives its file up after an I/O error.
-                let has_file = |it: &Worker| it.disk.is_alive() && !it.disk.has_failed();
-                let has_sibling = self.state().idle.iter().any(has_file);
+                let has_file = |it: &Worker| {
+                    it.disk.is_alive() && !it.disk.has_failed() && it.repaired == disturbances
+                };
+                let has_sibling = !is_disturbed && self.state().idle.iter().any(has_file);
                 assert!(dir.is_some() || !has_sibling, "two hosts have one file");
+                worker.repaired = disturbances;
                 (worker.saved, worker.pulled) = (due, self.state().ring_start);
                 self.state().idle.push(worker);
             }
@@ -263,7 +345,12 @@ impl Search {
                 let is_in_use = matches!(error, Error::File { error: FileError::InUse, .. });
                 // A directory opens even on a full volume.
                 let lacks_room = self.storage == Storage::StateFile && error.is_shortage();
-                assert!(is_in_use || lacks_room || disk.has_failed(), "{error}");
+                // A host that has lost its lock file still has the state file open.
+                let is_held = self.disk.manners() == Manners::WindowsOnShare
+                    && error.io_kind() == Some(ErrorKind::PermissionDenied)
+                    && running > 1;
+                let has_excuse = is_in_use || lacks_room || is_held || is_disturbed;
+                assert!(has_excuse || disk.has_failed(), "{error}");
                 disk.kill();
             }
         }
@@ -287,10 +374,12 @@ impl Search {
         }
     }
 
-    /// Whether a call has succeeded. Only a fault or the end of its process excuses an error.
+    /// Whether a call has succeeded. Only a fault, a disturbance or the end of its process excuses
+    /// an error.
     fn has_succeeded<T>(&self, worker: &Worker, result: &Result<T, Error>) -> bool {
         if let Err(error) = result {
-            assert!(self.state().has_fault || !worker.disk.is_alive(), "{error}");
+            let is_disturbed = self.disturbances() > worker.repaired;
+            assert!(self.state().has_fault || is_disturbed || !worker.disk.is_alive(), "{error}");
         }
         result.is_ok() && worker.disk.is_alive()
     }
@@ -344,6 +433,12 @@ impl Search {
         number: u64,
         write: impl FnOnce(&mut plasmid_core::Host) -> Result<(), plasmid_core::Error>,
     ) {
+        let mut writes = Writes::from([(key.into(), number)]);
+        if let Some(held) = worker.found().get(key) {
+            writes.insert(replaced(key, *held), number);
+        }
+        let disturbances = self.disturbances();
+        worker.time.store(number, Ordering::Relaxed);
         let result = worker.host.change(|host| {
             host.tick(time_of(number));
             let mut position = persist::SharedPosition::now(host);
@@ -354,26 +449,41 @@ impl Search {
                 worker.pulled = state.ring.len();
             }
         });
-        if self.has_succeeded(worker, &result) {
-            let (write, model) = (Writes::from([(key.into(), number)]), &mut self.state().model);
-            raise(&mut worker.saved, &write);
-            raise(&mut model.saved, &write);
-            if self.storage == Storage::StateFile {
-                raise(&mut model.synced, &write);
-            }
+        if !self.has_succeeded(worker, &result) {
+            return;
+        }
+        raise(&mut worker.saved, &writes);
+        if self.storage == Storage::StateFile {
+            self.on_synced(worker, disturbances);
+        } else if worker.repaired == self.disturbances() {
+            raise(&mut self.state().model.saved, &writes);
+        }
+    }
+
+    /// Records that a process has made its writes durable, in a call that began after this many
+    /// `disturbances`.
+    fn on_synced(&self, worker: &mut Worker, disturbances: u64) {
+        worker.repaired = disturbances;
+        let mut state = self.state();
+        if state.disturbances == disturbances {
+            raise(&mut state.model.saved, &worker.saved);
+            raise(&mut state.model.synced, &worker.saved);
         }
     }
 
     pub(super) fn sync(&self, worker: &mut Worker) {
+        let disturbances = self.disturbances();
         if self.has_succeeded(worker, &worker.sync()) {
-            raise(&mut self.state().model.synced, &worker.saved);
+            self.on_synced(worker, disturbances);
         }
     }
 
     pub(super) fn close(&self, worker: &mut Worker) {
         let has_written = worker.host.read(|host| host.shared_write_count() > 0) == Ok(true);
-        if self.has_succeeded(worker, &worker.host.close()) && has_written {
-            raise(&mut self.state().model.synced, &worker.saved);
+        let stores_all = has_written || self.storage == Storage::StateFile;
+        let disturbances = self.disturbances();
+        if self.has_succeeded(worker, &worker.host.close()) && stores_all {
+            self.on_synced(worker, disturbances);
         }
         worker.disk.kill();
     }

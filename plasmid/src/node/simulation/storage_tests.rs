@@ -1,13 +1,15 @@
 //! Checks the promises of `docs/reference/storage.md` on the fake disk, for every platform.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use fastrand::Rng;
 use plasmid_core::persist;
 
 use crate::node::simulation::checks::{SECOND, with_seeds};
-use crate::node::simulation::storage_search::{DAY, Search, Storage, Worker};
+use crate::node::simulation::storage_search::{DAY, LOCK, STATE, Search, Storage, Worker};
 use crate::sys::fake_disk::{FakeDisk, Manners, SavedFile};
+use crate::sys::file_system::FileSystem as _;
 
 fn search(storage: Storage) {
     with_seeds(200, |seed| {
@@ -18,6 +20,7 @@ fn search(storage: Storage) {
         if storage != Storage::ForgetfulDirectory {
             check_restart(&search);
             (0..8).for_each(|_| lose_adds(&search));
+            (0..4).for_each(|_| lose_files(&search));
         }
     });
 }
@@ -52,7 +55,7 @@ fn check_at_rest(search: &Search) {
     search.start();
     let mut state = search.state();
     state.idle.retain(|worker| worker.disk.is_alive());
-    let (workers, most) = (&state.idle, state.most);
+    let workers = &state.idle;
     if search.storage == Storage::StateFile {
         return;
     }
@@ -61,7 +64,8 @@ fn check_at_rest(search: &Search) {
     assert_eq!((files.len(), files_with(&search.disk, ".new").len()), (workers.len(), 0));
     let slots = files_with(&search.disk, ".slot").len();
     // A start can miss the free file, if other processes take and leave files as it looks.
-    assert!(slots <= most + 1 || !state.backups.is_empty(), "{slots} slots for {most} processes");
+    let most = state.most;
+    assert!(slots <= most + 1 + state.returned_slots, "{slots} slots for {most} processes");
     for file in files {
         let copy = FakeDisk::default();
         copy.restore(&file);
@@ -130,6 +134,61 @@ fn lose_adds(search: &Search) {
     search.start();
     add();
     search.end_all(true);
+}
+
+/// A process whose files are gone writes them again without an error, even if it only closes.
+fn lose_files(search: &Search) {
+    search.start();
+    let mut worker = search.state().idle.pop().expect("a working disk");
+    search.back_up();
+    search.add(&mut worker, DAY);
+    if search.storage == Storage::StateFile && search.below(4) == 0 {
+        search.overwrite_state();
+    } else {
+        search.disturb();
+    }
+    let result = match search.below(3) {
+        0 => worker.host.close(),
+        1 if search.storage == Storage::StateFile => worker.host.set("own", "x").map(drop),
+        _ => worker.sync(),
+    };
+    result.expect("a working disk");
+    search.cut_power();
+    search.start();
+    search.with_worker(|search, next| search.state().model.check(&next.found(), &worker.found()));
+    search.end_all(true);
+}
+
+#[test]
+fn a_host_leaves_its_path_to_one_that_has_taken_it_and_returns_when_that_file_is_gone() {
+    // On a share of Windows, the second host cannot even replace the open file of the first.
+    for manners in [Manners::Linux, Manners::LinuxOnNfs, Manners::MacOs, Manners::Windows] {
+        for removed in [&[LOCK][..], &[LOCK, STATE]] {
+            let disk = FakeDisk::new(manners, 1);
+            disk.create_dir_all(Path::new(STATE).parent().expect("a directory")).expect("room");
+            let start = |number| Worker::start(disk.spawn(), Storage::StateFile, number);
+            let first = start(1).expect("a start");
+            first.host.set("owner", "first").expect("a working disk");
+            removed.iter().for_each(|path| disk.remove(Path::new(path)).expect("a file"));
+            let second = start(2).expect("a free path");
+            second.host.set("owner", "second").expect("a working disk");
+            for closes in [false, true] {
+                if closes {
+                    second.host.close().expect("a working disk");
+                }
+                let files = disk.backup();
+                let error = first.sync().expect_err("the path is taken").to_string();
+                assert!(error.contains("another host or another file has taken the path"));
+                assert!(first.host.set("owner", "late").is_err());
+                assert!(disk.backup() == files);
+            }
+            disk.remove(Path::new(STATE)).expect("a file");
+            first.sync().expect("a free path");
+            assert!(start(3).is_err());
+            first.disk.kill();
+            assert_eq!(start(4).expect("a start").host.get("owner"), Ok(Some(b"first".into())));
+        }
+    }
 }
 
 #[test]

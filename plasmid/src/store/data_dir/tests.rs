@@ -82,6 +82,59 @@ fn real_processes_that_start_and_end_at_once_lose_nothing() {
     std::fs::remove_dir_all(path).expect("a directory");
 }
 
+/// The real times, owners and numbers of files decide this. The fake disk only imitates them.
+#[test]
+fn on_a_real_disk_a_restarted_worker_continues_its_slot_but_not_that_of_a_copy() {
+    let path = std::env::temp_dir().join(format!("plasmid-slots-{}", std::process::id()));
+    // Returns the total, and the number of its shares.
+    let run = |name: &str, id: u64, closes: bool| {
+        let worker = Worker::start_in(Arc::new(RealFiles), &path.join(name), id, Config::default());
+        let total = worker.host.totals("hits/").add("alice", 1, MINUTE).expect("room");
+        if closes {
+            worker.host.close().expect("a working disk");
+        }
+        (total, worker.host.read(|host| host.room_of_totals()[1].used).expect("no panic"))
+    };
+    let copy = |from: &str, to: &str| {
+        std::fs::create_dir_all(path.join(to)).expect("a directory");
+        for name in RealFiles.list(&path.join(from)).expect("a directory") {
+            std::fs::copy(path.join(from).join(&name), path.join(to).join(&name)).expect("a file");
+        }
+    };
+    // The first worker finds no totals at its start, and so has no slot yet.
+    assert_eq!([1, 2, 3].map(|id| run("data", id, true)), [(1, 1), (2, 2), (3, 2)]);
+    // Only on Linux does a slot outlive a kill.
+    assert_eq!(run("data", 4, !cfg!(target_os = "linux")), (4, 2));
+    assert_eq!(run("data", 5, true), (5, 2));
+    copy("data", "copy");
+    assert_eq!(run("copy", 6, true), (6, 3));
+    copy("copy", "data");
+    assert_eq!(run("data", 7, true), (7, 4));
+    std::fs::remove_dir_all(path).expect("a directory");
+}
+
+#[cfg(unix)]
+#[test]
+#[ignore = "needs root"]
+fn the_file_of_another_user_stays_with_the_advice_to_delete_it() {
+    let path = std::env::temp_dir().join(format!("plasmid-users-{}", std::process::id()));
+    let start = |id| Worker::start_in(Arc::new(RealFiles), &path, id, Config::default());
+    start(1).set("sale", 2);
+    let file = path.join(RealFiles.list(&path).expect("a directory").remove(0));
+    std::os::unix::fs::chown(&file, Some(1234), None).expect("only root can give a file away");
+    let worker = start(2);
+    let expected = format!(
+        "cannot remove '{}': it belongs to a user who cannot read the newer files. Its keys are \
+         merged, and it can bring back deleted ones: delete it",
+        file.display()
+    );
+    assert_eq!(worker.maintain().problems, [expected]);
+    std::fs::remove_file(file).expect("the file has stayed");
+    assert_eq!(worker.maintain().problems, [""; 0]);
+    assert_eq!(start(3).keys().len(), 1);
+    std::fs::remove_dir_all(path).expect("a directory");
+}
+
 #[test]
 fn clusters_in_one_directory_stay_apart() {
     let disk = FakeDisk::default();
