@@ -220,10 +220,11 @@ impl Search {
         match self.below(42) {
             0..6 if self.running() < 4 => self.start(),
             0..16 => self.with_worker(Search::write),
-            16..23 if self.storage != Storage::ForgetfulDirectory => {
-                self.with_worker(|search, worker| _ = search.add(worker, DAY));
+            16..23 if self.storage == Storage::ForgetfulDirectory => {
+                self.with_worker(Search::write)
             }
-            16..28 => self.with_worker(Search::sync),
+            16..23 => self.with_worker(|search, worker| _ = search.add(worker, DAY)),
+            23..28 => self.with_worker(Search::sync),
             28..31 => self.with_worker(Search::close),
             31..33 => self.kill(),
             33 => self.cut_power(),
@@ -389,12 +390,16 @@ impl Search {
         let (key, number) = (format!("key{}", self.below(6)), self.next_number());
         let value = number.to_le_bytes().repeat([1, 100, 3_000][self.below(3)]);
         let is_delete = self.below(3) == 0;
+        // Only a node writes the delete of a key that it lacks. A set in the same moment makes the
+        // ledger cover all earlier values of the key, even those that the process has missed.
+        let sets_first = self.storage == Storage::StateFile || self.state().has_ring;
         if is_delete {
             self.state().model.deleted.insert(key.clone(), number);
         }
         self.change(worker, &key, number, |host| {
-            // A delete is sure to be a write only if the host has the key.
-            host.set_shared(key.as_bytes(), &value, None)?;
+            if !is_delete || sets_first {
+                host.set_shared(key.as_bytes(), &value, None)?;
+            }
             if is_delete { host.delete_shared(key.as_bytes()).map(drop) } else { Ok(()) }
         });
     }
