@@ -104,7 +104,7 @@ fn on_a_real_disk_a_restarted_worker_continues_its_slot_but_not_that_of_a_copy()
     // The first worker finds no totals at its start, and so has no slot yet.
     assert_eq!([1, 2, 3].map(|id| run("data", id, true)), [(1, 1), (2, 2), (3, 2)]);
     // Only on Linux does a slot outlive a kill.
-    assert_eq!(run("data", 4, !cfg!(target_os = "linux")), (4, 2));
+    assert_eq!(run("data", 4, RealFiles.boot_id().is_none()), (4, 2));
     assert_eq!(run("data", 5, true), (5, 2));
     copy("data", "copy");
     assert_eq!(run("copy", 6, true), (6, 3));
@@ -113,7 +113,6 @@ fn on_a_real_disk_a_restarted_worker_continues_its_slot_but_not_that_of_a_copy()
     std::fs::remove_dir_all(path).expect("a directory");
 }
 
-#[cfg(unix)]
 #[test]
 #[ignore = "needs root"]
 fn the_file_of_another_user_stays_with_the_advice_to_delete_it() {
@@ -121,7 +120,8 @@ fn the_file_of_another_user_stays_with_the_advice_to_delete_it() {
     let start = |id| Worker::start_in(Arc::new(RealFiles), &path, id, Config::default());
     start(1).set("sale", 2);
     let file = path.join(RealFiles.list(&path).expect("a directory").remove(0));
-    std::os::unix::fs::chown(&file, Some(1234), None).expect("only root can give a file away");
+    let chown = std::process::Command::new("chown").arg("1234").arg(&file).status();
+    assert!(chown.expect("chown").success(), "only root can give a file away");
     let worker = start(2);
     let expected = format!(
         "cannot remove '{}': it belongs to a user who cannot read the newer files. Its keys are \
