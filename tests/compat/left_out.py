@@ -44,7 +44,14 @@ PYTHON_IN_OLDEST = {
 }
 
 # In tests/transcripts. The last interpreter in Python lacks the commands of these transcripts.
-TRANSCRIPTS = ["gossiper.txt", "messages.txt", "totals.txt"]
+TRANSCRIPTS = [
+    "gossiper.txt",
+    "marks.txt",
+    "messages.txt",
+    "messages_and_clocks.txt",
+    "totals.txt",
+    "totals_and_clocks.txt",
+]
 
 # In js/test.
 JAVASCRIPT = {
