@@ -25,6 +25,9 @@ PYTHON = {
         REPOSITORY
     ),
     "test_package.py::test_asyncio_is_loaded_only_when_it_is_used": PRIVATE,
+    "test_log.py::test_a_file_that_fails_is_reported": (
+        "pins a loss: a host whose directory was deleted fails, instead of writing its file again"
+    ),
     "test_recordings.py": BYTES,
 }
 
