@@ -20,3 +20,9 @@ pub(crate) fn shuffle<T>(rng: &mut Rng, items: &mut [T]) {
         items.swap(at, below(rng, at + 1));
     }
 }
+
+/// The first seed of a random test. `make search` sets a new one for each run.
+#[cfg(test)]
+pub(crate) fn first_seed() -> u64 {
+    std::env::var("SEED").map_or(1, |text| text.parse().expect("a whole number"))
+}

@@ -17,6 +17,11 @@ pub fn number(name: &str, default: u64) -> u64 {
     env::var(name).map_or(default, |text| text.parse().expect("the variable is a number"))
 }
 
+/// The first seed of a random test. `make search` sets a new one for each run.
+pub fn first_seed() -> u64 {
+    number("SEED", 1)
+}
+
 /// Makes two tests of a function that takes a number of runs: `NAME::quick`, and the ignored
 /// `NAME::long`. The environment variable `SEARCH` multiplies the runs of the long one.
 #[macro_export]
@@ -44,7 +49,7 @@ macro_rules! search {
 /// If a run panics. The message explains how to repeat that run. Also if a situation in `minimums`
 /// occurs less often than required, on average per run. That check needs at least `default_runs`.
 pub fn run_all(default_runs: u64, minimums: &[(&str, f64)], run: impl Fn(u64) -> Coverage + Sync) {
-    let (first, runs) = (number("SEED", 1), number("RUNS", default_runs));
+    let (first, runs) = (first_seed(), number("RUNS", default_runs));
     let (next, end) = (AtomicU64::new(first), first + runs);
     let counts = Mutex::new(Coverage::new());
     let run = |seed| {
@@ -75,6 +80,14 @@ pub fn run_all(default_runs: u64, minimums: &[(&str, f64)], run: impl Fn(u64) ->
         let count = counts.get(situation).copied().unwrap_or(0);
         assert!(count as f64 >= minimum * runs as f64, "only {count} {situation} in {runs} runs");
     }
+}
+
+/// Like [`run_all`], for a test that counts no situations.
+pub fn with_seeds(default_runs: u64, run: impl Fn(u64) + Sync) {
+    run_all(default_runs, &[], |seed| {
+        run(seed);
+        Coverage::new()
+    });
 }
 
 /// Calls `run`. If it panics, returns the panic message instead of printing it.

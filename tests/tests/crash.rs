@@ -20,7 +20,7 @@ mod writer;
 use std::sync::Mutex;
 use std::thread;
 
-use plasmid_tests::seeds::{Coverage, number};
+use plasmid_tests::seeds::{Coverage, first_seed};
 use plasmid_tests::writer::faulty_disk::Fault;
 
 use crate::crash::scenario::{Mode, Scenario, directory};
@@ -68,8 +68,9 @@ fn no_acknowledged_change_is_lost_in_a_thousand_kills() {
 }
 
 fn check_kills(kills: u64) {
-    let seed = number("SEED", 1);
-    let directory = directory(&format!("kills-{kills}"));
+    let seed = first_seed();
+    // `make search` runs several seeds at a time.
+    let directory = directory(&format!("kills-{kills}-{seed}"));
     let scenarios = kills.div_ceil(50).max(12);
     let sum = run_all(scenarios, |at| {
         let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];
@@ -78,6 +79,7 @@ fn check_kills(kills: u64) {
         run_with_kills(&mut scenario, kills.div_ceil(scenarios))?;
         scenario.end()
     });
+    std::fs::remove_dir_all(directory).expect("a writable directory");
     assert!(sum["kills"] >= kills);
     assert!(sum["acknowledged changes"] > kills && sum["sent entries"] > kills);
     // A few hundred processes are enough to hit each of the rare moments.

@@ -1,7 +1,8 @@
 """Finds the Rust tests that take their seed from the variable `SEED`.
 
 A function is *seeded* if it reads that variable, or if it calls a seeded function. Macros count
-as functions. This module relies on the layout that rustfmt gives to the source.
+as functions. This module relies on the layout that rustfmt gives to the source. It follows a call
+from another file only if that file imports the function from its own module, under its own name.
 """
 
 import re

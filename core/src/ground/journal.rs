@@ -276,6 +276,7 @@ mod tests {
     use alloc::collections::BTreeMap;
 
     use super::*;
+    use crate::random::first_seed;
 
     fn since(journal: &Journal, cursor: u64) -> BTreeMap<ShortId, CopyState> {
         journal.between((cursor, u64::MAX), 0, usize::MAX).collect()
@@ -283,7 +284,7 @@ mod tests {
 
     #[test]
     fn the_changes_do_not_depend_on_the_expected_number() {
-        let (mut journal, mut rng) = (Journal::new(10_000), fastrand::Rng::with_seed(1));
+        let (mut journal, mut rng) = (Journal::new(10_000), fastrand::Rng::with_seed(first_seed()));
         let mut shorts: Vec<ShortId> = (0..300).map(|_| rng.u64(..)).collect();
         shorts.extend([0, 1, ShortId::MAX]);
         let mut oracle = BTreeMap::new();

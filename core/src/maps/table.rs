@@ -208,6 +208,7 @@ mod tests {
     use fastrand::Rng;
 
     use super::*;
+    use crate::random::first_seed;
 
     impl Table {
         fn set(&mut self, short: ShortId, new: Replica) {
@@ -251,7 +252,7 @@ mod tests {
 
     #[test]
     fn a_table_is_a_sorted_map() {
-        for (seed, max) in [(1, 100), (2, 1_000), (3, 10_000), (4, ShortId::MAX)] {
+        for (seed, max) in (first_seed()..).zip([100, 1_000, 10_000, ShortId::MAX]) {
             let mut rng = Rng::with_seed(seed);
             let (mut table, mut oracle) = (Table::default(), BTreeMap::new());
             for step in 0..20_000 {
@@ -284,7 +285,7 @@ mod tests {
 
     #[test]
     fn a_clone_stays_as_it_was() {
-        let mut rng = Rng::with_seed(5);
+        let mut rng = Rng::with_seed(first_seed());
         let mut table = Table::default();
         let mut clones: Vec<(Table, Vec<(ShortId, u64)>)> = Vec::new();
         for step in 0..10_000 {

@@ -123,6 +123,7 @@ mod tests {
     use fastrand::Rng;
 
     use super::*;
+    use crate::random::first_seed;
     use crate::sketch::{FullSketch, Numbers, difference};
     use crate::wire::bounds::{EVICTED, MAX_GENERATION};
     use crate::wire::sketch::ROW_LENGTHS;
@@ -247,7 +248,7 @@ mod tests {
 
     #[test]
     fn differences_are_decoded_correctly() {
-        compare(&mut Rng::with_seed(1), 50_000);
+        compare(&mut Rng::with_seed(first_seed()), 50_000);
     }
 
     mod deep {
@@ -256,13 +257,13 @@ mod tests {
         #[test]
         #[ignore = "a long search"]
         fn many_differences_are_decoded_correctly() {
-            compare(&mut Rng::with_seed(1), 500_000);
+            compare(&mut Rng::with_seed(first_seed()), 500_000);
         }
     }
 
     #[test]
     fn decoding_terminates_on_forged_cells() {
-        let mut rng = Rng::with_seed(3);
+        let mut rng = Rng::with_seed(first_seed());
         let salt = Salt::new(9);
         for _ in 0..2_000 {
             let size = [1, 4, 8, 32, 96][rng.usize(..5)];

@@ -149,6 +149,7 @@ impl Head {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::random::first_seed;
     use crate::wire::reader::Reader;
 
     #[test]
@@ -168,7 +169,7 @@ mod tests {
 
     #[test]
     fn the_bytes_after_a_varint_do_not_matter() {
-        let mut rng = fastrand::Rng::with_seed(1);
+        let mut rng = fastrand::Rng::with_seed(first_seed());
         for _ in 0..20_000 {
             // Mostly continuation bytes, so that all lengths and all errors occur.
             let byte = |_| [0, 0x80, rng.u8(..), rng.u8(0x80..), rng.u8(0x80..)][rng.usize(..5)];

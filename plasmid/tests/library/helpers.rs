@@ -1,6 +1,7 @@
 //! Makes hosts and directories, and connects hosts in memory.
 
 use std::fs;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -8,6 +9,14 @@ use plasmid::{Config, Error, Exchange, Host, Mode, Rounds, Stream, WaitSeen};
 
 /// A timeout that is long enough even on a heavily loaded machine.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Returns `count` seeds for a random test. The variable `SEED` sets the first one, and `SEARCH`
+/// multiplies their number.
+pub(crate) fn seeds(count: u64) -> Range<u64> {
+    let number = |name| std::env::var(name).map_or(1, |text| text.parse().expect("a number"));
+    let first = number("SEED");
+    first..first + count * number("SEARCH")
+}
 
 pub(crate) fn host(id: &str) -> Host {
     Host::new(id, Config::default()).expect("a valid id")

@@ -6,7 +6,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid::{Batch, Config, Diffs, Error, Host, Live, LiveEntry, MemberState, Process, core};
 
-use crate::helpers::datagram_round;
+use crate::helpers::{datagram_round, seeds};
 
 type Model = BTreeMap<(Vec<u8>, Vec<u8>), Vec<u8>>;
 
@@ -83,7 +83,7 @@ fn step(hosts: &mut [Host; 4], time: u64, rng: &mut Rng) -> Result<(), Error> {
 
 #[test]
 fn views_and_their_differences_agree_with_the_model() -> Result<(), Error> {
-    for seed in 0..120 {
+    for seed in seeds(120) {
         let (mut rng, is_shared) = (Rng::with_seed(seed), seed % 2 == 0);
         let mut hosts = [0, 1, 2, 3].map(|id| host(&[id], 1));
         let live = if is_shared { hosts[0].shared().live("a") } else { hosts[0].live("a") }?;

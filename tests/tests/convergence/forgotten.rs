@@ -8,6 +8,7 @@ use std::time::Duration;
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Host, Mode, Rounds, persist};
 use plasmid_tests::kit::{A, B, Link, host_with};
+use plasmid_tests::seeds::first_seed;
 
 use cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
 
@@ -362,7 +363,7 @@ fn a_host_without_a_node_sends_its_ledger_only_after_it_has_forgotten_a_key() {
 
 #[test]
 fn malformed_sections_do_no_harm() {
-    let (time, mut rng) = (Time::new(), fastrand::Rng::with_seed(1));
+    let (time, mut rng) = (Time::new(), fastrand::Rng::with_seed(first_seed()));
     let (mut member, mut peer) = (time.start("member"), time.start("peer"));
     set(&mut member, "kept");
     let syn = peer.initiate(1200).expect("a valid budget");

@@ -6,7 +6,7 @@ mod fuse;
 use std::path::PathBuf;
 
 use fastrand::Rng;
-use plasmid_tests::seeds::{Coverage, number};
+use plasmid_tests::seeds::{Coverage, first_seed};
 use plasmid_tests::writer::faulty_disk::Fault;
 
 use crate::crash::run_all;
@@ -51,7 +51,7 @@ fn run_with_cuts(
 #[test]
 #[ignore = "mounts a FUSE file system"]
 fn no_acknowledged_change_is_lost_when_the_power_fails() {
-    let (cuts, seed) = (300_u64, number("SEED", 1));
+    let (cuts, seed) = (300_u64, first_seed());
     let scenarios = cuts.div_ceil(50);
     let sum = run_all(scenarios, |at| {
         let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];

@@ -10,7 +10,7 @@ use plasmid_tests::disk::SimDisk;
 use plasmid_tests::dump::Dump;
 use plasmid_tests::fuzz::file::frame;
 use plasmid_tests::kit::process;
-use plasmid_tests::seeds::number;
+use plasmid_tests::seeds::{first_seed, number};
 
 use crate::durable::common::{Update, in_memory, kill, meet};
 
@@ -134,7 +134,7 @@ fn exercise(host: &Host) {
 #[test]
 fn a_damaged_file_is_refused_or_holds_only_what_was_written() {
     let (file, all) = file();
-    let mut rng = Rng::with_seed(number("SEED", 1));
+    let mut rng = Rng::with_seed(first_seed());
     let (mut refused, mut opened) = (0, 0);
     let files = number("RUNS", FILES);
     for round in 0..files {
@@ -172,7 +172,7 @@ fn damaged_records_with_correct_checksums_cause_no_panic() {
     let (file, _) = file();
     let frames = payloads(&file);
     assert!(!all_updates(&open_bytes(frame(0, &frames)).expect("the file is valid")).is_empty());
-    let mut rng = Rng::with_seed(number("SEED", 1));
+    let mut rng = Rng::with_seed(first_seed());
     let (mut refused, mut opened) = (0, 0);
     let files = number("RUNS", FILES);
     for _ in 0..files {

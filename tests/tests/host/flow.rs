@@ -6,10 +6,10 @@ use plasmid_core::{Config, Host, MIN_BUDGET, Process, wire};
 use plasmid_tests::craft::{Craft, answering, tag, varint};
 use plasmid_tests::kit::{self, gossip, round};
 use plasmid_tests::paper::{Experiment, Faults, Mtu, Sizes, jain, max, mean};
-use plasmid_tests::seeds::number;
+use plasmid_tests::seeds::first_seed;
 
 fn cluster(hosts: usize, budget: usize, sizes: Sizes) -> Experiment {
-    Experiment::new(hosts, Config::default(), sizes, Mtu::Bytes(budget), number("SEED", 1))
+    Experiment::new(hosts, Config::default(), sizes, Mtu::Bytes(budget), first_seed())
 }
 
 /// Lets the rates settle. Returns the mean of the highest staleness, and each host's written bytes.

@@ -10,6 +10,7 @@ use plasmid_core::{Config, Error, Host, Limit, MIN_BUDGET, Mode, Rounds};
 use plasmid_tests::disk::{Faults, SimDisk};
 use plasmid_tests::kit::{self, A, B, Link, fill, gossip, host, process};
 use plasmid_tests::reader::Reader;
+use plasmid_tests::seeds::with_seeds;
 use plasmid_tests::world::{Spec, World, pick};
 
 const START: u64 = 1_766_000_000_000;
@@ -124,7 +125,7 @@ fn write_everywhere(world: &mut World, value: u64) {
 
 #[test]
 fn the_process_that_keeps_the_id_is_left_alone() {
-    for seed in 0..60 {
+    with_seeds(60, |seed| {
         let (mut world, budget) = twins(seed);
         let mut readers = vec![Reader::default(); world.machines.len()];
         // Gossip until the conflict has been detected one to three times.
@@ -165,14 +166,14 @@ fn the_process_that_keeps_the_id_is_left_alone() {
         for (host, reader) in world.hosts_mut().zip(&mut readers) {
             reader.catch_up(host, 3);
         }
-    }
+    });
 }
 
 /// `should_rename` must select exactly one process. If both were renamed, the map under the old id
 /// would be orphaned.
 #[test]
 fn one_of_two_processes_keeps_the_id() {
-    for seed in 0..40 {
+    with_seeds(40, |seed| {
         let (mut world, budget) = twins(seed);
         let mut renamed = Vec::new();
         for round in 0..100 {
@@ -187,7 +188,7 @@ fn one_of_two_processes_keeps_the_id() {
         }
         assert_eq!(renamed.len(), 1, "{seed}: {renamed:?}");
         assert!(world.hosts().all(|host| host.view().count() == world.machines.len()), "{seed}");
-    }
+    });
 }
 
 fn open(id: &str, disk: &SimDisk, nonce: u64) -> Result<SharedHost, plasmid::Error> {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use plasmid_core::persist::{Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_core::{Config, Error, Host, Limit, Limits, Process, persist};
 use plasmid_tests::kit::gossip;
+use plasmid_tests::seeds::with_seeds;
 use plasmid_tests::values::{self, UPKEEP_END_MS, receive_write, share, share_key};
 
 const MINUTE: Duration = Duration::from_secs(60);
@@ -536,7 +537,7 @@ fn a_share_of_the_first_format_moves_from_an_own_key_into_a_pack() {
 #[test]
 fn a_newcomer_gets_all_that_the_survivors_have_counted() {
     const NAMES: usize = 150;
-    for seed in 0..20 {
+    with_seeds(20, |seed| {
         let (mut rng, ids) = (fastrand::Rng::with_seed(seed), ["a", "b", "c", "d"]);
         let (mut hosts, mut added) = (ids.map(host), [0; NAMES]);
         for second in 0..60 {
@@ -576,7 +577,7 @@ fn a_newcomer_gets_all_that_the_survivors_have_counted() {
             let least = if seed % 2 == 0 { seen } else { added[name] };
             assert!((least..=added[name]).contains(&total), "seed {seed}");
         }
-    }
+    });
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::time::Duration;
 use plasmid_core::{Batch, Config, Host, Limits, LocalState, Participant, Process, View};
 use plasmid_tests::dump::Copy;
 use plasmid_tests::kit::{self, gossip};
+use plasmid_tests::seeds::{first_seed, with_seeds};
 
 /// Larger than every message here.
 const BUDGET: usize = 1 << 20;
@@ -105,7 +106,7 @@ fn step(hosts: &mut [Host], step: u64, rng: &mut fastrand::Rng) {
 
 #[test]
 fn a_view_never_changes() {
-    for seed in 1..=4 {
+    with_seeds(4, |seed| {
         let mut rng = fastrand::Rng::with_seed(seed);
         let mut hosts: Vec<Host> = (0..6).map(|number| host(number, 1)).collect();
         let mut views: Vec<(View, Contents)> = Vec::new();
@@ -123,14 +124,14 @@ fn a_view_never_changes() {
         for (view, contents) in views {
             assert_eq!(Contents::of(&view), contents);
         }
-    }
+    });
 }
 
 /// Live views force copy-on-write, which must not change the host's results.
 #[test]
 fn a_host_that_is_viewed_behaves_like_one_that_is_not() {
     let run = |keeps_views: bool| {
-        let mut rng = fastrand::Rng::with_seed(1);
+        let mut rng = fastrand::Rng::with_seed(first_seed());
         let mut hosts: Vec<Host> = (0..4).map(|number| host(number, 1)).collect();
         let mut views = Vec::new();
         for number in 0..1_000 {

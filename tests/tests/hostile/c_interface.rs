@@ -8,6 +8,7 @@ use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::{OWN, host};
 use plasmid_tests::memory;
 use plasmid_tests::search;
+use plasmid_tests::seeds::first_seed;
 
 use crate::hostile::fuzz::{input, samples};
 
@@ -85,7 +86,7 @@ fn the_c_interface_refuses_hostile_bytes_and_leaks_nothing(runs: u64) {
     // The first run allocates what stays, such as lookup tables.
     run(0);
     let live = memory::live();
-    (1..=runs).for_each(run);
+    (first_seed()..first_seed() + runs).for_each(run);
     assert_eq!(memory::live(), live, "some memory was never freed");
 }
 search!(the_c_interface_refuses_hostile_bytes_and_leaks_nothing, quick: 5, long: 100);

@@ -10,6 +10,7 @@ use plasmid_tests::fuzz::file::exercise;
 use plasmid_tests::fuzz::{OWN, grammar, host, mutate, seeds};
 use plasmid_tests::memory;
 use plasmid_tests::search;
+use plasmid_tests::seeds::first_seed;
 
 /// The process that restores a host.
 const NEXT_PROCESS: Process = Process { generation: seeds::GENERATION, nonce: 2, seed: 2 };
@@ -28,7 +29,7 @@ fn populated_host(pick: &mut Choices) -> Host {
 }
 
 fn a_snapshot_contains_everything(runs: u64) {
-    let mut pick = Choices::random(1);
+    let mut pick = Choices::random(first_seed());
     for _ in 0..runs {
         let host = populated_host(&mut pick);
         let config = host.config().clone();
@@ -56,7 +57,7 @@ fn a_snapshot_contains_everything(runs: u64) {
 search!(a_snapshot_contains_everything, quick: 60, long: 1_200);
 
 fn a_damaged_snapshot_is_refused_or_harmless(runs: u64) {
-    let mut pick = Choices::random(2);
+    let mut pick = Choices::random(first_seed());
     let (mut restored, mut corpus) = (0, Vec::new());
     for number in 0..runs {
         if number % 100 == 0 {
@@ -81,7 +82,7 @@ fn a_damaged_snapshot_is_refused_or_harmless(runs: u64) {
 search!(a_damaged_snapshot_is_refused_or_harmless, quick: 600, long: 12_000);
 
 fn a_damaged_cursor_is_refused_or_harmless(runs: u64) {
-    let mut pick = Choices::random(3);
+    let mut pick = Choices::random(first_seed());
     let mut accepted = 0;
     let mut host = populated_host(&mut pick);
     let mut corpus: Vec<Vec<u8>> = Vec::new();

@@ -5,6 +5,7 @@ use plasmid_core::wire::{Cell, Message};
 use plasmid_core::{Config, Digests, Host};
 use plasmid_tests::craft::{answering, more, sketch, tag};
 use plasmid_tests::kit::{MAX_DATAGRAM, from, gossip, host_with, id, ids, round, teach, version};
+use plasmid_tests::seeds::first_seed;
 
 const SIZES: [usize; 8] = [1, 4, 8, 32, 96, 384, 1536, 3072];
 
@@ -43,7 +44,7 @@ fn send_noise(host: &mut Host, rng: &mut fastrand::Rng, kind: u8, size: usize) -
 
 #[test]
 fn one_message_at_most_doubles_the_next_sketch() {
-    let mut rng = fastrand::Rng::with_seed(1);
+    let mut rng = fastrand::Rng::with_seed(first_seed());
     let mut victim = knowing("a", Digests::Sketch, 2_000);
     let mut before = next(&mut victim);
     for _ in 0..600 {

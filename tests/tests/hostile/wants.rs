@@ -4,6 +4,7 @@
 use plasmid_core::Host;
 use plasmid_tests::craft::{digest, set, tag, updates, want};
 use plasmid_tests::kit::{MAX_DATAGRAM, answering_host, from, id, inject, short};
+use plasmid_tests::seeds::first_seed;
 
 const PARTICIPANTS: usize = 1_000;
 
@@ -52,7 +53,7 @@ fn a_want_amplifies_less_than_an_empty_digest() {
 fn a_flood_of_wants_changes_nothing() {
     let mut victim = victim();
     let all_short_ids = all_short_ids();
-    let mut rng = fastrand::Rng::with_seed(1);
+    let mut rng = fastrand::Rng::with_seed(first_seed());
     let edges = [0, 1, 2, 7, (1 << 60) - 1];
     for _ in 0..300 {
         let mut shorts: Vec<u64> = (0..rng.usize(1..50))

@@ -2,6 +2,7 @@
 
 use fastrand::Rng;
 use plasmid_core::Error;
+use plasmid_tests::seeds::with_seeds;
 use plasmid_tests::world::World;
 
 use crate::lifecycle::join;
@@ -44,11 +45,11 @@ fn run(seed: u64, others: u16, delay: u64, writes_every: Option<u64>) {
 
 #[test]
 fn exactly_one_of_two_processes_with_one_id_yields() {
-    for seed in 0..60 {
+    with_seeds(60, |seed| {
         let mut rng = Rng::with_seed(seed);
         let writes_every = rng.bool().then(|| rng.u64(1..100));
         run(seed, rng.u16(1..20), rng.u64(1..100), writes_every);
-    }
+    });
 }
 
 /// In a large fleet, a host hardly ever meets its twin. Other hosts report that the twin is alive.

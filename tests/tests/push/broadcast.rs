@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::{Broadcast, Config, Host};
 use plasmid_tests::kit::host_with;
+use plasmid_tests::seeds::first_seed;
 
 /// A push, with its subject.
 type Record = (Option<u64>, Vec<u8>);
@@ -28,7 +29,7 @@ fn apply(host: &mut Host, push: &[u8]) -> bool {
 
 #[test]
 fn a_reader_that_skips_the_replaced_pushes_has_all_own_keys() {
-    let (mut rng, mut skipped) = (fastrand::Rng::with_seed(1), 0);
+    let (mut rng, mut skipped) = (fastrand::Rng::with_seed(first_seed()), 0);
     let (mut writer, mut reader) = (host(b'a'), host(b'b'));
     let mut broadcast = Broadcast::new(&mut writer);
     for batch in 0..300_u32 {

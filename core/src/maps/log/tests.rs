@@ -5,6 +5,7 @@ use alloc::vec;
 
 use super::*;
 use crate::maps::log::scan::Quota;
+use crate::random::first_seed;
 use crate::wire::entry::{self, Op};
 use crate::wire::reader::Reader;
 
@@ -145,7 +146,7 @@ fn random_entry(version: u64, has_batches: bool, rng: &mut fastrand::Rng) -> Ora
 
 #[test]
 fn a_log_agrees_with_a_list() {
-    let mut rng = fastrand::Rng::with_seed(7);
+    let mut rng = fastrand::Rng::with_seed(first_seed());
     for round in 0..300 {
         let history = round % 2 == 0;
         let hasher = KeyHasher::with_seed(round);

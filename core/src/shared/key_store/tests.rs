@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use super::*;
+use crate::random::first_seed;
 
 #[derive(Clone, PartialEq)]
 struct OwnedKey {
@@ -59,7 +60,7 @@ fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64)
 #[test]
 fn the_store_is_a_map_whose_clones_stay_as_they_were() {
     let (mut store, mut oracle) = (KeyStore::default(), Contents::new());
-    let mut rng = Rng::with_seed(1);
+    let mut rng = Rng::with_seed(first_seed());
     let mut clones = Vec::new();
     for step in 0..20_000 {
         change(&mut store, &mut oracle, &mut rng, step);
@@ -73,7 +74,7 @@ fn the_store_is_a_map_whose_clones_stay_as_they_were() {
 #[test]
 fn the_memory_follows_the_keys() {
     let (mut store, mut oracle) = (KeyStore::default(), Contents::new());
-    let mut rng = Rng::with_seed(2);
+    let mut rng = Rng::with_seed(first_seed());
     (0..20_000).for_each(|step| change(&mut store, &mut oracle, &mut rng, step));
     for short in oracle.keys() {
         store.remove(*short);

@@ -5,6 +5,7 @@ use alloc::collections::BTreeMap;
 use fastrand::Rng;
 
 use super::*;
+use crate::random::first_seed;
 
 type Oracle = BTreeMap<ShortId, Address>;
 
@@ -40,7 +41,7 @@ fn the_table_is_a_sorted_map_for_any_short_ids() {
         |_, step| step << 50,
         |_, step| u64::MAX - (step << 4),
     ];
-    for (seed, order) in (0..).zip(orders) {
+    for (seed, order) in (first_seed()..).zip(orders) {
         let mut rng = Rng::with_seed(seed);
         let (mut table, mut oracle) = (KeyTable::default(), Oracle::new());
         let mut clones = Vec::new();
@@ -70,7 +71,7 @@ fn the_table_is_a_sorted_map_for_any_short_ids() {
 
 #[test]
 fn a_row_stays_near_the_bucket_that_its_hash_suggests() {
-    let mut rng = Rng::with_seed(1);
+    let mut rng = Rng::with_seed(first_seed());
     let random: Vec<ShortId> = repeat_with(|| rng.u64(..) & !15).take(30_000).collect();
     let mut sorted = random.clone();
     sorted.sort_unstable();

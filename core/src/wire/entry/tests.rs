@@ -1,6 +1,7 @@
 //! Tests that entries survive a round trip, and that the fast and slow decoders agree.
 
 use super::*;
+use crate::random::first_seed;
 
 fn read(bytes: &[u8]) -> Entry<'_> {
     let entry = Entry::read(&mut Reader::new(bytes)).expect("a valid encoding");
@@ -34,7 +35,7 @@ fn mutated_entry(rng: &mut fastrand::Rng) -> Vec<u8> {
 
 #[test]
 fn the_fast_path_reads_the_same_as_the_slow_one() {
-    let mut rng = fastrand::Rng::with_seed(1);
+    let mut rng = fastrand::Rng::with_seed(first_seed());
     let mut short = 0;
     for _ in 0..200_000 {
         let bytes = mutated_entry(&mut rng);

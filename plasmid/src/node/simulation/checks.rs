@@ -1,6 +1,7 @@
 //! The calls with which tests set up a cluster, write to it, and look at it.
 
 use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use plasmid_core::{MemberState, Status, View};
@@ -17,22 +18,23 @@ pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
     Cluster::new(count, 1, seed).settle()
 }
 
-/// Returns the number in an environment variable, or 1.
-fn variable(name: &str) -> u64 {
-    std::env::var(name).map_or(1, |text| text.parse().expect("a whole number"))
+/// Returns the number in an environment variable.
+fn variable(name: &str, default: u64) -> u64 {
+    std::env::var(name).map_or(default, |text| text.parse().expect("a whole number"))
 }
 
 /// The first random seed, which the variable `SEED` sets.
 pub(super) fn first_seed() -> u64 {
-    variable("SEED")
+    variable("SEED", 1)
 }
 
-/// Runs `test` with `count` random seeds. The variable `SEARCH` multiplies that number.
+/// Runs `test` with `count` random seeds. The variable `SEARCH` multiplies that number, and `RUNS`
+/// replaces it.
 pub(super) fn with_seeds<R>(count: u64, test: impl Fn(u64) -> R) {
-    for seed in first_seed()..first_seed() + count * variable("SEARCH") {
-        // Only a failing test shows this.
-        println!("SEED={seed}");
-        test(seed);
+    let runs = variable("RUNS", count * variable("SEARCH", 1));
+    for seed in first_seed()..first_seed() + runs {
+        let result = catch_unwind(AssertUnwindSafe(|| test(seed)));
+        assert!(result.is_ok(), "to repeat the failure, run this test with RUNS=1 SEED={seed}");
     }
 }
 

@@ -6,7 +6,7 @@ use fastrand::Rng;
 use plasmid::{Batch, Config, Error, Host, Limits, MemberState, Process, Publisher, core};
 
 use crate::following::helpers::{Map, Tab};
-use crate::helpers::stream_round;
+use crate::helpers::{seeds, stream_round};
 
 const IDS: [&str; 4] = ["a", "b", "c", "d"];
 
@@ -89,11 +89,9 @@ fn run(seed: u64) -> Result<(), Error> {
     Ok(())
 }
 
-/// The variable `SEARCH` multiplies the number of seeds.
 #[test]
 fn followers_end_up_with_the_published_keys() {
-    let factor = std::env::var("SEARCH").map_or(1, |text| text.parse().expect("a number"));
-    for seed in 0..60 * factor {
+    for seed in seeds(60) {
         run(seed).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
     }
 }
