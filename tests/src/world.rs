@@ -122,7 +122,8 @@ pub struct World {
     pub coverage: Coverage,
     connections: Vec<streams::Connection>,
     checkers: Vec<Box<dyn Checker>>,
-    seed: u64,
+    /// The seed of the run.
+    pub seed: u64,
     /// The last number that was assigned to a process or a stream.
     serial: u64,
     /// The number of messages that the programs have tried to send.

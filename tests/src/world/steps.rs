@@ -236,6 +236,15 @@ pub fn connect_with_pushes(world: &mut World, at: usize) {
     }
 }
 
+/// Opens a stream with pushes, and writes a few times before any fault can close it.
+fn connect_and_push(world: &mut World, at: usize) {
+    connect_with_pushes(world, at);
+    for _ in 0..world.rng.u8(2..5) {
+        set(world, at);
+        drain_streams(world, at);
+    }
+}
+
 /// Moves bytes on each stream until its ends are silent.
 pub fn drain_streams(world: &mut World, _: usize) {
     let mut connections = mem::take(&mut world.connections);
@@ -246,8 +255,13 @@ pub fn drain_streams(world: &mut World, _: usize) {
 /// Adds steps for streams with pushes to `weights`. They make up about a third of the result.
 pub fn with_pushes(weights: &[(u32, Step)]) -> Vec<(u32, Step)> {
     let unit = weights.iter().map(|(weight, _)| weight).sum::<u32>().div_ceil(24);
-    let added: [(u32, Step); 4] =
-        [(2, connect_with_pushes), (1, request_round), (6, transfer), (3, drain_streams)];
+    let added: [(u32, Step); 5] = [
+        (1, connect_with_pushes),
+        (2, connect_and_push),
+        (1, request_round),
+        (6, transfer),
+        (3, drain_streams),
+    ];
     weights.iter().copied().chain(added.map(|(weight, step)| (weight * unit, step))).collect()
 }
 

@@ -62,7 +62,7 @@ fn pushes_reveal_nothing_that_can_be_lost() {
 }
 
 fn run(seed: u64, storage: Storage, weights: &[(u32, Step)]) -> Coverage {
-    Schedule::random(seed, 60..=60, weights).only_at(OWNER).test(|schedule| {
+    Schedule::random(seed, 100..=100, weights).only_at(OWNER).test(|schedule| {
         let mut world = new_world(seed, storage, DurableState::on);
         schedule.run(&mut world);
         steps::crash(&mut world, OWNER);

@@ -34,10 +34,10 @@ const WRITES: Steps = &[
 fn search(steps: &[Steps], storages: &[Storage], check: fn(&mut World) -> &mut World) {
     let weights = [gossipers::STEPS, FAULTS, &steps.concat()].concat();
     run_all(20, &[("messages of gossipers", 50.0), ("segments", 1.0)], |seed| {
-        Schedule::random(seed, 30..300, &weights).test(|schedule| {
+        Schedule::random(seed, 150..300, &weights).test(|schedule| {
             let mut world = World::new(seed);
             check(&mut world).check(ChangeFeed).now_ms = 1_800_000_000_000;
-            world.workload.value_lens = vec![(6, 0..=40), (1, 600..=5000)];
+            world.workload.value_lens = vec![(3, 0..=40), (1, 600..=5000)];
             let rng = &mut world.rng.fork();
             let (gossiper_budget, generation_step) = (Some(pick(rng, &[512, 1200])), Some(1));
             for number in 0..rng.u8(2..6) {

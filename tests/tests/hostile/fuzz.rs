@@ -11,7 +11,7 @@ use plasmid_tests::fuzz::{
 };
 use plasmid_tests::kit;
 use plasmid_tests::search;
-use plasmid_tests::seeds::{Coverage, run_all};
+use plasmid_tests::seeds::{Coverage, run_all, with_seeds};
 use plasmid_tests::{checksum, words};
 use serde_json::Value;
 
@@ -73,7 +73,7 @@ fn envelopes_shares_and_packs_with_any_contents_do_no_harm(runs: u64) {
         ("own messages", 3.0),
         ("adds", 5.0),
     ];
-    run_all(runs, &minimums, |seed| values::run(&mut Choices::random(seed), 150));
+    run_all(runs, &minimums, |seed| values::run(&mut Choices::random(seed), 400));
 }
 search!(envelopes_shares_and_packs_with_any_contents_do_no_harm, quick: 10, long: 80);
 
@@ -94,7 +94,7 @@ fn rounds_and_pushes_with_any_contents_do_no_harm(runs: u64) {
         ("invitations", 0.2),
     ];
     run_all(runs, &minimums, |seed| {
-        stream::run(&mut Choices::random(seed), &stream::ROLES[..3], 80)
+        stream::run(&mut Choices::random(seed), &stream::ROLES[..3], 130)
     });
 }
 search!(rounds_and_pushes_with_any_contents_do_no_harm, quick: 40, long: 800);
@@ -107,7 +107,7 @@ fn no_message_of_a_follower_changes_the_host(runs: u64) {
 search!(no_message_of_a_follower_changes_the_host, quick: 15, long: 300);
 
 fn a_ring_delivers_or_reports_a_loss_and_recovers_from_any_contents(runs: u64) {
-    (0..runs).for_each(|seed| shared_memory::run(&mut Choices::random(seed), 200));
+    with_seeds(runs, |seed| shared_memory::run(&mut Choices::random(seed), 200));
 }
 search!(a_ring_delivers_or_reports_a_loss_and_recovers_from_any_contents, quick: 100, long: 2_000);
 

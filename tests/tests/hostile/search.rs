@@ -24,6 +24,8 @@ use recovery::{Paces, Recovery, compare_with_owners, run_period, write, write_sh
 const HOSTS: usize = 8;
 /// The limit on participants at each host. One forged message can exceed it.
 const PARTICIPANTS: u64 = 12;
+/// The duration of the longest attack.
+const MAX_SECONDS: usize = 40;
 
 /// A forged message, after the host that receives it.
 type Sent = (usize, Craft);
@@ -68,6 +70,11 @@ fn only_evicts(seed: u64, world: &World) -> bool {
 
 /// Whether the attacker sends pushes and other messages on streams, instead of datagrams.
 fn has_pushes(seed: u64) -> bool {
+    is_long(seed) || seed % 8 == 3
+}
+
+/// Whether the attack lasts as long as possible. So any 24 seeds in a row send enough on streams.
+fn is_long(seed: u64) -> bool {
     seed % 4 == 1
 }
 
@@ -98,7 +105,10 @@ fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Sent>) -> Cover
         // The honest hosts push, and some of them relay what the attacker has sent.
         world.members().into_iter().for_each(|at| steps::connect_with_pushes(&mut world, at));
     }
-    let seconds = if world.rng.bool() { 1 } else { world.rng.usize(1..40) };
+    let mut seconds = if world.rng.bool() { 1 } else { world.rng.usize(1..MAX_SECONDS) };
+    if is_long(seed) {
+        seconds = MAX_SECONDS;
+    }
     for second in 0..seconds {
         if let Some((to, forgery)) = forge(second, &world) {
             // The host may answer or refuse the message.

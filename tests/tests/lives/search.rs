@@ -95,7 +95,7 @@ impl<C: Checker + 'static> Search<C> {
         let with_pushes = steps::with_pushes(&plain);
         run_all(RUNS, self.minimums, |seed| {
             let weights = if seed.is_multiple_of(3) { &with_pushes } else { &plain };
-            Schedule::random(seed, 30..300, weights).test(|schedule| self.run(schedule, seed))
+            Schedule::random(seed, 120..300, weights).test(|schedule| self.run(schedule, seed))
         });
     }
 
@@ -103,7 +103,8 @@ impl<C: Checker + 'static> Search<C> {
         let mut world = World::new(seed);
         world.check((self.checker)()).now_ms = START_MS;
         world.workload.value_lens = vec![(9, 0..=40), (1, 600..=1500), (1, 4100..=4200)];
-        world.workload.max_ttl_ms = 50_000;
+        // In every second run, most totals outlive the run, so their adds must count in the end.
+        world.workload.max_ttl_ms = if seed.is_multiple_of(2) { 50_000 } else { 50_000_000 };
         let rng = &mut world.rng.fork();
         let error_ms = pick(rng, &[0, 0, Totals::CLOCK_ERROR_MS]);
         for number in 0..rng.u8(2..5) {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use plasmid_core::MemberState;
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::reader::Reader;
+use plasmid_tests::seeds::with_seeds;
 use plasmid_tests::values::{UPKEEP_END_MS, receive_write};
 use plasmid_tests::world::checkers::Totals;
 use plasmid_tests::world::totals::{self, add_to};
@@ -20,7 +21,7 @@ const MINUTE: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(86_400);
 
 const TOTALS: Search<Totals> = Search {
-    calls: &[(24, totals::add), (2, totals::clear)],
+    calls: &[(24, totals::add), (2, clear)],
     checker: Totals::default,
     gossiper_budget: None,
     minimums: &[("settled adds that must count", 10.0), ("lost pushes", 0.5)],
@@ -33,6 +34,13 @@ const TOTALS: Search<Totals> = Search {
         }
     },
 };
+
+/// A clear excuses the loss of most adds, so every fourth run has none.
+fn clear(world: &mut World, at: usize) {
+    if !world.seed.is_multiple_of(4) {
+        totals::clear(world, at);
+    }
+}
 
 holds_in! {
     TOTALS,
@@ -277,7 +285,7 @@ fn a_restored_file_takes_no_add_back_whatever_its_host_does_next() {
             add_to(world, 0, "alice", DAY);
         }
     };
-    for seed in 0..20 {
+    with_seeds(20, |seed| {
         let rng = &mut fastrand::Rng::with_seed(seed);
         let world = &mut cluster(Totals::default(), 3, |spec| spec.storage = Storage::Durable);
         work(world, rng);
@@ -289,7 +297,7 @@ fn a_restored_file_takes_no_add_back_whatever_its_host_does_next() {
         work(world, rng);
         lives::settle(world, 0);
         assert_eq!(world.machines[1].host.read(total_and_shares).0, Ok(0x55_5555), "seed {seed}");
-    }
+    });
 }
 
 #[test]
