@@ -2,14 +2,12 @@
 
 use std::hint::spin_loop;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Barrier;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use plasmid::{Config, Error, Filter, Host};
-
-use crate::helpers::TIMEOUT;
 
 fn host() -> Host {
     let host = Host::new("a", Config::default()).expect("a host");
@@ -24,28 +22,38 @@ fn work_for(time: Duration) {
     }
 }
 
-/// Asserts that `patient` completes twenty times within `TIMEOUT` while three threads run `greedy`
-/// in a loop.
+/// Asserts that `patient` waits for few turns of three threads that run `greedy` in a loop.
 fn does_not_starve(greedy: impl Fn() + Sync, patient: impl Fn()) {
-    let (is_over, started, start) = (AtomicBool::new(false), Instant::now(), Barrier::new(4));
-    thread::scope(|scope| {
-        for _ in 0..3 {
-            scope.spawn(|| {
-                start.wait();
-                while !is_over.load(Ordering::Relaxed) && started.elapsed() < 2 * TIMEOUT {
-                    greedy();
-                }
-            });
-        }
-        start.wait();
-        for _ in 0..20 {
-            // Give the greedy threads time to take the lock first.
-            thread::sleep(Duration::from_micros(300));
+    // A starved call ends, because the greedy threads pause after this many turns.
+    const STARVED: u64 = 1_000;
+    let turns = AtomicU64::new(0);
+    let mut waits = Vec::new();
+    for _ in 0..21 {
+        let limit = AtomicU64::new(u64::MAX);
+        thread::scope(|scope| {
+            let start = turns.load(SeqCst);
+            for _ in 0..3 {
+                scope.spawn(|| {
+                    while turns.load(SeqCst) < limit.load(SeqCst) {
+                        greedy();
+                        turns.fetch_add(1, SeqCst);
+                    }
+                });
+            }
+            // The greedy threads take the lock first.
+            while turns.load(SeqCst) < start + 10 {
+                thread::sleep(Duration::from_micros(300));
+            }
+            let before = turns.load(SeqCst);
+            limit.store(before + STARVED, SeqCst);
             patient();
-        }
-        is_over.store(true, Ordering::Relaxed);
-        assert!(started.elapsed() < TIMEOUT, "the thread has waited for {:?}", started.elapsed());
-    });
+            waits.push(turns.load(SeqCst) - before);
+            limit.store(0, SeqCst);
+        });
+    }
+    // The median ignores the calls during which the system has suspended this thread.
+    waits.sort_unstable();
+    assert!(waits[10] < 100, "the calls have waited for {waits:?} turns");
 }
 
 /// The readers overlap, so the read lock is never free unless they yield to the writer.

@@ -6,6 +6,8 @@ use std::time::Duration;
 use plasmid_tests::craft::{Craft, EVICTED, acked, answering, digest, set, tag, updates};
 use plasmid_tests::kit::{self, answering_host, cluster, gossip, inject, process, short};
 
+use crate::hostile::fleet::{correct_copies, new_fleet};
+
 /// Starts a message from another process with the victim's id.
 fn twin(generation: u64) -> Craft {
     Craft::from(3, cluster(), b"a", generation, 666)
@@ -92,4 +94,19 @@ fn a_host_forgets_absurd_generations_when_it_gets_a_clock() {
     peer.tick(now);
     gossip(&mut victim, &mut peer, 1400);
     assert_eq!(peer.participant(b"a").and_then(|copy| copy.get(b"k")), Some(&b"v"[..]));
+}
+
+#[test]
+fn endless_forged_evictions_less_than_double_the_traffic() {
+    const SECONDS: u64 = 300;
+    let mut fleet = new_fleet(answering());
+    let idle = fleet.gossip_for(SECONDS);
+    let mut sent = 0;
+    for second in 0..SECONDS as usize {
+        let eviction = updates(b"a", fleet[0].generation(), 0, EVICTED, b"");
+        inject(&mut fleet[1 + second % 7], &eviction);
+        sent += fleet.gossip_for(1);
+        assert_eq!(correct_copies(&fleet, 0), 7, "a map is hidden in second {second}");
+    }
+    assert!(sent < 2 * idle, "{sent} bytes, and {idle} without the attack");
 }

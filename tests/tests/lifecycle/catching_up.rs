@@ -2,8 +2,47 @@
 
 use plasmid_core::{Config, Digests};
 use plasmid_tests::kit::{answer, gossip, host_with, process, set, start};
+use plasmid_tests::seeds::with_seeds;
+use plasmid_tests::world::{Spec, World};
 
 use crate::lifecycle::{DATAGRAM, LARGE, values};
+
+/// The 4,000 bytes of updates and the 200 listed versions take about a dozen datagrams.
+#[test]
+fn a_lagging_copy_catches_up_despite_loss_while_its_owner_writes_and_compacts() {
+    const KEYS: u64 = 300;
+    let key = |number: u64| format!("key{number}").into_bytes();
+    with_seeds(20, |seed| {
+        let config = Config { auto_compact: false, ..Config::default() };
+        let mut world = World::new(seed);
+        let [owner, reader] =
+            ["owner", "reader"].map(|id| world.add(Spec::new(id, config.clone())));
+        (0..KEYS).for_each(|number| set(&mut world[owner], key(number), [1; 30]));
+        world.round(reader, owner, LARGE);
+        for number in (0..KEYS).step_by(3) {
+            world[owner].delete(&key(number)).expect("there is no limit");
+            set(&mut world[owner], key(number + 1), [2; 30]);
+        }
+        let versions = |world: &World, at: usize| {
+            let copy = world[at].participant(b"owner").expect("a known participant");
+            (copy.max_version(), copy.gc_version())
+        };
+        let mut rounds = 0;
+        while versions(&world, reader) != versions(&world, owner) {
+            assert!(rounds < 60, "the copy still lags after {rounds} rounds");
+            if rounds % 10 == 0 {
+                let [written, deleted] = [(); 2].map(|()| key(world.rng.u64(..KEYS)));
+                set(&mut world[owner], written, [3; 30]);
+                world[owner].delete(&deleted).expect("there is no limit");
+                world[owner].compact(None).expect("the host can write");
+            }
+            // A quarter of the datagrams is lost.
+            world.round_with(reader, owner, DATAGRAM, |world, _| world.rng.u8(..4) > 0);
+            rounds += 1;
+        }
+        assert_eq!(values(&world[reader], b"owner"), values(&world[owner], b"owner"));
+    });
+}
 
 /// A copy that has missed a compaction has all updates after the first round, but must still be
 /// compared with a keep list that spans several datagrams.
