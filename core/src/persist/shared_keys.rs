@@ -160,10 +160,10 @@ impl Merge {
     /// Finds the values in `view` that the store knows to be replaced or deleted, although it no
     /// longer has the write that did so. Returns records for [`adopt_shared`] that hide them.
     pub fn objections(&self, view: &View) -> Vec<u8> {
+        let is_ahead = |version| view.shared().too_far_ahead(version).is_some();
         let is_dead = |(short, key): &(ShortId, SharedKey<'_>)| {
             let is_covered = |writer| {
-                let objection = self.ledger.judge(*short, view.env.short(writer), key.version);
-                objection.is_some_and(|it| view.shared().too_far_ahead(it.span.1).is_none())
+                self.ledger.judge(*short, view.env.short(writer), key.version, is_ahead).is_some()
             };
             (1..self.ledger.forgotten).contains(&key.gossiped_version())
                 && key.write().is_some_and(|it| it.is_permanent() && is_covered(it.writer))

@@ -178,6 +178,7 @@ fn objection(
     write: &SharedValue<'_>,
 ) -> Option<Objection> {
     let ledger = keys.read().view.ledger();
+    let is_ahead = |version| keys.read().too_far_ahead(version).is_some();
     if !write.is_permanent() {
         return None;
     }
@@ -192,7 +193,7 @@ fn objection(
         Some(held) if held.withheld == Some(Withheld::Ahead) => None,
         // Nothing newer is forgotten. So if the value was replaced, it loses to the held write.
         _ if version >= ledger.forgotten => None,
-        _ => ledger.judge(key, keys.env().short(write.writer), version),
+        _ => ledger.judge(key, keys.env().short(write.writer), version, is_ahead),
     }
 }
 

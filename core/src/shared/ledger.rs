@@ -100,11 +100,20 @@ impl Ledger {
     }
 
     /// Returns the objection to a permanent value that the host lacks, if that value is dead.
-    pub(crate) fn judge(&self, key: ShortId, writer: ShortId, version: u64) -> Option<Objection> {
-        if self.spans.of_key(key).is_some_and(|span| version <= span.to) {
+    ///
+    /// A span proves nothing if its end `is_ahead` of the clock. The writes of that time may never
+    /// take effect, and no writer can get above them.
+    pub(crate) fn judge(
+        &self,
+        key: ShortId,
+        writer: ShortId,
+        version: u64,
+        is_ahead: impl Fn(u64) -> bool,
+    ) -> Option<Objection> {
+        if self.spans.of_key(key).is_some_and(|span| version <= span.to && !is_ahead(span.to)) {
             return Some(Objection { key, version, span: (version, version) });
         }
-        let span = self.of_writer(writer, version)?;
+        let span = self.of_writer(writer, version).filter(|span| !is_ahead(span.to))?;
         Some(Objection { key, version, span: (span.from, span.to) })
     }
 

@@ -111,6 +111,21 @@ fn a_host_that_has_set_a_value_aside_keeps_it_away_after_the_deleter_has_gone() 
 }
 
 #[test]
+fn a_delete_from_a_clock_that_was_years_ahead_keeps_no_later_value_away() {
+    let now = Duration::from_secs(1_766_000_000);
+    let [mut ahead, mut writer] = ["ahead", "writer"].map(|id| host_with(id, config()));
+    ahead.tick(now + Duration::from_secs(3 * 365 * 86_400));
+    set(&mut ahead, "flag");
+    delete(&mut ahead, "flag");
+    overflow(&mut ahead);
+    ahead.tick(now);
+    writer.tick(now);
+    set(&mut writer, "flag");
+    rounds(&mut writer, &mut ahead, 2);
+    assert!(has(&writer, "flag") && has(&ahead, "flag"));
+}
+
+#[test]
 fn a_follower_cannot_object() {
     let time = Time::new();
     let (mut member, [stored, ..]) = missed_delete(&time);
