@@ -78,6 +78,24 @@ fn a_new_node_uses_its_next_connection_only_when_the_first_stays_silent() {
 }
 
 #[test]
+fn a_node_starts_at_most_fifty_rounds_a_second() {
+    let mut bed = Bed::new(200);
+    let mut rounds = Rounds::new(Rng::with_seed(1));
+    (1..=200).for_each(|id| rounds.request(id, Urgency::Paced));
+    let mut started = [0; 3];
+    for now in (0..3_000).map(Duration::from_millis) {
+        while let Some(id) =
+            rounds.next_round(&Context { has_met_peer: true, ..bed.at(now) }).expect("a host")
+        {
+            bed.links.start_round(id, now);
+            started[now.as_secs() as usize] += 1;
+        }
+    }
+    // The first second also uses up the rounds that an idle node has saved.
+    assert_eq!(started, [74, 50, 50]);
+}
+
+#[test]
 fn a_relay_that_lags_gives_its_peers_more_time_and_steps_back() {
     for (lag, is_late) in [(Duration::ZERO, true), (PROMPT, false)] {
         let (Bed { mut links, mut health, roster, .. }, now) = (Bed::new(1), 3 * PROMPT);

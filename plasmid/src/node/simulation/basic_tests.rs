@@ -2,7 +2,7 @@
 
 use plasmid_core::MemberState;
 
-use crate::node::simulation::checks::{MS, SECOND, converged_cluster};
+use crate::node::simulation::checks::{SECOND, converged_cluster};
 use crate::node::simulation::tcp::Cluster;
 
 #[test]
@@ -15,25 +15,6 @@ fn idle_nodes_start_about_one_round_per_second() {
         let rounds = (cluster.rounds() - before) as f64 / 60.0 / count as f64;
         assert!((0.7..1.3).contains(&rounds), "{count} nodes: {rounds} rounds a second");
     }
-}
-
-/// Each of these values is too large for a push, so its writer asks for a round.
-#[test]
-fn a_node_starts_at_most_fifty_rounds_a_second() {
-    let mut cluster = converged_cluster(2, 1);
-    let mut rounds_in_a_second = || {
-        let before = cluster.rounds();
-        for number in 0..200_u8 {
-            let host = cluster.host(0).expect("a running node");
-            host.set("large", vec![number; 130_000]).expect("an open host");
-            cluster.advance(5 * MS);
-        }
-        cluster.rounds() - before
-    };
-    // The first second also uses up the rounds that the idle node has saved.
-    assert!(rounds_in_a_second() <= 75);
-    let rounds = rounds_in_a_second() + rounds_in_a_second();
-    assert!((80..=100).contains(&rounds), "{rounds} rounds in two seconds");
 }
 
 #[test]
